@@ -11,6 +11,7 @@ import {
   openClientListener,
 } from './open-client-listener.ts';
 import type { ListenerTls } from './socket-listener.ts';
+import { createSocketTurns } from './socket-turns.ts';
 
 /** Ports that clients can connect to; null if there is no such port. */
 export type OpenPorts = { readonly port: number | null; readonly securePort: number | null };
@@ -50,10 +51,11 @@ export class ClientPorts {
     this.#tls = tls;
     const { clientPort, clientPortAddress, secureClient, clientTls } = config;
     const isOnClientPort = clientTls?.isOnClientPort === true;
+    const turns = createSocketTurns();
     const openPlain = (address: ClientAddress): ClientListener => {
       const both =
         isOnClientPort && this.#tls !== null ? { ...this.#tls, acceptsPlainText: true } : null;
-      return openClientListener(config, { ...address, tls: both }, parts);
+      return openClientListener(config, { ...address, tls: both }, parts, turns);
     };
     this.#plain =
       clientPort === UNKNOWN_PORT
@@ -66,6 +68,7 @@ export class ClientPorts {
             config,
             { host: secureClient.address, port: secureClient.port, tls },
             parts,
+            turns,
           );
   }
 

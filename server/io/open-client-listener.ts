@@ -4,12 +4,12 @@ import type { Log } from '../../storage/ports.ts';
 import type { Config } from '../config/config-type.ts';
 import type { Transport, TransportHandler } from '../ports.ts';
 import { serveSocket } from './serve-socket.ts';
-import { SocketCloser } from './socket-closer.ts';
 import {
   SocketListener,
   type SocketListenerEvents,
   type SocketListenerOptions,
 } from './socket-listener.ts';
+import type { SocketTurns } from './socket-turns.ts';
 import type { ThreadReaders } from './threads/thread-readers.ts';
 import { ThreadedListener } from './threads/threaded-listener.ts';
 
@@ -39,14 +39,15 @@ export function openClientListener(
   config: Config,
   place: Pick<SocketListenerOptions, 'host' | 'port' | 'tls'>,
   parts: ClientListenerParts,
+  turns: SocketTurns,
 ): ClientListener {
   const { log, accept, onHttp } = parts;
   const options = { ...place, backlog: config.listenBacklog, keepAlive: config.tcpKeepAlive };
   if (config.socketThreads > 0) return new ThreadedListener(config.socketThreads, options, parts);
-  const closer = new SocketCloser();
   const listener = new SocketListener(options, log, {
     ...parts,
-    onSocket: (socket) => serveSocket(socket, closer, accept, onHttp),
+    onAccepted: () => turns.bursts.onAccepted(),
+    onSocket: (socket) => serveSocket(socket, turns, accept, onHttp),
   });
   return {
     listen: () => listener.listen(),

@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import type { Transport, TransportHandler } from '../ports.ts';
 import { ClientEvents } from './client-events.ts';
-import type { SocketCloser } from './socket-closer.ts';
 import { receiveInput } from './socket-input.ts';
+import type { SocketTurns } from './socket-turns.ts';
 import { TcpTransport } from './tcp-transport.ts';
 
 /**
@@ -14,14 +14,14 @@ import { TcpTransport } from './tcp-transport.ts';
  */
 export function serveSocket(
   socket: Socket,
-  closer: SocketCloser,
+  turns: SocketTurns,
   accept: (transport: Transport) => TransportHandler | undefined,
   onHttp: ((socket: Socket, firstBytes: Buffer) => void) | null,
 ): void {
   // Without a listener, an error of a rejected connection would end the process. A `close` event
   // follows each error.
   socket.on('error', ignore);
-  const transport = new TcpTransport(socket, closer);
+  const transport = new TcpTransport(socket, turns.closer);
   const handler = accept(transport);
   if (handler === undefined) return;
   const handOver = (firstBytes: Buffer): void => {
@@ -39,7 +39,7 @@ export function serveSocket(
     transport.onClose();
     events.onClose();
   };
-  const endInput = receiveInput(socket, closer, onData);
+  const endInput = receiveInput(socket, turns, onData);
   socket.on('end', onEnd);
   socket.on('close', onClose);
 }

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { SocketCloser } from './socket-closer.ts';
+import type { SocketTurns } from './socket-turns.ts';
 
 /**
  * Passes everything that a socket receives to `onData`. Returns a function that ends this.
@@ -14,11 +14,12 @@ import type { SocketCloser } from './socket-closer.ts';
  */
 export function receiveInput(
   socket: Socket,
-  closer: SocketCloser,
+  { bursts, closer }: SocketTurns,
   onData: (chunk: Buffer) => void,
 ): () => void {
   const push = socket.push.bind(socket);
   socket.push = (chunk: Buffer | null): boolean => {
+    if (bursts.defers(socket, chunk)) return chunk !== null;
     if (chunk === null) {
       closer.add(() => {
         if (socket.destroyed) return;
@@ -33,8 +34,11 @@ export function receiveInput(
     return true;
   };
   socket.on('data', onData);
+  // A `close` event follows, after which the input would be too late.
+  socket.on('error', bursts.release);
   return () => {
     socket.off('data', onData);
+    socket.off('error', bursts.release);
     socket.push = push;
   };
 }

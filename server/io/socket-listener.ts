@@ -27,6 +27,8 @@ export type ListenerTls = AcceptedTls & {
 };
 
 export type SocketListenerEvents = {
+  /** Called when a connection was accepted, before a handshake of TLS. */
+  readonly onAccepted: () => void;
   /** Called when a client has connected. */
   readonly onSocket: (socket: Socket) => void;
   /** Called when a client was rejected because of TLS. */
@@ -50,7 +52,7 @@ export class SocketListener {
   constructor(
     options: SocketListenerOptions,
     log: Pick<Log, 'error'>,
-    { onSocket, onHandshakeFailed, onHandshakeExceeded }: SocketListenerEvents,
+    { onAccepted, onSocket, onHandshakeFailed, onHandshakeExceeded }: SocketListenerEvents,
   ) {
     const { tls } = options;
     this.#options = options;
@@ -69,7 +71,11 @@ export class SocketListener {
             reject: (socket) => whyAddressRejected(socket, tls),
           });
     this.#acceptor = acceptor;
-    this.#onSocket = acceptor === null ? onSocket : (socket) => acceptor.accept(socket);
+    this.#onSocket = (socket) => {
+      onAccepted();
+      if (acceptor === null) onSocket(socket);
+      else acceptor.accept(socket);
+    };
   }
 
   /** Resolves with the port when clients can connect. Rejects if an address cannot be opened. */

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import type { SocketCloser } from '../socket-closer.ts';
 import { receiveInput } from '../socket-input.ts';
+import type { SocketTurns } from '../socket-turns.ts';
 import { TcpTransport } from '../tcp-transport.ts';
 import { ClientReads } from './client-reads.ts';
 import { encodePeer } from './peer-record.ts';
@@ -10,7 +10,7 @@ import type { ThreadReads } from './thread-reads.ts';
 
 export type ClientSocketParts = {
   readonly link: ThreadLink;
-  readonly closer: SocketCloser;
+  readonly turns: SocketTurns;
   readonly reads: ThreadReads;
   /** Called when the socket is closed. */
   readonly onClose: () => void;
@@ -33,16 +33,14 @@ export class ClientSocket {
   #reportedBytes = 0;
 
   constructor(id: number, socket: Socket, parts: ClientSocketParts) {
-    const { link, closer, reads, onClose } = parts;
+    const { link, turns, reads, onClose } = parts;
     this.#id = id;
     this.#socket = socket;
-    this.#transport = new TcpTransport(socket, closer);
+    this.#transport = new TcpTransport(socket, turns.closer);
     this.#link = link;
     this.#reads = new ClientReads(id, this.#transport, reads);
     link.send(id, RecordKind.OPENED, encodePeer(this.#transport));
-    // A `close` event follows each error.
-    socket.on('error', () => {});
-    receiveInput(socket, closer, (chunk) => this.#onData(chunk));
+    receiveInput(socket, turns, (chunk) => this.#onData(chunk));
     socket.on('end', () => link.send(id, RecordKind.ENDED));
     socket.on('close', () => {
       this.#transport.onClose();

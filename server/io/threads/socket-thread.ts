@@ -4,8 +4,8 @@
  */
 import type { Socket } from 'node:net';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { SocketCloser } from '../socket-closer.ts';
 import { SocketListener } from '../socket-listener.ts';
+import { createSocketTurns } from '../socket-turns.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ClientSocket } from './client-socket.ts';
 import { RecordKind } from './record-kind.ts';
@@ -22,7 +22,7 @@ class SocketThread {
   readonly #port: MessagePort;
   readonly #link: ThreadLink;
   readonly #listener: SocketListener;
-  readonly #closer = new SocketCloser();
+  readonly #turns = createSocketTurns();
   readonly #reads: ThreadReads;
   readonly #sockets = new Map<number, ClientSocket>();
   #lastId = 0;
@@ -46,6 +46,7 @@ class SocketThread {
       error: (fields: object, message: string) => this.#tell({ kind: 'problem', fields, message }),
     };
     this.#listener = new SocketListener(listener, log, {
+      onAccepted: () => this.#turns.bursts.onAccepted(),
       onSocket: (socket) => this.#onSocket(socket),
       onHandshakeFailed: (client, reason) =>
         this.#tell({ kind: 'handshakeFailed', client, reason }),
@@ -79,7 +80,7 @@ class SocketThread {
     const id = this.#lastId;
     const client = new ClientSocket(id, socket, {
       link: this.#link,
-      closer: this.#closer,
+      turns: this.#turns,
       reads: this.#reads,
       onClose: () => this.#sockets.delete(id),
     });

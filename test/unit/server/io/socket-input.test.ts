@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import { test } from 'node:test';
-import { SocketCloser } from '../../../../server/io/socket-closer.ts';
+import { AcceptBursts } from '../../../../server/io/accept-bursts.ts';
+import type { SocketCloser } from '../../../../server/io/socket-closer.ts';
 import { receiveInput } from '../../../../server/io/socket-input.ts';
+import { createSocketTurns } from '../../../../server/io/socket-turns.ts';
+import { SimClock } from '../../../sim/clock.ts';
 import { Random } from '../../../support/random.ts';
 
 /** Receives what a client sends with `writes`, while the socket is paused now and then. */
@@ -16,7 +19,7 @@ async function receive(
   let eventCount = 0;
   const server = createServer((socket) => {
     prepare(socket);
-    receiveInput(socket, new SocketCloser(), (chunk) => {
+    receiveInput(socket, createSocketTurns(), (chunk) => {
       received.push(chunk);
       if (!random.chance(60)) return;
       socket.pause();
@@ -56,10 +59,27 @@ test('a socket passes its input also if Node.js does not call push', async () =>
   assert.equal(text, WRITES.join(''));
 });
 
+test('a socket passes input that waits for a burst before it closes with an error', async () => {
+  const clock = new SimClock();
+  const bursts = new AcceptBursts(clock);
+  bursts.onAccepted();
+  clock.endTurn();
+  const socket = new Socket();
+  const events: string[] = [];
+  receiveInput(socket, { ...createSocketTurns(), bursts }, (chunk) => events.push(String(chunk)));
+  socket.push(Buffer.from('last request'));
+  events.push('reset');
+  socket.destroy(new Error('reset'));
+  await new Promise((resolve) => socket.on('close', () => resolve(events.push('close'))));
+  assert.deepEqual(events, ['reset', 'last request', 'close']);
+});
+
 test('a socket ends its input when the closer allows it', async (t) => {
   const ends: (() => void)[] = [];
   const closer = { add: (run: () => void) => ends.push(run) } as unknown as SocketCloser;
-  const server = createServer((socket) => receiveInput(socket, closer, () => {}));
+  const server = createServer((socket) =>
+    receiveInput(socket, { ...createSocketTurns(), closer }, () => {}),
+  );
   t.after(() => server.close());
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -4,7 +4,7 @@ import {
   readConnectRequest,
   writeConnectResponse,
 } from '../../protocol/client-codec.ts';
-import { FrameReader } from '../../protocol/framing.ts';
+import type { FrameReader } from '../../protocol/framing.ts';
 import type { ACL, Id } from '../../protocol/generated/data.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Permission } from '../../protocol/permission.ts';
@@ -20,10 +20,15 @@ import type { ConnectionContext } from './connection-host.ts';
 import { ConnectionStats } from './connection-stats.ts';
 import { PauseReason } from './pause-reason.ts';
 import { ReplyOutput } from './reply-output.ts';
+import { type InputOwner, RequestInput } from './request-input.ts';
 
 /** Reasons that leave a request or a handshake of the client waiting. */
 const WAITING_REASONS =
-  PauseReason.SESSION | PauseReason.OUTSTANDING | PauseReason.THROTTLED | PauseReason.HELD;
+  PauseReason.SESSION |
+  PauseReason.OUTSTANDING |
+  PauseReason.THROTTLED |
+  PauseReason.HELD |
+  PauseReason.SHARE;
 
 const CLOSE_SESSION = OPERATIONS.get(OpCode.closeSession)?.shortName;
 
@@ -36,15 +41,15 @@ type State = 'new' | 'connecting' | 'open' | 'closed';
  * Connection of one client. It receives frames, and sends replies and watch events. The socket
  * belongs to the transport.
  */
-export class ClientConnection implements TransportHandler, Watcher, SessionConnection, Expiring {
+export class ClientConnection
+  implements TransportHandler, InputOwner, Watcher, SessionConnection, Expiring
+{
   readonly transport: Transport;
   readonly stats: ConnectionStats;
   readonly #context: ConnectionContext;
-  readonly #frames: FrameReader;
+  readonly #input: RequestInput;
   readonly #output: ReplyOutput;
   #state: State = 'new';
-  #pausedFor = 0;
-  #processing = false;
   #unsentBytes = 0;
   /** Length of the longest frame that is not sent yet. */
   #longestUnsentBytes = 0;
@@ -102,7 +107,7 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
   constructor(transport: Transport, context: ConnectionContext, handshakeTimeoutMs: number) {
     this.transport = transport;
     this.#context = context;
-    this.#frames = new FrameReader(context.limits.maxFrameBytes);
+    this.#input = new RequestInput(this, context.clock, context.limits.maxFrameBytes);
     this.#output = new ReplyOutput(context.slabs);
     this.idleTimeoutMs = handshakeTimeoutMs;
     const { remoteAddress, tls } = transport;
@@ -137,13 +142,17 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
   }
 
   get isPaused(): boolean {
-    return this.#pausedFor !== 0;
+    return this.#input.isPaused;
+  }
+
+  get awaitsShare(): boolean {
+    return this.#input.awaitsShare;
   }
 
   /** As in SessionConnection; false if the client does not read its replies. */
   get hasWaitingRequests(): boolean {
-    if (this.#state === 'closed' || (this.#pausedFor & PauseReason.BACKLOG) !== 0) return false;
-    return !this.queue.isEmpty || (this.#pausedFor & WAITING_REASONS) !== 0;
+    if (this.#state === 'closed' || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
+    return !this.queue.isEmpty || this.#input.isPausedFor(WAITING_REASONS);
   }
 
   /** Size of the replies that were written and are not sent yet, in bytes. */
@@ -157,8 +166,7 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
     this.heardMs = this.receivedMs;
     this.#context.metrics.bytesReceivedCount.add(chunk.length);
     this.#context.host.touch(this);
-    this.#frames.push(chunk);
-    this.#processFrames();
+    this.#input.push(chunk);
   }
 
   onReads(reads: AnsweredReads): void {
@@ -170,6 +178,7 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
   }
 
   onClose(): void {
+    this.processRest();
     if (this.#state === 'closed') return;
     this.#context.metrics.connectionDropCount.add(1);
     this.endReason = 'closed by the client';
@@ -180,23 +189,17 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
     this.#closeState();
   }
 
-  /** Stops reading for `reason`, a bit of PauseReason. */
+  /** As in RequestInput, like the next two. */
   pauseFor(reason: number): void {
-    if (this.#pausedFor === 0) this.transport.pause();
-    this.#pausedFor |= reason;
+    this.#input.pauseFor(reason);
   }
 
-  /**
-   * Removes a reason. If it was the last, reading resumes, starting with the bytes that have
-   * already arrived.
-   */
   resumeFor(reason: number): void {
-    if ((this.#pausedFor & reason) === 0) return;
-    this.#pausedFor &= ~reason;
-    if (this.#pausedFor !== 0 || this.#state === 'closed') return;
-    this.heardMs = this.#context.clock.monotonicMs();
-    this.transport.resume();
-    this.#processFrames();
+    this.#input.resumeFor(reason);
+  }
+
+  processRest(): void {
+    this.#input.processRest();
   }
 
   /**
@@ -208,7 +211,8 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
     if (this.#state === 'new') return true;
     if (this.#state !== 'connecting' || this.session !== null) return false;
     this.#state = 'new';
-    this.#pausedFor = (this.#pausedFor & ~PauseReason.SESSION) | PauseReason.HELD;
+    this.pauseFor(PauseReason.HELD);
+    this.resumeFor(PauseReason.SESSION);
     return true;
   }
 
@@ -288,7 +292,7 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
   closeForSession(): void {
     // If a client does not read its replies, the server does not read its requests either, so its
     // session expires first.
-    if ((this.#pausedFor & PauseReason.BACKLOG) !== 0) {
+    if (this.#input.isPausedFor(PauseReason.BACKLOG)) {
       this.disconnectSlowReader();
       return;
     }
@@ -336,7 +340,7 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
     this.#longestUnsentBytes = Math.max(this.#longestUnsentBytes, frameBytes);
     // The next long reply can then use the same memory. Not while changes are applied: `flush` can
     // resume the connection, which processes requests.
-    if (this.#processing && this.#output.bytes >= LONG_OUTPUT_BYTES) this.flush();
+    if (this.#input.isProcessing && this.#output.bytes >= LONG_OUTPUT_BYTES) this.flush();
     if (this.unsentBytes <= limits.outputHighWaterBytes) return;
     this.pauseFor(PauseReason.BACKLOG);
     // Only bytes that the transport has not sent yet count. A single long reply is not a backlog.
@@ -344,44 +348,30 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
     if (this.#unsentBytes > limitBytes) this.disconnectSlowReader();
   }
 
-  #processFrames(): void {
-    if (this.#processing) return;
-    this.#processing = true;
-    try {
-      while (this.#pausedFor === 0 && this.#state !== 'closed') {
-        if (!this.#processFrame()) break;
-      }
-    } finally {
-      this.#processing = false;
-    }
-  }
-
-  /** Processes one frame. Returns false if there is none yet. */
-  #processFrame(): boolean {
+  processFrame(frames: FrameReader): boolean {
     const { host } = this.#context;
     if (this.#state === 'new' && this.#handshake !== null) {
       if (!this.#refuseWithoutService()) this.#connect(this.#handshake);
       return true;
     }
-    if (this.#state === 'new' && this.#answerFourLetterWord()) return false;
-    if (this.#frames.bufferedBytes >= 4 && !host.admit(this)) return false;
-    switch (this.#frames.next()) {
+    if (this.#state === 'new' && this.#answerFourLetterWord(frames)) return false;
+    if (frames.bufferedBytes >= 4 && !host.admit(this)) return false;
+    switch (frames.next()) {
       case 'more':
         return false;
       case 'invalid':
         this.refuse('length of a frame is negative or above jute.maxbuffer');
         return false;
       case 'frame':
-        this.#onFrame();
+        this.#onFrame(frames);
         return true;
     }
   }
 
-  #onFrame(): void {
+  #onFrame({ buffer, start, end }: FrameReader): void {
     const { host, stats, metrics } = this.#context;
     stats.packetsReceived += 1;
     this.stats.packetsReceived += 1;
-    const { buffer, start, end } = this.#frames;
     metrics.okapi.requestBytes.add(end - start);
     if (this.#state === 'open') {
       host.submit(this, buffer, start, end);
@@ -422,18 +412,18 @@ export class ClientConnection implements TransportHandler, Watcher, SessionConne
    * Replies to a four-letter word, which takes the place of the first frame's length. The server
    * also replies while it does not serve clients.
    */
-  #answerFourLetterWord(): boolean {
+  #answerFourLetterWord(frames: FrameReader): boolean {
     const { host, stats } = this.#context;
-    const code = this.#frames.peekInt();
+    const code = frames.peekInt();
     const argumentBytes = code === undefined ? undefined : host.fourLetterWordArgumentBytes(code);
     if (code === undefined || argumentBytes === undefined) return false;
-    if (this.#frames.bufferedBytes < 4 + argumentBytes) return true;
+    if (frames.bufferedBytes < 4 + argumentBytes) return true;
     // The reply can show the number of received packets and whether the connection is read, so both
     // are updated before the reply is created.
     stats.packetsReceived += 1;
     this.stats.packetsReceived += 1;
     this.pauseFor(PauseReason.CLOSING);
-    const answer = host.fourLetterWord(code, this.#frames.peek(4, argumentBytes));
+    const answer = host.fourLetterWord(code, frames.peek(4, argumentBytes));
     this.#output.writeRaw(Buffer.from(answer, 'utf8'));
     stats.packetsSent += 1;
     this.closeAfterReplies();

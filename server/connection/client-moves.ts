@@ -136,6 +136,8 @@ export class ClientMoves implements BalancedClients {
 
   /** Reads no more from a connection, and closes it when its received requests have replies. */
   dismiss(connection: ClientConnection): void {
+    connection.processRest();
+    if (!connection.isOpen) return;
     this.#moving.delete(connection);
     this.#dismissed.add(connection);
     connection.pauseFor(PauseReason.CLOSING);
@@ -148,7 +150,7 @@ export class ClientMoves implements BalancedClients {
    */
   onFlushed(connection: ClientConnection): void {
     if (!this.#moving.has(connection) && !this.#dismissed.has(connection)) return;
-    if (!connection.queue.isEmpty) return;
+    if (!connection.queue.isEmpty || connection.awaitsShare) return;
     connection.endReason = this.isStopping
       ? 'this server is stopping'
       : 'the client moves to another server';

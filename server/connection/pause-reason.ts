@@ -12,4 +12,6 @@ export const PauseReason = {
   THROTTLED: 16,
   /** The leader of the ensemble is about to change. */
   HELD: 32,
+  /** The client has had its share of this turn. */
+  SHARE: 64,
 } as const;

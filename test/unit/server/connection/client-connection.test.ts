@@ -305,9 +305,8 @@ test('a connection closes at the limit, with a log message and a metric, when a 
     events += 500;
   }
   assert.equal(slow.ended, 'reset');
-  // Each turn triggers 500 events of 1032 bytes. After 33 turns more than 16 MiB are unsent, which
-  // the next event detects.
-  assert.equal(events, 34 * 500);
+  // Each round triggers 500 events of 1032 bytes. During the 33rd, more than 16 MiB are unsent.
+  assert.equal(events, 33 * 500);
   assert.equal(good.ended, undefined);
   assert.equal(good.take().length, events);
   assert.equal(server.peer.metrics.slowReaderDisconnectCount.value, 1);

@@ -17,7 +17,7 @@ COPY client ./client
 COPY failover ./failover
 COPY cli ./cli
 RUN npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-scripts \
-  && find dist protocol/jute-ts/dist -type f ! -name '*.js' -delete
+  && find dist protocol/jute-ts/dist -type f ! -name '*.js' ! -name '*.cache' -delete
 
 FROM ${NODE_IMAGE}
 # Health checks of existing containers call nc. Users and groups of the images: 1000, and 1001:0.

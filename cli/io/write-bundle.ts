@@ -5,8 +5,10 @@
  * Their folder is as deep as `dist/cli/io`, and has the entry files of threads and processes, so
  * that `new URL(..., import.meta.url)` finds the same as in a module.
  */
-import { rm } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import type { InputOptions, OutputOptions } from 'rolldown';
+import { writeCodeCache } from './code-cache.ts';
+import { moduleToScript } from './module-to-script.ts';
 
 const FOLDER = 'dist/cli/bundle';
 
@@ -32,12 +34,13 @@ if (rolldown === null) {
   await rm(FOLDER, { recursive: true, force: true });
   await rolldown.build([
     // One file for the server: it loads fastest, and the server misses nothing if the package is
-    // replaced while it runs.
+    // replaced while it runs. It is a script, because Node.js 20 has no code cache for modules.
     {
       ...input,
-      input: 'cli/io/run-server.ts',
+      input: { 'server-script': 'cli/io/run-server.ts' },
       output: { ...output, codeSplitting: false },
     },
+    { ...input, input: { 'run-server': 'cli/io/load-server.ts' }, output },
     // Each other command loads its own files.
     {
       ...input,
@@ -57,4 +60,7 @@ if (rolldown === null) {
       ],
     },
   ]);
+  const script = `${FOLDER}/server-script.js`;
+  await writeFile(script, moduleToScript(await readFile(script, 'utf8')));
+  writeCodeCache(script);
 }

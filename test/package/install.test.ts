@@ -9,6 +9,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { compileWithCache } from '../../cli/io/code-cache.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
@@ -106,6 +107,11 @@ describe('the packed package', () => {
       files.filter((file) => /\.map$|(^|\/)test\//.test(file) && !file.includes('node_modules/')),
       [],
     );
+  });
+
+  test('has a code cache of the server that V8 accepts', () => {
+    const file = path.join(project, 'node_modules/okapi/dist/cli/bundle/server-script.js');
+    assert.equal(compileWithCache(file).cachedDataRejected, false);
   });
 
   test('loads a few files of its own to start a server, and neither LMDB nor other packages', async () => {

@@ -1,0 +1,24 @@
+/** An import of a built-in module, as the bundler writes it: default binding, list, module. */
+const IMPORT = /^import (?:([\w$]+),? )?(?:(\{.*\}) )?from ("node:[\w/]+");$/gm;
+const EXPORT = /^export (\{.*\});\s*$/m;
+
+/**
+ * Converts a bundled module into a script whose value is a function `(require, importMeta)`, which
+ * returns the exports. Lines keep their numbers. Other forms of imports remain, so that the script
+ * cannot be compiled and the build fails.
+ *
+ * Imports become constants. The bundler's CommonJS would look up a property at each use, also for
+ * the assertions of each request.
+ */
+export function moduleToScript(module: string): string {
+  const body = module
+    .replace(IMPORT, (_line, name: string | undefined, list: string | undefined, from: string) =>
+      [name, list?.replaceAll(' as ', ': ')]
+        .filter((binding) => binding !== undefined)
+        .map((binding) => `const ${binding} = require(${from});`)
+        .join(' '),
+    )
+    .replace(EXPORT, 'return $1;')
+    .replaceAll('import.meta.', 'importMeta.');
+  return `(function (require, importMeta) { 'use strict'; ${body}\n})`;
+}

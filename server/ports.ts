@@ -8,6 +8,11 @@ import type { Database } from '../storage/database.ts';
 export interface Clock extends TurnClock {
   /** Milliseconds since 1970, as in the headers of transactions. */
   wallMs(): number;
+  /**
+   * Calls `run` when the server has received what clients have sent until now. Absent if this is so
+   * at the end of each turn.
+   */
+  afterInput?(run: () => void): void;
 }
 
 /** What TLS says about a client. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
-import { DeadlineTimer } from '../../lib/deadline-timer.ts';
+import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import { readInt32 } from '../../lib/int32.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
@@ -25,6 +25,7 @@ import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
 import { OPERATIONS } from '../request/table.ts';
 import type { Service } from '../role/service.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
+import { silenceTimer } from '../session/silence-timer.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { ClientMoves } from './client-moves.ts';
@@ -83,11 +84,11 @@ export class ClientService implements ConnectionHost {
     const { clock, config } = parts;
     this.#held = new HeldClients(clock, config.minSessionTimeoutMs, () => this.pause());
     this.#idle = new ExpiryQueue(parts.config.sessionlessCnxnTimeoutMs, parts.clock.monotonicMs());
-    this.#idleTimer = new DeadlineTimer(
+    this.#idleTimer = silenceTimer(
       parts.clock,
       () => this.#idle.deadlineMs,
-      (nowMs) => {
-        for (const connection of this.#idle.poll(nowMs)) this.#closeIdle(connection);
+      (heardUntilMs) => {
+        for (const connection of this.#idle.poll(heardUntilMs)) this.#closeIdle(connection);
       },
     );
   }

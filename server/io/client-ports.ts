@@ -90,6 +90,11 @@ export class ClientPorts {
     return (await this.#plain?.move(address)) ?? null;
   }
 
+  /** As in ClientListener. */
+  async whenRead(): Promise<void> {
+    await Promise.all([this.#plain?.whenRead(), this.#secure?.whenRead()]);
+  }
+
   /** Stops accepting connections. */
   close(): void {
     this.#endWatch();

@@ -54,4 +54,8 @@ export class MovableListener implements ClientListener {
   async end(): Promise<void> {
     await Promise.all([this.#current, ...this.#former].map((listener) => listener.end()));
   }
+
+  async whenRead(): Promise<void> {
+    await Promise.all([this.#current, ...this.#former].map((listener) => listener.whenRead()));
+  }
 }

@@ -19,6 +19,8 @@ export interface ClientListener {
   listen(): Promise<number>;
   /** Uses other keys and certificates for new connections. */
   updateTls(context: TlsContext): void;
+  /** Resolves when the server has received what the clients have sent until now. */
+  whenRead(): Promise<void>;
   /** Stops accepting connections. */
   close(): void;
   /** Resolves when the last replies were sent, as far as the clients have received them. */
@@ -46,12 +48,13 @@ export function openClientListener(
   if (config.socketThreads > 0) return new ThreadedListener(config.socketThreads, options, parts);
   const listener = new SocketListener(options, log, {
     ...parts,
-    onAccepted: () => turns.bursts.onAccepted(),
+    onAccepted: () => turns.inputs.onAccepted(),
     onSocket: (socket) => serveSocket(socket, turns, accept, onHttp),
   });
   return {
     listen: () => listener.listen(),
     updateTls: (context) => listener.updateTls(context),
+    whenRead: () => new Promise((resolve) => turns.inputs.afterInput(resolve)),
     close: () => listener.close(),
     end: () => Promise.resolve(),
   };

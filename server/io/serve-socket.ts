@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Transport, TransportHandler } from '../ports.ts';
 import { ClientEvents } from './client-events.ts';
-import { receiveInput } from './socket-input.ts';
+import { SocketInput } from './socket-input.ts';
 import type { SocketTurns } from './socket-turns.ts';
 import { TcpTransport } from './tcp-transport.ts';
 
@@ -25,7 +25,7 @@ export function serveSocket(
   const handler = accept(transport);
   if (handler === undefined) return;
   const handOver = (firstBytes: Buffer): void => {
-    endInput();
+    input.end();
     socket.off('end', onEnd);
     socket.off('close', onClose);
     onHttp?.(socket, firstBytes);
@@ -39,7 +39,7 @@ export function serveSocket(
     transport.onClose();
     events.onClose();
   };
-  const endInput = receiveInput(socket, turns, onData);
+  const input = new SocketInput(socket, turns, onData);
   socket.on('end', onEnd);
   socket.on('close', onClose);
 }

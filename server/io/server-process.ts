@@ -12,7 +12,7 @@ import type { Config } from '../config/config-type.ts';
 import { createPeer } from '../create-peer.ts';
 import { LoadingServer } from '../loading-server.ts';
 import { ServerMetrics } from '../metrics/server-metrics.ts';
-import type { Transport, TransportHandler } from '../ports.ts';
+import type { Clock, Transport, TransportHandler } from '../ports.ts';
 import type { StateListener } from '../server-state.ts';
 import { StartError } from '../startup/start-error.ts';
 import { openAudit } from './audit-output.ts';
@@ -23,7 +23,7 @@ import { NodeProcessMetrics } from './node-process-metrics.ts';
 import { openPeerNetwork } from './open-peer-network.ts';
 import { ProcessMemory } from './process-memory.ts';
 import { startHttp } from './start-http.ts';
-import { SystemClock } from './system-clock.ts';
+import { ServingClock } from './system-clock.ts';
 import { ProcessFacts } from './system-facts.ts';
 import { ThreadReaders } from './threads/thread-readers.ts';
 
@@ -71,7 +71,7 @@ export async function startServer(
   onState: StateListener = () => {},
 ): Promise<RunningServer> {
   const { log, output } = serverLog;
-  const clock = new SystemClock();
+  const clock: Clock = new ServingClock(() => ports.whenRead());
   // Log for what clients can cause.
   const clientLog = new LimitedLog(log, clock);
   const disk = new FileDisk();

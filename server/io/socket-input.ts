@@ -1,44 +1,90 @@
 import type { Socket } from 'node:net';
 import type { SocketTurns } from './socket-turns.ts';
 
+/** Received bytes; null for the end of the input. */
+type Chunk = Buffer | null;
+
 /**
- * Passes everything that a socket receives to `onData`. Returns a function that ends this.
+ * Passes everything that a socket receives to `onData`, when the thread's InputQueue admits it.
  *
  * Node.js puts received bytes into a stream with `push`, which then emits them as an event. That
  * takes longer than the server needs for a read, so the bytes are taken before, unless the socket
  * is paused or has bytes from such a time. If a version of Node.js does not call `push`, the event
  * passes them all the same.
- *
- * The end of the input is given to `closer`, because the system reports those of thousands of
- * sockets without a pause.
  */
-export function receiveInput(
-  socket: Socket,
-  { bursts, closer }: SocketTurns,
-  onData: (chunk: Buffer) => void,
-): () => void {
-  const push = socket.push.bind(socket);
-  socket.push = (chunk: Buffer | null): boolean => {
-    if (bursts.defers(socket, chunk)) return chunk !== null;
-    if (chunk === null) {
-      closer.add(() => {
-        if (socket.destroyed) return;
-        push(null);
-        // As Node.js does it after `push`: without a read, the stream does not notice its end.
-        socket.read(0);
-      });
+export class SocketInput {
+  readonly #socket: Socket;
+  readonly #turns: SocketTurns;
+  readonly #onData: (chunk: Buffer) => void;
+  /** The stream's own `push`. */
+  readonly #push: Socket['push'];
+  /** Input that waits in the queue; null if there is none. */
+  #waiting: Chunk[] | null = null;
+
+  constructor(socket: Socket, turns: SocketTurns, onData: (chunk: Buffer) => void) {
+    this.#socket = socket;
+    this.#turns = turns;
+    this.#onData = onData;
+    this.#push = socket.push;
+    socket.push = (chunk: Chunk): boolean => this.#receive(chunk);
+    socket.on('data', onData);
+    // What a client has sent before its connection failed still counts. A `close` event follows.
+    socket.on('error', this.#passWaiting);
+  }
+
+  /** Leaves further input in the stream of the socket. */
+  end(): void {
+    const socket = this.#socket;
+    socket.off('data', this.#onData);
+    socket.off('error', this.#passWaiting);
+    socket.push = this.#push;
+  }
+
+  /** Returns whether Node.js may continue to read. */
+  #receive(chunk: Chunk): boolean {
+    if (this.#waiting !== null) {
+      // Further bytes stay with the system, which limits them.
+      this.#waiting.push(chunk);
       return false;
     }
-    if (socket.isPaused() || socket.readableLength > 0) return push(chunk);
-    onData(chunk);
+    if (chunk === null || !this.#isFlowing) return this.#toStream(chunk);
+    const { inputs } = this.#turns;
+    if (inputs.admit()) {
+      this.#onData(chunk);
+    } else {
+      this.#waiting = [chunk];
+      inputs.add(this.#passWaiting);
+    }
     return true;
+  }
+
+  get #isFlowing(): boolean {
+    return !this.#socket.isPaused() && this.#socket.readableLength === 0;
+  }
+
+  readonly #passWaiting = (): void => {
+    const waiting = this.#waiting;
+    const socket = this.#socket;
+    this.#waiting = null;
+    if (waiting === null || (socket.destroyed && socket.errored === null)) return;
+    for (const [i, chunk] of waiting.entries()) {
+      // Node.js has stopped reading at the second chunk. The stream starts it again.
+      const skipsStream = i === 0 || socket.destroyed;
+      if (skipsStream && chunk !== null && this.#isFlowing) this.#onData(chunk);
+      else this.#toStream(chunk);
+    }
   };
-  socket.on('data', onData);
-  // A `close` event follows, after which the input would be too late.
-  socket.on('error', bursts.release);
-  return () => {
-    socket.off('data', onData);
-    socket.off('error', bursts.release);
-    socket.push = push;
-  };
+
+  #toStream(chunk: Chunk): boolean {
+    const socket = this.#socket;
+    if (chunk !== null) return this.#push.call(socket, chunk);
+    // The system reports the ends of thousands of sockets without a pause.
+    this.#turns.closer.add(() => {
+      if (socket.destroyed) return;
+      this.#push.call(socket, null);
+      // As Node.js does it after `push`: without a read, the stream does not notice its end.
+      socket.read(0);
+    });
+    return false;
+  }
 }

@@ -1,10 +1,10 @@
-import { AcceptBursts } from './accept-bursts.ts';
+import { InputQueue } from './input-queue.ts';
 import { SocketCloser } from './socket-closer.ts';
 import { SystemClock } from './system-clock.ts';
 
 /** Divides the turns of one thread among clients that connect, send and leave, on all its ports. */
-export type SocketTurns = { readonly bursts: AcceptBursts; readonly closer: SocketCloser };
+export type SocketTurns = { readonly inputs: InputQueue; readonly closer: SocketCloser };
 
 export function createSocketTurns(): SocketTurns {
-  return { bursts: new AcceptBursts(new SystemClock()), closer: new SocketCloser() };
+  return { inputs: new InputQueue(new SystemClock()), closer: new SocketCloser() };
 }

@@ -25,3 +25,18 @@ export class SystemClock implements Clock {
     setImmediate(run);
   }
 }
+
+/** The clock of a server with clients. */
+export class ServingClock extends SystemClock {
+  readonly #whenRead: () => Promise<void>;
+
+  /** @param whenRead as in ClientListener, for all ports */
+  constructor(whenRead: () => Promise<void>) {
+    super();
+    this.#whenRead = whenRead;
+  }
+
+  afterInput(run: () => void): void {
+    void this.#whenRead().then(run);
+  }
+}

@@ -1,5 +1,5 @@
 import { type Int64, JuteWriter } from 'jute-ts';
-import { DeadlineTimer } from '../../lib/deadline-timer.ts';
+import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { writeCreateSessionTxn } from '../../protocol/generated/txn.ts';
@@ -17,6 +17,7 @@ import {
   type SessionTracker,
 } from './session-tracker.ts';
 import { attach, openSession, refuseSession, type Sessions } from './sessions.ts';
+import { silenceTimer } from './silence-timer.ts';
 
 export type LeaderSessionsParts = HandshakeParts & {
   readonly tracker: SessionTracker;
@@ -43,11 +44,11 @@ export class LeaderSessions implements Sessions {
   constructor(parts: LeaderSessionsParts) {
     this.#parts = parts;
     const { clock, tracker } = parts;
-    this.#timer = new DeadlineTimer(
+    this.#timer = silenceTimer(
       clock,
       () => tracker.deadlineMs,
-      () => {
-        if (!this.#wasPaused()) this.#expire();
+      (heardUntilMs) => {
+        if (!this.#wasPaused()) this.#close(tracker.takeExpired(heardUntilMs));
       },
     );
   }
@@ -309,11 +310,6 @@ export class LeaderSessions implements Sessions {
     if (learnerTickMs === null || lateMs <= learnerTickMs) return false;
     tracker.wasPaused(lateMs + learnerTickMs);
     return true;
-  }
-
-  #expire(): void {
-    const { tracker, clock } = this.#parts;
-    this.#close(tracker.takeExpired(clock.monotonicMs()));
   }
 
   /**

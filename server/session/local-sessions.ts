@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { DeadlineTimer } from '../../lib/deadline-timer.ts';
+import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import type { Log } from '../../storage/ports.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
@@ -14,6 +14,7 @@ import {
   SessionTracker,
 } from './session-tracker.ts';
 import { attach } from './sessions.ts';
+import { silenceTimer } from './silence-timer.ts';
 
 export type LocalSessionsParts = {
   readonly tickTimeMs: number;
@@ -37,10 +38,10 @@ export class LocalSessions {
     this.#parts = parts;
     const { tickTimeMs, ids, clock } = parts;
     this.#tracker = new SessionTracker({ tickTimeMs, ids, nowMs: clock.monotonicMs() });
-    this.#timer = new DeadlineTimer(
+    this.#timer = silenceTimer(
       clock,
       () => this.#tracker.deadlineMs,
-      () => this.#expire(),
+      (heardUntilMs) => this.#expire(heardUntilMs),
     );
   }
 
@@ -104,9 +105,9 @@ export class LocalSessions {
     connection.sessionOpened(session, sessionPassword(session.id));
   }
 
-  #expire(): void {
-    const { clock, metrics, log } = this.#parts;
-    for (const session of this.#tracker.takeExpired(clock.monotonicMs())) {
+  #expire(heardUntilMs: number): void {
+    const { metrics, log } = this.#parts;
+    for (const session of this.#tracker.takeExpired(heardUntilMs)) {
       metrics.staleSessionsExpired.add(1);
       log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'local session expired');
       this.#tracker.remove(session);

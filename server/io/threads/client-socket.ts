@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { receiveInput } from '../socket-input.ts';
+import { SocketInput } from '../socket-input.ts';
 import type { SocketTurns } from '../socket-turns.ts';
 import { TcpTransport } from '../tcp-transport.ts';
 import { ClientReads } from './client-reads.ts';
@@ -40,7 +40,7 @@ export class ClientSocket {
     this.#link = link;
     this.#reads = new ClientReads(id, this.#transport, reads);
     link.send(id, RecordKind.OPENED, encodePeer(this.#transport));
-    receiveInput(socket, turns, (chunk) => this.#onData(chunk));
+    new SocketInput(socket, turns, (chunk) => this.#onData(chunk));
     socket.on('end', () => link.send(id, RecordKind.ENDED));
     socket.on('close', () => {
       this.#transport.onClose();

@@ -2,6 +2,8 @@
 export const RecordKind = {
   /** Both directions: bytes of the client, or for it. */
   DATA: 1,
+  /** Both directions: a socket thread returns it after what clients have sent until it arrives. */
+  MARK: 15,
 
   // From a socket thread.
   /** A client has connected: see `encodePeer`. */

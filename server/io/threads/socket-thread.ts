@@ -46,7 +46,7 @@ class SocketThread {
       error: (fields: object, message: string) => this.#tell({ kind: 'problem', fields, message }),
     };
     this.#listener = new SocketListener(listener, log, {
-      onAccepted: () => this.#turns.bursts.onAccepted(),
+      onAccepted: () => this.#turns.inputs.onAccepted(),
       onSocket: (socket) => this.#onSocket(socket),
       onHandshakeFailed: (client, reason) =>
         this.#tell({ kind: 'handshakeFailed', client, reason }),
@@ -87,9 +87,15 @@ class SocketThread {
     this.#sockets.set(id, client);
   }
 
+  #returnMark(): void {
+    this.#reads.report();
+    this.#link.send(0, RecordKind.MARK);
+  }
+
   #onRecord(id: number, kind: number, bytes: Buffer): void {
     if (kind === RecordKind.STOP_LISTENING) this.#listener.close();
     else if (kind === RecordKind.FINISH) this.#tell({ kind: 'finished' });
+    else if (kind === RecordKind.MARK) this.#turns.inputs.afterInput(() => this.#returnMark());
     // A socket can be closed before the main thread has learned of it.
     else this.#sockets.get(id)?.receive(kind, bytes);
   }

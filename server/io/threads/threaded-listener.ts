@@ -56,6 +56,11 @@ export class ThreadedListener {
     return port;
   }
 
+  /** As in ClientListener. */
+  async whenRead(): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.whenRead()));
+  }
+
   /** Stops accepting connections. */
   close(): void {
     for (const thread of this.#threads) thread.stopListening();
@@ -93,6 +98,10 @@ class ThreadHandle implements ReaderThread {
   readonly #link: ThreadLink;
   readonly #connections = new Map<number, ThreadConnection>();
   readonly #removeReader: () => void;
+  /** Functions to call when a MARK returns, the oldest first. */
+  readonly #marks: (() => void)[] = [];
+  /** Whether the thread has ended because it cannot listen. */
+  #hasFailed = false;
   #onFinished: () => void = () => {};
 
   constructor(listener: SocketListenerOptions, parts: ClientListenerParts) {
@@ -127,6 +136,8 @@ class ThreadHandle implements ReaderThread {
           parts.onHandshakeFailed(message.client, message.reason);
         else if (message.kind === 'problem') parts.log.error(message.fields, message.message);
         else {
+          this.#hasFailed = true;
+          for (const resolve of this.#marks.splice(0)) resolve();
           this.#removeReader();
           void this.#worker.terminate();
           reject(Object.assign(new Error(message.message), message.system));
@@ -144,11 +155,18 @@ class ThreadHandle implements ReaderThread {
     this.#worker.postMessage(message);
   }
 
+  whenRead(): Promise<void> {
+    if (this.#hasFailed) return Promise.resolve();
+    this.#link.send(0, RecordKind.MARK);
+    return new Promise((resolve) => this.#marks.push(resolve));
+  }
+
   stopListening(): void {
     this.#link.send(0, RecordKind.STOP_LISTENING);
   }
 
   async end(): Promise<void> {
+    if (this.#hasFailed) return;
     await new Promise<void>((resolve) => {
       this.#onFinished = resolve;
       this.#link.send(0, RecordKind.FINISH);
@@ -158,6 +176,10 @@ class ThreadHandle implements ReaderThread {
   }
 
   #onRecord(id: number, kind: number, bytes: Buffer): void {
+    if (kind === RecordKind.MARK) {
+      this.#marks.shift()?.();
+      return;
+    }
     if (kind === RecordKind.OPENED) {
       this.#open(id, decodePeer(bytes));
       return;

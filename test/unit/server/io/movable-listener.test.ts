@@ -11,6 +11,7 @@ function recorded(): { readonly listener: MovableListener; readonly done: string
       if (port === 9) throw new Error('in use');
       return port;
     },
+    whenRead: async () => {},
     updateTls: () => {},
     close: () => done.push(`close ${port}`),
     end: async () => {

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import { test } from 'node:test';
-import { AcceptBursts } from '../../../../server/io/accept-bursts.ts';
+import { InputQueue } from '../../../../server/io/input-queue.ts';
 import type { SocketCloser } from '../../../../server/io/socket-closer.ts';
-import { receiveInput } from '../../../../server/io/socket-input.ts';
+import { SocketInput } from '../../../../server/io/socket-input.ts';
 import { createSocketTurns } from '../../../../server/io/socket-turns.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { Random } from '../../../support/random.ts';
@@ -13,13 +13,14 @@ import { Random } from '../../../support/random.ts';
 async function receive(
   writes: readonly Buffer[],
   prepare: (socket: Socket) => void,
+  turns = createSocketTurns(),
 ): Promise<{ text: string; eventCount: number }> {
   const random = new Random(11);
   const received: Buffer[] = [];
   let eventCount = 0;
   const server = createServer((socket) => {
     prepare(socket);
-    receiveInput(socket, createSocketTurns(), (chunk) => {
+    new SocketInput(socket, turns, (chunk) => {
       received.push(chunk);
       if (!random.chance(60)) return;
       socket.pause();
@@ -59,14 +60,33 @@ test('a socket passes its input also if Node.js does not call push', async () =>
   assert.equal(text, WRITES.join(''));
 });
 
+test('a socket passes its input in order when parts of it wait for several turns', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const random = new Random(seed);
+    const add = (run: () => void) => setImmediate(() => (random.chance(30) ? run() : add(run)));
+    const inputs = { admit: () => random.chance(50), add } as unknown as InputQueue;
+    const { text } = await receive(WRITES, () => {}, { ...createSocketTurns(), inputs });
+    assert.ok(text === WRITES.join(''), `seed ${seed}`);
+  }
+});
+
+test('a socket is not read when two of its chunks wait', () => {
+  const inputs = { admit: () => false, add: () => {} } as unknown as InputQueue;
+  const socket = new Socket();
+  new SocketInput(socket, { ...createSocketTurns(), inputs }, () => assert.fail('too early'));
+  assert.deepEqual([socket.push(Buffer.from('a')), socket.push(Buffer.from('b'))], [true, false]);
+});
+
 test('a socket passes input that waits for a burst before it closes with an error', async () => {
   const clock = new SimClock();
-  const bursts = new AcceptBursts(clock);
-  bursts.onAccepted();
+  const inputs = new InputQueue(clock);
+  inputs.onAccepted();
   clock.endTurn();
   const socket = new Socket();
   const events: string[] = [];
-  receiveInput(socket, { ...createSocketTurns(), bursts }, (chunk) => events.push(String(chunk)));
+  new SocketInput(socket, { ...createSocketTurns(), inputs }, (chunk) =>
+    events.push(String(chunk)),
+  );
   socket.push(Buffer.from('last request'));
   events.push('reset');
   socket.destroy(new Error('reset'));
@@ -77,8 +97,8 @@ test('a socket passes input that waits for a burst before it closes with an erro
 test('a socket ends its input when the closer allows it', async (t) => {
   const ends: (() => void)[] = [];
   const closer = { add: (run: () => void) => ends.push(run) } as unknown as SocketCloser;
-  const server = createServer((socket) =>
-    receiveInput(socket, { ...createSocketTurns(), closer }, () => {}),
+  const server = createServer(
+    (socket) => new SocketInput(socket, { ...createSocketTurns(), closer }, () => {}),
   );
   t.after(() => server.close());
   server.listen(0, '127.0.0.1');

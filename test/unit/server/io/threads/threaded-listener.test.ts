@@ -122,3 +122,14 @@ test('ThreadedListener rejects with the code of the error if the port is in use'
   const second = new ThreadedListener(1, { ...OPTIONS, port: await first.listen() }, parts);
   await assert.rejects(second.listen(), { code: 'EADDRINUSE' });
 });
+
+test('nobody waits for a thread that could not listen', async (t) => {
+  const parts = { ...PARTS, accept: () => undefined, onHttp: null };
+  const first = new ThreadedListener(1, OPTIONS, parts);
+  t.after(() => first.end());
+  const second = new ThreadedListener(1, { ...OPTIONS, port: await first.listen() }, parts);
+  const failed = assert.rejects(second.listen(), { code: 'EADDRINUSE' });
+  await Promise.all([failed, second.whenRead()]);
+  await second.whenRead();
+  await second.end();
+});

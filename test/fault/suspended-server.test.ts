@@ -1,0 +1,43 @@
+/** A server needs several turns to read what many clients have sent while it was suspended. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { RawConnection } from '../bench/at-size/raw-connection.ts';
+import { RequestEncoder } from '../bench/at-size/tree.ts';
+import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
+
+const CLIENTS = 900;
+const TIMEOUT_MS = 3000;
+const READ = new RequestEncoder().getData(1, '/zookeeper');
+
+for (const socketThreads of ['0', '1']) {
+  const title = `no session expires when its request waits for a suspended server with ${socketThreads} socket threads`;
+  test(title, { skip: skipWithoutOkapi() }, async (t) => {
+    const config = { tickTime: '500', maxSessionTimeout: `${TIMEOUT_MS}`, maxClientCnxns: '0' };
+    const server = await startOkapi({ config: { ...config, socketThreads } });
+    t.after(() => server.stop());
+    const clients: RawConnection[] = [];
+    const readAll = async () => {
+      const results = await Promise.allSettled(
+        clients.map((client) => Promise.race([client.request(READ), client.closed])),
+      );
+      return results.filter(({ status }) => status === 'fulfilled').length;
+    };
+    while (clients.length < CLIENTS) {
+      const more = Array.from({ length: 100 }, () => RawConnection.open(server.port));
+      clients.push(...(await Promise.all(more)));
+      await readAll();
+    }
+    process.kill(server.pid, 'SIGSTOP');
+    await delay(TIMEOUT_MS / 3);
+    const waiting = readAll();
+    await delay(TIMEOUT_MS);
+    process.kill(server.pid, 'SIGCONT');
+    assert.deepEqual([await waiting, await readAll()], [CLIENTS, CLIENTS]);
+    assert.doesNotMatch(server.log(), /session expired/);
+    // Silent clients still lose their sessions.
+    await Promise.allSettled(clients.map(({ closed }) => closed));
+    await server.stop();
+    assert.match(server.log(), /session expired/);
+  });
+}

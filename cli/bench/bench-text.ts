@@ -8,6 +8,9 @@ export const bench: CommandText = {
     'Measures throughput and latency of a server of Okapi or Apache ZooKeeper under load. In the ' +
     'name of a case, 16x32 means 16 connections with 32 requests outstanding on each. The ' +
     `cases are ${CASES.map(({ name }) => name).join(', ')}.\n\n` +
+    'Two more cases run only with --case. In greedy, one client has 1,000 writes outstanding, ' +
+    'while two others read and write. In crowd, sessions are opened and closed, while 3,000 ' +
+    'clients read and one writes.\n\n' +
     'With --rate, requests are due at fixed times, and latencies count from then, so that they ' +
     'include the time for which a slow server delays further requests. Without it, each reply ' +
     'causes the next request, which measures the highest throughput.\n\n' +
@@ -23,7 +26,7 @@ export const bench: CommandText = {
       name: 'case',
       value: 'names',
       isRepeatable: true,
-      describe: 'only these cases, as in get-1x1,create; default: all',
+      describe: 'only these cases, as in get-1x1,create; default: all but greedy and crowd',
     },
     {
       name: 'seconds',
@@ -51,7 +54,7 @@ export const bench: CommandText = {
     JSON_OPTION,
   ],
   examples: [
-    ['bench localhost:2181', 'all cases, in about a minute'],
+    ['bench localhost:2181', 'the usual cases, in about a minute'],
     ['bench localhost:2181 --case get,set --rate 5000', 'latencies at a given load'],
     ['bench localhost:2181 --against localhost:2182', 'compare two servers'],
     ['bench localhost:2181 --case bulk --znodes 1000000', 'load a million znodes'],

@@ -18,11 +18,15 @@ export type BenchCase = {
   | { readonly kind: 'requests'; readonly groups: readonly LoadGroup[] }
   /** Clients with a one-shot watch on the same znode, which one more client changes. */
   | { readonly kind: 'watches'; readonly watcherCount: number }
-  /** Sessions that are opened and closed. */
-  | { readonly kind: 'sessions'; readonly connectionCount: number }
+  /** Sessions that are opened and closed, while `groups` send requests. */
+  | {
+      readonly kind: 'sessions';
+      readonly connectionCount: number;
+      readonly groups: readonly LoadGroup[];
+    }
 );
 
-/** All cases, in the order in which they run. */
+/** The cases of a run without `--case`, in the order in which they run. */
 export const CASES: readonly BenchCase[] = [
   requests('get', 1, 1),
   requests('get', 64, 1),
@@ -51,6 +55,7 @@ export const CASES: readonly BenchCase[] = [
     summary: 'open and close sessions, 32 at a time',
     kind: 'sessions',
     connectionCount: 32,
+    groups: [],
   },
   {
     name: 'children',
@@ -63,6 +68,31 @@ export const CASES: readonly BenchCase[] = [
   },
 ];
 
+/** Cases that show how a saturated server treats further clients. They run only if named. */
+const FAIRNESS_CASES: readonly BenchCase[] = [
+  {
+    name: 'greedy',
+    summary: 'one client has 1,000 writes outstanding, while two others read and write',
+    kind: 'requests',
+    groups: [
+      { row: 'greedy', operation: 'set', connectionCount: 1, depth: 1000 },
+      { row: 'greedy: get', operation: 'get', connectionCount: 1, depth: 1 },
+      { row: 'greedy: set', operation: 'set', connectionCount: 1, depth: 1 },
+    ],
+  },
+  {
+    name: 'crowd',
+    summary: 'open and close sessions, while 3,000 clients read and one writes',
+    kind: 'sessions',
+    connectionCount: 32,
+    groups: [
+      { row: 'crowd: get', operation: 'get', connectionCount: 3000, depth: 4 },
+      { row: 'crowd: set', operation: 'set', connectionCount: 1, depth: 1 },
+    ],
+  },
+];
+const ALL_CASES: readonly BenchCase[] = [...CASES, ...FAIRNESS_CASES];
+
 function requests(operation: Operation, connectionCount: number, depth: number): BenchCase {
   const name = `${operation}-${connectionCount}x${depth}`;
   return {
@@ -74,32 +104,27 @@ function requests(operation: Operation, connectionCount: number, depth: number):
 }
 
 /**
- * Returns the cases with these names, in the order of `CASES`. The first part of a name selects all
+ * Returns the cases with these names, in their usual order. The first part of a name selects all
  * cases that begin with it, as in `get`.
  *
  * @throws InvocationError
  */
 export function selectCases(names: readonly string[]): readonly BenchCase[] {
   const groupOf = (name: string): string => name.split('-', 1)[0]!;
-  const known = new Set(CASES.flatMap(({ name }) => [name, groupOf(name)]));
+  const known = new Set(ALL_CASES.flatMap(({ name }) => [name, groupOf(name)]));
   for (const name of names) {
     if (known.has(name)) continue;
     const meant = nearestName(name, known);
     const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
-    const all = CASES.map((it) => it.name).join(', ');
+    const all = ALL_CASES.map((it) => it.name).join(', ');
     throw new InvocationError(`--case ${name}: there is no such case${hint} The cases are ${all}`);
   }
-  return CASES.filter(({ name }) => names.includes(name) || names.includes(groupOf(name)));
+  return ALL_CASES.filter(({ name }) => names.includes(name) || names.includes(groupOf(name)));
 }
 
-/** Returns the number of connections that a case opens at a time. */
-export function connectionCountOf(benchCase: BenchCase): number {
-  switch (benchCase.kind) {
-    case 'requests':
-      return benchCase.groups.reduce((sum, group) => sum + group.connectionCount, 0);
-    case 'watches':
-      return benchCase.watcherCount + 1;
-    case 'sessions':
-      return benchCase.connectionCount;
-  }
+/** Returns the names of the rows that a case has in the report. */
+export function rowsOf(benchCase: BenchCase): readonly string[] {
+  if (benchCase.kind === 'watches') return [benchCase.name];
+  const rows = benchCase.groups.map(({ row }) => row);
+  return benchCase.kind === 'sessions' ? [benchCase.name, ...rows] : rows;
 }

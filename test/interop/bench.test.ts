@@ -87,6 +87,16 @@ for (const kind of SERVERS) {
       await withClient(assertUnchanged);
     });
 
+    test('greedy and crowd have a row for each kind of client', async () => {
+      const { out, err, status } = await run([address, '--case', 'greedy,crowd', ...SHORT]);
+      assert.equal(status, 0, err);
+      assert.deepEqual(out.match(/^(greedy|crowd)(: \w+)?/gm), [
+        ...['greedy', 'greedy: get', 'greedy: set'],
+        ...['crowd', 'crowd: get', 'crowd: set'],
+      ]);
+      await withClient(assertUnchanged);
+    });
+
     test('--rate sends requests at fixed times, and --against compares two servers', async () => {
       const pids = ['--pid', `${server.pid}`, '--against-pid', `${server.pid}`];
       const { out, err, status } = await run([

@@ -5,7 +5,7 @@ import type { ServerAccess } from '../../io/server-access.ts';
 import type { MemberAnswer } from '../../status/member-answer.ts';
 import { ToolError, ToolExit, type ToolOutput } from '../../tool/tool-ports.ts';
 import { type BenchPlan, planText, windowOf } from '../bench-plan.ts';
-import type { BenchCase } from '../cases.ts';
+import { type BenchCase, rowsOf } from '../cases.ts';
 import type { Sample } from '../figures.ts';
 import { BenchTable, type ResultRow, remarksOf, rowJson } from '../report.ts';
 import { SkippedCaseError } from '../skipped-case-error.ts';
@@ -142,9 +142,7 @@ export class BenchRun {
         samples[i]!.push(measured);
       }
     }
-    const names =
-      benchCase.kind === 'requests' ? benchCase.groups.map(({ row }) => row) : [benchCase.name];
-    return names.map((name, row) => ({
+    return rowsOf(benchCase).map((name, row) => ({
       name,
       servers: this.#targets.map(({ server }, i) => ({
         address: server.address,
@@ -163,13 +161,19 @@ export class BenchRun {
       windowAt: (nowMs) => windowOf(benchCase, this.#plan, nowMs),
       signal: this.#signal,
     };
+    const sources = { root, znodeCount, dataBytes };
     switch (benchCase.kind) {
       case 'requests':
-        return runRequestLoad(benchCase.groups, { root, znodeCount, dataBytes }, context);
+        return runRequestLoad(benchCase.groups, sources, context);
       case 'watches':
         return [await runWatchLoad(benchCase.watcherCount, root, context)];
-      case 'sessions':
-        return [await runSessionLoad(benchCase.connectionCount, context)];
+      case 'sessions': {
+        const { groups, connectionCount } = benchCase;
+        if (groups.length === 0) return [await runSessionLoad(connectionCount, context)];
+        return runRequestLoad(groups, sources, { ...context, pid: null }, () =>
+          runSessionLoad(connectionCount, { ...context, pid: null, rate: null }),
+        );
+      }
     }
   }
 

@@ -14,39 +14,56 @@ import { measureUsage, type Usage } from './usage-meter.ts';
 /** Most bytes that are read at once; a long reply arrives in several parts. */
 const BUFFER_BYTES = 64 * 1024;
 
-/** Runs all groups of a case at the same time, and resolves with a sample of each. */
+/**
+ * Runs all groups of a case at the same time, and resolves with a sample of each.
+ *
+ * @param beside runs another load at the same time; its sample is the first
+ */
 export function runRequestLoad(
   groups: readonly LoadGroup[],
   sources: SourceOptions,
   context: LoadContext,
+  beside?: () => Promise<Sample>,
 ): Promise<readonly Sample[]> {
   const count = groups.reduce((sum, group) => sum + group.connectionCount, 0);
   return withConnections(context, { count, bufferBytes: BUFFER_BYTES }, async (connections) => {
-    const unused = [...connections];
-    const startMs = performance.now();
-    const running = groups.map((group, i) => {
-      const own = unused.splice(0, group.connectionCount);
-      // Only the first group has a pace; the others show what their clients notice of it.
-      const rate = i === 0 ? context.rate : null;
-      return new RunningGroup(group, own, {
-        source: createSource(group.operation, sources),
-        measurement: new Measurement(context.windowAt(startMs)),
-        startMs,
-        rate,
-      });
-    });
-    const window = context.windowAt(startMs);
-    const usage = await measureUsage(window, context.pid, () =>
-      drive(running, { signal: context.signal, limitMs: window.endMs + DRAIN_MS }),
-    );
-    const endMs = performance.now();
-    return running.map((group, i) => ({
-      ...group.finish(endMs),
-      ...usage,
-      // The server's time for all groups says little about the others.
-      serverCpuShare: i === 0 ? usage.serverCpuShare : null,
-    }));
+    const loads = [beside?.() ?? [], runGroups(groups, connections, sources, context)];
+    // If one load fails, the other must end before the next case begins.
+    await Promise.allSettled(loads);
+    return (await Promise.all(loads)).flat();
   });
+}
+
+async function runGroups(
+  groups: readonly LoadGroup[],
+  connections: readonly LoadConnection[],
+  sources: SourceOptions,
+  context: LoadContext,
+): Promise<readonly Sample[]> {
+  const unused = [...connections];
+  const startMs = performance.now();
+  const running = groups.map((group, i) => {
+    const own = unused.splice(0, group.connectionCount);
+    // Only the first group has a pace; the others show what their clients notice of it.
+    const rate = i === 0 ? context.rate : null;
+    return new RunningGroup(group, own, {
+      source: createSource(group.operation, sources),
+      measurement: new Measurement(context.windowAt(startMs)),
+      startMs,
+      rate,
+    });
+  });
+  const window = context.windowAt(startMs);
+  const usage = await measureUsage(window, context.pid, () =>
+    drive(running, { signal: context.signal, limitMs: window.endMs + DRAIN_MS }),
+  );
+  const endMs = performance.now();
+  return running.map((group, i) => ({
+    ...group.finish(endMs),
+    ...usage,
+    // The server's time for all groups says little about the others.
+    serverCpuShare: i === 0 ? usage.serverCpuShare : null,
+  }));
 }
 
 /** Sends requests until all groups are finished, or the server takes too long. */

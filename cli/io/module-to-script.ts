@@ -19,6 +19,11 @@ export function moduleToScript(module: string): string {
         .join(' '),
     )
     .replace(EXPORT, 'return $1;')
-    .replaceAll('import.meta.', 'importMeta.');
+    .replaceAll('import.meta.', 'importMeta.')
+    // With one such character, V8 would keep the whole source with two bytes for each.
+    .replace(
+      /[\u0080-\uffff]/g,
+      (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    );
   return `(function (require, importMeta) { 'use strict'; ${body}\n})`;
 }

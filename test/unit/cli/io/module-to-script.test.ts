@@ -21,3 +21,9 @@ export { receiver, values };
 test('a script cannot be compiled when its module imports another file', () => {
   assert.throws(() => runInThisContext(moduleToScript('import a from "./a.js";')), SyntaxError);
 });
+
+test('a script is ASCII, and has the texts and patterns of its module', () => {
+  const script = moduleToScript('const text = `µ’😀`.replace(/’/, "…");\nexport { text };');
+  assert.equal(Buffer.byteLength(script), script.length);
+  assert.deepEqual(runInThisContext(script)(), { text: 'µ…😀' });
+});

@@ -20,7 +20,7 @@ import { BenchEnsemble, type LeaderFault } from './failover/bench-ensemble.ts';
 import { firstWrite } from './failover/first-write.ts';
 
 /** Okapi's median by Apache's. */
-const TARGETS: Readonly<Record<LeaderFault, number>> = { kill: 0.5, freeze: 0.2 };
+const TARGETS: Readonly<Record<LeaderFault, number>> = { kill: 0.1, freeze: 0.2 };
 const SIGNALS: Readonly<Record<LeaderFault, string>> = { kill: 'SIGKILL', freeze: 'SIGSTOP' };
 
 const { values } = parseArgs({

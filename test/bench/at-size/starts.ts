@@ -14,7 +14,9 @@ import {
   snapshotFiles,
 } from './servers.ts';
 
-const TARGET = 0.5;
+/** Okapi's medians by Apache's. */
+const TARGET = 0.25;
+const MEMORY_TARGET = 0.35;
 /** After a start, until memory is looked at. */
 const SETTLE_MS = 3000;
 const SNAPSHOT_TIMEOUT_MS = 180_000;
@@ -92,7 +94,7 @@ export async function measureStarts(bench: Bench): Promise<string> {
   }
   return table(`Starts from a clean stop, ${bench.nodes} nodes`, COLUMNS, [
     row(samples, 'start', { what: 'start to first answered read', unit: 's', atMost: TARGET }),
-    row(samples, 'anon', { what: 'RssAnon after load', unit: 'MB', atMost: TARGET }),
+    row(samples, 'anon', { what: 'RssAnon after load', unit: 'MB', atMost: MEMORY_TARGET }),
     row(samples, 'file', { what: 'RssFile', unit: 'MB', atMost: null }),
     row(samples, 'total', { what: 'RSS', unit: 'MB', atMost: null }),
   ]);

@@ -13,6 +13,7 @@ import {
   int64ToHex,
 } from '../../protocol/int64.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
+import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
@@ -99,6 +100,8 @@ class Killing {
   readonly #writers: KillWriter[];
   #server: TestServer;
   #killedInRecovery = 0;
+  /** Whether the server was started without a snapshot, so that it writes one. */
+  #lacksSnapshot = false;
   /** Numbers of written checkpoints and snapshots, and of purged files. */
   readonly #done = { checkpoints: 0, snapshots: 0, purged: 0 };
   #unexpected: string[] = [];
@@ -136,6 +139,7 @@ class Killing {
     const config = this.#profile.config(round);
     await this.#each((writer) => writer.beginRound());
     const writing = this.#each((writer) => writer.write());
+    await this.#awaitDueSnapshot(round);
     await delay(this.#random.between(LOAD_MS.from, LOAD_MS.to));
     for (const writer of this.#writers) writer.stop();
     await this.#server.kill('SIGKILL');
@@ -144,6 +148,8 @@ class Killing {
     this.#noteLog();
     if (this.#profile.losesSnapshots && this.#random.chance(50)) await this.#removeSnapshots();
     if (!ON_APACHE && this.#random.chance(10)) await this.#killDuringRecovery(config);
+    const names = await readdir(path.join(this.#dataDir, 'version-2'));
+    this.#lacksSnapshot = !names.some((name) => name.startsWith('snapshot.'));
 
     this.#server = await startTarget({ dataDir: this.#dataDir, port: this.#port }, config);
     await this.#each((writer) => writer.client.whenConnected());
@@ -170,6 +176,16 @@ class Killing {
     deepEqual(this.#unexpected, []);
     if (ON_APACHE || !this.#profile.losesSnapshots) return;
     ok(checkpoints > ROUNDS && snapshots > ROUNDS / 5 && purged > ROUNDS, 'it was always at it');
+  }
+
+  /** Lets a snapshot complete if too few have. On a slow machine, most kills come before that. */
+  async #awaitDueSnapshot(round: number): Promise<void> {
+    if (ON_APACHE || !this.#profile.losesSnapshots) return;
+    if (!this.#lacksSnapshot || this.#done.snapshots > round / 5) return;
+    await until(
+      () => this.serverLog.includes('"msg":"wrote a snapshot"'),
+      () => 'the server has written no snapshot',
+    );
   }
 
   async #each(act: (writer: KillWriter) => Promise<unknown>): Promise<void> {

@@ -76,6 +76,8 @@ export async function runChecks(t: TestContext, program: Program): Promise<void>
     `${program.command} ended with ${result.exitCode ?? 'a signal'} after ${lines.length} checks\n` +
       `${result.stdout.slice(-4000)}\n${result.stderr.slice(-4000)}`,
   );
+  // The report names this file for the subtests. This failure makes it name the test's own, too.
+  assert.ok(!failed, `checks of ${program.command} have failed`);
 }
 
 /**

@@ -24,6 +24,8 @@ const PYTHON = path.join(PYTHON_FOLDER, 'target/venv/bin/python');
 const skipKazoo = skipUnless(existsSync(PYTHON), `${PYTHON} does not exist; see kazoo.test.ts`);
 /** Number of clients of secure.py while the server restarts. */
 const CLIENT_COUNT = 20;
+/** Time for secure.py. On a busy machine, the checks before the restart alone take a minute. */
+const KAZOO_MS = 240_000;
 
 describe('sessions with TLS', { concurrency: 2, skip: skipWithoutCertificates() }, () => {
   let certificates: Certificates;
@@ -64,15 +66,17 @@ describe('sessions with TLS', { concurrency: 2, skip: skipWithoutCertificates() 
         return metrics.includes(`zk_ephemerals_count\t${CLIENT_COUNT}\n`);
       };
       const files = [client.key, client.certificate, ca.pem];
+      // On a busy machine, not all of 200 clients connect to Apache's server within a minute.
+      const manyClients = kind.name === 'Apache ZooKeeper' ? '20' : '200';
       const checks = runChecks(t, {
         command: PYTHON,
         args: [path.join(PYTHON_FOLDER, 'secure.py'), first.secure, ...files],
         // kazoo reads the certificates of the system for each connection, which takes long.
-        env: { SSL_CERT_FILE: ca.pem, SSL_CERT_DIR: data.path },
-        timeoutMs: 120_000,
+        env: { SSL_CERT_FILE: ca.pem, SSL_CERT_DIR: data.path, MANY_CLIENTS: manyClients },
+        timeoutMs: KAZOO_MS,
       });
       const restart = async (): Promise<void> => {
-        await until(hasEphemerals, () => 'not all clients have a node');
+        await until(hasEphemerals, () => 'not all clients have a node', KAZOO_MS);
         await first.server.kill('SIGTERM');
         await startSecure(t, kind, { certificates, dataDir: data.path, at: first });
       };

@@ -301,8 +301,9 @@ export async function epochsOf(member: EnsembleMember): Promise<readonly string[
 export async function until(
   isSo: () => boolean | Promise<boolean>,
   why: () => string,
+  limitMs: number = PATIENCE_MS,
 ): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + limitMs;
   while (!(await isSo())) {
     if (performance.now() > deadline) throw new Error(why());
     await delay(PROBE_INTERVAL_MS);

@@ -7,6 +7,7 @@ ephemeral nodes, the caller must restart the server.
 """
 
 import logging
+import os
 import sys
 import threading
 
@@ -20,7 +21,7 @@ SESSION_SECONDS = 60
 PATIENCE = 60
 # kazoo sends a ping after more than this time, and would only then find replies that it has overlooked.
 REPLY_SECONDS = 15
-MANY = 200
+MANY = int(os.environ.get("MANY_CLIENTS", "200"))
 
 
 class Clients:

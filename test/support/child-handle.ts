@@ -18,7 +18,9 @@ export class ChildHandle {
     for (const stream of [child.stdout, child.stderr]) {
       stream?.setEncoding('utf8');
       stream?.on('data', (text: string) => {
-        this.#log = (this.#log + text).slice(-LOG_LIMIT_CHARS);
+        this.#log += text;
+        // Cutting copies the text, so it is not done for each line.
+        if (this.#log.length > 2 * LOG_LIMIT_CHARS) this.#log = this.log;
       });
     }
     const killNow = (): void => {
@@ -49,7 +51,7 @@ export class ChildHandle {
   }
 
   get log(): string {
-    return this.#log;
+    return this.#log.slice(-LOG_LIMIT_CHARS);
   }
 
   get ended(): boolean {

@@ -6,11 +6,12 @@
  * word: its summary lines close the output and its exit code is ours.
  */
 import { spawn } from 'node:child_process';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { availableParallelism, tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { ALL_SEEDS } from './support/seed-count.ts';
+import { environmentOf, filesOf, folderOf } from './runner/layer-files.ts';
+import { inRunFolder } from './runner/run-folder.ts';
 
 type Layer = {
   /** Test files that may run side by side. */
@@ -34,55 +35,20 @@ const LAYERS: Readonly<Record<string, Layer>> = {
   cost: { concurrency: 1, timeoutMs: 900_000 },
   package: { concurrency: 1, timeoutMs: 600_000 },
   differential: { concurrency: 1, timeoutMs: 900_000 },
-  // In CI it has what other layers leave of the processors.
   sim: { concurrency: 2, timeoutMs: 1_800_000 },
 };
 
 /** For a terminal; files and CI get the whole report. */
 const QUIET_REPORTER = new URL('./quiet-reporter.js', import.meta.url).href;
-const SLOW_SUFFIX = '.slow.test.js';
-/** Imported by random tests that have more seeds in the layer `slow`. */
-const SEED_COUNT_FILE = 'support/seed-count.js';
 
 /**
  * What the runner reports when there is nothing to run: an empty run must never look like a pass.
  */
 const EXIT_USAGE = 2;
 
-async function listTestFiles(layerFolder: string, filter: string): Promise<string[]> {
-  const entries = await readdir(layerFolder, { recursive: true, withFileTypes: true }).catch(
-    (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
-      throw error;
-    },
-  );
-  return entries
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.test.js'))
-    .map((entry) => path.join(entry.parentPath, entry.name))
-    .filter((file) => passes(path.relative(layerFolder, file), filter))
-    .sort();
-}
-
-function passes(file: string, filter: string): boolean {
-  return filter.startsWith('!') ? !file.includes(filter.slice(1)) : file.includes(filter);
-}
-
-async function filesOfLayer(layerName: string, all: readonly string[]): Promise<readonly string[]> {
-  if (layerName === 'unit') return all.filter((file) => !file.endsWith(SLOW_SUFFIX));
-  if (layerName !== 'slow') return all;
-  process.env[ALL_SEEDS] = '1';
-  const isSlow = await Promise.all(
-    all.map(
-      async (file) =>
-        file.endsWith(SLOW_SUFFIX) || (await readFile(file, 'utf8')).includes(SEED_COUNT_FILE),
-    ),
-  );
-  return all.filter((_file, i) => isSlow[i]);
-}
-
-function runNode(args: readonly string[]): Promise<number> {
+function runNode(args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, args, { stdio: 'inherit' });
+    const child = spawn(process.execPath, args, { stdio: 'inherit', env });
     child.on('error', reject);
     // A runner that was ended by a signal has no code; that is a failure like any other.
     child.on('exit', (code) => resolve(code ?? 1));
@@ -97,34 +63,26 @@ async function main(layerName: string | undefined, filter: string): Promise<numb
     );
     return EXIT_USAGE;
   }
-  const layerFolder = path.join(import.meta.dirname, layerName === 'slow' ? 'unit' : layerName);
-  const all = await listTestFiles(layerFolder, filter);
-  const files = await filesOfLayer(layerName, all);
+  const files = await filesOf(layerName, filter);
   if (files.length === 0) {
     const which = filter === '' ? '' : ` that pass the filter '${filter}'`;
     process.stderr.write(
-      `test/run: no test files${which} in ${layerFolder}; run \`npm run build\` first?\n`,
+      `test/run: no test files${which} in ${folderOf(layerName)}; run \`npm run build\` first?\n`,
     );
     return EXIT_USAGE;
   }
-  const folder = await mkdtemp(path.join(tmpdir(), 'okapi-run-'));
-  const temporary = path.join(folder, 'tmp');
-  await mkdir(temporary);
-  // Programs of other users may be started with files below it.
-  await chmod(folder, 0o755);
-  process.env['TMPDIR'] = temporary;
-  try {
-    return await runNode([
-      '--test',
-      `--test-reporter=${process.stdout.isTTY ? QUIET_REPORTER : 'spec'}`,
-      `--test-timeout=${layer.timeoutMs}`,
-      `--test-concurrency=${layer.concurrency}`,
-      ...(await groupFiles(files, layer.filesPerProcess ?? 1, folder)),
-    ]);
-  } finally {
-    // Also removes what tests have left, such as the data of a server that they have killed.
-    await rm(folder, { recursive: true, force: true });
-  }
+  return inRunFolder(async ({ folder, temporary }) =>
+    runNode(
+      [
+        '--test',
+        `--test-reporter=${process.stdout.isTTY ? QUIET_REPORTER : 'spec'}`,
+        `--test-timeout=${layer.timeoutMs}`,
+        `--test-concurrency=${layer.concurrency}`,
+        ...(await groupFiles(files, layer.filesPerProcess ?? 1, folder)),
+      ],
+      { ...process.env, ...environmentOf(layerName), TMPDIR: temporary },
+    ),
+  );
 }
 
 /**

@@ -1,0 +1,23 @@
+import { equal, match } from 'node:assert/strict';
+import { test } from 'node:test';
+import { summaryOf, withoutSummary } from '../../runner/summary.ts';
+
+const reportOf = (pass: number, fail: number): string =>
+  `✔ a test\nℹ a remark\nℹ tests ${pass + fail}\nℹ pass ${pass}\nℹ fail ${fail}\nℹ duration_ms 1.5\n`;
+
+test('summaryOf adds the counts of all files', () => {
+  const results = [
+    { hasPassed: true, report: reportOf(3, 0), durationMs: 1 },
+    { hasPassed: false, report: reportOf(4, 2), durationMs: 1 },
+  ];
+  match(summaryOf(results, 7), /^ℹ tests 9\nℹ suites 0\nℹ pass 7\nℹ fail 2\n.*ℹ duration_ms 7\n$/s);
+});
+
+test('summaryOf counts a failure when a file was killed before its summary', () => {
+  const summary = summaryOf([{ hasPassed: false, report: '✔ a test\n', durationMs: 1 }], 7);
+  match(summary, /^ℹ fail 1$/m);
+});
+
+test('withoutSummary keeps the tests and their remarks', () => {
+  equal(withoutSummary(reportOf(1, 0)), '✔ a test\nℹ a remark\n');
+});

@@ -5,10 +5,11 @@
  */
 
 /**
- * Number of UTF-16 units from which on the string functions of Node.js are faster than a loop
- * (measured on Node 20).
+ * Number of UTF-16 units from which on the string functions of Node.js are faster than a loop.
+ * Measured in a busy server on Node 20; a benchmark of these functions alone, which stay in the
+ * processor's caches, finds half of it.
  */
-export const NATIVE_UNITS: number = 24;
+export const NATIVE_UNITS: number = 48;
 
 /**
  * Matches a surrogate, paired or not, which Java's writer encodes differently from UTF-8. Costs

@@ -73,7 +73,7 @@ describe('JuteWriter', () => {
     ['a short string that is not ASCII', 7, (w) => w.writeString('abä')],
     ['a long string', 103, (w) => w.writeString('x'.repeat(100))],
     ['a long string that is not ASCII', 104, (w) => w.writeString(`${'ä'.repeat(50)}x`)],
-    ['a long string of surrogates', 123, (w) => w.writeString('😀'.repeat(20))],
+    ['a long string of surrogates', 183, (w) => w.writeString('😀'.repeat(30))],
     ['a buffer', 5, (w) => w.writeBuffer(Uint8Array.of(1, 2))],
     ['bytes', 1, (w) => w.writeBytes(Uint8Array.of(1, 2))],
   ];

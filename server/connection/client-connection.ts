@@ -165,7 +165,7 @@ export class ClientConnection
     this.receivedMs = this.#context.clock.monotonicMs();
     this.heardMs = this.receivedMs;
     this.#context.metrics.bytesReceivedCount.add(chunk.length);
-    this.#context.host.touch(this);
+    this.#context.host.touch(this, this.receivedMs);
     this.#input.push(chunk);
   }
 
@@ -173,7 +173,7 @@ export class ClientConnection
     if (this.#state !== 'open') return;
     this.receivedMs = this.#context.clock.monotonicMs();
     this.heardMs = this.receivedMs;
-    this.#context.host.touch(this);
+    this.#context.host.touch(this, this.receivedMs);
     this.#context.host.readsAnswered(this, reads);
   }
 

@@ -261,8 +261,7 @@ export class ClientService implements ConnectionHost {
     else connection.refuse(refusal);
   }
 
-  touch(connection: ClientConnection): void {
-    const nowMs = this.#parts.clock.monotonicMs();
+  touch(connection: ClientConnection, nowMs: number = this.#parts.clock.monotonicMs()): void {
     this.#idle.touch(connection, nowMs, connection.idleTimeoutMs);
     this.#flushIfLate(nowMs);
   }

@@ -45,8 +45,12 @@ export interface ConnectionHost {
   readsAnswered(connection: ClientConnection, reads: AnsweredReads): void;
   /** Called after output was written. The host calls `flush` at the end of the turn. */
   flushLater(connection: ClientConnection): void;
-  /** Called when bytes were received or sent, which shows that the connection is alive. */
-  touch(connection: ClientConnection): void;
+  /**
+   * Called when bytes were received or sent, which shows that the connection is alive.
+   *
+   * @param nowMs monotonic time, if the caller has just read it
+   */
+  touch(connection: ClientConnection, nowMs?: number): void;
   /** Called when the client has opened or resumed its session. */
   sessionOpened(connection: ClientConnection, isNew: boolean): void;
   /** Called once, when the connection is closed. */

@@ -6,10 +6,10 @@
  * `1.2.3.4`. IPv6 addresses are written in eight groups, without leading zeros and without a zone.
  */
 export function toHostAddress(address: string): string {
+  if (!address.includes(':')) return address;
   const [bare = ''] = address.split('%', 1);
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(bare)?.[1];
   if (mapped !== undefined) return mapped;
-  if (!bare.includes(':')) return bare;
   const [head = '', tail] = bare.split('::');
   const before = head === '' ? [] : head.split(':');
   const after = tail === undefined || tail === '' ? [] : tail.split(':');

@@ -13,6 +13,9 @@ export class SlabPool {
   /** Buffer for a reply that is longer than a slab. One suffices if each is sent at once. */
   #long: Buffer = EMPTY;
   #isLongFree = true;
+  /** The last result of `viewOf` until it is released, and its buffer. */
+  #view: Buffer = EMPTY;
+  #viewed: Buffer = EMPTY;
 
   constructor(options: { readonly slabBytes: number; readonly maxFree: number }) {
     this.slabBytes = options.slabBytes;
@@ -36,9 +39,32 @@ export class SlabPool {
    * collector frees it.
    */
   give(slab: Buffer): void {
-    if (slab.buffer === this.#long.buffer) this.#isLongFree = true;
-    else if (slab.length === this.slabBytes && this.#free.length < this.#maxFree)
-      this.#free.push(slab);
+    if (slab.length === this.slabBytes) {
+      if (this.#free.length < this.#maxFree) this.#free.push(slab);
+    } else if (slab.buffer === this.#long.buffer) {
+      this.#isLongFree = true;
+    }
+  }
+
+  /** Returns the first bytes of a buffer, for `release`. */
+  viewOf(buffer: Buffer, bytes: number): Buffer {
+    this.#viewed = buffer;
+    this.#view = buffer.subarray(0, bytes);
+    return this.#view;
+  }
+
+  /**
+   * Returns the buffer of a view to the pool. Nearly always it is the last view, because the system
+   * accepts the bytes at once. Finding the buffer of another one takes several calls into V8.
+   */
+  release(view: Buffer): void {
+    if (view === this.#view) {
+      this.give(this.#viewed);
+      this.#view = EMPTY;
+      this.#viewed = EMPTY;
+    } else if (view.buffer.byteLength >= this.slabBytes) {
+      this.give(Buffer.from(view.buffer));
+    }
   }
 }
 
@@ -140,16 +166,14 @@ export class ReplyOutput {
       this.#shared = null;
       return frame;
     }
-    const bytes = this.#writer.buffer.subarray(0, this.#writer.offset);
+    const bytes = this.#pool.viewOf(this.#writer.buffer, this.#writer.offset);
     this.#writer.reset(EMPTY);
     return bytes;
   }
 
   /** Returns the buffer of `take` to the pool, once the bytes are sent. */
   release(bytes: Buffer): void {
-    if (bytes.buffer.byteLength >= this.#pool.slabBytes) {
-      this.#pool.give(Buffer.from(bytes.buffer));
-    }
+    this.#pool.release(bytes);
   }
 
   #copyShared(frame: Buffer): void {

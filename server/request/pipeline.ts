@@ -241,7 +241,7 @@ export class RequestPipeline {
         this.#answerRead(connection, operation, xid, buffer, start, end, origin.ids);
       }
       const nowMs = this.#parts.clock.monotonicMs();
-      this.#answeredQueued(connection, request, null, nowMs);
+      this.#answeredQueued(connection, request, operation, null, nowMs);
       if (request.type === OpCode.closeSession) {
         this.#parts.sessionEvents.onSessionClosed(request.origin.sessionId);
       }
@@ -313,7 +313,7 @@ export class RequestPipeline {
     const err = txn.type === OpCode.multi ? ErrorCode.OK : result.err;
     if (err === ErrorCode.OK) operation.answer(writer, result, txn);
     connection.endReply(err);
-    this.#answeredQueued(connection, request, txn, nowMs);
+    this.#answeredQueued(connection, request, operation, txn, nowMs);
   }
 
   get #lastZxid(): Int64 {
@@ -321,9 +321,14 @@ export class RequestPipeline {
   }
 
   /** Records the reply to a request that was in the queue. */
-  #answeredQueued(connection: Requester, request: Request, txn: Txn | null, nowMs: number): void {
+  #answeredQueued(
+    connection: Requester,
+    request: Request,
+    { shortName }: Operation,
+    txn: Txn | null,
+    nowMs: number,
+  ): void {
     const { type, buffer, start, end, xid, receivedMs, readMs } = request;
-    const { shortName } = operationOf(request);
     const isRead = txn === null;
     const latencyMs = this.#answered(connection, shortName, xid, receivedMs, isRead, nowMs);
     this.#parts.replies.add(

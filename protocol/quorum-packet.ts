@@ -11,6 +11,7 @@
  * are written to the log.
  */
 import { JuteWriter } from 'jute-ts';
+import { setBytes } from '../lib/copy-bytes.ts';
 import { writeInt32 } from '../lib/int32.ts';
 import type { Id } from './generated/data.ts';
 import { type QuorumPacket, sizeQuorumPacket, writeQuorumPacket } from './generated/quorum.ts';
@@ -40,7 +41,7 @@ export function encodePacket(type: PacketType, zxid: Zxid, data: Uint8Array | nu
   writeInt32(packet, 4, zxid.hi);
   writeInt32(packet, 8, zxid.lo);
   writeInt32(packet, 12, data === null ? -1 : dataBytes);
-  if (data !== null) packet.set(data, PACKET_HEAD_BYTES);
+  if (data !== null) setBytes(packet, data, PACKET_HEAD_BYTES);
   writeInt32(packet, PACKET_HEAD_BYTES + dataBytes, -1);
   return packet;
 }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { setBytes } from '../../lib/copy-bytes.ts';
 import type { Link, LinkEvents } from '../ports.ts';
 import { tlsReason } from './tls-remedy.ts';
 
@@ -108,7 +109,7 @@ export class TcpLink implements Link {
       this.#copies = Buffer.allocUnsafe(Math.max(this.#bufferBytes, bytes.length));
       this.#bufferBytes = Math.min(2 * this.#bufferBytes, MAX_BUFFER_BYTES);
     }
-    this.#copies.set(bytes, this.#copiedBytes);
+    setBytes(this.#copies, bytes, this.#copiedBytes);
     this.#copiedBytes += bytes.length;
   }
 

@@ -1,5 +1,6 @@
 import { JuteReader, RecentStrings } from 'jute-ts';
 import { Fifo } from '../../lib/fifo.ts';
+import { keepExample } from '../../lib/keep-example.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { dataEndOf, dataOfPacket, PACKET_HEAD_BYTES } from '../../protocol/quorum-packet.ts';
@@ -15,6 +16,18 @@ export type UncommittedTxn = {
 };
 
 export type DecodedTxn = ReturnType<typeof decodeTxn> & { readonly packet: Buffer };
+
+/**
+ * A node that the tree has not found yet. It is not a literal: when the first id is stored as a
+ * double, V8 in Node.js 20 can keep the outdated layout of a literal, and then fails to compile the
+ * functions that create it, again and again.
+ */
+class UnknownNode implements KnownNode {
+  slot = -1;
+  nodeId = 0;
+  readonly digest = 0;
+}
+keepExample(new UnknownNode());
 
 /** Transactions in the log that are not known to be committed, and so are not in the database. */
 export class UncommittedTxns {
@@ -49,7 +62,7 @@ export class UncommittedTxns {
     const { first } = this.#txns;
     if (first === undefined || (zxid !== null && compareInt64(first.zxid, zxid) > 0)) return null;
     const { packet } = first;
-    if (this.#next?.packet !== packet) this.#next = { packet, ...this.#decode(packet) };
+    if (this.#next?.packet !== packet) this.#next = this.#decode(packet);
     return this.#next;
   }
 
@@ -59,11 +72,13 @@ export class UncommittedTxns {
     this.#next = null;
   }
 
-  #decode(packet: Buffer): ReturnType<typeof decodeTxn> {
-    const decoded = decodeTxn(this.#reader.reset(packet, PACKET_HEAD_BYTES, dataEndOf(packet)));
+  #decode(packet: Buffer): DecodedTxn {
+    const { txn, digest } = decodeTxn(
+      this.#reader.reset(packet, PACKET_HEAD_BYTES, dataEndOf(packet)),
+    );
     // The tree sets the slot and the id of the node, by which others find it faster.
-    (decoded.txn as { known?: KnownNode }).known = { slot: -1, nodeId: 0, digest: 0 };
-    return decoded;
+    (txn as { known?: KnownNode }).known = new UnknownNode();
+    return { txn, digest, packet };
   }
 
   removeAbove(zxid: Zxid): void {

@@ -152,7 +152,9 @@ export class ZnodeTable {
     const chunk = this.#chunks[slot >>> CHUNK_SHIFT]!;
     const record = (slot & CHUNK_MASK) << RECORD_SHIFT;
     const idHi = chunk[record + ZnodeField.ID_HI]! & ID_HI_MASK;
-    return idHi * 0x1_0000_0000 + (chunk[record + ZnodeField.ID_LO]! >>> 0);
+    const idLo = chunk[record + ZnodeField.ID_LO]!;
+    // V8 keeps the sum as a double, which needs an allocation in each object that stores it.
+    return idHi === 0 && idLo >= 0 ? idLo : idHi * 0x1_0000_0000 + (idLo >>> 0);
   }
 
   /** Returns the form of the node's block. */

@@ -122,7 +122,7 @@ async function main(options: ClientOptions): Promise<void> {
     if (index >= registerClients) locks.push(new LockClient(client, PATHS));
     else {
       const facts = { name, paths: PATHS.registers, random: random.fork() };
-      registers.push(new RegisterClient(client, facts));
+      registers.push(new RegisterClient(client, facts, options.apacheServers));
     }
   }
   const stop = new AbortController();

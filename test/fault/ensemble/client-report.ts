@@ -17,6 +17,8 @@ export type ClientOptions = {
   readonly servers: string;
   /** Servers whose registers are compared at the end; by default, all. */
   readonly lastServers?: string;
+  /** Those of the servers that are Apache ZooKeeper's; by default, none. */
+  readonly apacheServers?: readonly string[];
   readonly seed: number;
   readonly sessionTimeoutMs: number;
   readonly registerClients: number;

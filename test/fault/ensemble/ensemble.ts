@@ -23,6 +23,8 @@ export type EnsembleOptions = {
 /** Servers that are members of one ensemble, each on its own machine. */
 export class Ensemble {
   readonly members: readonly Member[];
+  /** Client addresses of the members that are Apache ZooKeeper's. */
+  readonly apacheServers: readonly string[];
   readonly #machines: readonly string[];
   /** Id of the member without data; undefined if there is none. */
   readonly #witness: string | undefined;
@@ -49,6 +51,9 @@ export class Ensemble {
     this.#machines = machines;
     this.#witness = config['witness'];
     this.#network = network;
+    this.apacheServers = apaches.map(
+      (id) => `${network.addressOf(machines[id - 1]!)}:${CLIENT_PORT}`,
+    );
     const servers = machines.map((machine, index) => [
       `server.${index + 1}`,
       `${network.addressOf(machine)}:${QUORUM_PORT}:${ELECTION_PORT}`,

@@ -96,6 +96,7 @@ async function sufferAll(
     {
       name: 'client',
       servers: ensemble.servers,
+      apacheServers: ensemble.apacheServers,
       seed: random.next(),
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       registerClients: 8,

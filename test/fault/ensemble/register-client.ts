@@ -22,6 +22,7 @@ export class RegisterClient {
   readonly #name: string;
   readonly #paths: readonly string[];
   readonly #random: Random;
+  readonly #apacheServers: readonly string[];
   /** The last known versions, for conditional writes. */
   readonly #versions = new Map<string, number>();
   #writeCount = 0;
@@ -29,7 +30,9 @@ export class RegisterClient {
   constructor(
     client: OkapiClient,
     facts: { readonly name: string; readonly paths: readonly string[]; readonly random: Random },
+    apacheServers: readonly string[] = [],
   ) {
+    this.#apacheServers = apacheServers;
     this.#client = client;
     this.#name = facts.name;
     this.#paths = facts.paths;
@@ -67,11 +70,16 @@ export class RegisterClient {
     return Buffer.from(data ?? []).toString();
   }
 
-  /** A read after a sync shows all operations that were finished when it started. */
+  /**
+   * A read after a sync shows all operations that were finished when it started. Not so on Apache's
+   * leader, which replies to a sync of its own clients without waiting for its commits.
+   */
   async #readLatest(path: string): Promise<void> {
     const invokedMs = sharedClockMs();
     await this.#client.sync(path);
+    const { endpoint } = this.#client;
     const value = await this.#read(path);
+    if (this.#apacheServers.includes(`${endpoint?.host}:${endpoint?.port}`)) return;
     this.#record(path, invokedMs, { kind: 'read', value, version: this.#versions.get(path)! });
   }
 

@@ -13,6 +13,8 @@ const USUAL = { niceness: 0, timeoutMs: 600_000, graceMs: 20_000 };
 const BACKGROUND = { niceness: 19, timeoutMs: 2_100_000, graceMs: 20_000 };
 /** Layers whose results do not depend on time. */
 const BACKGROUND_LAYERS: readonly string[] = ['sim', 'cost'];
+/** Layers with programs that can miss their own time limits. */
+const REPEATED_LAYERS: readonly string[] = ['interop', 'differential', 'fault'];
 /** Number of failed files of a layer above which a busy machine is no explanation. */
 const MAX_REPEATED = 3;
 /** Number of lines of a failure that are repeated at the end. */
@@ -73,7 +75,7 @@ async function runAll(): Promise<void> {
  * miss their own time limits.
  */
 async function repeatFailed(): Promise<void> {
-  const failed = failedJobs().filter(({ layer }) => !BACKGROUND_LAYERS.includes(layer));
+  const failed = failedJobs().filter(({ layer }) => REPEATED_LAYERS.includes(layer));
   const repeated = failed.filter(
     ({ layer }) => failed.filter((other) => other.layer === layer).length <= MAX_REPEATED,
   );

@@ -1,3 +1,4 @@
+import { endpointToString } from '../../../client/connect-string.ts';
 import type { NodeStat } from '../../../client/node-stat.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
@@ -79,7 +80,7 @@ export class RegisterClient {
     await this.#client.sync(path);
     const { endpoint } = this.#client;
     const value = await this.#read(path);
-    if (this.#apacheServers.includes(`${endpoint?.host}:${endpoint?.port}`)) return;
+    if (endpoint !== null && this.#apacheServers.includes(endpointToString(endpoint))) return;
     this.#record(path, invokedMs, { kind: 'read', value, version: this.#versions.get(path)! });
   }
 

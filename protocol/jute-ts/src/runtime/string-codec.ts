@@ -5,9 +5,9 @@
  */
 
 /**
- * Number of UTF-16 units from which on the string functions of Node.js are faster than a loop.
- * Measured in a busy server on Node 20; a benchmark of these functions alone, which stay in the
- * processor's caches, finds half of it.
+ * Number of UTF-16 units from which on the string functions of Node.js are used instead of a loop.
+ * It is an estimate: alone, they are faster from 24 units on (Node 20), but in a busy server the
+ * loop is still faster with about 30.
  */
 export const NATIVE_UNITS: number = 48;
 

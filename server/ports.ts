@@ -9,6 +9,11 @@ export interface Clock extends TurnClock {
   /** Milliseconds since 1970, as in the headers of transactions. */
   wallMs(): number;
   /**
+   * The same clocks for the latencies of transactions that are committed together. They can be
+   * behind by the time of a few of them, and are cheaper to read.
+   */
+  readonly recent: Pick<Clock, 'monotonicMs' | 'wallMs'>;
+  /**
    * Calls `run` when the server has received what clients have sent until now. Absent if this is so
    * at the end of each turn.
    */

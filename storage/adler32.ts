@@ -1,4 +1,4 @@
-import { viewOf } from './tree/long-view.ts';
+import { viewOf } from '../lib/view-of.ts';
 
 /** The largest prime below 2^16, the modulus in RFC 1950. */
 const MODULUS = 65521;

@@ -3,10 +3,11 @@ import type { ACL } from '../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO, int64Key } from '../protocol/int64.ts';
 import { OpCode } from '../protocol/op-code.ts';
 import { EarlyMulti } from './early-multi.ts';
+import type { EncodedTxn } from './encoded-txn.ts';
 import { SessionChanges, type SessionSink } from './session-changes.ts';
-import { DataTree, type DataTreeOptions, type TxnResult } from './tree/data-tree.ts';
+import { DataTree, type DataTreeOptions } from './tree/data-tree.ts';
 import type { CutSink, TreeCut } from './tree/tree-cut.ts';
-import type { Txn } from './txn-codec.ts';
+import type { TxnResult } from './tree/txn-result.ts';
 
 /** A session as it is in the log. */
 export type DatabaseSession = { readonly id: Int64; readonly timeoutMs: number };
@@ -131,11 +132,11 @@ export class Database {
    *
    * @param onWhole called when the tree contains the whole multi, to commit it
    */
-  begin(txn: Txn, onWhole: () => void): boolean {
+  begin(txn: EncodedTxn, onWhole: () => void): boolean {
     const early = this.#early;
     if (early !== null) return early.result === null;
-    if (txn.type !== OpCode.multi || txn.body.ops.length <= this.#stepOps) return false;
-    if (txn.body.ops.some((op) => op.type === OpCode.error)) return false;
+    if (txn.type !== OpCode.multi || txn.ops.length <= this.#stepOps) return false;
+    if (txn.ops.some((op) => op.type === OpCode.error)) return false;
     this.#early = new EarlyMulti(txn, this.tree, this.#stepOps);
     this.#onWhole = onWhole;
     return true;
@@ -203,7 +204,7 @@ export class Database {
   }
 
   /** Applies a transaction completely, and then counts it as processed. */
-  apply(txn: Txn): TxnResult {
+  apply(txn: EncodedTxn): TxnResult {
     const { clientId, zxid } = txn.header;
     if (this.#early !== null) {
       const result = this.#takeEarly(this.#early, zxid);
@@ -212,7 +213,7 @@ export class Database {
     if (txn.type === OpCode.createSession) {
       const key = int64Key(clientId);
       this.#sessionChanges.beforeChange(key);
-      this.sessions.set(key, { id: clientId, timeoutMs: txn.body.timeOut });
+      this.sessions.set(key, { id: clientId, timeoutMs: txn.op.value });
     } else if (txn.type === OpCode.closeSession) {
       const key = int64Key(clientId);
       this.#sessionChanges.beforeClose(key);

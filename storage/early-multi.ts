@@ -1,9 +1,11 @@
 import type { Int64 } from 'jute-ts';
 import { OpCode } from '../protocol/op-code.ts';
-import type { DataTree, TxnResult } from './tree/data-tree.ts';
+import { pathText } from '../protocol/path-bytes.ts';
+import type { EncodedTxn } from './encoded-txn.ts';
+import type { DataTree } from './tree/data-tree.ts';
 import { parentPath, QUOTA_PATH } from './tree/path.ts';
 import type { MultiSteps } from './tree/txn-applier.ts';
-import type { MultiTxn } from './txn-codec.ts';
+import type { TxnResult } from './tree/txn-result.ts';
 
 /** Number of paths that are noted in one step. */
 const NOTED_PATHS = 5000;
@@ -14,7 +16,7 @@ const NOTED_PATHS = 5000;
  */
 export class EarlyMulti {
   readonly zxid: Int64;
-  readonly #txn: MultiTxn;
+  readonly #txn: EncodedTxn;
   readonly #tree: DataTree;
   readonly #stepOps: number;
   /** Paths of the nodes that change: those in the operations, and their parents. */
@@ -24,7 +26,7 @@ export class EarlyMulti {
   /** Null until all operations are applied. */
   result: TxnResult | null = null;
 
-  constructor(txn: MultiTxn, tree: DataTree, stepOps: number) {
+  constructor(txn: EncodedTxn, tree: DataTree, stepOps: number) {
     this.zxid = txn.header.zxid;
     this.#txn = txn;
     this.#tree = tree;
@@ -45,7 +47,7 @@ export class EarlyMulti {
   /** Executes the next step. Returns whether it was the last. */
   step(): boolean {
     if (this.result !== null) return true;
-    const { ops } = this.#txn.body;
+    const { ops } = this.#txn;
     if (this.#notedCount < ops.length) this.#notePaths();
     else this.#apply(this.#stepOps);
     return this.result !== null;
@@ -54,16 +56,16 @@ export class EarlyMulti {
   /** Executes all remaining steps. */
   complete(): void {
     // Nobody reads in between, so that the paths do not matter.
-    if (this.result === null) this.#apply(this.#txn.body.ops.length);
+    if (this.result === null) this.#apply(this.#txn.ops.length);
   }
 
   #notePaths(): void {
-    const { ops } = this.#txn.body;
+    const { ops } = this.#txn;
     const end = Math.min(ops.length, this.#notedCount + NOTED_PATHS);
     for (let i = this.#notedCount; i < end; i++) {
       const op = ops[i]!;
       if (op.type === OpCode.error || op.type === OpCode.check) continue;
-      const path = op.body.path ?? '';
+      const path = pathText(op);
       this.#paths.add(path);
       if (op.type !== OpCode.setData) this.#paths.add(parentPath(path));
     }

@@ -1,5 +1,4 @@
-import { type Int64, JuteError, type JuteReader, type JuteWriter } from 'jute-ts';
-import { finish } from '../lib/steps.ts';
+import { JuteError, type JuteReader } from 'jute-ts';
 import {
   type CheckVersionTxn,
   type CloseSessionTxn,
@@ -26,34 +25,16 @@ import {
   type SetDataTxn,
   type TxnDigest,
   type TxnHeader,
-  writeCheckVersionTxn,
-  writeCloseSessionTxn,
-  writeCreateContainerTxn,
-  writeCreateSessionTxn,
-  writeCreateTTLTxn,
-  writeCreateTxn,
-  writeDeleteTxn,
-  writeErrorTxn,
-  writeSetACLTxn,
-  writeSetDataTxn,
-  writeTxnHeader,
 } from '../protocol/generated/txn.ts';
-import { OPS_PER_STEP } from '../protocol/multi-codec.ts';
 import { OpCode } from '../protocol/op-code.ts';
-import type { KnownNodes } from './tree/known-node.ts';
 
 /**
  * Version of the tree digest that servers compare; digests of another version are not comparable.
  */
 export const DIGEST_VERSION = 2;
 
-/**
- * An operation in a multi, as it is in the log. A rejected operation is an error. The known nodes
- * exist only on the server that has prepared it.
- */
-export type MultiOp = KnownNodes & MultiOpContent;
-
-type MultiOpContent =
+/** An operation in a multi, as it is in the log. A rejected operation is an error. */
+export type MultiOp =
   | { readonly type: typeof OpCode.create | typeof OpCode.create2; readonly body: CreateTxn }
   | { readonly type: typeof OpCode.createContainer; readonly body: CreateContainerTxn }
   | { readonly type: typeof OpCode.createTTL; readonly body: CreateTTLTxn }
@@ -74,10 +55,8 @@ export type TxnOp =
   | { readonly type: typeof OpCode.closeSession; readonly body: CloseSessionTxn | null }
   | { readonly type: typeof OpCode.multi; readonly body: { readonly ops: readonly MultiOp[] } };
 
-/** A transaction. `type` equals `header.type`. */
-export type Txn = { readonly header: TxnHeader } & KnownNodes & TxnOp;
-
-export type MultiTxn = Extract<Txn, { readonly type: typeof OpCode.multi }>;
+/** A decoded transaction, for tools; a server uses EncodedTxn. `type` equals `header.type`. */
+export type Txn = { readonly header: TxnHeader } & TxnOp;
 
 /**
  * The type of a transaction is unknown to this server, so it can be neither skipped nor applied.
@@ -101,7 +80,7 @@ export function typeOfTxn(txn: Buffer): number {
 }
 
 /** Format of a digest with its version: int version, long digest. */
-const DIGEST_BYTES = 12;
+export const DIGEST_BYTES = 12;
 
 /**
  * Reads the content of a log entry or a proposal:
@@ -121,69 +100,13 @@ export function decodeTxn(reader: JuteReader): { txn: Txn; digest: TxnDigest | n
   return { txn, digest };
 }
 
-/**
- * Writes a txn in the format that `decodeTxn` reads. `digest` is that of the tree after the txn;
- * null to leave it out.
- */
-export function encodeTxn(writer: JuteWriter, txn: Txn, digest: Int64 | null): void {
-  if (txn.type === OpCode.multi) {
-    finish(encodeMultiTxn(writer, txn, digest));
-    return;
-  }
-  writeTxnHeader(writer, txn.header);
-  switch (txn.type) {
-    case OpCode.createSession:
-      writeCreateSessionTxn(writer, txn.body);
-      break;
-    case OpCode.closeSession:
-      if (txn.body !== null) writeCloseSessionTxn(writer, txn.body);
-      break;
-    case OpCode.reconfig:
-      writeSetDataTxn(writer, txn.body);
-      break;
-    case OpCode.setACL:
-      writeSetACLTxn(writer, txn.body);
-      break;
-    default:
-      encodeMultiOp(writer, txn);
-  }
-  writeDigest(writer, digest);
-}
-
-/** As `encodeTxn`, in steps of `OPS_PER_STEP` operations. */
-export function* encodeMultiTxn(
-  writer: JuteWriter,
-  { header, body }: MultiTxn,
-  digest: Int64 | null,
-): Generator<void, void> {
-  const { ops } = body;
-  writeTxnHeader(writer, header);
-  writer.writeCount(ops.length);
-  for (let i = 0; i < ops.length; i++) {
-    const op = ops[i]!;
-    writer.writeInt(op.type);
-    writer.writeInt(0);
-    const start = writer.offset;
-    encodeMultiOp(writer, op);
-    writer.buffer.writeInt32BE(writer.offset - start, start - 4);
-    if ((i + 1) % OPS_PER_STEP === 0) yield;
-  }
-  writeDigest(writer, digest);
-}
-
-function writeDigest(writer: JuteWriter, digest: Int64 | null): void {
-  if (digest === null) return;
-  writer.writeInt(DIGEST_VERSION);
-  writer.writeLong(digest);
-}
-
 function decodeBody(reader: JuteReader, header: TxnHeader): Txn {
   const type = header.type;
   switch (type) {
     case OpCode.createSession:
       return { header, type, body: readCreateSessionTxn(reader) };
     case OpCode.closeSession:
-      return { header, type, body: readCloseSession(reader) };
+      return { header, type, body: hasPathsToDelete(reader) ? readCloseSessionTxn(reader) : null };
     case OpCode.create:
       return { header, type, body: readCreateOfAnyAge(reader) };
     case OpCode.reconfig:
@@ -196,9 +119,7 @@ function decodeBody(reader: JuteReader, header: TxnHeader): Txn {
       // A check changes nothing, so it occurs only in a multi.
       const op = type === OpCode.check ? undefined : readMultiOp(reader, type);
       if (op === undefined) throw new UnsupportedTxnError(type, 'a transaction');
-      // To copy the fields into a new object would take longer than to read them.
-      (op as { header?: TxnHeader }).header = header;
-      return op as Txn;
+      return { header, ...op };
     }
   }
 }
@@ -216,19 +137,15 @@ function readCreateOfAnyAge(reader: JuteReader): CreateTxn {
 }
 
 /**
+ * Returns whether a closeSession has a body, before which the reader is.
+ *
  * deviates: only a digest may follow the header, if the server has `closeSessionTxn.enabled=false`.
  * Apache's reader takes the digest's version, 2, for the number of paths. Two paths in these twelve
  * bytes would both have to be empty, which never occurs in a list of paths.
  */
-function readCloseSession(reader: JuteReader): CloseSessionTxn | null {
-  if (reader.remaining < 4) return null;
-  if (reader.remaining === DIGEST_BYTES) {
-    const start = reader.offset;
-    const version = reader.readInt();
-    reader.offset = start;
-    if (version === DIGEST_VERSION) return null;
-  }
-  return readCloseSessionTxn(reader);
+export function hasPathsToDelete({ buffer, offset, remaining }: JuteReader): boolean {
+  if (remaining < 4) return false;
+  return remaining !== DIGEST_BYTES || buffer.readInt32BE(offset) !== DIGEST_VERSION;
 }
 
 /** MultiTxn = count:int {type:int length:int record}* */
@@ -274,33 +191,5 @@ function readMultiOp(reader: JuteReader, type: number): MultiOp | undefined {
       return { type, body: readErrorTxn(reader) };
     default:
       return undefined;
-  }
-}
-
-function encodeMultiOp(writer: JuteWriter, op: MultiOp): void {
-  switch (op.type) {
-    case OpCode.create:
-    case OpCode.create2:
-      writeCreateTxn(writer, op.body);
-      break;
-    case OpCode.createContainer:
-      writeCreateContainerTxn(writer, op.body);
-      break;
-    case OpCode.createTTL:
-      writeCreateTTLTxn(writer, op.body);
-      break;
-    case OpCode.delete:
-    case OpCode.deleteContainer:
-      writeDeleteTxn(writer, op.body);
-      break;
-    case OpCode.setData:
-      writeSetDataTxn(writer, op.body);
-      break;
-    case OpCode.check:
-      writeCheckVersionTxn(writer, op.body);
-      break;
-    case OpCode.error:
-      writeErrorTxn(writer, op.body);
-      break;
   }
 }

@@ -5,7 +5,7 @@ import type { SnapshotDigest } from '../../storage/snapshot/snapshot-format.ts';
 import { SnapshotReader, type SnapshotSink } from '../../storage/snapshot/snapshot-reader.ts';
 import { type Chunks, decompressed, fileChunks } from '../../storage/snapshot/snapshot-stream.ts';
 import { crc32Bytes, crc32Int } from '../../storage/tree/crc32.ts';
-import { DigestSum } from '../../storage/tree/digest.ts';
+import { DigestSum, isExcluded } from '../../storage/tree/digest.ts';
 import { PersistedOffset, type SnapshotNode } from '../../storage/tree/node-record.ts';
 import { DIGEST_VERSION } from '../../storage/txn-codec.ts';
 import { baseName } from '../tool/file-kind.ts';
@@ -135,14 +135,6 @@ export class SummingSink implements SnapshotSink {
     if (!isExcluded(node)) this.#sum.add(digestOf(node));
     this.#sink.node(node, offset);
   }
-}
-
-const EXCLUDED_PREFIX = Buffer.from('/zookeeper/');
-
-/** As `isExcluded` of digest.ts, for bytes. */
-function isExcluded({ bytes, pathAt, pathBytes }: SnapshotNode): boolean {
-  const { length } = EXCLUDED_PREFIX;
-  return pathBytes >= length && EXCLUDED_PREFIX.compare(bytes, pathAt, pathAt + length) === 0;
 }
 
 /** As `nodeDigestOf` of digest.ts, for bytes. */

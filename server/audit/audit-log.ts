@@ -2,8 +2,9 @@ import type { Int64 } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { MultiOp, Txn } from '../../storage/txn-codec.ts';
+import { pathText } from '../../protocol/path-bytes.ts';
+import type { EncodedOp, EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Request } from '../request/request.ts';
 import type { RequestObserver } from '../request/request-observer.ts';
@@ -33,25 +34,25 @@ export class AuditLog implements RequestObserver {
     this.#parts = parts;
   }
 
-  onApplied(txn: Txn, result: TxnResult, request: Request | null): void {
+  onApplied(txn: EncodedTxn, result: TxnResult, request: Request | null): void {
     const { clientId, cxid } = txn.header;
     if (txn.type === OpCode.closeSession) {
-      for (const path of txn.body?.paths2Delete ?? []) this.#ephemeralDeleted(clientId, path);
+      for (const op of txn.ops) this.#ephemeralDeleted(clientId, op);
       return;
     }
     const abandoned = request === null ? this.#abandoned.get(cxid) : undefined;
     if (abandoned !== undefined) {
       this.#abandoned.delete(cxid);
-      this.#write(abandoned, result, txn);
+      this.#write(abandoned, result.err, txn);
     } else if (request !== null && request.origin.connection !== null) {
-      this.#write(this.#audited(request), result, txn);
+      this.#write(this.#audited(request), result.err, txn);
     } else if (clientId.hi === 0 && clientId.lo === 0) {
       this.#writeOwn(txn);
     }
   }
 
   onRefused(request: Request, err: ErrorCode): void {
-    this.#write(this.#audited(request), { err, path: null }, null);
+    this.#write(this.#audited(request), err, null);
   }
 
   onAbandoned(request: Request): void {
@@ -66,28 +67,25 @@ export class AuditLog implements RequestObserver {
   }
 
   /** Writes the line of a request, or a line for each operation of a successful multi. */
-  #write(
-    audited: Audited | null,
-    { err, path }: Pick<TxnResult, 'err' | 'path'>,
-    txn: Txn | null,
-  ): void {
+  #write(audited: Audited | null, err: number, txn: EncodedTxn | null): void {
     if (audited === null) return;
     const { who, request } = audited;
     const { modes, znode, ...facts } = request;
     if (err !== ErrorCode.OK || txn?.type !== OpCode.multi) {
       const result = err === ErrorCode.OK ? 'success' : 'failure';
+      const path = txn === null || txn.op.pathBytes === 0 ? null : pathText(txn.op);
       this.#output({ ...who, ...facts, znode: path ?? znode ?? null, result });
       return;
     }
-    for (const [index, op] of txn.body.ops.entries()) {
+    for (const [index, op] of txn.ops.entries()) {
       this.#writePart(who, op, modes?.[index] ?? null);
     }
   }
 
-  #writePart(who: Who, { type, body }: MultiOp, znodeType: string | null): void {
-    const operation = auditOperation(type);
+  #writePart(who: Who, op: EncodedOp, znodeType: string | null): void {
+    const operation = auditOperation(op.type);
     if (operation === undefined) return;
-    const znode = 'path' in body ? body.path : null;
+    const znode = pathText(op);
     this.#output({ ...who, operation, znode, znodeType, result: 'success' });
   }
 
@@ -97,23 +95,23 @@ export class AuditLog implements RequestObserver {
    *
    * deviates: Apache's server does not audit the deletion of containers and TTL nodes.
    */
-  #writeOwn(txn: Txn): void {
+  #writeOwn(txn: EncodedTxn): void {
     if (txn.type === OpCode.deleteContainer) {
-      const { path: znode } = txn.body;
+      const znode = pathText(txn.op);
       this.#output({ user: this.#parts.serverUser, operation: 'delete', znode, result: 'success' });
     } else if (txn.type === OpCode.multi) {
-      for (const { type, body } of txn.body.ops) {
-        if (type === OpCode.delete) this.#ephemeralDeleted(INT64_ZERO, body.path);
+      for (const op of txn.ops) {
+        if (op.type === OpCode.delete) this.#ephemeralDeleted(INT64_ZERO, op);
       }
     }
   }
 
-  #ephemeralDeleted(session: Int64, znode: string | null): void {
+  #ephemeralDeleted(session: Int64, op: EncodedOp): void {
     this.#output({
       session: session === INT64_ZERO ? null : `0x${int64ToHex(session)}`,
       user: this.#parts.serverUser,
       operation: 'ephemeralZNodeDeletionOnSessionCloseOrExpire',
-      znode,
+      znode: pathText(op),
       result: 'success',
     });
   }

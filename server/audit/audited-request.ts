@@ -12,6 +12,7 @@ import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { readMultiRequest } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Permission } from '../../protocol/permission.ts';
+import { isCreate } from '../../protocol/write-request.ts';
 import type { Request } from '../request/request.ts';
 import type { AuditOperation } from './audit-event.ts';
 
@@ -77,12 +78,11 @@ function readFacts(type: number, reader: JuteReader): Omit<AuditedRequest, 'oper
       const { path, acl } = readSetACLRequest(reader);
       return { znode: path, acl: aclText(acl ?? []) };
     }
-    case OpCode.multi:
-      return {
-        modes: readMultiRequest(reader).ops.map(({ request }) =>
-          'flags' in request ? modeName(request.flags) : null,
-        ),
-      };
+    case OpCode.multi: {
+      const multi = readMultiRequest(reader);
+      const writes = multi.kind === 'write' ? multi.ops : [];
+      return { modes: writes.map(({ type, flags }) => (isCreate(type) ? modeName(flags) : null)) };
+    }
     default:
       return {};
   }

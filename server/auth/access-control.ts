@@ -71,6 +71,7 @@ export class AccessControl {
     acl: readonly ACL[] | null,
     ids: readonly Id[],
   ): readonly ACL[] | typeof ErrorCode.INVALIDACL {
+    if (acl === OPEN_ACL_UNSAFE) return acl;
     if (acl === null || acl.length === 0) return ErrorCode.INVALIDACL;
     // Most nodes have the open list, which is compared by identity elsewhere.
     const [first] = acl;

@@ -6,10 +6,11 @@ import type { Id } from '../../protocol/generated/data.ts';
 import type { TxnHeader } from '../../protocol/generated/txn.ts';
 import { int64FromHex, int64Key, int64ToHex, int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode, opCodeName } from '../../protocol/op-code.ts';
+import { encodePath } from '../../protocol/path-bytes.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
-import type { DataTree, TxnResult } from '../../storage/tree/data-tree.ts';
-import type { KnownNodes } from '../../storage/tree/known-node.ts';
-import type { MultiOp, Txn } from '../../storage/txn-codec.ts';
+import type { EncodedOp, EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { DataTree } from '../../storage/tree/data-tree.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Clock } from '../ports.ts';
 import type { ReplySampler } from '../request/reply-sampler.ts';
@@ -63,33 +64,25 @@ export class Blame implements RequestObserver, ReplySampler {
 
   // -- recording ----------------------------------------------------------------------------------
 
-  onApplied(txn: Txn, result: TxnResult, request: Request | null): void {
+  onApplied(txn: EncodedTxn, result: TxnResult, request: Request | null): void {
     if (request !== null) this.#noteClient(request);
     const { header } = txn;
+    // A multi with an error has no other effects.
+    if (result.err !== ErrorCode.OK) return;
     if (txn.type === OpCode.closeSession) {
-      for (const path of txn.body?.paths2Delete ?? []) {
-        if (path !== null) this.#writers.add(path, txn.type, header);
-      }
+      for (const op of txn.ops) this.#writers.add(op, txn.type, header);
     } else if (txn.type === OpCode.multi) {
-      // A multi with an error has no other effects.
-      if (result.err !== ErrorCode.OK) return;
-      visitInTurns(txn.body.ops, (op) => this.#noteOp(op, header), this.#parts.clock);
-    } else if (result.err === ErrorCode.OK) {
-      this.#noteWrite(result.path, txn.type, txn, header);
+      visitInTurns(txn.ops, (op) => this.#noteWrite(op, header), this.#parts.clock);
+    } else {
+      this.#noteWrite(txn.op, header);
     }
   }
 
-  #noteOp(op: MultiOp, header: TxnHeader): void {
-    if (op.type === OpCode.check || op.type === OpCode.error) return;
-    this.#noteWrite(op.body.path, op.type, op, header);
-  }
-
-  #noteWrite(path: string | null, type: number, { known }: KnownNodes, header: TxnHeader): void {
-    if (path === null) return;
-    // The id is 0 if a later transaction, which is pending, replaces the node.
-    const nodeId = known?.nodeId ?? 0;
-    if (nodeId === 0) this.#writers.add(path, type, header);
-    else this.#writers.addNode(nodeId, type, header);
+  #noteWrite(op: EncodedOp, header: TxnHeader): void {
+    const { type, nodeId } = op;
+    // The server itself changes the node of the configuration, too.
+    if (nodeId !== 0 && type !== OpCode.reconfig) this.#writers.addNode(nodeId, type, header);
+    else if (op.pathBytes > 0 && type !== OpCode.check) this.#writers.add(op, type, header);
   }
 
   onRefused(): void {
@@ -165,7 +158,7 @@ export class Blame implements RequestObserver, ReplySampler {
   #lastWrite(path: string, node: number): LastWriteReport | null {
     const tree = this.#parts.tree();
     const written = node < 0 ? null : { nodeId: tree.nodeId(node), mzxid: tree.mzxid(node) };
-    const write = this.#writers.find(path, written);
+    const write = this.#writers.find(encodePath(path), written);
     if (write !== null) {
       return {
         operation: opCodeName(write.type),

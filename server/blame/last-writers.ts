@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { TxnHeader } from '../../protocol/generated/txn.ts';
 import { compareInt64, equalInt64, int64ToNumber } from '../../protocol/int64.ts';
+import type { PathBytes } from '../../protocol/path-bytes.ts';
 
 /** The last write of a path. */
 export type LastWrite = {
@@ -43,7 +44,7 @@ export class LastWriters {
   }
 
   /** Records a write of a path. */
-  add(path: string, type: number, header: TxnHeader): void {
+  add(path: PathBytes, type: number, header: TxnHeader): void {
     this.#hash(path);
     this.#put(this.#first, this.#second, type, header);
   }
@@ -84,7 +85,7 @@ export class LastWriters {
    *
    * @param node null if the path has none
    */
-  find(path: string, node: WrittenNode | null): LastWrite | null {
+  find(path: PathBytes, node: WrittenNode | null): LastWrite | null {
     this.#hash(path);
     const ofPath = this.#read(this.#placeOf(this.#first, this.#second));
     if (node === null) return ofPath;
@@ -108,13 +109,13 @@ export class LastWriters {
   }
 
   /** Computes `#first` and `#second`: FNV-1a with two seeds and factors, in one pass. */
-  #hash(path: string): void {
+  #hash({ bytes, pathAt, pathBytes }: PathBytes): void {
     let first = 0x811c_9dc5 | 0;
     let second = 0x9747_b28c | 0;
-    for (let index = 0; index < path.length; index += 1) {
-      const unit = path.charCodeAt(index);
-      first = Math.imul(first ^ unit, 0x0100_0193);
-      second = Math.imul(second ^ unit, 0x9e37_79b1);
+    for (let at = pathAt; at < pathAt + pathBytes; at += 1) {
+      const byte = bytes[at]!;
+      first = Math.imul(first ^ byte, 0x0100_0193);
+      second = Math.imul(second ^ byte, 0x9e37_79b1);
     }
     this.#first = mixed(first);
     this.#second = mixed(second);
@@ -144,7 +145,7 @@ export class LastWriters {
   }
 }
 
-/** Makes the low bits depend on every character. */
+/** Makes the low bits depend on every byte. */
 function mixed(hash: number): number {
   let value = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
   value = Math.imul(value ^ (value >>> 13), 0xc2b2_ae35);

@@ -22,7 +22,7 @@ import type { FourLetterWord } from '../config/four-letter-words.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
-import { OPERATIONS } from '../request/table.ts';
+import { operationOfType } from '../request/table.ts';
 import type { Service } from '../role/service.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
 import { silenceTimer } from '../session/silence-timer.ts';
@@ -317,7 +317,7 @@ export class ClientService implements ConnectionHost {
     // Requests of a closing session are dropped without a reply (submitRequestNow).
     if (session === null || session.closing) return;
     sessions.touch(session, connection.heardMs);
-    const operation = OPERATIONS.get(type);
+    const operation = operationOfType(type);
     if (operation === undefined) {
       log.warn({ client: connection.remote, type }, 'unknown operation');
       connection.reply(xid, UNKNOWN_ZXID, ErrorCode.UNIMPLEMENTED);

@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
 import type { Log } from '../../storage/ports.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 
 /**
@@ -11,7 +11,7 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
  */
 export function checkDigest(
   database: Database,
-  { header, type }: Txn,
+  { header, type }: EncodedTxn,
   digest: Int64,
   { metrics, log }: { readonly metrics: ServerMetrics; readonly log: Log },
 ): void {

@@ -1,11 +1,10 @@
-import type { Int64 } from 'jute-ts';
 import type { CommittedLog } from '../../election/zab/committed-log.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import { DIGEST_VERSION, type Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import { checkDigest } from './digest-check.ts';
 import type { HistoryPorts } from './history-ports.ts';
 import { SteppedApply } from './stepped-apply.ts';
@@ -28,7 +27,7 @@ export class LiveDatabase {
   readonly #steps: SteppedApply;
   readonly #uncommitted = new UncommittedTxns();
   #database: Database;
-  #onApplied: (txn: Txn) => void = () => {};
+  #onApplied: (txn: EncodedTxn) => void = () => {};
 
   constructor(
     start: { readonly database: Database; readonly isCommitted: boolean },
@@ -47,7 +46,7 @@ export class LiveDatabase {
   }
 
   /** Calls `listener` after each transaction; there is one listener. */
-  subscribe(listener: (txn: Txn) => void): void {
+  subscribe(listener: (txn: EncodedTxn) => void): void {
     this.#onApplied = listener;
   }
 
@@ -79,14 +78,14 @@ export class LiveDatabase {
    */
   commit(
     zxid: Zxid | null,
-    committed?: (txn: Txn, result: TxnResult) => void,
+    committed?: (txn: EncodedTxn, result: TxnResult) => void,
     late?: () => void,
   ): boolean {
     if (zxid === null && !this.#uncommitted.isEmpty) this.isCommitted = false;
     for (;;) {
       const next = this.#uncommitted.next(zxid);
       if (next === null) return true;
-      const { txn, digest, packet } = next;
+      const { txn, packet } = next;
       if (late !== undefined && txn.type === OpCode.multi) {
         const resume = (): void => {
           if (this.commit(zxid, committed, late)) late();
@@ -94,8 +93,7 @@ export class LiveDatabase {
         if (!this.isReady(txn, resume)) return false;
       }
       this.#uncommitted.shift();
-      const isComparable = digest?.version === DIGEST_VERSION;
-      const result = this.apply(txn, packet, isComparable ? digest.treeDigest : null);
+      const result = this.apply(txn, packet);
       committed?.(txn, result);
     }
   }
@@ -104,7 +102,7 @@ export class LiveDatabase {
    * Whether `apply` is ready for the next transaction. If that is a long multi, it is applied in
    * steps first, and `ready` is called after the last one.
    */
-  isReady(txn: Txn, ready: () => void): boolean {
+  isReady(txn: EncodedTxn, ready: () => void): boolean {
     return !this.#steps.begin(this.#database, txn, ready);
   }
 
@@ -123,9 +121,9 @@ export class LiveDatabase {
    * here, whatever its role is.
    *
    * @param packet encoded PROPOSAL, for the window; empty on a server that never has learners
-   * @param digest digest that the tree must have afterwards; null if it is unknown
    */
-  apply(txn: Txn, packet: Buffer, digest: Int64 | null): TxnResult {
+  apply(txn: EncodedTxn, packet: Buffer): TxnResult {
+    const { digest } = txn;
     const result = this.#database.apply(txn);
     if (packet.length > 0) this.window.add({ zxid: txn.header.zxid, packet });
     if (digest !== null && this.#database.tree.digestEnabled) {

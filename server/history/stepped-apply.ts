@@ -1,5 +1,5 @@
 import type { Database } from '../../storage/database.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
 
 /**
  * Applies a long multi in steps, between which the server can execute reads. Afterwards,
@@ -25,7 +25,7 @@ export class SteppedApply {
    * once. A second call with the same one only replaces `whenWhole`, which is called after the last
    * step, and must commit the multi so that nobody sees it long before.
    */
-  begin(database: Database, txn: Txn, whenWhole: () => void): boolean {
+  begin(database: Database, txn: EncodedTxn, whenWhole: () => void): boolean {
     if (!database.begin(txn, this.#onWhole)) return false;
     if (this.#database === null) this.#afterStep(this.#step);
     this.#database = database;

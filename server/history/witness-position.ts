@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib';
 import { compareHistories } from '../../election/vote/vote.ts';
 import {
   compareInt64,
@@ -17,7 +18,6 @@ import {
 import { readSmallFile } from '../../storage/disk/read-small-file.ts';
 import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
 import type { Disk, WritableFile } from '../../storage/ports.ts';
-import { crc32Text } from '../../storage/tree/crc32.ts';
 import type { HistoryPosition } from '../admin/server-status.ts';
 import type { EpochsPorts } from './epochs.ts';
 
@@ -231,5 +231,5 @@ function parseLine(line: string): HistoryPosition | null {
 }
 
 function checksumOf(text: string): string {
-  return (crc32Text(text) >>> 0).toString(16).padStart(8, '0');
+  return crc32(text).toString(16).padStart(8, '0');
 }

@@ -1,9 +1,12 @@
 import { performance } from 'node:perf_hooks';
 import type { Timer } from '../../lib/clock.ts';
 import type { Clock } from '../ports.ts';
+import { RecentTime } from './recent-time.ts';
 
 /** The clocks of the machine, and the timers of Node.js. */
 export class SystemClock implements Clock {
+  readonly recent: Clock['recent'] = new RecentTime(this);
+
   monotonicMs(): number {
     return performance.now();
   }

@@ -23,10 +23,10 @@ export class Histogram {
   #total: number = 0;
 
   /** Truncates fractions; a negative value counts as 0. */
-  add(value: number): void {
+  add(value: number, count: number = 1): void {
     const whole = value < 0 ? 0 : value < LARGEST ? value | 0 : LARGEST;
-    this.#counts[bucketOf(whole, BITS)]! += 1;
-    this.#total += 1;
+    this.#counts[bucketOf(whole, BITS)]! += count;
+    this.#total += count;
   }
 
   /**

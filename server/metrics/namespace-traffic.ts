@@ -1,5 +1,6 @@
 import { OpCode } from '../../protocol/op-code.ts';
-import type { TxnOp } from '../../storage/txn-codec.ts';
+import { isCreate } from '../../protocol/write-request.ts';
+import type { EncodedOp } from '../../storage/encoded-txn.ts';
 import type { SummarySet } from './metrics-registry.ts';
 import type { Summary } from './summary.ts';
 
@@ -12,31 +13,19 @@ const TABLE_SIZE = 1024;
 const HASH_START = 0x811c9dc5;
 const HASH_PRIME = 0x01000193;
 
-/** The summary is null for the root, which has no name. */
-type Entry = { readonly name: Buffer; readonly summary: Summary | null };
-
-const NO_ENTRY: Entry = { name: Buffer.alloc(0), summary: null };
-
 /**
  * Counts reads and writes with their sizes by namespace, which is the first component of a path. As
  * in Apache ZooKeeper, the root belongs to none.
- *
- * A read has its path as bytes. They are compared with those of known namespaces, so that a read
- * creates no string.
  */
 export class NamespaceTraffic {
-  readonly #reads: SummarySet;
-  readonly #writes: SummarySet;
-  readonly #table: (Entry | undefined)[] = new Array(TABLE_SIZE).fill(undefined);
-
-  #lastRead: Entry = NO_ENTRY;
-  /** The namespace of the last write as `/name/`, and its summary. */
-  #lastPrefix = '//';
-  #lastWrites: Summary | null = null;
+  readonly #readsByName: SummarySet;
+  readonly #reads: Namespaces;
+  readonly #writes: Namespaces;
 
   constructor(metrics: { readPerNamespace: SummarySet; writePerNamespace: SummarySet }) {
-    this.#reads = metrics.readPerNamespace;
-    this.#writes = metrics.writePerNamespace;
+    this.#readsByName = metrics.readPerNamespace;
+    this.#reads = new Namespaces(metrics.readPerNamespace);
+    this.#writes = new Namespaces(metrics.writePerNamespace);
   }
 
   /**
@@ -44,18 +33,51 @@ export class NamespaceTraffic {
    * names of the children.
    */
   read(buffer: Buffer, start: number, end: number, bytes: number): void {
-    const last = this.#lastRead;
+    this.#reads.summaryOf(buffer, start, end)?.add(end - start + bytes + STAT_BYTES);
+  }
+
+  /** As `read`, for a path that is a string anyway. */
+  readPath(path: string, bytes: number): void {
+    const namespace = namespaceOf(path);
+    if (namespace !== '') this.#readsByName.add(namespace, path.length + bytes + STAT_BYTES);
+  }
+
+  /** Counts a node that an operation creates, changes or deletes. */
+  write(op: EncodedOp): void {
+    const { type, bytes, pathAt, pathBytes } = op;
+    const isDelete = type === OpCode.delete || type === OpCode.deleteContainer;
+    if (type !== OpCode.setData && !isCreate(type) && !isDelete) return;
+    this.#writes.summaryOf(bytes, pathAt, pathAt + pathBytes)?.add(op.pathUnits + op.dataLength);
+  }
+}
+
+/** The summary is null for the root, which has no name. */
+type Entry = { readonly name: Buffer; readonly summary: Summary | null };
+
+const NO_ENTRY: Entry = { name: Buffer.alloc(0), summary: null };
+
+/** Finds summaries by the bytes of paths, so that a request creates no string. */
+class Namespaces {
+  readonly #summaries: SummarySet;
+  readonly #table: (Entry | undefined)[] = new Array(TABLE_SIZE).fill(undefined);
+  #last: Entry = NO_ENTRY;
+
+  constructor(summaries: SummarySet) {
+    this.#summaries = summaries;
+  }
+
+  /** Returns the summary for the path in `buffer[start, end)`; null for the root. */
+  summaryOf(buffer: Buffer, start: number, end: number): Summary | null {
+    const last = this.#last;
     const nameEnd = start + 1 + last.name.length;
-    // The next read is often of the same namespace.
+    // The next request is often of the same namespace.
     const isSame =
       (nameEnd === end || (nameEnd < end && buffer[nameEnd] === SLASH)) &&
       isAt(buffer, start + 1, nameEnd, last.name);
-    const summary = isSame ? last.summary : this.#readsOf(buffer, start, end);
-    summary?.add(end - start + bytes + STAT_BYTES);
+    return isSame ? last.summary : this.#lookUp(buffer, start, end);
   }
 
-  /** Returns the summary of a namespace; null for the root. */
-  #readsOf(buffer: Buffer, start: number, end: number): Summary | null {
+  #lookUp(buffer: Buffer, start: number, end: number): Summary | null {
     let hash = HASH_START;
     let at = start + 1;
     for (; at < end && buffer[at] !== SLASH; at += 1) {
@@ -68,48 +90,13 @@ export class NamespaceTraffic {
       found !== undefined && isAt(buffer, start + 1, at, found.name)
         ? found
         : this.#find(buffer.subarray(start + 1, at), index);
-    this.#lastRead = entry;
+    this.#last = entry;
     return entry.summary;
-  }
-
-  /** As `read`, for a path that is a string anyway. */
-  readPath(path: string, bytes: number): void {
-    const namespace = namespaceOf(path);
-    if (namespace !== '') this.#reads.add(namespace, path.length + bytes + STAT_BYTES);
-  }
-
-  /** Counts a node that an operation creates, changes or deletes. */
-  write(op: TxnOp): void {
-    switch (op.type) {
-      case OpCode.create:
-      case OpCode.create2:
-      case OpCode.createContainer:
-      case OpCode.createTTL:
-      case OpCode.setData:
-        this.#add(op.body.path, op.body.data?.length ?? 0);
-        break;
-      case OpCode.delete:
-      case OpCode.deleteContainer:
-        this.#add(op.body.path, 0);
-        break;
-      default:
-    }
-  }
-
-  #add(path: string | null, bytes: number): void {
-    if (path === null) return;
-    if (!path.startsWith(this.#lastPrefix)) {
-      const namespace = namespaceOf(path);
-      if (namespace === '') return;
-      this.#lastPrefix = `/${namespace}/`;
-      this.#lastWrites = this.#writes.get(namespace);
-    }
-    this.#lastWrites?.add(path.length + bytes);
   }
 
   /** Looks a namespace up by its name. The last one at an index is found without that. */
   #find(bytes: Buffer, index: number): Entry {
-    const entry = { name: Buffer.from(bytes), summary: this.#reads.get(bytes.toString()) };
+    const entry = { name: Buffer.from(bytes), summary: this.#summaries.get(bytes.toString()) };
     this.#table[index] = entry;
     return entry;
   }

@@ -11,29 +11,58 @@ import type { Metric, MetricSink } from './metric.ts';
 export class Summary implements Metric {
   readonly name: string;
   readonly type = 'summary';
-  count: number = 0;
-  sum: number = 0;
+  #count: number = 0;
+  #sum: number = 0;
   #min: number = Number.POSITIVE_INFINITY;
   #max: number = Number.NEGATIVE_INFINITY;
   /** Created with the first observation, because many summaries have none. */
   #histogram: Histogram | null = null;
+  /** The last value, and the number of its observations that are in none of the other fields. */
+  #repeated: number = Number.NaN;
+  #repeatCount: number = 0;
 
   constructor(name: string) {
     this.name = name;
   }
 
-  /** Adds one observation. Allocates nothing. */
+  /**
+   * Adds one observation. Allocates nothing. The requests of a turn often have equal sizes and
+   * times, so a series of equal values is only counted.
+   */
   add(value: number): void {
-    this.count += 1;
-    this.sum += value;
+    if (value !== this.#repeated) {
+      this.#addRepeated();
+      this.#repeated = value;
+    }
+    this.#repeatCount += 1;
+  }
+
+  #addRepeated(): void {
+    const value = this.#repeated;
+    const count = this.#repeatCount;
+    if (count === 0) return;
+    this.#repeatCount = 0;
+    this.#count += count;
+    this.#sum += count * value;
     if (value < this.#min) this.#min = value;
     if (value > this.#max) this.#max = value;
     this.#histogram ??= new Histogram();
-    this.#histogram.add(value);
+    this.#histogram.add(value, count);
   }
 
-  /** Distribution of the observations; null before the first. Another object after a reset. */
+  get count(): number {
+    this.#addRepeated();
+    return this.#count;
+  }
+
+  get sum(): number {
+    this.#addRepeated();
+    return this.#sum;
+  }
+
+  /** Distribution of the observations until now; null if there are none. */
   get histogram(): Histogram | null {
+    this.#addRepeated();
     return this.#histogram;
   }
 
@@ -61,8 +90,9 @@ export class Summary implements Metric {
   }
 
   reset(): void {
-    this.count = 0;
-    this.sum = 0;
+    this.#repeatCount = 0;
+    this.#count = 0;
+    this.#sum = 0;
     this.#min = Number.POSITIVE_INFINITY;
     this.#max = Number.NEGATIVE_INFINITY;
     this.#histogram = null;

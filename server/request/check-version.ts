@@ -1,8 +1,6 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
-import type { CheckVersionRequest } from '../../protocol/generated/proto.ts';
-import { OpCode } from '../../protocol/op-code.ts';
 import { Permission } from '../../protocol/permission.ts';
-import type { MultiOp } from '../../storage/txn-codec.ts';
+import type { WriteRequest } from '../../protocol/write-request.ts';
 import {
   checkSession,
   findNode,
@@ -19,15 +17,14 @@ import {
  */
 export function prepareCheckVersion(
   context: PrepareContext,
-  request: CheckVersionRequest,
+  request: WriteRequest,
   origin: WriteOrigin,
-): Prepared<MultiOp> {
+): Prepared {
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
-  const path = request.path ?? '';
-  const node = findNode(context, path);
+  const node = findNode(context, request);
   if (typeof node === 'number') return node;
   if (!permits(context, node, Permission.READ, origin)) return ErrorCode.NOAUTH;
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;
-  return { type: OpCode.check, body: { path, version: (node.version + 1) | 0 } };
+  return context.txn.check(request, (node.version + 1) | 0);
 }

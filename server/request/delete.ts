@@ -1,22 +1,29 @@
-import { stringBytes } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import type { DeleteContainerRequest, DeleteRequest } from '../../protocol/generated/proto.ts';
 import { int64ToNumber } from '../../protocol/int64.ts';
-import { OpCode } from '../../protocol/op-code.ts';
+import {
+  encodePath,
+  type PathBytes,
+  parentOf,
+  pathText,
+  startsWith,
+} from '../../protocol/path-bytes.ts';
 import { Permission } from '../../protocol/permission.ts';
-import { isSpecialPath, lastSlashOf, nodeName } from '../../storage/tree/path.ts';
-import type { MultiOp } from '../../storage/txn-codec.ts';
-import type { NodeState } from './node-state.ts';
+import type { WriteRequest } from '../../protocol/write-request.ts';
+import type { EncodedOp } from '../../storage/encoded-txn.ts';
+import { isPlainPath, isSpecialPath, ZOOKEEPER_PATH } from '../../storage/tree/path.ts';
+import { listedBytes, type NodeState } from './node-state.ts';
 import {
   checkSession,
   type PrepareContext,
   type Prepared,
   permits,
-  required,
+  requirePath,
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
 import { isUnused } from './unused-node.ts';
+
+const ZOOKEEPER_BYTES: PathBytes = encodePath(ZOOKEEPER_PATH);
 
 /**
  * Prepares delete. The client needs the DELETE permission on the parent; the node's own ACL is not
@@ -24,23 +31,22 @@ import { isUnused } from './unused-node.ts';
  */
 export function prepareDelete(
   context: PrepareContext,
-  request: DeleteRequest,
+  request: WriteRequest,
   origin: WriteOrigin,
-): Prepared<MultiOp> {
+): Prepared {
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
-  const path = required(request.path, 'path');
-  const parentPath = deletableFrom(path);
-  if (parentPath === undefined) return ErrorCode.BADARGUMENTS;
-  const parent = context.pending.find(parentPath);
+  requirePath(request);
+  const parentPath = deletableFrom(request);
+  if (parentPath === null) return ErrorCode.BADARGUMENTS;
+  const parent = context.pending.findParent(parentPath);
   if (parent === undefined) return ErrorCode.NONODE;
   if (!permits(context, parent, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
-  const node = context.pending.find(path);
+  const node = context.pending.find(request);
   if (node === undefined) return ErrorCode.NONODE;
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;
   if (node.childCount > 0) return ErrorCode.NOTEMPTY;
-  removeNode(context, parent, node, origin);
-  return { type: OpCode.delete, body: { path } };
+  return writeDelete(context, request.type, { path: request, parentPath, node, parent }, origin);
 }
 
 /**
@@ -54,48 +60,60 @@ export function prepareDelete(
  */
 export function prepareDeleteContainer(
   context: PrepareContext,
-  request: DeleteContainerRequest,
+  request: WriteRequest,
   origin: WriteOrigin,
-): Prepared<MultiOp> {
-  const path = required(request.path, 'path');
-  const parentPath = deletableFrom(path);
-  if (parentPath === undefined) return ErrorCode.BADARGUMENTS;
-  const node = context.pending.find(path);
+): Prepared {
+  requirePath(request);
+  const parentPath = deletableFrom(request);
+  if (parentPath === null) return ErrorCode.BADARGUMENTS;
+  const node = context.pending.find(request);
   if (node === undefined) return ErrorCode.NONODE;
   if (node.childCount > 0) return ErrorCode.NOTEMPTY;
   if (!isUnused(node, int64ToNumber(origin.time), context.options)) return ErrorCode.BADVERSION;
-  const parent = context.pending.find(parentPath);
+  const parent = context.pending.findParent(parentPath);
   if (parent === undefined) return ErrorCode.NONODE;
-  removeNode(context, parent, node, origin);
-  return { type: OpCode.deleteContainer, body: { path } };
+  return writeDelete(context, request.type, { path: request, parentPath, node, parent }, origin);
 }
 
-/** Returns the parent's path, or undefined if a node with this path must not be deleted. */
-function deletableFrom(path: string): string | undefined {
-  const lastSlash = lastSlashOf(path);
-  if (lastSlash < 0 || path.includes('\0') || isSpecialPath(path)) return undefined;
-  return path.slice(0, lastSlash);
+/** Returns the parent's path, or null if a node with this path must not be deleted. */
+function deletableFrom(path: PathBytes): PathBytes | null {
+  if (isPlainPath(path) && !startsWith(path, ZOOKEEPER_BYTES)) return parentOf(path);
+  const text = pathText(path);
+  return text.includes('\0') || isSpecialPath(text) ? null : parentOf(path);
 }
 
-function removeNode(
-  context: PrepareContext,
-  parent: NodeState,
-  node: NodeState,
-  origin: WriteOrigin,
+/** A node without children that is deleted. */
+export type Removal = {
+  readonly path: PathBytes;
+  readonly parentPath: PathBytes;
+  readonly node: NodeState;
+  readonly parent: NodeState;
+};
+
+/** Deletes a node from the pending changes. */
+export function removeNode(
+  { pending }: PrepareContext,
+  removal: Removal,
+  { zxid }: WriteOrigin,
 ): void {
-  removeChildren(context, parent, [nodeName(node.path)], origin);
-  context.pending.remove(node, origin.zxid);
+  const { path, parentPath, node, parent } = removal;
+  pending.change(parent, zxid);
+  parent.pzxid = zxid;
+  parent.childCount -= 1;
+  parent.childrenBytes -= listedBytes(path, parentPath);
+  pending.remove(node, zxid);
 }
 
-/** Updates a parent that has lost the children `names`. */
-export function removeChildren(
+/** Writes a delete of this type, and deletes the node from the pending changes. */
+export function writeDelete(
   context: PrepareContext,
-  parent: NodeState,
-  names: readonly string[],
+  type: number,
+  removal: Removal,
   origin: WriteOrigin,
-): void {
-  context.pending.change(parent, origin.zxid);
-  parent.pzxid = origin.zxid;
-  parent.childCount -= names.length;
-  for (const name of names) parent.childrenBytes -= stringBytes(name);
+): EncodedOp {
+  const op = context.txn.delete(type, removal.path);
+  op.known = removal.node;
+  op.knownParent = removal.parent;
+  removeNode(context, removal, origin);
+  return op;
 }

@@ -1,9 +1,10 @@
 import { type Int64, JuteReader } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { readCreateRequest, readSetDataRequest } from '../../protocol/generated/proto.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { readMultiRequest } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { RecentAcl } from '../../protocol/recent-acl.ts';
+import { isCreate, readWriteRequest, type WriteRequest } from '../../protocol/write-request.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { WritePath } from './pipeline.ts';
 import type { GrowthLimit } from './prepare-context.ts';
@@ -54,36 +55,20 @@ export class LearnerGrowth implements WritePath {
  */
 function growsTree({ type, buffer, start, end }: Request, tree: DataTree): boolean {
   const reader = new JuteReader({ maxBufferBytes: end - start }).reset(buffer, start, end);
-  const isLonger = (path: string | null, data: Uint8Array | null): boolean => {
-    const node = path === null ? -1 : tree.find(path);
-    return node >= 0 && (data?.length ?? 0) > tree.dataLength(node);
+  const nodeOf = ({ bytes, pathAt, pathBytes }: WriteRequest): number =>
+    tree.findBytes(bytes, pathAt, pathBytes);
+  const isLonger = (request: WriteRequest): boolean => {
+    const node = request.hasPath ? nodeOf(request) : -1;
+    return node >= 0 && request.dataBytes > tree.dataLength(node);
   };
   try {
-    switch (type) {
-      case OpCode.create:
-      case OpCode.create2:
-      case OpCode.createContainer:
-      case OpCode.createTTL: {
-        // The name of a sequential node does not exist yet. If another node exists, the leader
-        // replies with the correct error.
-        const { path } = readCreateRequest(reader);
-        return path !== null && tree.find(path) < 0;
-      }
-      case OpCode.setData: {
-        const { path, data } = readSetDataRequest(reader);
-        return isLonger(path, data);
-      }
-      case OpCode.multi: {
-        const multi = readMultiRequest(reader);
-        if (multi.kind === 'read') return false;
-        return multi.ops.some(
-          ({ request }) =>
-            'flags' in request || ('data' in request && isLonger(request.path, request.data)),
-        );
-      }
-      default:
-        return false;
-    }
+    // The name of a sequential node does not exist yet. If another node exists, the leader replies
+    // with the correct error.
+    if (isCreate(type)) return nodeOf(readWriteRequest(reader, type, new RecentAcl())) < 0;
+    if (type === OpCode.setData) return isLonger(readWriteRequest(reader, type, new RecentAcl()));
+    if (type !== OpCode.multi) return false;
+    const multi = readMultiRequest(reader);
+    return multi.kind === 'write' && multi.ops.some((op) => isCreate(op.type) || isLonger(op));
   } catch (error) {
     if (!isMalformed(error)) throw error;
     return false;

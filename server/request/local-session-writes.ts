@@ -71,7 +71,7 @@ function makesEphemeral({ type, buffer, start, end }: Request): boolean {
       case OpCode.multi: {
         const multi = readMultiRequest(reader);
         if (multi.kind === 'read') return false;
-        return multi.ops.some((op) => 'flags' in op.request && hasEphemeralMode(op.request.flags));
+        return multi.ops.some(({ flags }) => hasEphemeralMode(flags));
       }
       default:
         return false;

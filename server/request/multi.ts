@@ -1,9 +1,10 @@
 import type { JuteReader } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { MalformedRequestError } from '../../protocol/malformed-request-error.ts';
-import { type MultiWriteOp, OPS_PER_STEP, readMultiInSteps } from '../../protocol/multi-codec.ts';
+import { OPS_PER_STEP, readMultiInSteps } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { MultiOp } from '../../storage/txn-codec.ts';
+import type { RecentAcl } from '../../protocol/recent-acl.ts';
+import type { WriteRequest } from '../../protocol/write-request.ts';
 import { prepareCheckVersion } from './check-version.ts';
 import { prepareCreate } from './create.ts';
 import { prepareDelete } from './delete.ts';
@@ -11,7 +12,7 @@ import {
   isRefused,
   type PrepareContext,
   type Prepared,
-  required,
+  requirePath,
   type WriteOrigin,
 } from './prepare-context.ts';
 import { prepareSetData } from './set-data.ts';
@@ -28,51 +29,37 @@ import { prepareSetData } from './set-data.ts';
 export function* prepareMulti(
   context: PrepareContext,
   reader: JuteReader,
+  acls: RecentAcl,
   origin: WriteOrigin,
 ): Generator<void, Prepared> {
-  const multi = yield* readMultiInSteps(reader);
+  const multi = yield* readMultiInSteps(reader, acls);
   if (multi.kind === 'read') throw new MalformedRequestError('a multi must write; multiRead reads');
-  for (const op of multi.ops) required(op.request.path, 'path');
-  const ops: MultiOp[] = [];
-  const haveSucceeded = yield* prepareOps(context, multi.ops, { origin, prepared: ops });
-  if (!haveSucceeded) context.pending.rollBack();
-  return { type: OpCode.multi, body: { ops } };
-}
-
-/** Adds the prepared operations to `to.prepared`. Returns whether all have succeeded. */
-function* prepareOps(
-  context: PrepareContext,
-  ops: readonly MultiWriteOp[],
-  to: { readonly origin: WriteOrigin; readonly prepared: MultiOp[] },
-): Generator<void, boolean> {
-  let failed = false;
-  for (const op of ops) {
-    const prepared = failed ? ErrorCode.RUNTIMEINCONSISTENCY : prepareOp(context, op, to.origin);
-    failed ||= isRefused(prepared);
-    to.prepared.push(
-      isRefused(prepared) ? { type: OpCode.error, body: { err: prepared } } : prepared,
-    );
-    if (to.prepared.length % OPS_PER_STEP === 0) yield;
+  const { txn, pending } = context;
+  for (const request of multi.ops) requirePath(request);
+  const op = txn.beginList(OpCode.multi);
+  let hasFailed = false;
+  for (let i = 0; i < multi.ops.length; i++) {
+    txn.beginOp();
+    const prepared: Prepared = hasFailed
+      ? ErrorCode.RUNTIMEINCONSISTENCY
+      : prepareOp(context, multi.ops[i]!, origin);
+    hasFailed = isRefused(prepared);
+    txn.endOp(isRefused(prepared) ? txn.error(prepared) : prepared);
+    if ((i + 1) % OPS_PER_STEP === 0) yield;
   }
-  return !failed;
+  if (hasFailed) pending.rollBack();
+  return op;
 }
 
-function prepareOp(
-  context: PrepareContext,
-  op: MultiWriteOp,
-  origin: WriteOrigin,
-): Prepared<MultiOp> {
-  switch (op.type) {
-    case OpCode.create:
-    case OpCode.create2:
-    case OpCode.createContainer:
-    case OpCode.createTTL:
-      return prepareCreate(context, op, origin);
+function prepareOp(context: PrepareContext, request: WriteRequest, origin: WriteOrigin): Prepared {
+  switch (request.type) {
     case OpCode.delete:
-      return prepareDelete(context, op.request, origin);
+      return prepareDelete(context, request, origin);
     case OpCode.setData:
-      return prepareSetData(context, op.request, origin);
+      return prepareSetData(context, request, origin);
     case OpCode.check:
-      return prepareCheckVersion(context, op.request, origin);
+      return prepareCheckVersion(context, request, origin);
+    default:
+      return prepareCreate(context, request, origin);
   }
 }

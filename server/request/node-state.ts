@@ -1,9 +1,10 @@
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
+import type { PathBytes } from '../../protocol/path-bytes.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import type { EncodedOp, KnownNode } from '../../storage/encoded-txn.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
-import { isExcluded, pathCrc, type StatHalves, withData } from '../../storage/tree/digest.ts';
-import type { KnownNode } from '../../storage/tree/known-node.ts';
+import { pathCrc, type StatHalves, withData } from '../../storage/tree/digest.ts';
 
 /** Content of an encoded list without children: its length. */
 const EMPTY_LIST_BYTES = 4;
@@ -16,8 +17,6 @@ const EMPTY_LIST_BYTES = 4;
  * faster than objects that are spread. Longs are two int32s; see StatHalves.
  */
 export class NodeState implements StatHalves, KnownNode {
-  /** The root's is empty. */
-  readonly path: string;
   /**
    * Whether the digest of the tree does not cover the node. The server itself can change it, too.
    */
@@ -55,9 +54,8 @@ export class NodeState implements StatHalves, KnownNode {
   /** CRC-32 of the path; null until it is needed. */
   #pathCrc: number | null = null;
 
-  constructor(path: string) {
-    this.path = path;
-    this.isExcluded = isExcluded(path);
+  constructor(isExcluded: boolean) {
+    this.isExcluded = isExcluded;
   }
 
   get zxid(): Int64 {
@@ -103,8 +101,6 @@ export class NodeState implements StatHalves, KnownNode {
   /** Copies everything that transactions change. */
   copy(from: NodeState): void {
     this.exists = from.exists;
-    this.slot = from.slot;
-    this.nodeId = from.nodeId;
     this.zxidHi = from.zxidHi;
     this.zxidLo = from.zxidLo;
     this.czxidHi = from.czxidHi;
@@ -130,12 +126,12 @@ export class NodeState implements StatHalves, KnownNode {
     this.digest = from.digest;
   }
 
-  /** Sets the state of a new node without data. */
-  create(acl: readonly ACL[], owner: Int64, zxid: Int64, time: Int64): void {
-    const { hi, lo } = zxid;
+  /** Sets the state of the node that `op` creates. The state must be new. */
+  create(op: EncodedOp, { hi, lo }: Int64, time: Int64): void {
+    const { owner } = op;
     this.exists = true;
-    this.slot = -1;
-    this.nodeId = 0;
+    this.zxidHi = hi;
+    this.zxidLo = lo;
     this.czxidHi = hi;
     this.czxidLo = lo;
     this.mzxidHi = hi;
@@ -144,23 +140,21 @@ export class NodeState implements StatHalves, KnownNode {
     this.ctimeLo = time.lo;
     this.mtimeHi = time.hi;
     this.mtimeLo = time.lo;
-    this.version = 0;
-    this.cversion = 0;
-    this.aversion = 0;
     this.ephemeralOwnerHi = owner.hi;
     this.ephemeralOwnerLo = owner.lo;
     this.pzxidHi = hi;
     this.pzxidLo = lo;
-    this.childCount = 0;
-    this.childrenBytes = EMPTY_LIST_BYTES;
-    this.acl = acl;
+    this.acl = op.acl ?? OPEN_ACL_UNSAFE;
+    this.setData(op);
   }
 
-  /** Records new data. The Stat is not changed. */
-  setData(data: Uint8Array | null): void {
-    this.#pathCrc ??= pathCrc(this.path);
-    this.dataBytes = data === null ? 0 : data.length;
-    this.contentCrc = withData(this.#pathCrc, data);
+  /** Records the data of an operation, and lets it know this node. The Stat is not changed. */
+  setData(op: EncodedOp): void {
+    this.#pathCrc ??= pathCrc(op);
+    this.dataBytes = op.dataLength;
+    this.contentCrc = withData(this.#pathCrc, op);
+    op.contentCrc = this.contentCrc;
+    op.known = this;
   }
 
   /** Reads the state of the node in a slot of the tree. */
@@ -188,4 +182,10 @@ export class NodeState implements StatHalves, KnownNode {
     this.contentCrc = tree.contentCrc(slot);
     this.digest = tree.nodeDigest(slot) | 0;
   }
+}
+
+/** Returns the bytes that a node takes in the list of its parent's children. */
+export function listedBytes(node: PathBytes, parent: PathBytes): number {
+  // A length of four bytes, and the name after the slash.
+  return 4 + node.pathBytes - parent.pathBytes - 1;
 }

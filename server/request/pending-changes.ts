@@ -1,21 +1,15 @@
 import type { Int64 } from 'jute-ts';
-import type { ACL } from '../../protocol/generated/data.ts';
-import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
+import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
+import type { PathBytes } from '../../protocol/path-bytes.ts';
+import type { EncodedOp } from '../../storage/encoded-txn.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
-import { DigestSum, nodeDigestOf } from '../../storage/tree/digest.ts';
+import { DigestSum, isExcluded, nodeDigestOf } from '../../storage/tree/digest.ts';
 import { NodeState } from './node-state.ts';
+import { PendingCreates } from './pending-creates.ts';
 import { PendingOwners } from './pending-owners.ts';
 
 /** Largest number of ephemeral nodes to return, and largest total length of their paths. */
 export type EphemeralLimits = { readonly count: number; readonly pathBytes: number };
-
-/** Creation of a node by a transaction. */
-export type NewNode = {
-  readonly acl: readonly ACL[];
-  /** The raw ephemeralOwner. */
-  readonly owner: Int64;
-  readonly data: Uint8Array | null;
-};
 
 const UNLIMITED: EphemeralLimits = { count: Infinity, pathBytes: Infinity };
 /** Number of nodes without pending changes that are kept, because they are often written again. */
@@ -28,6 +22,9 @@ const MAX_COPIES = 1024;
  * the writes before it although they are not applied yet (outstanding changes of
  * PrepRequestProcessor).
  *
+ * A path leads to a pending create or, through the index of the tree, to a slot. Either has the
+ * state of the node. A node that is deleted and created again has a new state.
+ *
  * A transaction starts with `begin`, finds nodes and changes them, and ends with `complete` or
  * `rollBack`.
  */
@@ -35,25 +32,29 @@ export class PendingChanges {
   readonly #tree: DataTree;
   readonly #digestEnabled: boolean;
   /**
-   * Nodes by path; that of the root is ''. A node without a pending change equals that in the tree,
-   * and saves reading it there. Each has one object until it is forgotten.
+   * Nodes of the tree, by slot. A node without a pending change equals that in the tree, and saves
+   * reading it there.
    */
-  #nodes = new Map<string, NodeState>();
+  #nodes = new Map<number, NodeState>();
   /** Number of nodes at which those without pending changes are dropped while others have some. */
   #maxNodes = MAX_APPLIED;
-  /** The last parent of a new node. */
+  readonly #creates = new PendingCreates();
+  readonly #owners = new PendingOwners();
+  /** The last parent that was found, if it is in `#nodes`. */
   #lastParent: NodeState | null = null;
   /** zxid of the last transaction that changes a node, and of the last one that the tree has. */
   #prepared: Int64 = INT64_MINUS_ONE;
   #applied: Int64 = INT64_MINUS_ONE;
-  readonly #owners = new PendingOwners();
 
   readonly #digest: DigestSum;
   readonly #digestBefore: DigestSum;
-  /** Nodes that the current transaction changes, and copies of their earlier states. */
+  /** Earlier nodes that the current transaction changes, and copies of their states before. */
   readonly #changed: NodeState[] = [];
   readonly #copies: NodeState[] = [];
   #changedCount = 0;
+  /** Nodes that the current transaction creates. */
+  readonly #created: NodeState[] = [];
+  #createdCount = 0;
 
   constructor(tree: DataTree, digestEnabled: boolean) {
     this.#tree = tree;
@@ -69,50 +70,49 @@ export class PendingChanges {
 
   // -- nodes --------------------------------------------------------------------------------------
 
-  /** Returns the node at `path`, or undefined if it will not exist. */
-  find(path: string): NodeState | undefined {
-    const key = path === '/' ? '' : path;
-    const known = this.#nodes.get(key);
-    if (known !== undefined) return this.#upToDate(known);
-    // A node that does not exist needs no state.
-    const slot = this.#tree.find(key);
-    if (slot < 0) return undefined;
-    const node = new NodeState(key);
-    node.read(this.#tree, slot);
-    this.#nodes.set(key, node);
-    return node;
+  /**
+   * Returns the node at `path`, or undefined if it will not exist.
+   *
+   * @param hash as in DataTree
+   */
+  find(path: PathBytes, hash: number = this.#tree.hash(path)): NodeState | undefined {
+    const create = this.#creates.find(path, hash);
+    const node = create === undefined ? this.#findInTree(path, hash) : stateOf(create);
+    return node?.exists === true ? node : undefined;
   }
 
-  /**
-   * Returns the parent of a new node, or undefined if it will not exist. `slash` is the position of
-   * the last slash in `path`. New nodes often have the same parent.
-   */
-  findParent(path: string, slash: number): NodeState | undefined {
+  /** As `find`, and faster if the path is that of the last parent. */
+  findParent(path: PathBytes): NodeState | undefined {
     const last = this.#lastParent;
-    if (last !== null && last.path.length === slash && path.startsWith(last.path)) {
-      return this.#upToDate(last);
-    }
-    const parent = this.find(path.slice(0, slash));
-    this.#lastParent = parent ?? null;
+    if (last?.exists === true && this.#tree.hasPath(last.slot, path)) return last;
+    const parent = this.find(path);
+    const isKept = parent?.isExcluded === false && this.#nodes.get(parent.slot) === parent;
+    this.#lastParent = isKept ? parent : null;
     return parent;
   }
 
-  #upToDate(node: NodeState): NodeState | undefined {
-    if (!node.exists) return undefined;
-    const mayDiffer = node.isExcluded || node.slot < 0;
-    return mayDiffer && !this.#isPending(node) ? this.#read(node) : node;
-  }
-
-  /** Reads a node in the tree. Returns undefined if there is none. */
-  #read(node: NodeState): NodeState | undefined {
-    const slot = this.#tree.find(node.path);
-    node.exists = slot >= 0;
-    if (!node.exists) return undefined;
+  #findInTree(path: PathBytes, hash: number): NodeState | undefined {
+    const slot = this.#tree.findHashed(path, hash);
+    if (slot < 0) return undefined;
+    const known = this.#inSlot(slot);
+    if (known !== undefined && (!known.isExcluded || this.#isPending(known))) return known;
+    const node = known ?? new NodeState(isExcluded(path));
     node.read(this.#tree, slot);
+    this.#nodes.set(slot, node);
     return node;
   }
 
+  /** Returns the state of the node in a slot; undefined if it has none. */
+  #inSlot(slot: number): NodeState | undefined {
+    const node = this.#nodes.get(slot);
+    return node !== undefined && node.nodeId === this.#tree.nodeId(slot) ? node : undefined;
+  }
+
   #isPending({ zxidHi, zxidLo }: NodeState): boolean {
+    return this.#isAfterApplied(zxidHi, zxidLo);
+  }
+
+  #isAfterApplied(zxidHi: number, zxidLo: number): boolean {
     const { hi, lo } = this.#applied;
     return zxidHi !== hi ? zxidHi > hi : zxidLo >>> 0 > lo >>> 0;
   }
@@ -122,7 +122,9 @@ export class PendingChanges {
   /** Starts a transaction. The one before can no longer be rolled back. */
   begin(): void {
     this.#changedCount = 0;
+    this.#createdCount = 0;
     this.#digestBefore.set(this.#digest);
+    if (this.#created.length > MAX_COPIES) this.#created.length = MAX_COPIES;
     if (this.#copies.length > MAX_COPIES) {
       this.#copies.length = MAX_COPIES;
       this.#changed.length = MAX_COPIES;
@@ -137,27 +139,25 @@ export class PendingChanges {
     this.#changed[at] = node;
     let copy = this.#copies[at];
     if (copy === undefined) {
-      copy = new NodeState('');
+      copy = new NodeState(false);
       this.#copies[at] = copy;
     }
     copy.copy(node);
-    if (node.exists) this.#digest.subtract(node.digest);
+    this.#digest.subtract(node.digest);
     node.zxid = zxid;
     this.#prepared = zxid;
   }
 
-  /** Adds a node, which must not exist. */
-  create(path: string, { acl, owner, data }: NewNode, zxid: Int64, time: Int64): NodeState {
-    let node = this.#nodes.get(path);
-    if (node === undefined) {
-      node = new NodeState(path);
-      this.#nodes.set(path, node);
-    }
-    this.change(node, zxid);
-    node.create(acl, owner, zxid, time);
-    node.setData(data);
-    if (owner.hi !== 0 || owner.lo !== 0) this.#owners.add({ owner, path, zxid });
-    return node;
+  /**
+   * Adds the node of a create, which must have its `hash`, and must not exist. Its parent must be
+   * changed separately.
+   */
+  create(op: EncodedOp, zxid: Int64, time: Int64): void {
+    const node = new NodeState(isExcluded(op));
+    node.create(op, zxid, time);
+    this.#created[this.#createdCount++] = node;
+    this.#creates.push(op);
+    this.#owners.add(op);
   }
 
   /** Deletes a node. Its parent must be changed separately. */
@@ -169,12 +169,14 @@ export class PendingChanges {
   /** Ends the transaction: computes the digests of the changed nodes and of the tree. */
   complete(): void {
     if (!this.#digestEnabled) return;
-    for (let i = 0; i < this.#changedCount; i++) {
-      const node = this.#changed[i]!;
-      if (!node.exists || node.isExcluded) continue;
-      node.digest = nodeDigestOf(node.contentCrc, node);
-      this.#digest.add(node.digest);
-    }
+    for (let i = 0; i < this.#changedCount; i++) this.#addDigest(this.#changed[i]!);
+    for (let i = 0; i < this.#createdCount; i++) this.#addDigest(this.#created[i]!);
+  }
+
+  #addDigest(node: NodeState): void {
+    if (!node.exists || node.isExcluded) return;
+    node.digest = nodeDigestOf(node.contentCrc, node);
+    this.#digest.add(node.digest);
   }
 
   /**
@@ -182,8 +184,7 @@ export class PendingChanges {
    * or none (ZOOKEEPER-1624).
    */
   rollBack(): void {
-    if (this.#changedCount === 0) return;
-    this.#owners.undo(this.#changed[0]!.zxid);
+    for (; this.#createdCount > 0; this.#createdCount--) this.#owners.remove(this.#creates.pop());
     // In the order of the changes, but each node occurs once.
     for (let i = 0; i < this.#changedCount; i++) this.#changed[i]!.copy(this.#copies[i]!);
     this.#changedCount = 0;
@@ -193,7 +194,13 @@ export class PendingChanges {
   /** Called when the tree contains all transactions up to `zxid`. */
   applied(zxid: Int64): void {
     this.#applied = zxid;
-    this.#owners.applied(zxid);
+    for (let op = this.#creates.first; op !== undefined; op = this.#creates.first) {
+      const node = stateOf(op);
+      if (this.#isAfterApplied(node.czxidHi, node.czxidLo)) break;
+      this.#creates.shift();
+      this.#owners.remove(op);
+      if (this.#isPending(node)) this.#nodes.set(node.slot, node);
+    }
     const isIdle = compareInt64(this.#prepared, zxid) <= 0;
     if (this.#nodes.size > (isIdle ? MAX_APPLIED : this.#maxNodes)) this.#forgetApplied();
   }
@@ -205,10 +212,10 @@ export class PendingChanges {
    * contents.
    */
   #forgetApplied(): void {
-    const nodes = new Map<string, NodeState>();
+    const nodes = new Map<number, NodeState>();
     // An iterator would allocate an array for each of perhaps 50,000 nodes.
-    this.#nodes.forEach((node, path) => {
-      if (this.#isPending(node)) nodes.set(path, node);
+    this.#nodes.forEach((node, slot) => {
+      if (this.#isPending(node)) nodes.set(slot, node);
     });
     this.#nodes = nodes;
     this.#maxNodes = 2 * nodes.size + MAX_APPLIED;
@@ -218,38 +225,36 @@ export class PendingChanges {
   // -- ephemeral nodes ----------------------------------------------------------------------------
 
   /**
-   * Returns the paths of the session's ephemeral nodes, with those being created and without those
-   * being deleted.
-   */
-  ephemeralPaths(session: Int64): string[] {
-    return this.ephemerals(session, UNLIMITED).paths;
-  }
-
-  /**
-   * Returns the same paths up to `limits`, and whether these are all. The first path is returned
-   * even if it is longer than `limits.pathBytes`.
+   * Returns the paths of the session's ephemeral nodes up to `limits`, with those being created and
+   * without those being deleted, and whether these are all. The first path is returned even if it
+   * is longer than `limits.pathBytes`. The paths are valid until the tree changes.
    */
   ephemerals(
     session: Int64,
-    limits: EphemeralLimits,
-  ): { readonly paths: string[]; readonly isAll: boolean } {
-    const paths = new Set<string>();
-    let pathBytes = 0;
-    for (const known of [this.#tree.eachEphemeralPath(session), this.#owners.paths(session)]) {
-      for (const path of known) {
-        if (paths.has(path) || !this.#isOwned(path, session)) continue;
-        pathBytes += Buffer.byteLength(path, 'utf8');
-        const isFull = paths.size >= limits.count || pathBytes > limits.pathBytes;
-        if (isFull && paths.size > 0) return { paths: [...paths], isAll: false };
-        paths.add(path);
-      }
+    limits: EphemeralLimits = UNLIMITED,
+  ): { readonly paths: PathBytes[]; readonly isAll: boolean } {
+    const paths: PathBytes[] = [];
+    let totalBytes = 0;
+    const add = (path: PathBytes): boolean => {
+      totalBytes += path.pathBytes;
+      const isFull = paths.length >= limits.count || totalBytes > limits.pathBytes;
+      if (isFull && paths.length > 0) return false;
+      paths.push(path);
+      return true;
+    };
+    for (const slot of this.#tree.ephemeralsOf(session)) {
+      if (this.#inSlot(slot)?.exists === false) continue;
+      if (!add(this.#tree.pathBytes(slot))) return { paths, isAll: false };
     }
-    return { paths: [...paths], isAll: true };
+    for (const op of this.#owners.createsOf(session)) {
+      const { exists, slot } = stateOf(op);
+      if (exists && slot < 0 && !add(op)) return { paths, isAll: false };
+    }
+    return { paths, isAll: true };
   }
+}
 
-  /** Whether a node that the session owns in the tree or by a change will still belong to it. */
-  #isOwned(path: string, session: Int64): boolean {
-    const node = this.#nodes.get(path);
-    return node === undefined || (node.exists && equalInt64(node.ephemeralOwner, session));
-  }
+/** Returns the node of a pending create. */
+function stateOf({ known }: EncodedOp): NodeState {
+  return known as NodeState;
 }

@@ -1,16 +1,15 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { visitInTurns } from '../../lib/steps.ts';
-import { WallTime } from '../../lib/wall-time.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { int64ToNumber } from '../../protocol/int64.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Xid } from '../../protocol/watch-event.ts';
 import type { Database } from '../../storage/database.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
 import type { Log } from '../../storage/ports.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';
@@ -20,7 +19,7 @@ import type { ReplyReports } from './reply-reports.ts';
 import { originOf, Request, type Requester, type RequestOrigin } from './request.ts';
 import type { RequestObserver } from './request-observer.ts';
 import { ping } from './sync.ts';
-import { OPERATIONS, type Operation, type ReadOperation } from './table.ts';
+import { type Operation, operationOfType, type ReadOperation } from './table.ts';
 
 /** Receives the creation and the end of sessions. */
 export interface SessionEvents {
@@ -75,14 +74,12 @@ export type PipelineParts = {
  */
 export class RequestPipeline {
   readonly #parts: PipelineParts;
-  readonly #wallTime: WallTime;
   readonly #held: HeldReads;
   #requestCount = 0;
 
   constructor(parts: PipelineParts) {
     this.#parts = parts;
     this.#held = new HeldReads(parts.database, (read) => this.synced(read));
-    this.#wallTime = new WallTime(parts.clock);
   }
 
   /** Number of requests without a reply: pending writes, and reads that wait for them. */
@@ -180,13 +177,13 @@ export class RequestPipeline {
    * Replies to the request of a committed transaction, which was applied with `result`; `request`
    * is null if this server has none.
    */
-  committed(txn: Txn, result: TxnResult, request: Request | null): void {
+  committed(txn: EncodedTxn, result: TxnResult, request: Request | null): void {
     const { writes, metrics, sessionEvents, onRequestDone, clock } = this.#parts;
     const { zxid, clientId } = txn.header;
     writes.applied(zxid);
     if (result.err === ErrorCode.OK) this.#countWrites(txn);
-    const nowMs = clock.monotonicMs();
-    const sinceMs = this.#wallTime.at(nowMs) - int64ToNumber(txn.header.time);
+    const nowMs = clock.recent.monotonicMs();
+    const sinceMs = clock.recent.wallMs() - int64ToNumber(txn.header.time);
     metrics.propagationLatency.add(Math.max(0, sinceMs));
     this.#parts.observer.onApplied(txn, result, request);
     if (request !== null) this.#requestCount -= 1;
@@ -205,11 +202,11 @@ export class RequestPipeline {
     if (request !== null) onRequestDone(connection, request.bytes, nowMs);
   }
 
-  #countWrites(txn: Txn): void {
+  #countWrites(txn: EncodedTxn): void {
     const { metrics, clock } = this.#parts;
     const { namespaceTraffic } = metrics;
-    if (txn.type !== OpCode.multi) namespaceTraffic.write(txn);
-    else visitInTurns(txn.body.ops, (op) => namespaceTraffic.write(op), clock);
+    if (txn.type !== OpCode.multi) namespaceTraffic.write(txn.op);
+    else visitInTurns(txn.ops, (op) => namespaceTraffic.write(op), clock);
   }
 
   /** Completes a sync that the leader has confirmed. The reply is sent in order. */
@@ -297,7 +294,7 @@ export class RequestPipeline {
   #answerWrite(
     connection: Requester,
     request: Request,
-    txn: Txn,
+    txn: EncodedTxn,
     result: TxnResult,
     nowMs: number,
   ): void {
@@ -325,7 +322,7 @@ export class RequestPipeline {
     connection: Requester,
     request: Request,
     { shortName }: Operation,
-    txn: Txn | null,
+    txn: EncodedTxn | null,
     nowMs: number,
   ): void {
     const { type, buffer, start, end, xid, receivedMs, readMs } = request;
@@ -367,7 +364,7 @@ export class RequestPipeline {
 const SESSION = 'SESS';
 
 function operationOf(request: Request): Operation {
-  const operation = OPERATIONS.get(request.type);
+  const operation = operationOfType(request.type);
   assert(operation !== undefined, 'only known operations are submitted');
   return operation;
 }

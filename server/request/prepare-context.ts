@@ -3,12 +3,15 @@ import type { RepeatLimit } from '../../lib/repeat-limit.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { MalformedRequestError } from '../../protocol/malformed-request-error.ts';
+import { type PathBytes, pathText } from '../../protocol/path-bytes.ts';
 import type { Permission } from '../../protocol/permission.ts';
+import type { WriteRequest } from '../../protocol/write-request.ts';
+import type { EncodedOp } from '../../storage/encoded-txn.ts';
 import type { Log } from '../../storage/ports.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { EphemeralType, ephemeralType } from '../../storage/tree/ephemeral-type.ts';
 import { validatePath } from '../../storage/tree/path.ts';
-import type { TxnOp } from '../../storage/txn-codec.ts';
+import type { TxnWriter } from '../../storage/txn-writer.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Session, SessionOwner } from '../session/session-tracker.ts';
 import type { NodeState } from './node-state.ts';
@@ -46,6 +49,8 @@ export type PrepareContext = {
   readonly options: PrepareOptions;
   readonly tree: DataTree;
   readonly pending: PendingChanges;
+  /** Encodes the transaction in preparation. */
+  readonly txn: TxnWriter;
   readonly sequences: SequenceNumbers;
   readonly access: AccessControl;
   readonly log: Log;
@@ -72,10 +77,10 @@ export type WriteOrigin = {
 };
 
 /**
- * Result of preparing a write: the operation of the transaction, or the error code if the write is
- * rejected.
+ * Result of preparing a write: the operation that it has written to `txn`, or the error code if
+ * the write is rejected.
  */
-export type Prepared<Op extends TxnOp = TxnOp> = Op | ErrorCode;
+export type Prepared = EncodedOp | ErrorCode;
 
 export function isRefused(prepared: Prepared): prepared is ErrorCode {
   return typeof prepared === 'number';
@@ -88,14 +93,12 @@ export function isSessionNode(context: PrepareContext, { ephemeralOwner }: NodeS
 }
 
 /**
- * Returns a string that a request must contain. As in Apache's server, null makes the request
- * malformed.
+ * Checks that a request has a path. As in Apache's server, null makes the request malformed.
  *
- * @throws MalformedRequestError if `value` is null
+ * @throws MalformedRequestError
  */
-export function required(value: string | null, what: string): string {
-  if (value === null) throw new MalformedRequestError(`${what} must not be null`);
-  return value;
+export function requirePath({ hasPath }: WriteRequest): void {
+  if (!hasPath) throw new MalformedRequestError('path must not be null');
 }
 
 /**
@@ -112,11 +115,11 @@ export function checkSession({ session, owner }: WriteOrigin): ErrorCode {
  * Returns the node at the path of a request, or the error if there is none. The path of a node is
  * valid, so that only other paths need a check.
  */
-export function findNode({ pending }: PrepareContext, path: string): NodeState | ErrorCode {
+export function findNode({ pending }: PrepareContext, path: PathBytes): NodeState | ErrorCode {
   // The empty path would find the root.
-  const node = path === '' ? undefined : pending.find(path);
+  const node = path.pathBytes === 0 ? undefined : pending.find(path);
   if (node !== undefined) return node;
-  return validatePath(path) === null ? ErrorCode.NONODE : ErrorCode.BADARGUMENTS;
+  return validatePath(pathText(path)) === null ? ErrorCode.NONODE : ErrorCode.BADARGUMENTS;
 }
 
 export function permits(

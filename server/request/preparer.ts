@@ -1,16 +1,8 @@
-import { type Int64, JuteReader, RecentStrings } from 'jute-ts';
+import { type Int64, JuteError, JuteReader } from 'jute-ts';
 import { finish } from '../../lib/steps.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import {
-  readCreateRequest,
-  readCreateTTLRequest,
-  readDeleteContainerRequest,
-  readDeleteRequest,
-  readReconfigRequest,
-  readSetACLRequest,
-  readSetDataRequest,
-} from '../../protocol/generated/proto.ts';
-import { readCreateSessionTxn } from '../../protocol/generated/txn.ts';
+import { readReconfigRequest } from '../../protocol/generated/proto.ts';
+import { readCreateSessionTxn, type TxnHeader } from '../../protocol/generated/txn.ts';
 import {
   INT64_ZERO,
   incrementInt64,
@@ -19,7 +11,9 @@ import {
 } from '../../protocol/int64.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import { RecentAcl } from '../../protocol/recent-acl.ts';
+import { readWriteRequest } from '../../protocol/write-request.ts';
+import type { EncodedOp, EncodedTxn } from '../../storage/encoded-txn.ts';
 import { prepareCreate } from './create.ts';
 import { prepareDelete, prepareDeleteContainer } from './delete.ts';
 import { prepareMulti } from './multi.ts';
@@ -29,23 +23,11 @@ import {
   type Prepared,
   type WriteOrigin,
 } from './prepare-context.ts';
-import { toTxn } from './prepared-op.ts';
 import { prepareReconfig } from './reconfig.ts';
 import type { Request } from './request.ts';
-import {
-  DELETE_EPHEMERALS,
-  prepareCloseSession,
-  prepareCreateSession,
-  prepareDeleteEphemerals,
-} from './session-txns.ts';
+import { DELETE_EPHEMERALS, prepareCloseSession, prepareDeleteEphemerals } from './session-txns.ts';
 import { prepareSetACL } from './set-acl.ts';
 import { prepareSetData } from './set-data.ts';
-
-/**
- * A transaction, and the digest of the tree after it. The digest is null if the transaction changes
- * nothing, or if digests are disabled.
- */
-export type PreparedTxn = { readonly txn: Txn; readonly digest: Int64 | null };
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
@@ -56,6 +38,7 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 export class Preparer {
   readonly #context: PrepareContext;
   readonly #reader: JuteReader;
+  readonly #acls: RecentAcl = new RecentAcl();
   readonly #maxRequestBytes: number;
   #lastZxid: Int64;
   /** Origin of the request in preparation. */
@@ -77,10 +60,7 @@ export class Preparer {
   constructor(context: PrepareContext, lastZxid: Int64, maxRequestBytes: number) {
     this.#context = context;
     this.#maxRequestBytes = maxRequestBytes;
-    this.#reader = new JuteReader({
-      maxBufferBytes: maxRequestBytes,
-      strings: new RecentStrings(),
-    });
+    this.#reader = new JuteReader({ maxBufferBytes: maxRequestBytes });
     this.#lastZxid = lastZxid;
   }
 
@@ -89,32 +69,32 @@ export class Preparer {
     return this.#lastZxid;
   }
 
-  prepare(request: Request, wallMs: number): PreparedTxn {
+  /** Returns the transaction of a write. `encoded` of the TxnWriter has its bytes. */
+  prepare(request: Request, wallMs: number): EncodedTxn {
     if (request.type === OpCode.multi) return finish(this.prepareMulti(request, wallMs));
     const origin = this.#originOf(request, wallMs);
-    let prepared: Prepared;
     try {
-      prepared = this.#open(request, origin) ?? this.#dispatch(request.type, origin);
+      const prepared = this.#open(request, origin) ?? this.#dispatch(request.type, origin);
+      return this.#end(request, origin, prepared);
     } catch (error) {
-      prepared = this.#refusalOf(request, error);
+      return this.#end(request, origin, this.#refusalOf(request, error));
     }
-    return this.#txnOf(request, origin, prepared);
   }
 
   /**
    * As `prepare`, for a multi. Between the steps, reads can be executed and earlier transactions
    * can be applied, but no other write can be prepared.
    */
-  *prepareMulti(request: Request, wallMs: number): Generator<void, PreparedTxn> {
+  *prepareMulti(request: Request, wallMs: number): Generator<void, EncodedTxn> {
     const origin = this.#originOf(request, wallMs);
-    let prepared: Prepared;
     try {
-      prepared =
-        this.#open(request, origin) ?? (yield* prepareMulti(this.#context, this.#reader, origin));
+      const prepared =
+        this.#open(request, origin) ??
+        (yield* prepareMulti(this.#context, this.#reader, this.#acls, origin));
+      return this.#end(request, origin, prepared);
     } catch (error) {
-      prepared = this.#refusalOf(request, error);
+      return this.#end(request, origin, this.#refusalOf(request, error));
     }
-    return this.#txnOf(request, origin, prepared);
   }
 
   #originOf(request: Request, wallMs: number): WriteOrigin {
@@ -122,6 +102,7 @@ export class Preparer {
     const zxid = incrementInt64(this.#lastZxid);
     this.#lastZxid = zxid;
     this.#context.pending.begin();
+    this.#context.txn.begin(request.end - request.start);
     // One request is prepared at a time, so that one object serves them all.
     const origin = this.#origin;
     origin.session = session;
@@ -136,22 +117,17 @@ export class Preparer {
     return origin;
   }
 
-  #txnOf(request: Request, origin: WriteOrigin, prepared: Prepared): PreparedTxn {
-    const { sessionId, zxid, time } = origin;
-    const { pending } = this.#context;
-    const refused = isRefused(prepared);
-    if (refused) pending.rollBack();
-    else pending.complete();
-    const op = refused ? ({ type: OpCode.error, body: { err: prepared } } as const) : prepared;
-    const header = { clientId: sessionId, cxid: request.cxid, zxid, time, type: op.type };
-    return { txn: toTxn(op, header), digest: refused ? null : pending.digest };
-  }
-
-  /** Replaces the transaction prepared last by an error, because it cannot be proposed. */
-  refuse({ txn: { header } }: PreparedTxn, err: ErrorCode): PreparedTxn {
-    this.#context.pending.rollBack();
-    const op = { type: OpCode.error, body: { err } } as const;
-    return { txn: { header: { ...header, type: op.type }, ...op }, digest: null };
+  /** Completes the transaction. One that changes nothing has no digest. */
+  #end(request: Request, origin: WriteOrigin, prepared: Prepared): EncodedTxn {
+    const { pending, txn } = this.#context;
+    if (isRefused(prepared)) {
+      pending.rollBack();
+      txn.restart();
+      const error = txn.error(prepared);
+      return txn.end(headerOf(request, origin, error), error, null);
+    }
+    pending.complete();
+    return txn.end(headerOf(request, origin, prepared), prepared, pending.digest);
   }
 
   /** Starts to read the body of a request. Returns an error if it is too long. */
@@ -163,8 +139,13 @@ export class Preparer {
     return ErrorCode.MARSHALLINGERROR;
   }
 
-  /** Returns the error of a malformed request; throws any other `error` again. */
+  /**
+   * Returns the error of a request that is malformed, or whose transaction is too long; throws any
+   * other `error` again.
+   */
   #refusalOf(request: Request, error: unknown): ErrorCode {
+    if (error instanceof JuteError && error.code === 'OVERFLOW')
+      return this.#refuseTooLong(request);
     if (!isMalformed(error)) throw error;
     // deviates: Apache's server gives the error the zxid of the previous transaction, so that
     // peers take it for a duplicate. In Okapi the error has its own zxid.
@@ -173,6 +154,23 @@ export class Preparer {
       'malformed request',
     );
     return ErrorCode.MARSHALLINGERROR;
+  }
+
+  /**
+   * A transaction can be much longer than its request, for instance if each of many ACL entries is
+   * replaced by all identities of the client.
+   *
+   * deviates: Apache's leader proposes such a transaction. No server can read it, and the ensemble
+   * loses its leader.
+   */
+  #refuseTooLong({ origin, type }: Request): ErrorCode {
+    const { log, txn } = this.#context;
+    log.warn(
+      { session: origin.session?.hex, type, limitBytes: txn.maxBytes },
+      'write rejected: its transaction would exceed jute.maxbuffer plus jute.maxbuffer.extrasize, ' +
+        'so other servers could not read it; raise them on all servers',
+    );
+    return ErrorCode.BADARGUMENTS;
   }
 
   /**
@@ -194,24 +192,24 @@ export class Preparer {
     const context = this.#context;
     const reader = this.#reader;
     switch (type) {
+      case OpCode.setData:
+        return prepareSetData(context, readWriteRequest(reader, type, this.#acls), origin);
       case OpCode.create:
       case OpCode.create2:
       case OpCode.createContainer:
-        return prepareCreate(context, { type, request: readCreateRequest(reader) }, origin);
       case OpCode.createTTL:
-        return prepareCreate(context, { type, request: readCreateTTLRequest(reader) }, origin);
+        return prepareCreate(context, readWriteRequest(reader, type, this.#acls), origin);
       case OpCode.delete:
-        return prepareDelete(context, readDeleteRequest(reader), origin);
+        return prepareDelete(context, readWriteRequest(reader, type, this.#acls), origin);
       case OpCode.deleteContainer:
-        return prepareDeleteContainer(context, readDeleteContainerRequest(reader), origin);
-      case OpCode.setData:
-        return prepareSetData(context, readSetDataRequest(reader), origin);
+        return prepareDeleteContainer(context, readWriteRequest(reader, type, this.#acls), origin);
       case OpCode.setACL:
-        return prepareSetACL(context, readSetACLRequest(reader), origin);
+        return prepareSetACL(context, readWriteRequest(reader, type, this.#acls), origin);
       case OpCode.reconfig:
         return prepareReconfig(context, readReconfigRequest(reader), origin);
       case OpCode.createSession:
-        return prepareCreateSession(readCreateSessionTxn(reader).timeOut);
+        // The tracker already has the session; the transaction makes it durable.
+        return context.txn.createSession(readCreateSessionTxn(reader).timeOut);
       case OpCode.closeSession:
         return prepareCloseSession(context, origin.sessionId, origin);
       case DELETE_EPHEMERALS:
@@ -227,4 +225,8 @@ export class Preparer {
         return ErrorCode.UNIMPLEMENTED;
     }
   }
+}
+
+function headerOf({ cxid }: Request, origin: WriteOrigin, { type }: EncodedOp): TxnHeader {
+  return { clientId: origin.sessionId, cxid, zxid: origin.zxid, time: origin.time, type };
 }

@@ -4,7 +4,9 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ReconfigRequest } from '../../protocol/generated/proto.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { encodePath } from '../../protocol/path-bytes.ts';
 import { Permission } from '../../protocol/permission.ts';
+import { EncodedOp } from '../../storage/encoded-txn.ts';
 import { CONFIG_PATH } from '../../storage/tree/path.ts';
 import { changedMembers, type NewMembersOptions, replacedMembers } from './new-members.ts';
 import {
@@ -50,19 +52,20 @@ export function prepareReconfig(
   const config = newConfig(ensemble, request, origin);
   if (!(config instanceof QuorumConfig)) return config;
   if (!ensemble.hasQuorumOf(config.verifier)) return ErrorCode.NEWCONFIGNOQUORUM;
-  const node = context.pending.find(CONFIG_PATH);
+  const node = context.pending.find(encodePath(CONFIG_PATH));
   if (node === undefined) return ErrorCode.NONODE;
   if (!permits(context, node, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
   // All servers would keep the present members, because a change needs a later version. If the
   // leader alone applied the change, it could commit without a quorum of the others.
   // deviates: Apache's leader replies with the present members, and then RECONFIGINPROGRESS.
   if (compareInt64(origin.zxid, ensemble.committed.version) <= 0) return ErrorCode.RECONFIGDISABLED;
-  const data = Buffer.from(config.text);
+  const content = EncodedOp.of(OpCode.reconfig, CONFIG_PATH, Buffer.from(config.text));
+  const op = context.txn.setData(content, -1);
   context.pending.change(node, origin.zxid);
   node.mzxid = origin.zxid;
   node.mtime = origin.time;
-  node.setData(data);
-  return { type: OpCode.reconfig, body: { path: CONFIG_PATH, data, version: -1 } };
+  node.setData(op);
+  return op;
 }
 
 function newConfig(

@@ -1,4 +1,4 @@
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
 import type { ReplySampler } from './reply-sampler.ts';
 import type { Requester } from './request.ts';
 import { pathOfRequest } from './request-path.ts';
@@ -32,7 +32,7 @@ export class ReplyReports {
     latencyMs: number,
     receivedMs: number,
     readMs: number,
-    txn: Txn | null,
+    txn: EncodedTxn | null,
   ): void {
     this.#untilSample -= 1;
     if (this.#untilSample === 0) {

@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../protocol/error-code.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { Request } from './request.ts';
 
 /**
@@ -12,7 +12,7 @@ export interface RequestObserver {
    * Called after a committed transaction was applied, before its reply is sent. `request` is null
    * if no request of this server has resulted in it.
    */
-  onApplied(txn: Txn, result: TxnResult, request: Request | null): void;
+  onApplied(txn: EncodedTxn, result: TxnResult, request: Request | null): void;
   /** Called when a request is answered with an error code instead of being executed. */
   onRefused(request: Request, err: ErrorCode): void;
   /**

@@ -1,6 +1,6 @@
 import type { ErrorCode } from '../../protocol/error-code.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { Request } from './request.ts';
 import type { RequestObserver } from './request-observer.ts';
 
@@ -12,7 +12,7 @@ export class RequestObservers implements RequestObserver {
     this.#observers = observers;
   }
 
-  onApplied(txn: Txn, result: TxnResult, request: Request | null): void {
+  onApplied(txn: EncodedTxn, result: TxnResult, request: Request | null): void {
     for (const observer of this.#observers) observer.onApplied(txn, result, request);
   }
 

@@ -4,8 +4,8 @@ import { keepExample } from '../../lib/keep-example.ts';
 import type { ErrorCode } from '../../protocol/error-code.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { Session, SessionOwner } from '../session/session-tracker.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import type { RequestQueue } from './request-queue.ts';
@@ -101,9 +101,7 @@ export class Request {
   /** zxid of a write, set when it is prepared. */
   zxid: Int64 = INT64_ZERO;
   /** Transaction of a write; null for a read, and for a write that another server prepares. */
-  txn: Txn | null = null;
-  /** Digest of the tree after the transaction; null as in `PreparedTxn`. */
-  digest: Int64 | null = null;
+  txn: EncodedTxn | null = null;
   /** Result of the transaction; null until it is applied. */
   result: TxnResult | null = null;
   /** Encoded PROPOSAL; empty if there are no followers. */

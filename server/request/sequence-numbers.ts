@@ -1,3 +1,4 @@
+import { type PathBytes, pathText } from '../../protocol/path-bytes.ts';
 import type { Log } from '../../storage/ports.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 
@@ -29,16 +30,17 @@ export class SequenceNumbers {
   }
 
   /** Returns the number of the next sequential node below a parent with this `cversion`. */
-  next(parentPath: string, cversion: number): number {
+  next(parent: PathBytes, cversion: number): number {
     if (cversion < MAX_CVERSION) {
       if (cversion === NEAR_MAX_CVERSION) {
         this.#log.warn(
-          { path: parentPath, created: cversion, remedy: REMEDY },
+          { path: pathText(parent), created: cversion, remedy: REMEDY },
           'the numbers of sequential nodes approach 2147483647, beyond which some clients cannot read them',
         );
       }
       return cversion;
     }
+    const parentPath = pathText(parent);
     const next = (this.#last.get(parentPath) ?? this.#highestBelow(parentPath)) + 1;
     this.#last.set(parentPath, next);
     return next;

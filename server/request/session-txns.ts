@@ -1,16 +1,10 @@
 import type { Int64 } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { TxnOp } from '../../storage/txn-codec.ts';
-import { removeChildren } from './delete.ts';
+import { type PathBytes, parentOf } from '../../protocol/path-bytes.ts';
+import { EncodedOp } from '../../storage/encoded-txn.ts';
+import { type Removal, removeNode, writeDelete } from './delete.ts';
 import type { PrepareContext, Prepared, WriteOrigin } from './prepare-context.ts';
-
-/**
- * Prepares createSession. The tracker already has the session; the transaction makes it durable.
- */
-export function prepareCreateSession(timeoutMs: number): TxnOp {
-  return { type: OpCode.createSession, body: { timeOut: timeoutMs } };
-}
 
 /**
  * Type of the request with which a server that leads deletes ephemeral nodes before a closeSession.
@@ -27,10 +21,13 @@ export function prepareDeleteEphemerals(
   session: Int64,
   origin: WriteOrigin,
 ): Prepared {
-  const { paths } = context.pending.ephemerals(session, context.options.ephemeralLimits);
-  deleteAll(context, paths, origin);
-  const ops = paths.map((path) => ({ type: OpCode.delete, body: { path } }) as const);
-  return { type: OpCode.multi, body: { ops } };
+  const { pending, txn, options } = context;
+  const multi = txn.beginList(OpCode.multi);
+  for (const removal of removalsOf(context, pending.ephemerals(session, options.ephemeralLimits))) {
+    txn.beginOp();
+    txn.endOp(writeDelete(context, OpCode.delete, removal, origin));
+  }
+  return multi;
 }
 
 /**
@@ -47,32 +44,30 @@ export function prepareCloseSession(
   if (origin.session !== null && origin.session.owner !== origin.owner) {
     return ErrorCode.SESSIONMOVED;
   }
-  const paths = context.pending.ephemeralPaths(session);
-  deleteAll(context, paths, origin);
-  const body = context.options.closeSessionTxnEnabled ? { paths2Delete: paths } : null;
-  return { type: OpCode.closeSession, body };
+  const { pending, txn, options } = context;
+  const removals = removalsOf(context, pending.ephemerals(session));
+  if (!options.closeSessionTxnEnabled) {
+    for (const removal of removals) removeNode(context, removal, origin);
+    return new EncodedOp(OpCode.closeSession);
+  }
+  const closeSession = txn.beginList(OpCode.closeSession);
+  for (const removal of removals)
+    txn.addDelete(writeDelete(context, OpCode.delete, removal, origin));
+  return closeSession;
 }
 
-/** Deletes nodes without children. For consecutive siblings, the parent is changed only once. */
-function deleteAll(context: PrepareContext, paths: readonly string[], origin: WriteOrigin): void {
-  const { pending } = context;
-  let parentPath: string | null = null;
-  let names: string[] = [];
-  const changeParent = (): void => {
-    const parent = parentPath === null ? undefined : pending.find(parentPath);
-    if (parent !== undefined) removeChildren(context, parent, names, origin);
-  };
+/** Returns the nodes at these paths, and their parents. */
+function removalsOf(
+  { pending }: PrepareContext,
+  { paths }: { readonly paths: readonly PathBytes[] },
+): Removal[] {
+  const removals: Removal[] = [];
   for (const path of paths) {
-    const slash = path.lastIndexOf('/');
-    // Compares the lengths first, and avoids a copy of the parent's path.
-    if (parentPath === null || slash !== parentPath.length || !path.startsWith(parentPath)) {
-      changeParent();
-      parentPath = path.slice(0, slash);
-      names = [];
-    }
-    names.push(path.slice(slash + 1));
+    const parentPath = parentOf(path);
     const node = pending.find(path);
-    if (node !== undefined) pending.remove(node, origin.zxid);
+    if (parentPath === null || node === undefined) continue;
+    const parent = pending.findParent(parentPath);
+    if (parent !== undefined) removals.push({ path, parentPath, node, parent });
   }
-  changeParent();
+  return removals;
 }

@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import type { SetACLRequest } from '../../protocol/generated/proto.ts';
-import { OpCode } from '../../protocol/op-code.ts';
+import { pathText } from '../../protocol/path-bytes.ts';
 import { Permission } from '../../protocol/permission.ts';
+import type { WriteRequest } from '../../protocol/write-request.ts';
 import { validatePath } from '../../storage/tree/path.ts';
 import {
   checkSession,
@@ -20,25 +20,26 @@ import { refusesGrowth } from './write-limits.ts';
  */
 export function prepareSetACL(
   context: PrepareContext,
-  request: SetACLRequest,
+  request: WriteRequest,
   origin: WriteOrigin,
 ): Prepared {
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
-  const path = request.path;
-  if (path === null || validatePath(path) !== null) return ErrorCode.BADARGUMENTS;
+  if (validatePath(pathText(request)) !== null) return ErrorCode.BADARGUMENTS;
   const acl = context.access.resolve(request.acl, origin.ids);
   if (acl === ErrorCode.INVALIDACL) return acl;
-  const node = context.pending.find(path);
+  const node = context.pending.find(request);
   if (node === undefined) return ErrorCode.NONODE;
   if (!permits(context, node, Permission.ADMIN, origin)) return ErrorCode.NOAUTH;
   if (!versionMatches(request.version, node.aversion)) return ErrorCode.BADVERSION;
   if (refusesGrowth(context, aclBytes(acl) > aclBytes(node.acl))) return ErrorCode.SYSTEMERROR;
   const aversion = (node.aversion + 1) | 0;
+  const op = context.txn.setACL(request, acl, aversion);
+  op.known = node;
   context.pending.change(node, origin.zxid);
   node.aversion = aversion;
   node.acl = acl;
-  return { type: OpCode.setACL, body: { path, acl, version: aversion } };
+  return op;
 }
 
 /** Returns the approximate size of an encoded ACL, in bytes. */

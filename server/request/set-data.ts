@@ -1,8 +1,6 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
-import type { SetDataRequest } from '../../protocol/generated/proto.ts';
-import { OpCode } from '../../protocol/op-code.ts';
 import { Permission } from '../../protocol/permission.ts';
-import type { MultiOp } from '../../storage/txn-codec.ts';
+import type { WriteRequest } from '../../protocol/write-request.ts';
 import {
   checkSession,
   findNode,
@@ -12,33 +10,30 @@ import {
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
-import { preparedOp } from './prepared-op.ts';
 import { exceedsQuota, refusesGrowth } from './write-limits.ts';
 
 export function prepareSetData(
   context: PrepareContext,
-  request: SetDataRequest,
+  request: WriteRequest,
   origin: WriteOrigin,
-): Prepared<MultiOp> {
+): Prepared {
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
-  const path = request.path ?? '';
-  const node = findNode(context, path);
+  const node = findNode(context, request);
   if (typeof node === 'number') return node;
   if (!permits(context, node, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
-  const dataBytes = request.data?.length ?? 0;
-  if (exceedsQuota(context, path, { bytes: dataBytes - node.dataBytes, count: 0 })) {
+  const dataBytes = Math.max(request.dataBytes, 0);
+  if (exceedsQuota(context, request, dataBytes - node.dataBytes, 0)) {
     return ErrorCode.QUOTAEXCEEDED;
   }
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;
   if (refusesGrowth(context, dataBytes > node.dataBytes)) return ErrorCode.SYSTEMERROR;
   const version = (node.version + 1) | 0;
+  const op = context.txn.setData(request, version);
   context.pending.change(node, origin.zxid);
   node.mzxid = origin.zxid;
   node.mtime = origin.time;
   node.version = version;
-  node.setData(request.data);
-  // The transaction has the fields of the request, with another version.
-  (request as { version: number }).version = version;
-  return preparedOp(OpCode.setData, request, node);
+  node.setData(op);
+  return op;
 }

@@ -1,7 +1,7 @@
 import { int64ToNumber } from '../../protocol/int64.ts';
 import { opCodeName } from '../../protocol/op-code.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
 import type { Log } from '../../storage/ports.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
 import type { SyncTimes } from '../metrics/sync-times.ts';
 import type { Clock } from '../ports.ts';
 import type { Requester } from './request.ts';
@@ -24,7 +24,7 @@ export type SlowRequest = {
   /** Time at which the request was read; later than `receivedMs` if the connection was paused. */
   readonly readMs: number;
   /** Transaction of a write; null for a read. */
-  readonly txn: Txn | null;
+  readonly txn: EncodedTxn | null;
 };
 
 const INTERVAL_MS = 1000;

@@ -1,8 +1,8 @@
 import type { JuteWriter } from 'jute-ts';
 import type { ErrorCode } from '../../protocol/error-code.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import { exists } from './exists.ts';
 import { getACL } from './get-acl.ts';
 import { getAllChildrenNumber, getChildren, getChildren2 } from './get-children.ts';
@@ -34,7 +34,7 @@ export type WriteOperation = {
   readonly kind: 'write';
   readonly shortName: string;
   /** Writes the body of the reply after the transaction `txn` was applied. */
-  readonly answer: (writer: JuteWriter, result: TxnResult, txn: Txn) => void;
+  readonly answer: (writer: JuteWriter, result: TxnResult, txn: EncodedTxn) => void;
 };
 
 export type Operation = ReadOperation | WriteOperation;
@@ -51,7 +51,7 @@ function write(shortName: string, answer: WriteOperation['answer']): WriteOperat
   return { kind: 'write', shortName, answer };
 }
 
-const path: WriteOperation['answer'] = (writer, result) => writer.writeString(result.path);
+const path: WriteOperation['answer'] = (writer, _result, { op }) => op.writePath(writer);
 const stat: WriteOperation['answer'] = (writer, result) => {
   if (result.stat !== null) writer.writeBytes(result.stat);
 };
@@ -61,7 +61,7 @@ const pathAndStat: WriteOperation['answer'] = (writer, result, txn) => {
 };
 const nothing: WriteOperation['answer'] = () => {};
 const configAndStat: WriteOperation['answer'] = (writer, result, txn) => {
-  writer.writeBuffer(txn.type === OpCode.reconfig ? txn.body.data : null);
+  writer.writeBuffer(txn.op.data);
   stat(writer, result, txn);
 };
 const results: WriteOperation['answer'] = (writer, { multi }) => {
@@ -103,3 +103,14 @@ export const OPERATIONS: ReadonlyMap<number, Operation> = new Map<number, Operat
   [OpCode.removeWatches, readWithoutBody('REMW', removeWatches)],
   [OpCode.whoAmI, read('HOMI', whoAmI)],
 ]);
+
+/** The same by type. Only closeSession has a negative one. */
+const BY_TYPE: readonly (Operation | undefined)[] = Array.from(
+  { length: Math.max(...OPERATIONS.keys()) + 1 },
+  (_, type) => OPERATIONS.get(type),
+);
+
+/** Returns the entry of OPERATIONS, faster than the Map does. */
+export function operationOfType(type: number): Operation | undefined {
+  return type >= 0 && type < BY_TYPE.length ? BY_TYPE[type] : OPERATIONS.get(type);
+}

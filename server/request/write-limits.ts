@@ -1,20 +1,22 @@
 import { int64ToNumber } from '../../protocol/int64.ts';
+import { type PathBytes, pathText } from '../../protocol/path-bytes.ts';
 import { childrenReplyBytes } from '../../storage/tree/long-nodes.ts';
 import { checkQuota } from '../../storage/tree/quota.ts';
 import type { PrepareContext, WriteOrigin } from './prepare-context.ts';
 
 /**
- * Whether a hard quota rejects an addition of this size below `path`. A soft quota only causes a
+ * Whether a hard quota rejects an addition of this size at a node. A soft quota only causes a
  * warning.
  */
 export function exceedsQuota(
   context: PrepareContext,
-  path: string,
-  added: { readonly bytes: number; readonly count: number },
+  node: PathBytes,
+  bytesDiff: number,
+  countDiff: number,
 ): boolean {
-  if (!context.options.enforceQuota) return false;
-  const change = { path, bytesDiff: added.bytes, countDiff: added.count };
-  const verdict = checkQuota(context.tree, change);
+  if (!context.options.enforceQuota || !context.tree.hasQuotas) return false;
+  const path = pathText(node);
+  const verdict = checkQuota(context.tree, { path, bytesDiff, countDiff });
   if (verdict.kind === 'within') return false;
   context.log.warn({ path, ...verdict }, 'quota exceeded');
   if (verdict.kind === 'soft') return false;
@@ -47,13 +49,14 @@ export function refusesGrowth({ growthLimit }: PrepareContext, grows: boolean): 
  */
 export function withTooManyChildren(
   context: PrepareContext,
-  parentPath: string,
+  parent: PathBytes,
   childrenBytes: number,
   { time }: Pick<WriteOrigin, 'time'>,
 ): boolean {
   const replyBytes = childrenReplyBytes(childrenBytes);
   const limit = context.options.maxChildrenReplyBytes;
   if (limit === null || replyBytes <= limit) return false;
+  const parentPath = pathText(parent);
   if (!context.warnings.passes(`children ${parentPath}`, int64ToNumber(time))) return true;
   context.log.warn(
     { path: parentPath === '' ? '/' : parentPath, replyBytes, limit },

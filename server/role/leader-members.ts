@@ -72,7 +72,7 @@ export class LeaderMembers implements ChangeableEnsemble {
    */
   propose({ txn }: Request): EnsembleChange | null {
     if (txn?.type !== OpCode.reconfig) return null;
-    const config = QuorumConfig.parse(String(txn.body.data));
+    const config = QuorumConfig.parse(String(txn.op.data));
     const change = this.#changeTo(config);
     this.#parts.host.membership.propose(config);
     return change;

@@ -3,6 +3,7 @@ import { RepeatLimit } from '../../lib/repeat-limit.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import { TxnWriter } from '../../storage/txn-writer.ts';
 import type { Config } from '../config/config-type.ts';
 import type { LiveDatabase } from '../history/live-database.ts';
 import { namespaceOf } from '../metrics/namespace-traffic.ts';
@@ -28,7 +29,7 @@ export type LeadOptions = {
   /** zxid that the first transaction follows. */
   readonly lastZxid: Int64;
   /** As in ProposerParts. */
-  readonly propose: (request: Request, txn: Buffer) => void;
+  readonly propose: (request: Request, txn: Uint8Array) => void;
   /**
    * Calls `confirmed` when a quorum has confirmed that this server still leads; null for a
    * standalone server.
@@ -66,13 +67,13 @@ export class LeaderService {
       local,
     });
     const pending = new PendingChanges(database.tree, config.digestEnabled);
-    const preparer = makePreparer(parts, { pending, ensemble }, lastZxid);
+    const writer = new TxnWriter(maxTxnBytesOf(config));
+    const preparer = makePreparer(parts, { pending, txn: writer, ensemble }, lastZxid);
     const synced = (request: Request): void => this.service.pipeline.synced(request);
     const sync = confirm === null ? null : (request: Request) => confirm(() => synced(request));
     const proposer = new Proposer({
       preparer,
-      maxTxnBytes: maxTxnBytesOf(config),
-      log: parts.log,
+      writer,
       pending,
       propose,
       sync,
@@ -107,8 +108,8 @@ export class LeaderService {
 
   /** Applies the transaction of `request`, which a quorum has acknowledged. */
   apply(request: Request): void {
-    const { txn, packet, digest } = request;
-    if (txn !== null) request.result = this.#live.apply(txn, packet, digest);
+    const { txn, packet } = request;
+    if (txn !== null) request.result = this.#live.apply(txn, packet);
   }
 
   /** Replies to `request`, whose transaction was applied. */
@@ -181,7 +182,7 @@ const WARNING_INTERVAL_MS = 60_000;
 
 function makePreparer(
   parts: ServiceParts,
-  state: Pick<PrepareContext, 'pending' | 'ensemble'>,
+  state: Pick<PrepareContext, 'pending' | 'txn' | 'ensemble'>,
   lastZxid: Int64,
 ): Preparer {
   const { config, database, access, growthLimit, log, metrics } = parts;

@@ -271,7 +271,7 @@ export class LeadingRole implements Role {
       isReady: (request) => this.#service?.isReady(request, this.#onReady) !== false,
       settle: () => history.live.settle(),
       apply: (request) => {
-        const ms = this.#times.since(request.zxid, clock.wallMs());
+        const ms = this.#times.since(request.zxid, clock.recent.wallMs());
         if (ms !== undefined) metrics.quorumAckLatency.add(ms);
         this.#service?.apply(request);
       },
@@ -376,7 +376,7 @@ export class LeadingRole implements Role {
     host.serve(service.service, zxid.hi);
   }
 
-  #propose(request: Request, txn: Buffer): void {
+  #propose(request: Request, txn: Uint8Array): void {
     const { zxid } = request;
     this.#times.note(zxid, txn);
     this.proposalSizes.add(txn.length);

@@ -1,7 +1,7 @@
 import type { Id } from '../../protocol/generated/data.ts';
 import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import { Forwarder } from '../request/forwarder.ts';
 import { LearnerGrowth } from '../request/learner-growth.ts';
 import type { WritePath } from '../request/pipeline.ts';
@@ -46,7 +46,7 @@ export class LearnerService {
   }
 
   /** Replies to the request of a committed transaction, which was applied with `result`. */
-  committed(txn: Txn, result: TxnResult): void {
+  committed(txn: EncodedTxn, result: TxnResult): void {
     this.service.pipeline.committed(txn, result, this.#forwarder.requestOf(txn.header));
   }
 

@@ -6,8 +6,8 @@ import { int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { encodeInt, encodeTouched } from '../../protocol/quorum-bodies.ts';
 import { firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
-import type { TxnResult } from '../../storage/tree/data-tree.ts';
-import type { Txn } from '../../storage/txn-codec.ts';
+import type { EncodedTxn } from '../../storage/encoded-txn.ts';
+import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { ObserverStatus } from '../admin/server-status.ts';
 import type { Gauges } from '../metrics/role-gauges.ts';
 import { LeaderConnection, type LearnerMasterAddress } from './leader-connection.ts';
@@ -175,7 +175,7 @@ export class LearningRole implements Role {
         // During the synchronization, the times of the transactions have no meaning.
         if (this.#kind === 'follower' && this.#learner.isServing) {
           metrics.learnerProposalReceivedCount.add(1);
-          metrics.proposalLatency.add(Math.max(0, clock.wallMs() - timeMs));
+          metrics.proposalLatency.add(Math.max(0, clock.recent.wallMs() - timeMs));
         }
         this.#members.onProposal(txn);
         history.receive(zxid, txn);
@@ -240,10 +240,10 @@ export class LearningRole implements Role {
     this.#connection.complete(() => {});
   };
 
-  readonly #committed = (txn: Txn, result: TxnResult): void => {
+  readonly #committed = (txn: EncodedTxn, result: TxnResult): void => {
     const { metrics, clock } = this.#parts;
     if (this.#service === null) return;
-    const tookMs = clock.wallMs() - int64ToNumber(txn.header.time);
+    const tookMs = clock.recent.wallMs() - int64ToNumber(txn.header.time);
     metrics.learnerCommitReceivedCount.add(1);
     metrics.commitPropagationLatency.add(Math.max(0, tookMs));
     this.#service.committed(txn, result);

@@ -1,3 +1,4 @@
+import { readInt32 } from '../../lib/int32.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { TXN_ZXID_OFFSET } from '../../storage/log/txn-log-format.ts';
 
@@ -22,8 +23,9 @@ export class TxnTimes {
    *
    * @param txn encoded transaction
    */
-  note({ lo }: Zxid, txn: Buffer): number {
-    const timeMs = txn.readInt32BE(TIME_OFFSET) * 0x1_0000_0000 + txn.readUInt32BE(TIME_OFFSET + 4);
+  note({ lo }: Zxid, txn: Uint8Array): number {
+    const timeMs =
+      readInt32(txn, TIME_OFFSET) * 0x1_0000_0000 + (readInt32(txn, TIME_OFFSET + 4) >>> 0);
     const slot = lo & (SLOTS - 1);
     this.#counters[slot] = lo;
     this.#timesMs[slot] = timeMs;

@@ -1,9 +1,9 @@
 import type { Int64 } from 'jute-ts';
 import { setBytes } from '../../lib/copy-bytes.ts';
 import { writeInt32 } from '../../lib/int32.ts';
+import { viewOf } from '../../lib/view-of.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { adler32Of } from '../adler32.ts';
-import { viewOf } from '../tree/long-view.ts';
 import {
   ENTRY_END,
   ENTRY_OVERHEAD_BYTES,

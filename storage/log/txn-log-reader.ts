@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
+import { viewOf } from '../../lib/view-of.ts';
 import { adler32Of } from '../adler32.ts';
 import type { Disk, ReadableFile } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { viewOf } from '../tree/long-view.ts';
 import {
   ENTRY_END,
   ENTRY_OVERHEAD_BYTES,

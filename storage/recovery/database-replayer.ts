@@ -1,10 +1,12 @@
-import { type Int64, JuteError, JuteReader } from 'jute-ts';
+import { type Int64, JuteError } from 'jute-ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { Database } from '../database.ts';
+import type { EncodedTxn } from '../encoded-txn.ts';
 import { TxnError } from '../log/log-replay.ts';
 import type { Log } from '../ports.ts';
-import { DIGEST_VERSION, decodeTxn, UnsupportedTxnError } from '../txn-codec.ts';
+import { UnsupportedTxnError } from '../txn-codec.ts';
+import { TxnScanner } from '../txn-scanner.ts';
 
 /**
  * From which transaction on the tree must have the digests in the log:
@@ -31,11 +33,7 @@ export class DatabaseReplayer {
   #expectation: DigestExpectation;
   /** Number of digests that differed before the first match. */
   #unmatchedCount = 0;
-  /**
-   * Has no limit for the length of fields: the transactions in the log were accepted, perhaps under
-   * a larger limit.
-   */
-  readonly #reader: JuteReader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
+  readonly #scanner: TxnScanner = new TxnScanner();
 
   constructor(database: Database, expectation: DigestExpectation, log: Log) {
     this.#database = database;
@@ -50,12 +48,12 @@ export class DatabaseReplayer {
    * @throws TxnError
    */
   apply(bytes: Buffer): void {
-    const { txn, digest } = this.#decode(bytes);
+    const txn = this.#scan(bytes);
     const { tree } = this.#database;
     this.#database.apply(txn);
     if (!tree.digestEnabled) return;
     const { zxid } = txn.header;
-    const logged = digest?.version === DIGEST_VERSION ? digest.treeDigest : null;
+    const logged = txn.digest;
     if (this.#isWaiting(zxid, logged)) return;
     if (logged !== null && !equalInt64(logged, tree.digest)) this.#onMismatch(zxid, txn.type);
   }
@@ -113,9 +111,9 @@ export class DatabaseReplayer {
     );
   }
 
-  #decode(bytes: Buffer): ReturnType<typeof decodeTxn> {
+  #scan(bytes: Buffer): EncodedTxn {
     try {
-      return decodeTxn(this.#reader.reset(bytes));
+      return this.#scanner.scan(bytes);
     } catch (error) {
       if (!(error instanceof JuteError || error instanceof UnsupportedTxnError)) throw error;
       throw new TxnError(error.message, { cause: error });

@@ -1,10 +1,10 @@
 import assert from 'node:assert';
 import { type Int64, JuteWriter, stringBytes } from 'jute-ts';
 import { copyFromShared, copyShort } from '../../lib/copy-bytes.ts';
+import { viewOf } from '../../lib/view-of.ts';
 import { writeACL } from '../../protocol/generated/data.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { adler32Of } from '../adler32.ts';
-import { viewOf } from '../tree/long-view.ts';
 import { type SnapshotNode, STAT_PERSISTED_BYTES } from '../tree/node-record.ts';
 import {
   NODE_TAIL_BYTES,

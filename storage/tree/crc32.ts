@@ -14,39 +14,45 @@ export function crc32Bytes(crc: number, bytes: Uint8Array, start: number, end: n
     const isWhole = start === 0 && end === bytes.length;
     return nativeCrc32(isWhole ? bytes : bytes.subarray(start, end), crc >>> 0) | 0;
   }
-  const t = TABLES;
   let state = ~crc;
   let i = start;
   for (const last = end - 7; i < last; i += 8) {
-    const low =
-      state ^ (bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24));
-    state =
-      t[1792 + (low & 0xff)]! ^
-      t[1536 + ((low >>> 8) & 0xff)]! ^
-      t[1280 + ((low >>> 16) & 0xff)]! ^
-      t[1024 + (low >>> 24)]! ^
-      t[768 + bytes[i + 4]!]! ^
-      t[512 + bytes[i + 5]!]! ^
-      t[256 + bytes[i + 6]!]! ^
-      t[bytes[i + 7]!]!;
+    state = afterWords(state, wordAt(bytes, i), wordAt(bytes, i + 4));
   }
-  for (; i < end; i++) state = (state >>> 8) ^ t[(state ^ bytes[i]!) & 0xff]!;
+  for (; i < end; i++) state = (state >>> 8) ^ TABLES[(state ^ bytes[i]!) & 0xff]!;
   return ~state;
 }
 
-/** Returns the CRC-32 of the UTF-8 of `text`. */
-export function crc32Text(text: string): number {
-  const t = TABLES;
-  let state = -1;
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i);
-    if (unit >= 0x80) {
-      const bytes = Buffer.from(text, 'utf8');
-      return crc32Bytes(0, bytes, 0, bytes.length);
-    }
-    state = (state >>> 8) ^ t[(state ^ unit) & 0xff]!;
+/** Like `crc32Bytes`, and faster, for callers that have a view of the bytes. */
+export function crc32View(crc: number, view: DataView, start: number, end: number): number {
+  if (end - start > NATIVE_BYTES) {
+    const bytes = new Uint8Array(view.buffer, view.byteOffset + start, end - start);
+    return nativeCrc32(bytes, crc >>> 0) | 0;
   }
+  let state = ~crc;
+  let i = start;
+  for (const last = end - 7; i < last; i += 8) {
+    state = afterWords(state, view.getInt32(i, true), view.getInt32(i + 4, true));
+  }
+  for (; i < end; i++) state = (state >>> 8) ^ TABLES[(state ^ view.getUint8(i)) & 0xff]!;
   return ~state;
+}
+
+/** Returns the inverted state after two little-endian words. */
+function afterWords(state: number, first: number, second: number): number {
+  const t = TABLES;
+  const low = state ^ first;
+  // The lookups for `second` do not wait for the state.
+  const later =
+    t[768 + (second & 0xff)]! ^
+    t[512 + ((second >>> 8) & 0xff)]! ^
+    (t[256 + ((second >>> 16) & 0xff)]! ^ t[second >>> 24]!);
+  const early = t[1792 + (low & 0xff)]! ^ t[1536 + ((low >>> 8) & 0xff)]!;
+  return later ^ early ^ (t[1280 + ((low >>> 16) & 0xff)]! ^ t[1024 + (low >>> 24)]!);
+}
+
+function wordAt(bytes: Uint8Array, at: number): number {
+  return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 
 /** Like `crc32Bytes`, for the four big-endian bytes of the int32 `value`. */

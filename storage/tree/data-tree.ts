@@ -1,12 +1,12 @@
 import type { Int64, JuteWriter } from 'jute-ts';
 import type { ACL, StatPersisted } from '../../protocol/generated/data.ts';
-import { INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
+import { int64FromNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { Txn } from '../txn-codec.ts';
+import type { PathBytes } from '../../protocol/path-bytes.ts';
+import { EncodedOp, type EncodedTxn } from '../encoded-txn.ts';
 import { AclCache } from './acl.ts';
 import { DelayedEvents } from './delayed-events.ts';
 import type { EphemeralRules } from './ephemeral-type.ts';
-import { NOTHING_KNOWN } from './known-node.ts';
 import { childrenReplyBytes, dataReplyBytes } from './long-nodes.ts';
 import { statPersisted } from './node-image.ts';
 import { NodeOwners } from './node-owners.ts';
@@ -19,6 +19,7 @@ import { TreeLoader } from './tree-loader.ts';
 import { TreeSharing, type TreeSharingOptions } from './tree-sharing.ts';
 import { type TreeParts, TreeWriter } from './tree-writer.ts';
 import { type MultiSteps, TxnApplier } from './txn-applier.ts';
+import type { TxnResult } from './txn-result.ts';
 import { ROOT_SLOT, type ZnodeMemory, ZnodeStore } from './znode-store.ts';
 import { ZnodeField } from './znode-table.ts';
 
@@ -48,26 +49,6 @@ export type LongNode = {
   readonly replyBytes: number;
 };
 
-/** The result of a transaction, or of one operation of a multi. */
-export type OpResult = {
-  /** Type of the operation. For all operations of a failed multi, it is `error`. */
-  readonly type: number;
-  /** An ErrorCode. */
-  readonly err: number;
-  readonly path: string | null;
-  /**
-   * The node's Stat after the operation, encoded; null after a plain create, a delete or a failure.
-   * Valid until the next `apply`.
-   */
-  readonly stat: Buffer | null;
-};
-
-/** The result of a transaction. For a multi, `err` is the first error among its operations. */
-export type TxnResult = OpResult & {
-  /** Body of the reply to a multi, which is valid until the next `apply`; see `MultiResults`. */
-  readonly multi: Buffer | null;
-};
-
 /** Receives each change that can trigger watches, in order, after the tree has changed. */
 export interface TreeObserver {
   /** Whether nobody waits for a change, so that no method need be called. */
@@ -89,8 +70,6 @@ export interface TreeObserver {
   ): void;
   nodeDataChanged(path: string, zxid: Int64, acl: readonly ACL[]): void;
 }
-
-const NO_HEADER = { clientId: INT64_ZERO, cxid: 0, type: OpCode.setData } as const;
 
 /**
  * The znodes, and the changes that transactions make to them (DataTree). `apply` depends only on
@@ -158,6 +137,33 @@ export class DataTree {
   /** Like `find`, for the bytes of a path in a request. Creates no string. */
   findBytes(bytes: Uint8Array, offset: number, length: number): number {
     return this.#store.find(bytes, offset, length);
+  }
+
+  /** Returns the hash by which the tree finds a path. */
+  hash(path: PathBytes): number {
+    return this.#store.hash(path);
+  }
+
+  /** Like `findBytes`, with the `hash` of the path. */
+  findHashed(path: PathBytes, hash: number): number {
+    return this.#store.findAt(path, hash);
+  }
+
+  /** Returns whether a node has this path. That of the root is empty. */
+  hasPath(node: number, path: PathBytes): boolean {
+    return this.#store.blocks.hasPath(node, path);
+  }
+
+  /** Returns the bytes of the path of a node, which are valid until the next `apply`. */
+  pathBytes(node: number): PathBytes {
+    const { blocks } = this.#store;
+    const pathBytes = this.#store.get(node, ZnodeField.PATH_BYTES);
+    return {
+      bytes: blocks.buffer(node),
+      view: blocks.view(node),
+      pathAt: blocks.pathAt(node),
+      pathBytes,
+    };
   }
 
   /** Returns the path of a node; `/` for the root. */
@@ -370,10 +376,9 @@ export class DataTree {
     return this.#owners.ephemerals.owned(session)?.count ?? 0;
   }
 
-  /** Returns the same paths one by one. `apply` must not be called while iterating. */
-  *eachEphemeralPath(session: Int64): Generator<string> {
-    for (const node of this.#owners.ephemerals.owned(session) ?? [])
-      yield this.#store.blocks.path(node);
+  /** Returns the nodes that a session owns. `apply` must not be called while iterating. */
+  ephemeralsOf(session: Int64): Iterable<number> {
+    return this.#owners.ephemerals.owned(session) ?? [];
   }
 
   /** Returns every session that owns a node or has owned one since it was created. */
@@ -423,6 +428,10 @@ export class DataTree {
     for (const node of this.#owners.ttls) yield this.#store.blocks.path(node);
   }
 
+  get hasQuotas(): boolean {
+    return !this.#quota.isEmpty;
+  }
+
   /** Returns the longest path with a quota that covers `path`; null if there is none. */
   quotaPrefix(path: string): string | null {
     return this.#quota.prefix(path);
@@ -467,7 +476,7 @@ export class DataTree {
    * to a request that was rejected, or occurs because the tree is ahead of the log during a replay
    * and must be ignored.
    */
-  apply(txn: Txn): TxnResult {
+  apply(txn: EncodedTxn): TxnResult {
     this.#sharing?.beforeChange();
     return this.#applier.apply(txn);
   }
@@ -476,11 +485,11 @@ export class DataTree {
    * Starts to apply a multi in steps. `endMulti` must follow the last one; until then, the observer
    * is not called.
    */
-  beginMulti({ header, body }: Extract<Txn, { readonly type: typeof OpCode.multi }>): MultiSteps {
+  beginMulti(multi: EncodedTxn): MultiSteps {
     this.#sharing?.beforeChange();
     const { observer } = this.#writer;
     if (observer !== null) this.#writer.observer = new DelayedEvents(observer);
-    return this.#applier.beginMulti(header, body.ops);
+    return this.#applier.beginMulti(multi);
   }
 
   /** Passes the events of the multi on. */
@@ -499,9 +508,9 @@ export class DataTree {
    */
   setConfig(text: string, version: Int64, timeMs: number): void {
     this.#sharing?.beforeChange();
-    const header = { ...NO_HEADER, zxid: version, time: int64FromNumber(timeMs) };
-    const body = { path: CONFIG_PATH, data: Buffer.from(text), version: -1 };
-    this.#writer.setData(header, OpCode.setData, body, NOTHING_KNOWN);
+    const op = EncodedOp.of(OpCode.setData, CONFIG_PATH, Buffer.from(text));
+    op.value = -1;
+    this.#writer.setData({ zxid: version, time: int64FromNumber(timeMs) }, op);
   }
 
   /**

@@ -1,5 +1,7 @@
 import type { Int64 } from 'jute-ts';
-import { crc32Bytes, crc32Int, crc32Long, crc32Text } from './crc32.ts';
+import { encodePath, type PathBytes, startsWith } from '../../protocol/path-bytes.ts';
+import type { EncodedOp } from '../encoded-txn.ts';
+import { crc32Int, crc32Long, crc32View } from './crc32.ts';
 
 /**
  * The tree digest that ZooKeeper's servers compare (DigestCalculator, AdHash): the sum, modulo
@@ -12,7 +14,7 @@ import { crc32Bytes, crc32Int, crc32Long, crc32Text } from './crc32.ts';
  * Nodes below /zookeeper (not that node itself) count 0: quota usage there is no replicated state.
  * Its version is DIGEST_VERSION of txn-codec.ts.
  */
-const EXCLUDED_PREFIX = '/zookeeper/';
+const EXCLUDED_PREFIX: PathBytes = encodePath('/zookeeper/');
 
 /**
  * A StatPersisted with two int32s for each long. V8 stores these in place; an Int64 would be an
@@ -37,25 +39,22 @@ export type StatHalves = {
 };
 
 /** Returns whether the node at `path` is excluded from the tree digest. */
-export function isExcluded(path: string): boolean {
-  return path.startsWith(EXCLUDED_PREFIX);
+export function isExcluded(path: PathBytes): boolean {
+  return startsWith(path, EXCLUDED_PREFIX);
+}
+
+/** Returns the CRC-32 state after the path of an operation. */
+export function pathCrc({ view, pathAt, pathBytes }: EncodedOp): number {
+  // Only the root's path is so short.
+  return pathBytes <= 1 ? 0 : crc32View(0, view, pathAt, pathAt + pathBytes);
 }
 
 /**
- * Returns the CRC-32 state after path and data, which a change of the Stat alone does not affect.
+ * Continues `pathCrc` with the data of an operation. A change of the Stat alone does not affect the
+ * result.
  */
-export function contentCrc(path: string, data: Uint8Array | null): number {
-  return withData(pathCrc(path), data);
-}
-
-/** Returns the CRC-32 state after a path. */
-export function pathCrc(path: string): number {
-  return path === '/' ? 0 : crc32Text(path);
-}
-
-/** Continues a CRC-32 state with data. */
-export function withData(crc: number, data: Uint8Array | null): number {
-  return data === null ? crc : crc32Bytes(crc, data, 0, data.length);
+export function withData(crc: number, { view, dataAt, dataLength }: EncodedOp): number {
+  return crc32View(crc, view, dataAt, dataAt + dataLength);
 }
 
 /** Returns the digest of a node with this content and Stat, as an int32. Not for excluded paths. */

@@ -10,8 +10,3 @@ export function setLong(view: DataView, at: number, value: Int64): void {
   view.setInt32(at, value.hi);
   view.setInt32(at + 4, value.lo);
 }
-
-/** Returns a view of the given bytes. */
-export function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, length);
-}

@@ -3,7 +3,8 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import { writeErrorResponse } from '../../protocol/generated/proto.ts';
 import { writeMultiEnd, writeMultiResultHeader } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { OpResult } from './data-tree.ts';
+import type { EncodedOp } from '../encoded-txn.ts';
+import type { TxnResult } from './txn-result.ts';
 
 const INITIAL_BYTES = 4096;
 /** Size of a buffer that is kept for the next multi. */
@@ -25,18 +26,18 @@ export class MultiResults {
     this.#writer.reset(isKept ? buffer : Buffer.allocUnsafeSlow(INITIAL_BYTES));
   }
 
-  add({ type, err, path, stat }: OpResult): void {
+  add(op: EncodedOp, { type, err, stat }: TxnResult): void {
     const writer = this.#writer;
     switch (type) {
       case OpCode.create:
         writeMultiResultHeader(writer, OpCode.create, ErrorCode.OK);
-        writer.writeString(path);
+        op.writePath(writer);
         break;
       case OpCode.create2:
       case OpCode.createTTL:
       case OpCode.createContainer:
         writeMultiResultHeader(writer, OpCode.create2, ErrorCode.OK);
-        writer.writeString(path);
+        op.writePath(writer);
         writeStat(writer, stat);
         break;
       case OpCode.delete:

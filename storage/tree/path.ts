@@ -1,3 +1,5 @@
+import type { PathBytes } from '../../protocol/path-bytes.ts';
+
 /** Path of the root; the empty string also refers to it. */
 export const ROOT_PATH = '/';
 /** Subtree of the server. */
@@ -22,17 +24,8 @@ export function validatePath(path: string | null): string | null {
   if (path.charCodeAt(0) !== SLASH) return 'a path must start with /';
   if (path.length === 1) return null;
   if (path.charCodeAt(path.length - 1) === SLASH) return 'a path must not end with /';
-  return validateNames(path, 1);
-}
-
-/**
- * As `validatePath`, for the names from `start` on. It saves time if the path before it is that of
- * a node.
- */
-export function validateNames(path: string, start: number): string | null {
-  if (start === path.length) return 'a path must not end with /';
-  let nameStart = start;
-  for (let i = start; i < path.length; i++) {
+  let nameStart = 1;
+  for (let i = 1; i < path.length; i++) {
     const unit = path.charCodeAt(i);
     if (unit === SLASH) {
       if (i === nameStart) return `a name is empty at ${i}`;
@@ -46,20 +39,26 @@ export function validateNames(path: string, start: number): string | null {
   return null;
 }
 
+/**
+ * Returns whether a path has only printable ASCII, and no name that is empty or begins with a dot.
+ * Such a path is valid, and stays valid with a number appended. Others need `validatePath`.
+ */
+export function isPlainPath({ view, pathAt, pathBytes }: PathBytes): boolean {
+  if (pathBytes === 0 || view.getUint8(pathAt) !== SLASH) return false;
+  let before = SLASH;
+  for (let i = pathAt + 1; i < pathAt + pathBytes; i++) {
+    const byte = view.getUint8(i);
+    if (byte > SLASH ? byte >= 0x7f : byte < 0x20 || (byte >= DOT && before === SLASH))
+      return false;
+    before = byte;
+  }
+  return before !== SLASH;
+}
+
 /** Returns the parent of a path other than the root's: `/` for a node at the top. */
 export function parentPath(path: string): string {
   const slash = lastSlashOf(path);
   return slash <= 0 ? ROOT_PATH : path.slice(0, slash);
-}
-
-/** Returns the last component. */
-export function nodeName(path: string): string {
-  return path.slice(lastSlashOf(path) + 1);
-}
-
-/** Returns the path of the child `name` of `parent`, which may be the root. */
-export function childPath(parent: string, name: string): string {
-  return parent === ROOT_PATH ? `/${name}` : `${parent}/${name}`;
 }
 
 /**
@@ -92,7 +91,7 @@ function isForbidden(unit: number): boolean {
  * Returns the position of the last slash; −1 if there is none. For names of usual length, the
  * method of String takes three times as long.
  */
-export function lastSlashOf(path: string): number {
+function lastSlashOf(path: string): number {
   let at = path.length - 1;
   while (at >= 0 && path.charCodeAt(at) !== SLASH) at--;
   return at;

@@ -1,3 +1,6 @@
+import { OpCode } from '../../protocol/op-code.ts';
+import { encodePath, type PathBytes, pathText, startsWith } from '../../protocol/path-bytes.ts';
+import { EncodedOp } from '../encoded-txn.ts';
 import { QUOTA_PATH } from './path.ts';
 import { PathTrie } from './path-trie.ts';
 import { StatsTrack } from './stats-track.ts';
@@ -48,6 +51,7 @@ export type QuotaTree = {
   data(node: number): Uint8Array | null;
 };
 
+const QUOTA_BYTES: PathBytes = encodePath(QUOTA_PATH);
 const WITHIN: QuotaVerdict = { kind: 'within' };
 
 /**
@@ -117,8 +121,15 @@ export class QuotaUpkeep {
     return this.#trie.longestPrefix(path);
   }
 
+  /** Whether there is no quota. */
+  get isEmpty(): boolean {
+    return this.#trie.size === 0;
+  }
+
   /** Counts a new node with `dataBytes` of data. */
-  onCreated(path: string, dataBytes: number): void {
+  onCreated(node: PathBytes, dataBytes: number): void {
+    if (this.isEmpty && !startsWith(node, QUOTA_BYTES)) return;
+    const path = pathText(node);
     const limited = limitedPath(path, LIMITS_NODE);
     if (limited !== null) this.#trie.add(limited);
     const counted = limitedPath(path, STATS_NODE);
@@ -127,15 +138,17 @@ export class QuotaUpkeep {
   }
 
   /** Subtracts a removed node with `dataBytes` of data. */
-  onDeleted(path: string, dataBytes: number): void {
+  onDeleted(node: PathBytes, dataBytes: number): void {
+    if (this.isEmpty) return;
+    const path = pathText(node);
     const limited = limitedPath(path, LIMITS_NODE);
     if (limited !== null) this.#trie.delete(limited);
     this.#addUsage(path, -dataBytes, -1);
   }
 
   /** Counts a change of a node's data by `bytesDiff`. */
-  onDataChanged(path: string, bytesDiff: number): void {
-    this.#addUsage(path, bytesDiff, 0);
+  onDataChanged(node: PathBytes, bytesDiff: number): void {
+    if (!this.isEmpty) this.#addUsage(pathText(node), bytesDiff, 0);
   }
 
   /** Finds the quotas of a loaded tree with a known usage. */
@@ -189,7 +202,7 @@ export class QuotaUpkeep {
 
   #write(node: number, stats: StatsTrack): void {
     this.#changes.beforeChange(node);
-    this.#store.setData(node, stats.toBytes());
+    this.#store.setData(node, EncodedOp.of(OpCode.setData, '', stats.toBytes()));
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
-import { crc32Bytes, crc32Int, crc32Long } from './crc32.ts';
-import { DigestSum } from './digest.ts';
+import type { EncodedOp } from '../encoded-txn.ts';
+import { crc32Int, crc32Long, crc32View } from './crc32.ts';
+import { DigestSum, isExcluded } from './digest.ts';
 import { STAT_BYTES, StatOffset } from './stat-layout.ts';
 import type { ZnodeStore } from './znode-store.ts';
 import { ZnodeField } from './znode-table.ts';
@@ -36,30 +37,28 @@ export class TreeDigest {
     return this.#sum.equals(value);
   }
 
-  /**
-   * Updates the digest of a node that is new or has new data.
-   *
-   * @param contentCrc undefined to compute both
-   */
-  onContentChanged(slot: number, contentCrc?: number, digest?: number): void {
+  /** Updates the digest of a node that `op` has created or given new data. */
+  onContentChanged(slot: number, op: EncodedOp): void {
+    if (op.known === null) {
+      this.compute(slot);
+    } else if (this.isEnabled && !isExcluded(op)) {
+      this.#store.set(slot, ZnodeField.CONTENT_CRC, op.contentCrc);
+      this.#replace(slot, op.digest);
+    }
+  }
+
+  /** Computes the digest of a node that is new or has new data. */
+  compute(slot: number): void {
     if (!this.#counts(slot)) return;
     const store = this.#store;
-    if (contentCrc !== undefined && digest !== undefined) {
-      store.set(slot, ZnodeField.CONTENT_CRC, contentCrc);
-      this.#replace(slot, digest);
-      return;
-    }
     const { blocks } = store;
-    const buffer = blocks.buffer(slot);
+    const view = blocks.view(slot);
     const pathAt = blocks.pathAt(slot);
     const pathEnd = pathAt + store.get(slot, ZnodeField.PATH_BYTES);
     const dataAt = pathEnd + 4;
-    const path = crc32Bytes(0, buffer, pathAt, pathEnd);
-    store.set(
-      slot,
-      ZnodeField.CONTENT_CRC,
-      crc32Bytes(path, buffer, dataAt, dataAt + blocks.dataLength(slot)),
-    );
+    const path = crc32View(0, view, pathAt, pathEnd);
+    const crc = crc32View(path, view, dataAt, dataAt + blocks.dataLength(slot));
+    store.set(slot, ZnodeField.CONTENT_CRC, crc);
     this.#refresh(slot);
   }
 

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { ACL } from '../../protocol/generated/data.ts';
+import { isAscii } from '../../protocol/path-bytes.ts';
 import { OPEN_ACL_ID } from './acl.ts';
 import { longAt, setLong } from './long-view.ts';
 import { PersistedOffset, type SnapshotNode } from './node-record.ts';
@@ -77,7 +78,7 @@ export class TreeLoader {
   /** Returns the slot of the node, or a LoadRefusal. */
   add(node: SnapshotNode, aclId: number): number {
     const slot = this.#insert(node, aclId);
-    if (slot >= 0) this.#parts.digest.onContentChanged(slot);
+    if (slot >= 0) this.#parts.digest.compute(slot);
     return slot;
   }
 
@@ -126,7 +127,7 @@ export class TreeLoader {
     const slot = this.#insert(node, aclKey);
     if (slot < 0) return slot;
     if (hasDigests) this.#parts.digest.onLoaded(slot, node.contentCrc, node.digest);
-    else this.#parts.digest.onContentChanged(slot);
+    else this.#parts.digest.compute(slot);
     return slot;
   }
 
@@ -216,12 +217,4 @@ export class TreeLoader {
 function unitsOf({ bytes, pathAt, pathBytes }: SnapshotNode): number {
   const path = bytes.subarray(pathAt, pathAt + pathBytes);
   return isUtf8(path) ? path.toString('utf8').length : -1;
-}
-
-function isAscii(view: DataView, start: number, end: number): boolean {
-  let bits = 0;
-  let i = start;
-  for (const last = end - 3; i < last; i += 4) bits |= view.getInt32(i, true);
-  for (; i < end; i++) bits |= view.getUint8(i);
-  return (bits & 0x8080_8080) === 0;
 }

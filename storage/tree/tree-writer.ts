@@ -1,31 +1,27 @@
 import assert from 'node:assert';
-import type { Int64 } from 'jute-ts';
+import { type Int64, RecentStrings } from 'jute-ts';
+import { copyWords } from '../../lib/copy-bytes.ts';
+import { viewOf } from '../../lib/view-of.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import type { SetACLTxn, SetDataTxn, TxnHeader } from '../../protocol/generated/txn.ts';
+import type { TxnHeader } from '../../protocol/generated/txn.ts';
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { parentOf } from '../../protocol/path-bytes.ts';
 import { READ_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { EncodedOp, type KnownNode } from '../encoded-txn.ts';
 import { type AclCache, OPEN_ACL_ID } from './acl.ts';
-import type { TreeObserver, TxnResult } from './data-tree.ts';
-import type { KnownNode, KnownNodes } from './known-node.ts';
-import { setLong, viewOf } from './long-view.ts';
+import type { TreeObserver } from './data-tree.ts';
+import { setLong } from './long-view.ts';
 import type { NodeOwners } from './node-owners.ts';
 import { CONFIG_PATH, parentPath, QUOTA_PATH, ZOOKEEPER_PATH } from './path.ts';
 import type { QuotaUpkeep } from './quota.ts';
 import { STAT_BYTES, StatOffset } from './stat-layout.ts';
 import type { TreeChanges } from './tree-cut.ts';
 import type { TreeDigest } from './tree-digest.ts';
+import { resultOf, type TxnResult } from './txn-result.ts';
 import { ROOT_SLOT, type ZnodeStore } from './znode-store.ts';
 import { ZnodeField } from './znode-table.ts';
-
-/** Properties of a new node. */
-export type Creation = {
-  readonly path: string | null;
-  readonly data: Uint8Array | null;
-  readonly acl: readonly ACL[] | null;
-  readonly parentCVersion: number;
-};
 
 /** The znodes, and the indexes and counts about them. */
 export type TreeParts = {
@@ -51,6 +47,8 @@ export class TreeWriter {
   /** The Stat in the last result. */
   readonly #stat: Buffer = Buffer.alloc(STAT_BYTES);
   readonly #statView: DataView = viewOf(this.#stat);
+  /** Paths for the observer, which finds watches by them. */
+  readonly #paths: RecentStrings = new RecentStrings();
   readonly #store: ZnodeStore;
   readonly #acls: AclCache;
   readonly #owners: NodeOwners;
@@ -67,27 +65,15 @@ export class TreeWriter {
     this.#changes = parts.changes;
   }
 
-  /**
-   * Creates a node, unless it exists or its parent does not.
-   *
-   * @param prepared the nodes, if this server has prepared the operation
-   */
-  create(
-    header: TxnHeader,
-    type: number,
-    creation: Creation,
-    owner: Int64,
-    prepared: KnownNodes,
-  ): TxnResult {
-    const { known, knownParent } = prepared;
+  /** Creates a node, unless it exists or its parent does not. */
+  create({ zxid, time }: TxnHeader, op: EncodedOp): TxnResult {
     const store = this.#store;
-    const path = creation.path ?? '';
-    const pathBytes = store.encodePath(path);
+    const { type, known, knownParent, owner } = op;
     const isCurrent = this.#isCurrent(knownParent);
-    const parent = isCurrent ? knownParent.slot : store.findEncodedParent(pathBytes);
-    if (parent < 0) return { type, err: ErrorCode.NONODE, path, stat: null, multi: null };
-    const aclId = this.#acls.acquire(creation.acl);
-    const existing = isCurrent ? -1 : store.findEncoded(pathBytes);
+    const parent = isCurrent ? knownParent.slot : this.#findParent(op);
+    if (parent < 0) return resultOf(type, ErrorCode.NONODE);
+    const aclId = this.#acls.acquire(op.acl);
+    const existing = isCurrent ? -1 : store.findAt(op);
     if (existing >= 0) {
       // The node exists only if a replay starts from a state that is ahead of the log. The tree may
       // have an ACL of its later life (ZOOKEEPER-4846), and a parent that was written before the
@@ -95,94 +81,86 @@ export class TreeWriter {
       this.#changes.beforeChange(existing);
       this.#acls.release(store.get(existing, ZnodeField.ACL));
       store.set(existing, ZnodeField.ACL, aclId);
-      if (type === OpCode.create) this.#raiseCversion(parent, creation.parentCVersion, header.zxid);
-      return { type, err: ErrorCode.NODEEXISTS, path, stat: null, multi: null };
+      if (type === OpCode.create) this.#raiseCversion(parent, op, zxid);
+      return resultOf(type, ErrorCode.NODEEXISTS);
     }
-    this.#raiseCversion(parent, creation.parentCVersion, header.zxid, prepared.parentDigest);
-    const node = store.insert(parent, {
-      pathBytes,
-      data: creation.data,
-      owner,
-      shownOwner: this.#owners.shown(owner),
-      zxid: header.zxid,
-      time: header.time,
-    });
+    this.#raiseCversion(parent, op, zxid);
+    const node = store.insert(parent, op, { shownOwner: this.#owners.shown(owner), zxid, time });
     this.#changes.created(node);
     store.set(node, ZnodeField.ACL, aclId);
-    this.#digest.onContentChanged(node, prepared.contentCrc, prepared.digest);
-    if (known !== undefined) this.#note(known, node);
+    this.#digest.onContentChanged(node, op);
+    op.nodeId = store.nodeId(node);
+    if (known !== null) {
+      known.slot = node;
+      known.nodeId = op.nodeId;
+    }
     this.#owners.add(node, owner);
-    const dataBytes = creation.data === null ? 0 : creation.data.length;
-    this.dataSize += path.length + dataBytes;
+    this.dataSize += op.pathUnits + op.dataLength;
     const stat = type === OpCode.create ? null : this.#captureStat(node);
-    this.#quota.onCreated(path, dataBytes);
+    this.#quota.onCreated(op, op.dataLength);
     const { observer } = this;
     if (observer?.isIdle === false) {
+      const path = this.#pathOf(op);
       const acl = this.#acls.list(aclId);
-      observer.nodeCreated(path, parentPath(path), header.zxid, acl, this.#aclOf(parent));
+      observer.nodeCreated(path, parentPath(path), zxid, acl, this.#aclOf(parent));
     }
-    return { type, err: ErrorCode.OK, path, stat, multi: null };
+    return resultOf(type, ErrorCode.OK, stat);
   }
 
   /** Deletes the node. The parent is updated even if the node does not exist (ZOOKEEPER-3125). */
-  delete(path: string, zxid: Int64): number {
-    const store = this.#store;
-    const pathBytes = store.encodePath(path);
-    const parent = store.findEncodedParent(pathBytes);
-    if (parent < 0 || pathBytes === 1) return ErrorCode.NONODE;
+  delete(op: EncodedOp, zxid: Int64): number {
+    const { knownParent } = op;
+    const parent = this.#isCurrent(knownParent) ? knownParent.slot : this.#findParent(op);
+    if (parent < 0 || op.pathBytes === 1) return ErrorCode.NONODE;
     this.#raisePzxid(parent, zxid);
-    const node = store.findEncoded(pathBytes);
+    const node = this.#find(op);
     if (node < 0) return ErrorCode.NONODE;
     this.#dropDescendants(node);
     const acl = this.#aclOf(node);
-    this.#drop(node, path);
+    this.#drop(node, op);
     const { observer } = this;
     if (observer?.isIdle === false) {
+      const path = this.#pathOf(op);
       observer.nodeDeleted(path, parentPath(path), zxid, acl, this.#aclOf(parent));
     }
     return ErrorCode.OK;
   }
 
-  /**
-   * Replaces the data, with the version of the transaction.
-   *
-   * @param prepared the node, if this server has prepared the operation
-   */
-  setData(header: TxnHeader, type: number, body: SetDataTxn, prepared: KnownNodes): TxnResult {
+  /** Returns a delete of the node in a slot. */
+  deleteOf(node: number): EncodedOp {
+    return EncodedOp.of(OpCode.delete, this.#store.blocks.path(node), null);
+  }
+
+  /** Replaces the data, with the version of the transaction. */
+  setData({ zxid, time }: Pick<TxnHeader, 'zxid' | 'time'>, op: EncodedOp): TxnResult {
     const store = this.#store;
-    const path = body.path ?? '';
-    const { known } = prepared;
-    const isCurrent = this.#isCurrent(known);
-    const node = isCurrent ? known.slot : store.findPath(path);
-    if (node < 0) return { type, err: ErrorCode.NONODE, path, stat: null, multi: null };
-    // A server that has prepared the operation may know a later node with this path.
-    if (known !== undefined && !isCurrent && prepared.digest === undefined) this.#note(known, node);
-    const bytesDiff = (body.data === null ? 0 : body.data.length) - store.blocks.dataLength(node);
+    const node = this.#find(op);
+    if (node < 0) return resultOf(op.type, ErrorCode.NONODE);
+    const bytesDiff = op.dataLength - store.blocks.dataLength(node);
     this.#changes.beforeChange(node);
-    store.setData(node, body.data);
-    const at = store.blocks.statToChange(node);
+    const at = store.setData(node, op);
     const view = store.blocks.view(node);
-    setLong(view, at + StatOffset.MZXID, header.zxid);
-    setLong(view, at + StatOffset.MTIME, header.time);
-    view.setInt32(at + StatOffset.VERSION, body.version);
-    this.#digest.onContentChanged(node, prepared.contentCrc, prepared.digest);
-    const stat = this.#captureStat(node);
-    this.#quota.onDataChanged(path, bytesDiff);
+    setLong(view, at + StatOffset.MZXID, zxid);
+    setLong(view, at + StatOffset.MTIME, time);
+    view.setInt32(at + StatOffset.VERSION, op.value);
+    this.#digest.onContentChanged(node, op);
+    op.nodeId = store.nodeId(node);
+    copyWords(view, at, this.#statView, 0, STAT_BYTES);
+    this.#quota.onDataChanged(op, bytesDiff);
     this.dataSize += bytesDiff;
     const { observer } = this;
-    if (observer?.isIdle === false) observer.nodeDataChanged(path, header.zxid, this.#aclOf(node));
-    return { type, err: ErrorCode.OK, path, stat, multi: null };
+    if (observer?.isIdle === false) {
+      observer.nodeDataChanged(this.#pathOf(op), zxid, this.#aclOf(node));
+    }
+    return resultOf(op.type, ErrorCode.OK, this.#stat);
   }
 
   /** Replaces the ACL, with the aversion of the transaction; nothing else in the Stat changes. */
-  setACL(body: SetACLTxn): TxnResult {
-    const store = this.#store;
-    const path = body.path ?? '';
-    const type = OpCode.setACL;
-    const node = store.findPath(path);
-    if (node < 0) return { type, err: ErrorCode.NONODE, path, stat: null, multi: null };
-    this.#changeAcl(node, body.acl, body.version);
-    return { type, err: ErrorCode.OK, path, stat: this.#captureStat(node), multi: null };
+  setACL(op: EncodedOp): TxnResult {
+    const node = this.#find(op);
+    if (node < 0) return resultOf(op.type, ErrorCode.NONODE);
+    this.#changeAcl(node, op.acl, op.value);
+    return resultOf(op.type, ErrorCode.OK, this.#captureStat(node));
   }
 
   #changeAcl(node: number, acl: readonly ACL[] | null, aversion: number): void {
@@ -197,14 +175,14 @@ export class TreeWriter {
   }
 
   /** In a replay the parent may already include later creates, which must not be undone. */
-  #raiseCversion(parent: number, parentCVersion: number, zxid: Int64, digest?: number): void {
+  #raiseCversion(parent: number, op: EncodedOp, zxid: Int64): void {
     const current = this.#store.get(parent, ZnodeField.CVERSION);
-    const cversion = parentCVersion === -1 ? (current + 1) | 0 : parentCVersion;
+    const cversion = op.value === -1 ? (current + 1) | 0 : op.value;
     if (cversion <= current) return;
     this.#changes.beforeChange(parent);
     this.#store.setCversion(parent, cversion);
     this.#setPzxid(parent, zxid);
-    this.#digest.onStatChanged(parent, digest);
+    this.#digest.onStatChanged(parent, op.knownParent === null ? undefined : op.parentDigest);
   }
 
   #raisePzxid(parent: number, zxid: Int64): void {
@@ -221,7 +199,7 @@ export class TreeWriter {
   }
 
   /** Removes a node without children from the tree and all indexes. */
-  #drop(node: number, path: string): void {
+  #drop(node: number, op: EncodedOp): void {
     const store = this.#store;
     const dataBytes = store.blocks.dataLength(node);
     this.#changes.beforeRemove(node);
@@ -229,8 +207,8 @@ export class TreeWriter {
     this.#owners.delete(node, store.blocks.owner(node));
     this.#acls.release(store.get(node, ZnodeField.ACL));
     store.remove(node);
-    this.dataSize -= path.length + dataBytes;
-    this.#quota.onDeleted(path, dataBytes);
+    this.dataSize -= op.pathUnits + dataBytes;
+    this.#quota.onDeleted(op, dataBytes);
   }
 
   /**
@@ -246,7 +224,7 @@ export class TreeWriter {
       while (store.get(leaf, ZnodeField.CHILD_COUNT) > 0) {
         leaf = store.get(leaf, ZnodeField.FIRST_CHILD);
       }
-      this.#drop(leaf, store.blocks.path(leaf));
+      this.#drop(leaf, this.deleteOf(leaf));
     }
   }
 
@@ -258,7 +236,8 @@ export class TreeWriter {
       'a tree must be fresh to be loaded',
     );
     if (store.count === 0) return;
-    for (const path of BUILT_INS) this.#drop(store.findPath(path), path);
+    for (const node of BUILT_INS.map((path) => store.findPath(path)))
+      this.#drop(node, this.deleteOf(node));
     store.clear();
   }
 
@@ -274,31 +253,32 @@ export class TreeWriter {
   }
 
   #createBuiltIn(parent: number, path: string): number {
-    const pathBytes = this.#store.encodePath(path);
-    const node = this.#store.insert(parent, {
-      pathBytes,
-      data: NO_DATA,
-      owner: INT64_ZERO,
-      shownOwner: INT64_ZERO,
-      zxid: INT64_ZERO,
-      time: INT64_ZERO,
-    });
+    const op = EncodedOp.of(OpCode.create, path, NO_DATA);
+    const stat = { shownOwner: INT64_ZERO, zxid: INT64_ZERO, time: INT64_ZERO };
+    const node = this.#store.insert(parent, op, stat);
     this.#changes.created(node);
     this.#store.set(node, ZnodeField.ACL, OPEN_ACL_ID);
-    this.#digest.onContentChanged(node);
+    this.#digest.onContentChanged(node, op);
     this.dataSize += path.length;
     return node;
   }
 
-  #isCurrent(known: KnownNode | undefined): known is KnownNode {
-    return (
-      known !== undefined && known.slot >= 0 && this.#store.nodeId(known.slot) === known.nodeId
-    );
+  #find(op: EncodedOp): number {
+    const { known } = op;
+    return this.#isCurrent(known) ? known.slot : this.#store.findAt(op);
   }
 
-  #note(known: KnownNode, node: number): void {
-    known.slot = node;
-    known.nodeId = this.#store.nodeId(node);
+  #findParent(op: EncodedOp): number {
+    const parent = parentOf(op);
+    return parent === null ? -1 : this.#store.findAt(parent);
+  }
+
+  #isCurrent(known: KnownNode | null): known is KnownNode {
+    return known !== null && known.slot >= 0 && this.#store.nodeId(known.slot) === known.nodeId;
+  }
+
+  #pathOf({ bytes, pathAt, pathBytes }: EncodedOp): string {
+    return this.#paths.decode(bytes, pathAt, pathAt + pathBytes);
   }
 
   #captureStat(node: number): Buffer {

@@ -2,99 +2,72 @@ import type { Int64 } from 'jute-ts';
 import { keepExample } from '../../lib/keep-example.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { TxnHeader } from '../../protocol/generated/txn.ts';
-import { INT64_ZERO } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { MultiOp, Txn, TxnOp } from '../txn-codec.ts';
-import type { TxnResult } from './data-tree.ts';
-import { CONTAINER_OWNER, ttlOwner } from './ephemeral-type.ts';
-import { NOTHING_KNOWN } from './known-node.ts';
+import type { EncodedOp, EncodedTxn } from '../encoded-txn.ts';
 import { MultiResults } from './multi-results.ts';
 import type { NodeOwners } from './node-owners.ts';
 import type { TreeParts, TreeWriter } from './tree-writer.ts';
-import type { ZnodeStore } from './znode-store.ts';
+import { resultOf, type TxnResult } from './txn-result.ts';
 
 /** Divides transactions into the changes that a TreeWriter makes. */
 export class TxnApplier {
   readonly #writer: TreeWriter;
-  readonly #store: ZnodeStore;
   readonly #owners: NodeOwners;
   readonly #results = new MultiResults();
 
-  constructor(writer: TreeWriter, { store, owners }: TreeParts) {
+  constructor(writer: TreeWriter, { owners }: TreeParts) {
     this.#writer = writer;
-    this.#store = store;
     this.#owners = owners;
   }
 
   /** As in DataTree. */
-  apply(txn: Txn): TxnResult {
-    if (txn.type !== OpCode.multi) return this.#applyOp(txn.header, txn);
-    const steps = this.beginMulti(txn.header, txn.body.ops);
-    steps.step(txn.body.ops.length);
-    return steps.end();
+  apply(txn: EncodedTxn): TxnResult {
+    const { header, type, ops } = txn;
+    if (type === OpCode.multi) {
+      const steps = this.beginMulti(txn);
+      steps.step(ops.length);
+      return steps.end();
+    }
+    if (type === OpCode.closeSession) {
+      for (const op of ops) this.#writer.delete(op, header.zxid);
+      this.killSession(header.clientId, header.zxid);
+    }
+    return this.#applyOp(header, txn.op);
   }
 
   /** Deletes the nodes that a session owns. */
   killSession(session: Int64, zxid: Int64): void {
     const owned = this.#owners.ephemerals.owned(session);
     if (owned === undefined) return;
-    for (const path of [...owned].map((node) => this.#store.blocks.path(node)))
-      this.#writer.delete(path, zxid);
+    const writer = this.#writer;
+    for (const op of Array.from(owned, (node) => writer.deleteOf(node))) writer.delete(op, zxid);
     this.#owners.ephemerals.forget(session);
   }
 
   /** Starts to apply a multi; `MultiSteps.step` does it. */
-  beginMulti(header: TxnHeader, ops: readonly MultiOp[]): MultiSteps {
+  beginMulti({ header, ops }: EncodedTxn): MultiSteps {
     return new MultiSteps(ops, (op) => this.#applyOp(header, op), this.#results);
   }
 
-  #applyOp(
-    header: TxnHeader,
-    op: Exclude<TxnOp, { readonly type: typeof OpCode.multi }>,
-  ): TxnResult {
-    // biome-ignore lint/nursery/useExhaustiveSwitchCases: it does not see that Exclude took multi out; tsc does
+  #applyOp(header: TxnHeader, op: EncodedOp): TxnResult {
     switch (op.type) {
+      case OpCode.setData:
+      case OpCode.reconfig:
+        return this.#writer.setData(header, op);
       case OpCode.create:
       case OpCode.create2:
-        return this.#writer.create(
-          header,
-          op.type,
-          op.body,
-          op.body.ephemeral ? header.clientId : INT64_ZERO,
-          op,
-        );
       case OpCode.createContainer:
-        return this.#writer.create(header, op.type, op.body, CONTAINER_OWNER, op);
       case OpCode.createTTL:
-        return this.#writer.create(header, op.type, op.body, ttlOwner(op.body.ttl), op);
+        return this.#writer.create(header, op);
       case OpCode.delete:
-      case OpCode.deleteContainer: {
-        const path = op.body.path ?? '';
-        return {
-          type: op.type,
-          err: this.#writer.delete(path, header.zxid),
-          path,
-          stat: null,
-          multi: null,
-        };
-      }
-      case OpCode.setData:
-        return this.#writer.setData(header, op.type, op.body, op);
-      case OpCode.reconfig:
-        return this.#writer.setData(header, op.type, op.body, NOTHING_KNOWN);
+      case OpCode.deleteContainer:
+        return resultOf(op.type, this.#writer.delete(op, header.zxid));
       case OpCode.setACL:
-        return this.#writer.setACL(op.body);
-      case OpCode.closeSession:
-        for (const path of op.body?.paths2Delete ?? [])
-          this.#writer.delete(path ?? '', header.zxid);
-        this.killSession(header.clientId, header.zxid);
-        return { type: op.type, err: ErrorCode.OK, path: null, stat: null, multi: null };
-      case OpCode.check:
-        return { type: op.type, err: ErrorCode.OK, path: op.body.path, stat: null, multi: null };
-      case OpCode.createSession:
-        return { type: op.type, err: ErrorCode.OK, path: null, stat: null, multi: null };
+        return this.#writer.setACL(op);
       case OpCode.error:
-        return { type: op.type, err: op.body.err, path: null, stat: null, multi: null };
+        return resultOf(op.type, op.value);
+      default:
+        return resultOf(op.type, ErrorCode.OK);
     }
   }
 }
@@ -105,15 +78,19 @@ export class TxnApplier {
  * it.
  */
 export class MultiSteps {
-  readonly #ops: readonly MultiOp[];
-  readonly #apply: (op: MultiOp) => TxnResult;
+  readonly #ops: readonly EncodedOp[];
+  readonly #apply: (op: EncodedOp) => TxnResult;
   readonly #results: MultiResults;
   readonly #isRefused: boolean;
   #appliedCount = 0;
   #isAfterError = false;
   #err: number = ErrorCode.OK;
 
-  constructor(ops: readonly MultiOp[], apply: (op: MultiOp) => TxnResult, results: MultiResults) {
+  constructor(
+    ops: readonly EncodedOp[],
+    apply: (op: EncodedOp) => TxnResult,
+    results: MultiResults,
+  ) {
     this.#ops = ops;
     this.#apply = apply;
     this.#results = results;
@@ -130,7 +107,7 @@ export class MultiSteps {
       if (op.type === OpCode.error) this.#isAfterError = true;
       const isSkipped = this.#isRefused && op.type !== OpCode.error;
       const result = isSkipped ? refusedResult(this.#isAfterError) : this.#apply(op);
-      this.#results.add(result);
+      this.#results.add(op, result);
       if (this.#err === ErrorCode.OK) this.#err = result.err;
     }
     this.#appliedCount = end;
@@ -140,13 +117,13 @@ export class MultiSteps {
   /** Ends the multi, once all operations are applied. */
   end(): TxnResult {
     const multi = this.#results.end();
-    return { type: OpCode.multi, err: this.#err, path: null, stat: null, multi };
+    return { type: OpCode.multi, err: this.#err, stat: null, multi };
   }
 }
 
 function refusedResult(afterError: boolean): TxnResult {
   const err = afterError ? ErrorCode.RUNTIMEINCONSISTENCY : ErrorCode.OK;
-  return { type: OpCode.error, err, path: null, stat: null, multi: null };
+  return resultOf(OpCode.error, err);
 }
 
 const NO_STEPS = new MultiSteps([], () => refusedResult(false), new MultiResults());

@@ -1,6 +1,5 @@
 import type { Int64, JuteWriter } from 'jute-ts';
 import {
-  BUFFER_COPY_BYTES,
   copyFromShared,
   copyShort,
   copyToShared,
@@ -10,6 +9,8 @@ import {
   WORD_COPY_BYTES,
 } from '../../lib/copy-bytes.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
+import { isSameBytes, type PathBytes } from '../../protocol/path-bytes.ts';
+import type { EncodedOp } from '../encoded-txn.ts';
 import type { Arena } from './arena.ts';
 import { longAt, setLong } from './long-view.ts';
 import { PersistedOffset, type SnapshotNode } from './node-record.ts';
@@ -24,12 +25,9 @@ const OWNER_BYTES = 16;
 const PREVIOUS_OWNED = STAT_BYTES + 8;
 const NEXT_OWNED = STAT_BYTES + 12;
 
-/** The parts of a new block. */
-export type NewBlock = {
-  readonly pathBytes: number;
-  readonly data: Uint8Array | null;
-  /** The raw ephemeralOwner, which never changes, and the one that clients see. */
-  readonly owner: Int64;
+/** The parts of a new block that its operation does not have. */
+export type NewStat = {
+  /** The ephemeralOwner that clients see. */
   readonly shownOwner: Int64;
   /** zxid and time of the transaction that creates the node. */
   readonly zxid: Int64;
@@ -83,8 +81,9 @@ export class ZnodeBlocks {
 
   /** Returns the offset behind the data in `buffer`. */
   #dataEnd(slot: number): number {
-    const at = this.dataAt(slot);
-    return at + LENGTH_BYTES + Math.max(this.view(slot).getInt32(at), 0);
+    const address = this.#table.get(slot, ZnodeField.ADDRESS);
+    const at = this.#arena.offset(address) + this.#table.get(slot, ZnodeField.PATH_BYTES);
+    return at + LENGTH_BYTES + Math.max(this.#arena.view(address).getInt32(at), 0);
   }
 
   #isShort(slot: number): boolean {
@@ -113,6 +112,12 @@ export class ZnodeBlocks {
       if (buffer[at + i] !== bytes[offset + i]) return false;
     }
     return true;
+  }
+
+  /** Like `isPath`, and faster. */
+  hasPath(slot: number, { view, pathAt, pathBytes }: PathBytes): boolean {
+    if (this.#table.get(slot, ZnodeField.PATH_BYTES) !== pathBytes) return false;
+    return isSameBytes(this.view(slot), this.pathAt(slot), view, pathAt, pathBytes);
   }
 
   /** Returns a view of the data; null if the data is null. */
@@ -239,9 +244,8 @@ export class ZnodeBlocks {
   // --- changes ---
 
   /** Creates the block of a new record. The node is in no OwnedList. */
-  create(slot: number, path: Buffer, node: NewBlock): void {
-    const { pathBytes, data, owner, shownOwner, zxid, time } = node;
-    const dataBytes = data === null ? 0 : data.length;
+  create(slot: number, op: EncodedOp, { shownOwner, zxid, time }: NewStat): void {
+    const { pathBytes, dataLength: dataBytes, owner } = op;
     const isOwned = owner.hi !== 0 || owner.lo !== 0;
     const statBytes = isOwned ? STAT_BYTES + OWNER_BYTES : SHORT_STAT_BYTES;
     const arena = this.#arena;
@@ -250,14 +254,9 @@ export class ZnodeBlocks {
     this.#table.set(slot, ZnodeField.PATH_BYTES, pathBytes);
     this.#table.setForm(slot, isOwned ? BlockForm.OWNED : BlockForm.SHORT);
     const view = arena.view(address);
-    const buffer = arena.buffer(address);
     const pathAt = arena.offset(address);
-    const dataAt = pathAt + pathBytes;
-    const statAt = dataAt + LENGTH_BYTES + dataBytes;
-    if (pathBytes > BUFFER_COPY_BYTES) path.copy(buffer, pathAt, 0, pathBytes);
-    else copyShort(path, 0, buffer, pathAt, pathBytes);
-    view.setInt32(dataAt, data === null ? -1 : dataBytes);
-    if (data !== null) copyToShared(data, buffer, dataAt + LENGTH_BYTES);
+    const statAt = pathAt + pathBytes + LENGTH_BYTES + dataBytes;
+    this.#copyFrom(op, op.pathAt, address, pathAt, statAt - pathAt);
     setLong(view, statAt, zxid);
     setLong(view, statAt + 8, time);
     if (!isOwned) return;
@@ -307,35 +306,42 @@ export class ZnodeBlocks {
   }
 
   /**
-   * Replaces the data. In the Stat, only dataLength changes. `data` must not be a view of this
-   * node.
+   * Replaces the data by that of an operation. In the Stat, only dataLength changes. Returns the
+   * same as `statToChange`.
    */
-  setData(slot: number, data: Uint8Array | null): void {
+  setData(slot: number, op: EncodedOp): number {
     if (this.#isShort(slot)) this.#expand(slot);
     const arena = this.#arena;
     const old = this.#table.get(slot, ZnodeField.ADDRESS);
     const oldStat = this.#dataEnd(slot);
     const pathBytes = this.#table.get(slot, ZnodeField.PATH_BYTES);
-    const dataBytes = data === null ? 0 : data.length;
+    const dataBytes = op.dataLength;
     const tailBytes = statBytesOf(this.#table.form(slot));
     const blockBytes = pathBytes + LENGTH_BYTES + dataBytes + tailBytes;
     const address = arena.fits(old, blockBytes) ? old : arena.allocate(blockBytes);
-    const buffer = arena.buffer(address);
     const view = arena.view(address);
     const start = arena.offset(address);
     const stat = start + pathBytes + LENGTH_BYTES + dataBytes;
     if (address === old) {
       // The Stat must be moved before the data is written, which may overwrite it.
-      if (stat !== oldStat) buffer.copyWithin(stat, oldStat, oldStat + tailBytes);
+      if (stat !== oldStat) arena.buffer(old).copyWithin(stat, oldStat, oldStat + tailBytes);
     } else {
       copyWords(arena.view(old), oldStat, view, stat, tailBytes);
       copyWords(arena.view(old), arena.offset(old), view, start, pathBytes);
       arena.free(old);
       this.#table.set(slot, ZnodeField.ADDRESS, address);
     }
-    view.setInt32(start + pathBytes, data === null ? -1 : dataBytes);
-    if (data !== null) copyToShared(data, buffer, start + pathBytes + LENGTH_BYTES);
+    const from = op.dataAt - LENGTH_BYTES;
+    this.#copyFrom(op, from, address, start + pathBytes, LENGTH_BYTES + dataBytes);
     view.setInt32(stat + StatOffset.DATA_LENGTH, dataBytes);
+    return stat;
+  }
+
+  /** Copies bytes of an operation from `start` on to the position `at` of a block. */
+  #copyFrom(op: EncodedOp, start: number, address: number, at: number, bytes: number): void {
+    const arena = this.#arena;
+    if (bytes <= WORD_COPY_BYTES) copyWords(op.view, start, arena.view(address), at, bytes);
+    else copyToShared(op.bytes.subarray(start, start + bytes), arena.buffer(address), at);
   }
 
   /** Replaces a short block by one with a Stat. */

@@ -1,15 +1,17 @@
 import assert from 'node:assert';
 import type { JuteWriter } from 'jute-ts';
+import type { PathBytes } from '../../protocol/path-bytes.ts';
+import type { EncodedOp } from '../encoded-txn.ts';
 import { Arena } from './arena.ts';
 import { ChildLinks } from './child-links.ts';
 import { LastList } from './last-list.ts';
 import { DEFAULT_MAX_REPLY_BYTES, LongNodes } from './long-nodes.ts';
 import { PersistedOffset, type SnapshotNode } from './node-record.ts';
-import { hashPath } from './path-hash.ts';
+import { hashPath, hashPathIn } from './path-hash.ts';
 import { PathIndex } from './path-index.ts';
 import { StatOffset } from './stat-layout.ts';
 import { MemoryKind, type MemoryPart, TreeMemory } from './tree-memory.ts';
-import { type NewBlock, ZnodeBlocks } from './znode-blocks.ts';
+import { type NewStat, ZnodeBlocks } from './znode-blocks.ts';
 import { ZnodeField, ZnodeTable } from './znode-table.ts';
 
 /** Slot of the root, which is the first node created. */
@@ -43,8 +45,6 @@ export class ZnodeStore {
   readonly #links: ChildLinks = new ChildLinks(this.#table);
   readonly #lastList: LastList = new LastList();
   readonly hashSeed: number;
-  /** The encoded path; see `encodePath`. */
-  #path: Buffer = Buffer.allocUnsafe(1024);
 
   /** Nodes that Java clients cannot read. */
   readonly longNodes: LongNodes;
@@ -129,35 +129,24 @@ export class ZnodeStore {
 
   /** Like `find`, for a string. */
   findPath(path: string): number {
-    return this.findEncoded(this.encodePath(path));
+    const bytes = Buffer.from(path);
+    return this.find(bytes, 0, bytes.length);
   }
 
-  /**
-   * Encodes `path` into a buffer and returns its size in bytes. `findEncoded`, `findEncodedParent`
-   * and `insert` use this path until the next one is encoded.
-   */
-  encodePath(path: string): number {
-    const units = path.length;
-    if (units * 3 > this.#path.length) this.#path = Buffer.allocUnsafe(units * 4);
-    const bytes = this.#path;
-    for (let i = 0; i < units; i++) {
-      const unit = path.charCodeAt(i);
-      if (unit >= 0x80) return bytes.write(path, 0, 'utf8');
-      bytes[i] = unit;
+  /** Like `find`, and faster. A read has no view, because creating one would take longer. */
+  findAt(path: PathBytes, hash: number = this.hash(path)): number {
+    if (path.pathBytes <= 1) return this.find(path.bytes, path.pathAt, path.pathBytes);
+    const table = this.#table;
+    let slot = this.#index.first(hash);
+    for (; slot >= 0; slot = table.get(slot, ZnodeField.CHAIN)) {
+      if (table.get(slot, ZnodeField.HASH) === hash && this.blocks.hasPath(slot, path)) break;
     }
-    return units;
+    return slot;
   }
 
-  /** Like `find`, for the encoded path. */
-  findEncoded(pathBytes: number): number {
-    return this.find(this.#path, 0, pathBytes);
-  }
-
-  /** Returns the node at the parent path of the encoded path; −1 if there is none. */
-  findEncodedParent(pathBytes: number): number {
-    const path = this.#path;
-    for (let i = pathBytes - 1; i >= 0; i--) if (path[i] === SLASH) return this.find(path, 0, i);
-    return -1;
+  /** Returns the hash of a path in the index. */
+  hash({ view, pathAt, pathBytes }: PathBytes): number {
+    return hashPathIn(view, pathAt, pathAt + pathBytes, this.hashSeed);
   }
 
   /**
@@ -232,16 +221,15 @@ export class ZnodeStore {
 
   // --- changes ---
 
-  /** Creates a node at the encoded path, and appends it to its parent's children. */
-  insert(parent: number, node: Omit<NewBlock, 'path'>): number {
+  /** Creates the node of an operation, and appends it to its parent's children. */
+  insert(parent: number, op: EncodedOp, stat: NewStat): number {
     const table = this.#table;
     const slot = table.allocate();
-    const { pathBytes, data } = node;
-    this.blocks.create(slot, this.#path, node);
+    this.blocks.create(slot, op, stat);
     table.set(slot, ZnodeField.PARENT, parent);
     table.set(slot, ZnodeField.CHILDREN_BYTES, LENGTH_BYTES);
-    table.set(slot, ZnodeField.HASH, hashPath(this.#path, 0, pathBytes, this.hashSeed));
-    this.longNodes.onData(slot, data === null ? 0 : data.length);
+    table.set(slot, ZnodeField.HASH, op.known === null ? this.hash(op) : op.hash);
+    this.longNodes.onData(slot, op.dataLength);
     if (parent >= 0) {
       this.#links.append(parent, slot);
       this.showChildren(parent);
@@ -261,13 +249,13 @@ export class ZnodeStore {
     const slot = table.allocate();
     assert(slot === table.count - 1, 'slots must be assigned in order');
     this.blocks.createPersisted(slot, node);
-    const { bytes, pathAt, pathBytes, stat, statAt } = node;
+    const { stat, statAt } = node;
     const chunk = table.chunk(slot);
     const record = table.recordAt(slot);
     chunk[record + ZnodeField.PARENT] = parent;
     chunk[record + ZnodeField.CHILDREN_BYTES] = LENGTH_BYTES;
     chunk[record + ZnodeField.CVERSION] = stat.getInt32(statAt + PersistedOffset.CVERSION);
-    chunk[record + ZnodeField.HASH] = hashPath(bytes, pathAt, pathAt + pathBytes, this.hashSeed);
+    chunk[record + ZnodeField.HASH] = this.hash(node);
     this.longNodes.onData(slot, Math.max(node.dataBytes, 0));
     if (parent >= 0) this.#links.append(parent, slot);
     return slot;
@@ -306,9 +294,9 @@ export class ZnodeStore {
   }
 
   /** As in ZnodeBlocks. */
-  setData(slot: number, data: Uint8Array | null): void {
-    this.blocks.setData(slot, data);
-    this.longNodes.onData(slot, data === null ? 0 : data.length);
+  setData(slot: number, op: EncodedOp): number {
+    this.longNodes.onData(slot, op.dataLength);
+    return this.blocks.setData(slot, op);
   }
 
   /** Sets the persisted cversion, and updates the one that clients see. */

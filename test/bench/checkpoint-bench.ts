@@ -8,6 +8,7 @@
  * file. A slice is what the main thread does without a break. Times are wall-clock times; CPU times
  * of all threads stand beside them, which other work on the machine disturbs less.
  */
+
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { int64FromNumber } from '../../protocol/int64.ts';
@@ -22,6 +23,7 @@ import {
 import { Database } from '../../storage/database.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
 import type { MultiOp } from '../../storage/txn-codec.ts';
+import { encoded } from '../support/encode-txn.ts';
 
 const NODES = Number(process.argv[2] ?? 1_000_000);
 const DATA_BYTES = Number(process.argv[3] ?? 100);
@@ -119,7 +121,7 @@ function apply(database: Database, op: MultiOp): void {
     time: int64FromNumber(1_700_000_000_000 + zxid),
     type: op.type,
   };
-  database.apply({ header, ...op });
+  database.apply(encoded({ header, ...op }));
 }
 
 function create(database: Database, path: string, data: Buffer): void {

@@ -7,11 +7,13 @@
  * of them. Times are CPU time of the process, garbage collection included, so that other work on
  * the machine counts less.
  */
+
 import { JuteReader, JuteWriter } from 'jute-ts';
 import { int64FromNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { DataTree } from '../../storage/tree/data-tree.ts';
-import { decodeTxn, encodeTxn, type MultiOp } from '../../storage/txn-codec.ts';
+import { decodeTxn, type MultiOp } from '../../storage/txn-codec.ts';
+import { encoded, encodeTxn } from '../support/encode-txn.ts';
 
 const NODES = Number(process.argv[2] ?? 1_000_000);
 const DATA_BYTES = Number(process.argv[3] ?? 100);
@@ -58,7 +60,7 @@ function apply(op: MultiOp): void {
     time: int64FromNumber(1_700_000_000_000 + zxid),
     type: op.type,
   };
-  tree.apply({ header, ...op });
+  tree.apply(encoded({ header, ...op }));
 }
 
 function create(path: string, bytes: Buffer): void {

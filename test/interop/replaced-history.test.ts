@@ -2,6 +2,7 @@
  * Apache's server and its zkCleanup on a directory in which a leader's history replaces that of a
  * member. At each moment the server must start with one of the two histories.
  */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { cp, readdir, writeFile } from 'node:fs/promises';
@@ -24,7 +25,7 @@ import { freePort } from '../support/free-port.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { runOkapiTool } from '../support/tool-run.ts';
 import { TREE } from '../unit/storage/checkpoint-fixtures.ts';
-import { create, txn } from '../unit/storage/tree-txns.ts';
+import { create, logged } from '../unit/storage/tree-txns.ts';
 import { NotedLog } from '../unit/storage/txn-log-fixtures.ts';
 import { readOkapiVectors } from '../vectors/okapi-vectors.ts';
 
@@ -41,7 +42,7 @@ const LEADERS = [
 
 function leadersDatabase(zxid: number): Database {
   const database = new Database(TREE);
-  database.apply(txn(zxid, create(`/${NEW}`)));
+  database.apply(logged(zxid, create(`/${NEW}`)));
   return database;
 }
 

@@ -28,6 +28,7 @@ type SimTimer = {
  * what happens between them; see `InProcessServer.turn`.
  */
 export class SimClock implements Clock {
+  readonly recent: Clock['recent'] = this;
   #nowMs: number;
   #wallAheadMs: number;
   /** A heap with the next timer first. Cancelled timers stay in it until they reach the top. */

@@ -16,7 +16,8 @@ import {
   type LearnerRequest,
 } from '../../../protocol/quorum-bodies.ts';
 import { firstZxidOf, type Zxid, zxidToString } from '../../../protocol/zxid.ts';
-import { encodeTxn, type Txn } from '../../../storage/txn-codec.ts';
+import type { Txn } from '../../../storage/txn-codec.ts';
+import { encodeTxn } from '../../support/encode-txn.ts';
 import { skipWithoutOkapi } from '../../support/okapi-server.ts';
 import { peerPorts, startMember } from './member.ts';
 import { type PeerSocket, ScriptedLeaderPort } from './peer-socket.ts';

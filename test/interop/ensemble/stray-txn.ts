@@ -9,7 +9,7 @@ import { INT64_ZERO, incrementInt64, int64ToHex } from '../../../protocol/int64.
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import { encodeTxn } from '../../../storage/txn-codec.ts';
+import { encodeTxn } from '../../support/encode-txn.ts';
 import type { EnsembleMember } from '../../support/ensemble.ts';
 import { logFileOf } from '../../unit/storage/txn-log-fixtures.ts';
 

@@ -8,6 +8,7 @@ import { loadSnapshotFile } from '../../../storage/snapshot/snapshot-loader.ts';
 import { decompressed, fileChunks } from '../../../storage/snapshot/snapshot-stream.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import { decodeTxn } from '../../../storage/txn-codec.ts';
+import { encoded } from '../../support/encode-txn.ts';
 import type { SimDisk } from '../disk.ts';
 import { SIM_GZIP } from '../sim-gzip.ts';
 import { settingsFor, whyApacheRefuses } from './apache-snapshot.ts';
@@ -143,7 +144,7 @@ function replay(
       return;
     }
     const { txn } = decodeTxn(reader.reset(bytes.subarray(start, start + length)));
-    if (compareInt64(txn.header.zxid, database.lastProcessedZxid) > 0) database.apply(txn);
+    if (compareInt64(txn.header.zxid, database.lastProcessedZxid) > 0) database.apply(encoded(txn));
     at = start + length + 1;
   }
 }

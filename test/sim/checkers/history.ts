@@ -4,6 +4,7 @@ import { zxidToString } from '../../../protocol/zxid.ts';
 import { Database } from '../../../storage/database.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import type { Txn } from '../../../storage/txn-codec.ts';
+import { encoded } from '../../support/encode-txn.ts';
 import { DatabaseState } from './database-state.ts';
 import { Violation } from './violation.ts';
 
@@ -113,7 +114,7 @@ export class History {
    */
   replay(): Database {
     const database = new Database(this.#options);
-    for (const { txn } of this.#txns) database.apply(txn);
+    for (const { txn } of this.#txns) database.apply(encoded(txn));
     return database;
   }
 
@@ -121,7 +122,7 @@ export class History {
     if (this.#modelCount > count) this.#restartModel();
     if (this.#modelCount < count) this.#modelState = null;
     for (; this.#modelCount < count; this.#modelCount++) {
-      this.#model.apply(this.#txns[this.#modelCount]!.txn);
+      this.#model.apply(encoded(this.#txns[this.#modelCount]!.txn));
     }
     this.#modelState ??= new DatabaseState(this.#model);
     return this.#modelState;

@@ -6,6 +6,7 @@ import { type Recovery, recover } from '../../../storage/recovery/recovery.ts';
 import { StorageKeeper } from '../../../storage/storage-keeper.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import type { Txn } from '../../../storage/txn-codec.ts';
+import { encoded } from '../../support/encode-txn.ts';
 import type { Random } from '../../support/random.ts';
 import type { History, LoggedTxn } from '../checkers/history.ts';
 import type { SimClock } from '../clock.ts';
@@ -152,7 +153,7 @@ export class StorageStack {
   #acknowledge(zxid: Recovery['lastZxid']): void {
     const { database } = this.#recovery;
     const { aroundApply } = this.#sabotage;
-    const apply = (txn: Txn): void => void database.apply(txn);
+    const apply = (txn: Txn): void => void database.apply(encoded(txn));
     this.#history.acknowledge(zxid, (txn) => {
       this.#counts.txns++;
       if (aroundApply === undefined) apply(txn);

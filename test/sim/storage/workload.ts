@@ -1,7 +1,7 @@
 import { type Int64, JuteWriter } from 'jute-ts';
 import { incrementInt64, int64FromNumber } from '../../../protocol/int64.ts';
 import type { Database } from '../../../storage/database.ts';
-import { encodeTxn } from '../../../storage/txn-codec.ts';
+import { encoded, encodeTxn } from '../../support/encode-txn.ts';
 import { Random } from '../../support/random.ts';
 import { randomDatabaseTxn } from '../../unit/storage/checkpoint-fixtures.ts';
 import type { History, LoggedTxn } from '../checkers/history.ts';
@@ -57,7 +57,7 @@ export class Workload {
     );
     const time = int64FromNumber(Math.floor(wallMs));
     const txn = { ...made, header: { ...made.header, zxid, time } };
-    this.#proposed.apply(txn);
+    this.#proposed.apply(encoded(txn));
     const digest = this.#digestEnabled ? this.#proposed.tree.digest : null;
     encodeTxn(this.#writer.reset(this.#buffer), txn, digest);
     const bytes = Buffer.from(this.#writer.buffer.subarray(0, this.#writer.offset));

@@ -12,6 +12,7 @@ import {
   writeMultiResultHeader,
 } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { pathText } from '../../../protocol/path-bytes.ts';
 import { frame, readRequest } from './server-frames.ts';
 
 const CHROOT = new Chroot('/app');
@@ -38,8 +39,9 @@ test('every operation is sent with the type of its mode, and its path with the c
   assert.equal(type, OpCode.multi);
   const read = readMultiRequest(body);
   assert.equal(body.remaining, 0);
+  assert(read.kind === 'write');
   assert.deepEqual(
-    read.ops.map((op) => [op.type, op.request.path]),
+    read.ops.map((op) => [op.type, pathText(op)]),
     [
       [OpCode.create, '/app/a'],
       [OpCode.create2, '/app/b'],
@@ -50,9 +52,7 @@ test('every operation is sent with the type of its mode, and its path with the c
       [OpCode.delete, '/app/a'],
     ],
   );
-  const versions = read.ops.flatMap(({ request }) =>
-    'version' in request ? [request.version] : [],
-  );
+  const versions = read.ops.slice(4).map(({ version }) => version);
   assert.deepEqual(versions, [3, 4, -1]);
 });
 

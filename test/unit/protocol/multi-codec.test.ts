@@ -18,7 +18,9 @@ import {
   writeMultiResultHeader,
 } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { pathText } from '../../../protocol/path-bytes.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import type { WriteRequest } from '../../../protocol/write-request.ts';
 
 type Part = { readonly type: number; readonly write: (writer: JuteWriter) => void };
 
@@ -65,20 +67,24 @@ function readMulti(...parts: Part[]): ReturnType<typeof readMultiRequest> {
   return readMultiRequest(new JuteReader().reset(bytesOf(parts)));
 }
 
+function readWrites(...parts: Part[]): readonly WriteRequest[] {
+  const multi = readMulti(...parts);
+  assert(multi.kind === 'write');
+  return multi.ops;
+}
+
 test('a multi with writes is decoded to its operations in order', () => {
-  const multi = readMulti(createPart(OpCode.create, 0, OPEN_ACL_UNSAFE), SET_DATA, DELETE, CHECK);
-  assert.deepEqual(multi, {
-    kind: 'write',
-    ops: [
-      {
-        type: OpCode.create,
-        request: { path: PATH, data: DATA, acl: OPEN_ACL_UNSAFE, flags: 0 },
-      },
-      { type: OpCode.setData, request: { path: PATH, data: DATA, version: 3 } },
-      { type: OpCode.delete, request: { path: PATH, version: 4 } },
-      { type: OpCode.check, request: { path: PATH, version: 5 } },
+  const ops = readWrites(createPart(OpCode.create, 2, OPEN_ACL_UNSAFE), SET_DATA, DELETE, CHECK);
+  assert.deepEqual(ops.map(pathText), [PATH, PATH, PATH, PATH]);
+  assert.deepEqual(
+    ops.map(({ type, dataBytes, acl, flags, version }) => [type, dataBytes, acl, flags, version]),
+    [
+      [OpCode.create, DATA.length, OPEN_ACL_UNSAFE, 2, -1],
+      [OpCode.setData, DATA.length, null, 0, 3],
+      [OpCode.delete, -1, null, 0, 4],
+      [OpCode.check, -1, null, 0, 5],
     ],
-  });
+  );
 });
 
 test('a multi with reads is decoded to its operations in order', () => {
@@ -139,10 +145,8 @@ for (const { type, flags, becomes } of CREATES) {
       assert.throws(() => readMulti(part), MultiRequestError);
       return;
     }
-    const [op] = readMulti(part).ops;
-    assert.equal(op?.type, becomes);
-    assert.equal(op !== undefined && 'flags' in op.request ? op.request.flags : undefined, flags);
-    assert.equal(op !== undefined && 'ttl' in op.request, becomes === OpCode.createTTL);
+    const [op] = readWrites(part);
+    assert.deepEqual([op?.type, op?.flags], [becomes, flags]);
   });
 }
 
@@ -196,9 +200,9 @@ test('creates of a multi keep their own ACLs when some are equal', () => {
   const acl = (...perms: number[]): typeof OPEN_ACL_UNSAFE =>
     perms.map((bits) => ({ perms: bits, id: { scheme: 'ip', id: '10.0.0.1' } }));
   const lists = [acl(1), acl(1), acl(1, 2), acl(1), acl(), acl(), acl(2), acl(2, 1), acl(2)];
-  const { ops } = readMulti(...lists.map((list) => createPart(OpCode.create, 0, list)));
+  const ops = readWrites(...lists.map((list) => createPart(OpCode.create, 0, list)));
   assert.deepEqual(
-    ops.map(({ request }) => 'acl' in request && request.acl),
+    ops.map(({ acl }) => acl),
     lists,
   );
 });

@@ -5,6 +5,7 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { Database } from '../../../storage/database.ts';
 import type { TreeObserver } from '../../../storage/tree/data-tree.ts';
 import type { MultiOp } from '../../../storage/txn-codec.ts';
+import { encoded } from '../../support/encode-txn.ts';
 import { Random } from '../../support/random.ts';
 import { seedCount } from '../../support/seed-count.ts';
 import * as make from './tree-txns.ts';
@@ -82,7 +83,7 @@ test('a multi that is applied in steps has the same result, and shows no part of
       const before = new Map([...known].map((path) => [path, shown(whole.database, path)]));
       const { database, events } = stepwise;
       const eventCount = events.seen.length;
-      assert.ok(database.begin(txn, () => {}));
+      assert.ok(database.begin(encoded(txn), () => {}));
       // Sometimes something needs the whole multi at once.
       const patience = random.chance(20) ? random.below(5) : 1000;
       for (let i = 0; i < patience && !database.step(); i++) {
@@ -95,7 +96,7 @@ test('a multi that is applied in steps has the same result, and shows no part of
           }
         }
       }
-      const results = [stepwise, whole].map((side) => side.database.apply(txn));
+      const results = [stepwise, whole].map((side) => side.database.apply(encoded(txn)));
       assert.deepEqual(results[0], results[1]);
       assert.ok(!database.isPartial);
       assert.deepEqual(database.tree.digest, whole.database.tree.digest);

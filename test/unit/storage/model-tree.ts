@@ -1,9 +1,10 @@
+import { crc32 } from 'node:zlib';
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { compareInt64, INT64_ZERO, int64Key } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
-import { contentCrc, DigestSum, isExcluded, nodeDigestOf } from '../../../storage/tree/digest.ts';
+import { DigestSum, nodeDigestOf } from '../../../storage/tree/digest.ts';
 import { CONTAINER_OWNER, ttlOwner } from '../../../storage/tree/ephemeral-type.ts';
 import type { MultiOp, Txn, TxnOp } from '../../../storage/txn-codec.ts';
 import { halvesOf } from '../../support/stat-halves.ts';
@@ -42,7 +43,12 @@ export class ModelTree {
   get digest(): Int64 {
     const sum = new DigestSum();
     for (const [path, node] of this.nodes) {
-      if (!isExcluded(path)) sum.add(nodeDigestOf(contentCrc(path, node.data), halvesOf(node)));
+      if (path.startsWith('/zookeeper/')) continue;
+      const content = Buffer.concat([
+        Buffer.from(path === '/' ? '' : path),
+        node.data ?? Buffer.of(),
+      ]);
+      sum.add(nodeDigestOf(crc32(content) | 0, halvesOf(node)));
     }
     return sum.value;
   }

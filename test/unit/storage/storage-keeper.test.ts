@@ -9,6 +9,7 @@ import { PAUSE_MS } from '../../../storage/time-slices.ts';
 import { SimCheckpointStore } from '../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../sim/disk.ts';
 import { SIM_GZIP } from '../../sim/sim-gzip.ts';
+import { encoded } from '../../support/encode-txn.ts';
 import { Random } from '../../support/random.ts';
 import { TREE } from './checkpoint-fixtures.ts';
 import * as make from './tree-txns.ts';
@@ -75,7 +76,7 @@ class Scene {
   write(count: number, bytes = 100): void {
     for (let i = 0; i < count; i++) {
       this.#zxid++;
-      this.database.apply(make.txn(this.#zxid, make.create(`/n${this.#zxid}`)));
+      this.database.apply(encoded(make.txn(this.#zxid, make.create(`/n${this.#zxid}`))));
       this.keeper.onLogged(1, bytes);
     }
   }

@@ -1,16 +1,12 @@
-import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
+import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { int64FromNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import type { EncodedTxn } from '../../../storage/encoded-txn.ts';
 import { DataTree } from '../../../storage/tree/data-tree.ts';
-import {
-  decodeTxn,
-  encodeTxn,
-  type MultiOp,
-  type Txn,
-  type TxnOp,
-} from '../../../storage/txn-codec.ts';
+import type { MultiOp, Txn, TxnOp } from '../../../storage/txn-codec.ts';
+import { encoded } from '../../support/encode-txn.ts';
 
 export const READ_ONLY: readonly ACL[] = [{ perms: 1, id: { scheme: 'world', id: 'anyone' } }];
 
@@ -34,6 +30,11 @@ export function txn(zxid: number, op: TxnOp, session: Int64 = { hi: 0x0100_0000,
     },
     ...op,
   };
+}
+
+/** As `txn`, in the form in which a tree applies it. */
+export function logged(...parts: Parameters<typeof txn>): EncodedTxn {
+  return encoded(txn(...parts));
 }
 
 type CreateFields = {
@@ -94,11 +95,4 @@ export function multi(...ops: MultiOp[]): TxnOp {
 
 export function closeSession(paths2Delete: readonly string[] | null): TxnOp {
   return { type: OpCode.closeSession, body: paths2Delete === null ? null : { paths2Delete } };
-}
-
-/** Returns a txn as other servers read it, without what only the server that prepared it knows. */
-export function logged(prepared: Txn): Txn {
-  const writer = new JuteWriter().reset(Buffer.alloc(1 << 16));
-  encodeTxn(writer, prepared, null);
-  return decodeTxn(new JuteReader().reset(writer.buffer, 0, writer.offset)).txn;
 }

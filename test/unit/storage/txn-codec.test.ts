@@ -5,11 +5,11 @@ import { int64FromNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import {
   decodeTxn,
-  encodeTxn,
   type Txn,
   type TxnOp,
   UnsupportedTxnError,
 } from '../../../storage/txn-codec.ts';
+import { encodeTxn } from '../../support/encode-txn.ts';
 import {
   closeSession,
   create,

@@ -39,6 +39,8 @@ export class JuteReader {
   #viewed: Buffer = EMPTY;
   #memory: ArrayBufferLike = EMPTY.buffer;
   #memoryOffset: number = 0;
+  #viewOwner: Buffer = EMPTY;
+  #view: DataView = EMPTY_VIEW;
   readonly #strings: RecentStrings | undefined;
 
   constructor(options: JuteReaderOptions = {}) {
@@ -58,6 +60,16 @@ export class JuteReader {
     this.field = '';
     this.#depth = 0;
     return this;
+  }
+
+  /** The bytes of `buffer`, for reading several at a time. Created once for each buffer. */
+  get view(): DataView {
+    const { buffer } = this;
+    if (buffer !== this.#viewOwner) {
+      this.#viewOwner = buffer;
+      this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length);
+    }
+    return this.#view;
   }
 
   /** Number of bytes that are left to read. */
@@ -142,6 +154,15 @@ export class JuteReader {
   }
 
   /**
+   * Skips a `buffer` or `ustring`, and returns its length; -1 = null. Its bytes end at `offset`.
+   */
+  skipBuffer(): number {
+    const length = this.#readLength();
+    if (length > 0) this.#advance(length);
+    return length;
+  }
+
+  /**
    * Reads the count of a vector whose items take at least `minItemBytes` (1 or more) each; -1 =
    * null. Rejects a count that the remaining bytes cannot hold before any allocation. Counts below
    * -1 become 0 as in Java's reader, because peers can see the difference.
@@ -206,6 +227,7 @@ export class JuteReader {
 }
 
 const EMPTY: Buffer = Buffer.alloc(0);
+const EMPTY_VIEW: DataView = new DataView(new ArrayBuffer(0));
 /**
  * Constructor of the Buffers that `subarray` returns. `subarray` takes three times as long, because
  * V8 reads the `buffer` and `byteOffset` of a Buffer slowly.

@@ -21,6 +21,7 @@ import { History } from '../../../sim/checkers/history.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
 import { Workload } from '../../../sim/storage/workload.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { KeptOutput, type ToolRun } from '../../../support/tool-run.ts';
 import { snapshotOf, writeSnapshot } from '../../storage/snapshot-fixtures.ts';
@@ -68,7 +69,7 @@ export class SourceServer {
   write(count: number): void {
     for (let i = 0; i < count; i++) {
       const { txn, bytes } = this.#workload.next(FIRST_MS + this.history.txns.length * 1000);
-      this.database.apply(txn);
+      this.database.apply(encoded(txn));
       const { zxid } = txn.header;
       if (this.#isRolled)
         this.#logs.push({ name: `log.${int64ToHex(zxid)}`, txns: [], last: zxid });
@@ -215,7 +216,7 @@ export async function backUp(disk: SimDisk, ...options: readonly string[]): Prom
 export function modelAt(history: History, zxid: Int64): DatabaseState {
   const database = new Database(TREE);
   for (const { txn } of history.txns) {
-    if (compareInt64(txn.header.zxid, zxid) <= 0) database.apply(txn);
+    if (compareInt64(txn.header.zxid, zxid) <= 0) database.apply(encoded(txn));
   }
   return new DatabaseState(database);
 }

@@ -4,10 +4,11 @@ import { type Int64, JuteWriter } from 'jute-ts';
 import { int64Key, int64ToHex } from '../../../../protocol/int64.ts';
 import { Database } from '../../../../storage/database.ts';
 import { loadSnapshotFile } from '../../../../storage/snapshot/snapshot-loader.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
+import type { Txn } from '../../../../storage/txn-codec.ts';
 import { DatabaseState } from '../../../sim/checkers/database-state.ts';
 import type { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { quotaTxns } from '../../storage/checkpoint-fixtures.ts';
 import * as make from '../../storage/tree-txns.ts';
 import { logFileOf } from '../../storage/txn-log-fixtures.ts';
@@ -158,7 +159,7 @@ test('okapi restore --path restores only the subtree, with its ACLs, Stats, sess
   }
   disk.putFile(`${SOURCE_VERSION}/log.1`, encodedLog(ops));
   const model = new Database(TREE);
-  for (const txn of ops) model.apply(txn);
+  for (const txn of ops) model.apply(encoded(txn));
   await restoreFine(disk, SOURCE, '/part', '--path', '/app/part');
   const part = await restored(disk, '/part');
   const paths = (database: Database): string[] =>

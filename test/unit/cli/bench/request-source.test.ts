@@ -9,6 +9,7 @@ import {
 } from '../../../../protocol/generated/proto.ts';
 import { readMultiRequest } from '../../../../protocol/multi-codec.ts';
 import { opCodeName } from '../../../../protocol/op-code.ts';
+import { pathText } from '../../../../protocol/path-bytes.ts';
 
 const ROOT = '/chroot/okapi-bench-00000000';
 
@@ -69,8 +70,9 @@ test('createMany creates each znode once, by multis', () => {
   });
   const paths: (string | null)[] = [];
   for (let xid = 1; xid <= 20; xid++) {
-    const { ops } = readMultiRequest(next(source, xid).reader);
-    paths.push(...ops.map(({ request }) => request.path));
+    const multi = readMultiRequest(next(source, xid).reader);
+    assert(multi.kind === 'write');
+    paths.push(...multi.ops.map(pathText));
   }
   assert.equal(source.write(Buffer.alloc(0), 0, 21), 0);
   assert.equal(new Set(paths).size, 1000);

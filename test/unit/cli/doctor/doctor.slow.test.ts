@@ -7,7 +7,7 @@ import { JuteWriter } from 'jute-ts';
 import { NodeMachine } from '../../../../cli/io/node-machine.ts';
 import type { ToolPorts } from '../../../../cli/tool/tool-ports.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
-import { encodeTxn } from '../../../../storage/txn-codec.ts';
+import { encodeTxn } from '../../../support/encode-txn.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../support/tool-run.ts';
 import { KnownNetwork } from '../../server/startup/known-network.ts';

@@ -46,10 +46,8 @@ function recorded(name: string): string {
 /** Traffic of the recording: latency 0/1.6183/16. */
 function trafficOfRecording(received: number, sent: number): ServerStats {
   const stats = new ServerStats(new ServerMetrics());
-  stats.latencyMs.add(0);
-  stats.latencyMs.add(16);
-  stats.latencyMs.count = 317;
-  stats.latencyMs.sum = 513;
+  // 317 requests with 513 ms together.
+  for (const ms of [0, 16, ...Array(182).fill(2), ...Array(133).fill(1)]) stats.latencyMs.add(ms);
   stats.packetsReceived = received;
   stats.packetsSent = sent;
   return stats;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { quotaUsageOf } from '../../../../server/admin/quota-usage.ts';
 import { limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
-import { create, newTree, txn } from '../../storage/tree-txns.ts';
+import { create, logged, newTree } from '../../storage/tree-txns.ts';
 
 /** Returns a tree with quotas. Each entry has a path and the text of its limits and usage. */
 function treeWith(
@@ -12,7 +12,7 @@ function treeWith(
   let zxid = 0;
   const make = (path: string, text?: string): void => {
     zxid += 1;
-    tree.apply(txn(zxid, create(path, text === undefined ? {} : { data: Buffer.from(text) })));
+    tree.apply(logged(zxid, create(path, text === undefined ? {} : { data: Buffer.from(text) })));
   };
   for (const [path, limits, usage] of quotas) {
     const names = path.split('/').slice(1);
@@ -48,8 +48,8 @@ test('quotaUsageOf returns the usage that the stats nodes contain', () => {
     ['/a', 'count=10,bytes=100', 'count=0,bytes=0'],
     ['/b', 'count=10,bytes=100', 'count=0,bytes=0'],
   ]);
-  tree.apply(txn(100, create('/a', { data: Buffer.from('12345') })));
-  tree.apply(txn(101, create('/a/x', { data: Buffer.from('123') })));
+  tree.apply(logged(100, create('/a', { data: Buffer.from('12345') })));
+  tree.apply(logged(101, create('/a/x', { data: Buffer.from('123') })));
   const usage = quotaUsageOf(tree);
   assert.deepEqual(Object.fromEntries(usage.countUsage), { a: 2, b: 0 });
   assert.deepEqual(Object.fromEntries(usage.bytesUsage), { a: 8, b: 0 });

@@ -1,4 +1,5 @@
 /** The audit log of a learner, which does not have the request when its transaction returns. */
+
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import { JuteWriter } from 'jute-ts';
@@ -8,6 +9,7 @@ import { AuditLog } from '../../../../server/audit/audit-log.ts';
 import { AccessControl } from '../../../../server/auth/access-control.ts';
 import type { ClientConnection } from '../../../../server/connection/client-connection.ts';
 import { Request } from '../../../../server/request/request.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { remove } from '../../../vectors/requests.ts';
 
 const ZXID = { hi: 1, lo: 1 };
@@ -30,8 +32,8 @@ test('the audit log of a learner has the forwarded write of a client that has di
   audit.onAbandoned(request);
   const commit = (cxid: number): void => {
     const header = { clientId: sessionId, cxid, zxid: ZXID, time: ZXID, type: OpCode.delete };
-    const result = { type: OpCode.delete, err: 0, path: '/a', stat: null, multi: null };
-    audit.onApplied({ header, type: OpCode.delete, body: { path: '/a' } }, result, null);
+    const result = { type: OpCode.delete, err: 0, stat: null, multi: null };
+    audit.onApplied(encoded({ header, type: OpCode.delete, body: { path: '/a' } }), result, null);
   };
   for (const cxid of [-4, -5, -5]) commit(cxid);
   deepEqual(

@@ -4,12 +4,12 @@ import { JuteWriter } from 'jute-ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { Database } from '../../../../storage/database.ts';
 import { writeSnapshotFile } from '../../../../storage/snapshot/snapshot-file.ts';
-import { encodeTxn } from '../../../../storage/txn-codec.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../sim/network-client.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { create, onPath } from '../../../vectors/requests.ts';
 import { TREE } from '../../storage/checkpoint-fixtures.ts';
@@ -120,13 +120,13 @@ async function diskWithOrphan(): Promise<SimDisk> {
     make.txn(1, make.create('/kept')),
     make.txn(2, make.create('/orphan', { ephemeral: true }), { hi: 0x0200_0000, lo: 7 }),
   ];
-  const encoded = txns.map((txn) => {
-    database.apply(txn);
+  const entries = txns.map((txn) => {
+    database.apply(encoded(txn));
     const writer = new JuteWriter().reset(Buffer.alloc(4096));
     encodeTxn(writer, txn, database.tree.digest);
     return Buffer.from(writer.buffer.subarray(0, writer.offset));
   });
-  disk.putFile(`${DIR}/log.1`, logFileOf(encoded));
+  disk.putFile(`${DIR}/log.1`, logFileOf(entries));
   const options = { dir: DIR, compression: 'none', namesLastZxid: true } as const;
   await disk.run(writeSnapshotFile(database, options, { disk, gzip: SIM_GZIP }));
   return disk;

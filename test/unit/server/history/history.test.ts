@@ -1,7 +1,7 @@
 /** History of a member: in memory, on disk, and after a start, as the roles change it. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JuteWriter } from 'jute-ts';
 import { CANNOT_TRUNCATE } from '../../../../election/zab/sync-plan.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { parseConfig, withMyid } from '../../../../server/config/config.ts';
@@ -11,12 +11,12 @@ import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { ServerStats } from '../../../../server/metrics/server-stats.ts';
 import { Database } from '../../../../storage/database.ts';
 import { recover } from '../../../../storage/recovery/recovery.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { create, remove, txn } from '../../storage/tree-txns.ts';
 
@@ -92,7 +92,7 @@ class Kept {
 
   /** Receives the proposal of a node from the leader. */
   receive(zxid: number): void {
-    this.history.receive(int64FromNumber(zxid), encoded(txn(zxid, create(`/${zxid}`))));
+    this.history.receive(int64FromNumber(zxid), bytesOfTxn(txn(zxid, create(`/${zxid}`))));
   }
 
   /** Commits all txns up to a zxid. */
@@ -127,12 +127,6 @@ class Kept {
   }
 }
 
-function encoded(each: Txn): Buffer {
-  const writer = new JuteWriter().reset(Buffer.alloc(1024));
-  encodeTxn(writer, each, null);
-  return writer.buffer.subarray(0, writer.offset);
-}
-
 function newDisk(): SimDisk {
   return new SimDisk({ random: new Random(1) });
 }
@@ -158,10 +152,11 @@ test('apply counts each txn after which the tree does not have the digest of the
   const packet = Buffer.alloc(0);
   for (const zxid of [1, 2, 3]) {
     const each = txn(zxid, create(`/${zxid}`));
-    model.apply(each);
+    model.apply(encoded(each));
     const { digest } = model.tree;
     const isWrong = zxid === 2;
-    history.live.apply(each, packet, isWrong ? { hi: digest.hi, lo: digest.lo ^ 1 } : digest);
+    const sent = isWrong ? { hi: digest.hi, lo: digest.lo ^ 1 } : digest;
+    history.live.apply(encoded(each, sent), packet);
     assert.equal(metrics.digestMismatchesCount.value, zxid < 2 ? 0 : 1);
   }
   assert.equal(history.live.window.count, 0, 'a standalone server fills no window');
@@ -301,7 +296,10 @@ for (const [when, epochs, kept, isReleased] of [
       for (const zxid of [first, last]) each.receive(zxid);
       each.commit(last);
     }
-    leader.history.receive(int64FromNumber(last + 1), encoded(txn(last + 1, remove(`/${last}`))));
+    leader.history.receive(
+      int64FromNumber(last + 1),
+      bytesOfTxn(txn(last + 1, remove(`/${last}`))),
+    );
     leader.commit(last + 1);
     await server.wait(server.history.settled());
     if (isReleased) server.history.release(epochs, () => {});

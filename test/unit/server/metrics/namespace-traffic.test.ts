@@ -4,7 +4,8 @@ import { OpCode } from '../../../../protocol/op-code.ts';
 import { MAX_SET_KEYS, OTHER_KEYS } from '../../../../server/metrics/metric-set.ts';
 import type { SummarySet } from '../../../../server/metrics/metrics-registry.ts';
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
-import type { TxnOp } from '../../../../storage/txn-codec.ts';
+import type { MultiOp } from '../../../../storage/txn-codec.ts';
+import { logged, multi } from '../../storage/tree-txns.ts';
 
 function sumsOf(set: SummarySet): readonly (readonly [string, number, number])[] {
   return [...set.entries()].map(([key, { count, sum }]) => [key, count, sum]);
@@ -49,8 +50,8 @@ test('writes are counted by node', () => {
     { type: OpCode.setData, body: { path: '/app/a', data, version: 1 } },
     { type: OpCode.delete, body: { path: '/old' } },
     { type: OpCode.check, body: { path: '/app', version: 1 } },
-  ] satisfies TxnOp[];
-  for (const op of ops) metrics.namespaceTraffic.write(op);
+  ] satisfies MultiOp[];
+  for (const op of logged(1, multi(...ops)).ops) metrics.namespaceTraffic.write(op);
   assert.deepEqual(sumsOf(metrics.writePerNamespace), [
     ['app', 1, 10],
     ['old', 1, 4],

@@ -1,20 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { JuteReader } from 'jute-ts';
 import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath, pathText } from '../../../../protocol/path-bytes.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
-import { sequenceSuffix } from '../../../../server/request/create.ts';
+import { RecentAcl } from '../../../../protocol/recent-acl.ts';
+import { readWriteRequest } from '../../../../protocol/write-request.ts';
 import { SequenceNumbers } from '../../../../server/request/sequence-numbers.ts';
+import { TxnWriter } from '../../../../storage/txn-writer.ts';
 import { create, createTtl, type Operation, remove } from '../../../vectors/requests.ts';
 import {
   createContainer,
-  logged,
   create as txnCreate,
   createTtl as txnTtl,
 } from '../../storage/tree-txns.ts';
 import {
   type Asker,
+  bytesOf,
   CLIENT,
   CLOSING_CLIENT,
   OTHER_SESSION,
@@ -266,7 +270,7 @@ for (const { operation, type, owner } of OPERATIONS) {
     const prepared = f.prepare(operation);
     assert.equal(prepared.type, type);
     assert.equal(prepared.header.type, type);
-    assert.equal(int64ToHex(f.pending.find('/n')!.ephemeralOwner), owner);
+    assert.equal(int64ToHex(f.pending.find(encodePath('/n'))!.ephemeralOwner), owner);
     f.apply();
     assert.equal(int64ToHex(f.tree.ephemeralOwner(f.tree.find('/n'))), owner);
     assert.deepEqual(f.pending.digest, f.tree.digest);
@@ -276,7 +280,7 @@ for (const { operation, type, owner } of OPERATIONS) {
 test('the txn contains the client, the time and the operation', () => {
   const f = new PrepareFixture({}, (made) => made.makeParent('/a', 41));
   const prepared = f.prepare(create('/a/x', { data: 'data', flags: EPHEMERAL }));
-  assert.deepEqual(logged(prepared), {
+  assert.deepEqual(prepared, {
     header: {
       clientId: CLIENT.session!.id,
       cxid: 1,
@@ -318,7 +322,12 @@ const SUFFIXES: readonly (readonly [cversion: number, suffix: string])[] = [
 
 for (const [cversion, suffix] of SUFFIXES) {
   test(`the suffix of create number ${cversion} is ${suffix}`, () => {
-    assert.equal(sequenceSuffix(cversion), suffix);
+    const body = bytesOf(create('/a/n-'));
+    const request = readWriteRequest(new JuteReader().reset(body), OpCode.create, new RecentAcl());
+    const writer = new TxnWriter(1000);
+    writer.begin(body.length);
+    const creation = { sequence: cversion, acl: [], isEphemeral: false, parentCVersion: 0 };
+    assert.equal(pathText(writer.create(request, creation)), `/a/n-${suffix}`);
   });
 }
 
@@ -366,7 +375,7 @@ test('create continues with ten digits when the counter of the parent is at its 
   f.apply();
   // Another leader derives the number from the existing children.
   const next = new SequenceNumbers(f.tree, f.log);
-  assert.equal(next.next('/a', 0x7fff_ffff), 2_147_483_652);
+  assert.equal(next.next(encodePath('/a'), 0x7fff_ffff), 2_147_483_652);
   assert.deepEqual(f.pending.digest, f.tree.digest);
 });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
 import { Permission } from '../../../../protocol/permission.ts';
 import {
   setData as clientSetData,
@@ -127,9 +128,9 @@ test('a delete takes pending creates and deletes of children into account', () =
 
 test('a delete decrements the child count of the parent, and keeps its number of creates', () => {
   const f = fixture();
-  const before = { ...f.pending.find('/open')! };
+  const before = { ...f.pending.find(encodePath('/open'))! };
   const prepared = f.prepare(remove('/open/locked'));
-  const after = f.pending.find('/open')!;
+  const after = f.pending.find(encodePath('/open'))!;
   assert.equal(after.childCount, before.childCount - 1);
   assert.equal(after.cversion, before.cversion);
   assert.deepEqual(after.pzxid, prepared.header.zxid);

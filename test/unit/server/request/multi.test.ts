@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorCodeName } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
 import type { Txn } from '../../../../storage/txn-codec.ts';
 import {
   check,
@@ -86,12 +87,20 @@ const MULTIS: readonly {
 for (const { what, parts, shape: expected } of MULTIS) {
   test(`a multi of ${what} results in one txn with a part for each operation`, () => {
     const f = fixture();
-    const before = { digest: f.pending.digest, root: f.pending.find('/'), a: f.pending.find('/a') };
+    const before = {
+      digest: f.pending.digest,
+      root: f.pending.find(encodePath('/')),
+      a: f.pending.find(encodePath('/a')),
+    };
     assert.deepEqual(shape(f.prepare(ofAll(...parts))), expected);
     const failed = expected.some((part) => typeof part === 'string');
     if (failed) {
       assert.deepEqual(
-        { digest: f.pending.digest, root: f.pending.find('/'), a: f.pending.find('/a') },
+        {
+          digest: f.pending.digest,
+          root: f.pending.find(encodePath('/')),
+          a: f.pending.find(encodePath('/a')),
+        },
         before,
         'nothing of it is left, its parents included (ZOOKEEPER-1624)',
       );
@@ -124,7 +133,7 @@ test('a multi that fails restores the pending changes before it, not the applied
   const f = fixture();
   f.prepare(setData('/a', 'x'));
   f.prepare(ofAll(setData('/a', 'y'), remove('/a'), remove('/missing')));
-  assert.equal(f.pending.find('/a')?.version, 1);
+  assert.equal(f.pending.find(encodePath('/a'))?.version, 1);
   f.apply();
   assert.equal(f.tree.version(f.tree.find('/a')), 1);
 });
@@ -148,7 +157,7 @@ for (const [what, parts] of MALFORMED) {
   test(`a multi that ${what} is malformed as a whole`, () => {
     const f = fixture();
     assert.equal(verdictOf(f.prepare(ofAll(...parts))), 'MARSHALLINGERROR');
-    assert.equal(f.pending.find('/p'), undefined);
+    assert.equal(f.pending.find(encodePath('/p')), undefined);
     assert.deepEqual(f.pending.digest, f.tree.digest);
   });
 }

@@ -3,14 +3,17 @@ import { test } from 'node:test';
 import type { Int64 } from 'jute-ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath, pathText } from '../../../../protocol/path-bytes.ts';
 import { PendingChanges } from '../../../../server/request/pending-changes.ts';
 import { Session } from '../../../../server/session/session-tracker.ts';
 import { DataTree } from '../../../../storage/tree/data-tree.ts';
+import { TxnScanner } from '../../../../storage/txn-scanner.ts';
+import { bytesOfTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { halvesOf } from '../../../support/stat-halves.ts';
 import { usedHeapBytes } from '../../../support/used-heap.ts';
 import { type Operation, onPath } from '../../../vectors/requests.ts';
-import { logged, newTree, txn, create as txnCreate } from '../../storage/tree-txns.ts';
+import { logged, newTree, create as txnCreate } from '../../storage/tree-txns.ts';
 import { type Asker, CLIENT, PrepareFixture } from './prepare-fixture.ts';
 import { PATHS, randomWrite } from './random-writes.ts';
 
@@ -21,13 +24,13 @@ function zxid(n: number): Int64 {
 /** Returns the tree / with the node /a, and no pending changes. */
 function pendingOnA(): { readonly tree: DataTree; readonly pending: PendingChanges } {
   const tree = newTree();
-  tree.apply(txn(1, txnCreate('/a', { data: Buffer.from('12345') })));
+  tree.apply(logged(1, txnCreate('/a', { data: Buffer.from('12345') })));
   return { tree, pending: new PendingChanges(tree, true) };
 }
 
 /** Increments the version of a node, in the transaction `n`. */
 function change(pending: PendingChanges, path: string, n: number): void {
-  const node = pending.find(path);
+  const node = pending.find(encodePath(path));
   assert(node !== undefined);
   pending.change(node, zxid(n));
   node.version += 1;
@@ -41,19 +44,18 @@ function changed(pending: PendingChanges, path: string, n: number): void {
 }
 
 function remove(pending: PendingChanges, path: string, n: number): void {
-  const node = pending.find(path);
+  const node = pending.find(encodePath(path));
   assert(node !== undefined);
   pending.remove(node, zxid(n));
 }
 
 test('find returns the state of the tree when the node has no pending change', () => {
   const { tree, pending } = pendingOnA();
-  const node = pending.find('/a');
+  const node = pending.find(encodePath('/a'));
   const slot = tree.find('/a');
   assert.deepEqual(
     { ...node },
     {
-      path: '/a',
       isExcluded: false,
       exists: true,
       slot,
@@ -69,33 +71,33 @@ test('find returns the state of the tree when the node has no pending change', (
       digest: tree.nodeDigest(slot) | 0,
     },
   );
-  assert.equal(pending.find('/b'), undefined);
+  assert.equal(pending.find(encodePath('/b')), undefined);
   assert.deepEqual(pending.digest, tree.digest);
 });
 
 test('find returns the same node for both names of the root', () => {
   const { pending } = pendingOnA();
   changed(pending, '/', 2);
-  assert.equal(pending.find('')?.version, 1);
+  assert.equal(pending.find(encodePath(''))?.version, 1);
   changed(pending, '', 3);
-  assert.equal(pending.find('/')?.version, 2);
+  assert.equal(pending.find(encodePath('/'))?.version, 2);
 });
 
 test('find returns the last pending change until it is applied', () => {
   const { pending } = pendingOnA();
   changed(pending, '/a', 2);
   changed(pending, '/a', 3);
-  assert.equal(pending.find('/a')?.version, 2);
+  assert.equal(pending.find(encodePath('/a'))?.version, 2);
   pending.applied(zxid(2));
-  assert.equal(pending.find('/a')?.version, 2);
+  assert.equal(pending.find(encodePath('/a'))?.version, 2);
   pending.begin();
   remove(pending, '/a', 4);
   pending.complete();
-  assert.equal(pending.find('/a'), undefined);
+  assert.equal(pending.find(encodePath('/a')), undefined);
   pending.applied(zxid(3));
-  assert.equal(pending.find('/a'), undefined);
+  assert.equal(pending.find(encodePath('/a')), undefined);
   pending.applied(zxid(4));
-  assert.equal(pending.find('/a'), undefined);
+  assert.equal(pending.find(encodePath('/a')), undefined);
 });
 
 test('rollBack restores the state before the transaction', () => {
@@ -110,8 +112,8 @@ test('rollBack restores the state before the transaction', () => {
     remove(pending, '/a', 3);
     if (isComplete) pending.complete();
     pending.rollBack();
-    assert.equal(pending.find('/a')?.version, 1);
-    assert.equal(pending.find('')?.version, 0);
+    assert.equal(pending.find(encodePath('/a'))?.version, 1);
+    assert.equal(pending.find(encodePath(''))?.version, 0);
     assert.deepEqual(pending.digest, digest);
   }
 });
@@ -127,7 +129,7 @@ test('PendingChanges releases applied states when a node always has pending chan
   const grownBytes = usedHeapBytes() - before;
   // 100,000 states of about 300 bytes would take 30 MB.
   assert(grownBytes < 15e6, `${grownBytes} bytes`);
-  assert.equal(pending.find('/a')?.version, 99_998);
+  assert.equal(pending.find(encodePath('/a'))?.version, 99_998);
 });
 
 test('PendingChanges tracks changes without a digest when digests are disabled', () => {
@@ -139,8 +141,8 @@ test('PendingChanges tracks changes without a digest when digests are disabled',
   const pending = new PendingChanges(tree, false);
   changed(pending, '/', 1);
   assert.equal(pending.digest, null);
-  assert.equal(pending.find('/')?.digest, 0);
-  assert.equal(pending.find('/')?.version, 1);
+  assert.equal(pending.find(encodePath('/'))?.digest, 0);
+  assert.equal(pending.find(encodePath('/'))?.version, 1);
 });
 
 // -- against a model
@@ -169,9 +171,9 @@ function inTree(tree: DataTree, path: string): object | undefined {
 }
 
 function underWay(pending: PendingChanges, path: string): object | undefined {
-  const node = pending.find(path);
+  const node = pending.find(encodePath(path));
   if (node === undefined) return undefined;
-  const { path: _path, zxidHi: _hi, zxidLo: _lo, contentCrc: _crc, ...known } = node;
+  const { zxidHi: _hi, zxidLo: _lo, contentCrc: _crc, ...known } = node;
   const { digest: _digest, ...rest } = known;
   const { slot: _slot, nodeId: _nodeId, exists: _exists, isExcluded: _isExcluded, ...state } = rest;
   return state;
@@ -189,7 +191,9 @@ test('PendingChanges equals a tree to which random writes are applied immediatel
       const where = `seed ${seed} step ${step}`;
       const how = random.chance(10) ? 'prepareTooLong' : 'prepare';
       const prepared = fixture[how](randomRequest(random), random.pick(ASKERS));
-      ahead.apply(logged(prepared));
+      const received = new TxnScanner().scan(fixture.lastBytes);
+      assert.deepEqual(fixture.lastBytes, bytesOfTxn(prepared, received.digest), where);
+      ahead.apply(received);
       childrenOfA = ahead.find('/a') < 0 ? [] : ahead.children(ahead.find('/a'));
       const sequential = childrenOfA.map((name) => `/a/${name}`);
       for (const path of [...PATHS, '', '/zookeeper', ...sequential]) {
@@ -197,12 +201,13 @@ test('PendingChanges equals a tree to which random writes are applied immediatel
       }
       for (const { session } of ASKERS) {
         assert.deepEqual(
-          pending.ephemeralPaths(session!.id).sort(),
+          pending.ephemerals(session!.id).paths.map(pathText).sort(),
           ahead.ephemeralPaths(session!.id).sort(),
           where,
         );
       }
       assert.deepEqual(pending.digest, ahead.digest, where);
+      if (received.digest !== null) assert.deepEqual(received.digest, ahead.digest, where);
       fixture.apply(random.below(fixture.waitingCount + 1));
     }
     fixture.apply();

@@ -1,5 +1,6 @@
 /** Environment for tests that prepare writes: a tree, pending changes, and a log. */
-import { type Int64, JuteWriter } from 'jute-ts';
+
+import { type Int64, JuteError, JuteReader, JuteWriter } from 'jute-ts';
 import { RepeatLimit } from '../../../../lib/repeat-limit.ts';
 import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
 import type { ACL, Id } from '../../../../protocol/generated/data.ts';
@@ -16,10 +17,14 @@ import type { ChangeableEnsemble } from '../../../../server/request/reconfig.ts'
 import { Request } from '../../../../server/request/request.ts';
 import { SequenceNumbers } from '../../../../server/request/sequence-numbers.ts';
 import { Session } from '../../../../server/session/session-tracker.ts';
-import { DataTree, type TxnResult } from '../../../../storage/tree/data-tree.ts';
+import type { EncodedTxn } from '../../../../storage/encoded-txn.ts';
+import { DataTree } from '../../../../storage/tree/data-tree.ts';
 import { limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
-import type { Txn, TxnOp } from '../../../../storage/txn-codec.ts';
+import type { TxnResult } from '../../../../storage/tree/txn-result.ts';
+import { decodeTxn, type Txn, type TxnOp } from '../../../../storage/txn-codec.ts';
+import { TxnWriter } from '../../../../storage/txn-writer.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import type { Operation } from '../../../vectors/requests.ts';
 import { create, txn } from '../../storage/tree-txns.ts';
 
@@ -52,6 +57,18 @@ export const CLOSING_CLIENT: Asker = {
 
 export const OTHER_SESSION: Int64 = { hi: 0x0100_0000, lo: 3 };
 
+/** Can take any transaction for too long, when it is complete. */
+class LimitedWriter extends TxnWriter {
+  refusesNext = false;
+
+  override end(...parts: Parameters<TxnWriter['end']>): EncodedTxn {
+    const refuses = this.refusesNext && parts[1].type !== OpCode.error;
+    this.refusesNext = false;
+    if (refuses) throw new JuteError({ code: 'OVERFLOW', offset: 0, field: '', reason: 'test' });
+    return super.end(...parts);
+  }
+}
+
 export class PrepareFixture {
   readonly tree: DataTree;
   readonly pending: PendingChanges;
@@ -69,7 +86,8 @@ export class PrepareFixture {
   };
   /** Wall clock time of the next request, in ms. */
   wallMs: number = WALL_MS;
-  readonly #waiting: Txn[] = [];
+  readonly #waiting: EncodedTxn[] = [];
+  readonly #writer = new LimitedWriter(0xfffff);
   #madeCount = 0;
 
   /** @param make is called with the tree before anything is prepared */
@@ -100,6 +118,7 @@ export class PrepareFixture {
       options: prepareOptions,
       tree: this.tree,
       pending: this.pending,
+      txn: this.#writer,
       sequences: new SequenceNumbers(this.tree, this.log),
       access: new AccessControl({ skipAcl: false }, [
         new IpProvider(),
@@ -117,7 +136,7 @@ export class PrepareFixture {
   /** Changes the tree directly, without any checks. */
   make(op: TxnOp, session: Int64 = CLIENT.session?.id ?? INT64_ZERO): void {
     this.#madeCount += 1;
-    this.tree.apply(txn(this.#madeCount, op, session));
+    this.tree.apply(encoded(txn(this.#madeCount, op, session)));
   }
 
   /** Creates a node whose number of creates so far is `cversion`. */
@@ -144,20 +163,21 @@ export class PrepareFixture {
 
   /** Prepares an operation whose txn is too long to be proposed. */
   prepareTooLong(operation: Operation, asker: Asker = CLIENT): Txn {
-    const txn = this.prepare(operation, asker);
-    this.#waiting.pop();
-    const refused = this.preparer.refuse({ txn, digest: null }, ErrorCode.BADARGUMENTS).txn;
-    this.#waiting.push(refused);
-    return refused;
+    this.#writer.refusesNext = true;
+    return this.prepare(operation, asker);
   }
 
   prepareBytes(op: number, body: Buffer, { session, ids }: Asker = CLIENT): Txn {
     const sessionId = session?.id ?? INT64_ZERO;
     const origin = { connection: null, session, sessionId, ids, owner: null };
     const request = new Request(origin, 1, op, 0, body);
-    const { txn: prepared } = this.preparer.prepare(request, this.wallMs);
-    this.#waiting.push(prepared);
-    return prepared;
+    this.#waiting.push(this.preparer.prepare(request, this.wallMs));
+    return decodeTxn(new JuteReader().reset(this.lastBytes)).txn;
+  }
+
+  /** The last transaction as it is logged. */
+  get lastBytes(): Buffer {
+    return Buffer.from(this.#writer.encoded);
   }
 
   /** Returns the name of the error that an operation results in, or OK. */

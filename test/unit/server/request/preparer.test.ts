@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64FromNumber, int64ToNumber } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
 import { Random } from '../../../support/random.ts';
 import { create, onPath, setData } from '../../../vectors/requests.ts';
 import { create as txnCreate } from '../../storage/tree-txns.ts';
@@ -66,7 +67,7 @@ test('a request is malformed and changes nothing when its body is truncated at a
     const f = new PrepareFixture();
     const prepared = f.prepareBytes(OpCode.create, body.subarray(0, length));
     assert.equal(verdictOf(prepared), 'MARSHALLINGERROR', `${length} bytes`);
-    assert.equal(f.pending.find('/new'), undefined);
+    assert.equal(f.pending.find(encodePath('/new')), undefined);
   }
 });
 

@@ -1,4 +1,5 @@
 /** Environment for tests of reads: a tree, its watches, and a client. */
+
 import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
 import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
 import type { ACL, Id } from '../../../../protocol/generated/data.ts';
@@ -15,7 +16,7 @@ import { type Watcher, WatchManager } from '../../../../server/watch/watch-manag
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
 import type { TxnOp } from '../../../../storage/txn-codec.ts';
 import type { Operation } from '../../../vectors/requests.ts';
-import { newTree, txn } from '../../storage/tree-txns.ts';
+import { logged, newTree } from '../../storage/tree-txns.ts';
 import { bytesOf } from './prepare-fixture.ts';
 
 export const SESSION: Session = new Session({ hi: 0x0100_0000, lo: 1 }, 10_000);
@@ -49,7 +50,7 @@ export class ReadFixture implements Watcher {
 
   make(op: TxnOp, session: Int64 = SESSION.id): void {
     this.#madeCount += 1;
-    this.tree.apply(txn(this.#madeCount, op, session));
+    this.tree.apply(logged(this.#madeCount, op, session));
   }
 
   answer(operation: Operation): Answer {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
 import { Session } from '../../../../server/session/session-tracker.ts';
 import type { Txn } from '../../../../storage/txn-codec.ts';
 import { create, multi, type Operation, remove, setData } from '../../../vectors/requests.ts';
@@ -38,8 +39,8 @@ test('the txn of createSession contains the timeout and changes no node', () => 
 test('the txn of closeSession lists only the ephemerals of the session', () => {
   const f = fixture();
   assert.deepEqual([...deletedBy(f.prepare(CLOSE))!].sort(), ['/mine', '/p/mine']);
-  assert.equal(f.pending.find('/mine'), undefined);
-  assert.equal(f.pending.find('/p')?.childCount, 0);
+  assert.equal(f.pending.find(encodePath('/mine')), undefined);
+  assert.equal(f.pending.find(encodePath('/p'))?.childCount, 0);
   f.apply();
   assert.equal(f.tree.find('/mine'), -1);
   assert.notEqual(f.tree.find('/theirs'), -1);
@@ -81,7 +82,7 @@ test('closeSession deletes the ephemerals without a list when closeSessionTxn is
   const f = fixture(false);
   f.prepare(create('/p/new', EPHEMERAL));
   assert.equal(deletedBy(f.prepare(CLOSE)), null);
-  assert.equal(f.pending.find('/p/new'), undefined);
+  assert.equal(f.pending.find(encodePath('/p/new')), undefined);
   f.apply();
   assert.deepEqual(f.tree.children(f.tree.find('/p')), []);
   assert.deepEqual(f.pending.digest, f.tree.digest);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
 import { create, type Operation, setAcl } from '../../../vectors/requests.ts';
 import { create as txnCreate, setAcl as txnSetAcl } from '../../storage/tree-txns.ts';
@@ -74,14 +75,14 @@ const VERSIONS: readonly (readonly [path: string, expected: number, next: number
 for (const [path, expected, next] of VERSIONS) {
   test(`setACL of ${path} at aversion ${expected} results in ${next}, and changes nothing else`, () => {
     const f = fixture();
-    const before = f.pending.find(path)!;
+    const before = f.pending.find(encodePath(path))!;
     const prepared = f.prepare(setAcl(path, READ_ONLY_ACL, expected));
     assert.deepEqual(prepared.type === OpCode.setACL && prepared.body, {
       path,
       acl: READ_ONLY_ACL,
       version: next,
     });
-    const after = f.pending.find(path)!;
+    const after = f.pending.find(encodePath(path))!;
     assert.deepEqual(
       { ...after },
       {

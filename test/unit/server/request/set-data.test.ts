@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
 import { type Operation, setData } from '../../../vectors/requests.ts';
 import { create as txnCreate, setData as txnSetData } from '../../storage/tree-txns.ts';
 import {
@@ -87,7 +88,7 @@ for (const [path, expected, next] of VERSIONS) {
       data: Buffer.from('new'),
       version: next,
     });
-    const state = f.pending.find(path)!;
+    const state = f.pending.find(encodePath(path))!;
     assert.deepEqual(
       [state.version, state.dataBytes, state.mzxid, state.mtime],
       [next, 3, prepared.header.zxid, prepared.header.time],

@@ -9,6 +9,7 @@ import { LearnerConnections } from '../../../../server/role/learner-connections.
 import { Database } from '../../../../storage/database.ts';
 import { SnapshotLoader } from '../../../../storage/snapshot/snapshot-loader.ts';
 import { SimClock } from '../../../sim/clock.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { describeDatabase, newDatabase, TREE_OPTIONS } from '../../storage/snapshot-fixtures.ts';
 import * as make from '../../storage/tree-txns.ts';
 import { NotedLog } from '../../storage/txn-log-fixtures.ts';
@@ -76,7 +77,7 @@ class Scene implements LearnerHost, QuorumLink {
   }
 
   #apply(txn: Parameters<typeof make.txn>[1]): void {
-    this.database.apply(make.txn(++this.#zxid, txn));
+    this.database.apply(encoded(make.txn(++this.#zxid, txn)));
   }
 
   // -- LearnerHost --------------------------------------------------------------------------------

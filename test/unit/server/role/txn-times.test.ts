@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { JuteWriter } from 'jute-ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { TxnTimes } from '../../../../server/role/txn-times.ts';
-import { encodeTxn } from '../../../../storage/txn-codec.ts';
+import { encodeTxn } from '../../../support/encode-txn.ts';
 import { create, txn } from '../../storage/tree-txns.ts';
 
 /** `txn` gives each txn the time of its zxid. */

@@ -16,13 +16,13 @@ import {
   closeSession,
   create,
   error,
+  logged,
   multi,
   newTree,
   READ_ONLY,
   remove,
   setAcl,
   setData,
-  txn,
 } from '../../storage/tree-txns.ts';
 
 const EVENT_NAMES = ['', 'created', 'deleted', 'data', 'children'];
@@ -59,7 +59,7 @@ function fixture(): Fixture {
     onTriggered: (type, count) => triggered.push([type, count]),
   });
   const tree = newTree();
-  for (const [i, path] of ['/a', '/a/b', '/c'].entries()) tree.apply(txn(i + 1, create(path)));
+  for (const [i, path] of ['/a', '/a/b', '/c'].entries()) tree.apply(logged(i + 1, create(path)));
   tree.observe(watches);
   return { tree, watches, watcher: new NotedWatcher(), triggered };
 }
@@ -90,7 +90,7 @@ const TRIGGERS: readonly {
 }[] = [
   {
     change: 'setData of the node',
-    txns: [txn(10, setData('/a', Buffer.from('x'))), txn(11, setData('/a', null, 2))],
+    txns: [logged(10, setData('/a', Buffer.from('x'))), logged(11, setData('/a', null, 2))],
     told: {
       data: ['data /a @10'],
       child: [],
@@ -102,7 +102,7 @@ const TRIGGERS: readonly {
   },
   {
     change: 'creation of a child',
-    txns: [txn(10, create('/a/x')), txn(11, create('/a/y'))],
+    txns: [logged(10, create('/a/x')), logged(11, create('/a/y'))],
     told: {
       data: [],
       child: ['children /a @10'],
@@ -114,7 +114,7 @@ const TRIGGERS: readonly {
   },
   {
     change: 'deletion of a child',
-    txns: [txn(10, remove('/a/b'))],
+    txns: [logged(10, remove('/a/b'))],
     told: {
       data: [],
       child: ['children /a @10'],
@@ -126,7 +126,7 @@ const TRIGGERS: readonly {
   },
   {
     change: 'setData of a child, and creation of a grandchild',
-    txns: [txn(10, setData('/a/b', Buffer.from('x'))), txn(11, create('/a/b/c'))],
+    txns: [logged(10, setData('/a/b', Buffer.from('x'))), logged(11, create('/a/b/c'))],
     told: {
       data: [],
       child: [],
@@ -138,7 +138,7 @@ const TRIGGERS: readonly {
   },
   {
     change: 'deletion and new creation of the node',
-    txns: [txn(10, remove('/a/b')), txn(11, remove('/a')), txn(12, create('/a'))],
+    txns: [logged(10, remove('/a/b')), logged(11, remove('/a')), logged(12, create('/a'))],
     told: {
       data: ['deleted /a @11'],
       child: ['children /a @10'],
@@ -150,7 +150,7 @@ const TRIGGERS: readonly {
   },
   {
     change: 'setACL of the node',
-    txns: [txn(10, setAcl('/a', READ_ONLY))],
+    txns: [logged(10, setAcl('/a', READ_ONLY))],
     told: {
       data: [],
       child: [],
@@ -162,7 +162,7 @@ const TRIGGERS: readonly {
   },
   {
     change: 'anything elsewhere',
-    txns: [txn(10, create('/ab')), txn(11, setData('/c', null)), txn(12, remove('/c'))],
+    txns: [logged(10, create('/ab')), logged(11, setData('/c', null)), logged(12, remove('/c'))],
     told: {
       data: [],
       child: [],
@@ -175,7 +175,10 @@ const TRIGGERS: readonly {
   {
     change: 'a multi, operation by operation',
     txns: [
-      txn(10, multi(create('/a/x'), setData('/a', null), remove('/a/x'), setData('/a', null, 2))),
+      logged(
+        10,
+        multi(create('/a/x'), setData('/a', null), remove('/a/x'), setData('/a', null, 2)),
+      ),
     ],
     told: {
       data: ['data /a @10'],
@@ -195,7 +198,7 @@ const TRIGGERS: readonly {
   },
   {
     change: 'a multi that was refused',
-    txns: [txn(10, multi(setData('/a', null), error(-101)))],
+    txns: [logged(10, multi(setData('/a', null), error(-101)))],
     told: {
       data: [],
       child: [],
@@ -221,8 +224,8 @@ for (const { change, txns, told } of TRIGGERS) {
 test('a watch on a missing node is triggered when the node is created', () => {
   const { tree, watches, watcher } = fixture();
   watches.data.add('/new', watcher, WatchMode.STANDARD);
-  tree.apply(txn(10, create('/new')));
-  tree.apply(txn(11, setData('/new', null)));
+  tree.apply(logged(10, create('/new')));
+  tree.apply(logged(11, setData('/new', null)));
   assert.deepEqual(watcher.notes, ['created /new @10']);
 });
 
@@ -232,7 +235,7 @@ test('a watcher of both data and children receives one event when the node is de
   watches.data.add('/c', watcher, WatchMode.STANDARD);
   watches.children.add('/c', watcher, WatchMode.STANDARD);
   watches.children.add('/c', other, WatchMode.STANDARD);
-  tree.apply(txn(10, remove('/c')));
+  tree.apply(logged(10, remove('/c')));
   assert.deepEqual(watcher.notes, ['deleted /c @10']);
   assert.deepEqual(other.notes, ['deleted /c @10']);
   // Both tables count, as Apache's metric does.
@@ -246,11 +249,11 @@ test('a watcher of both data and children receives one event when the node is de
 test('the end of a session triggers an event for each of its ephemerals, all with one zxid', () => {
   const { tree, watches, watcher } = fixture();
   const session = { hi: 0x0100_0000, lo: 9 };
-  tree.apply(txn(4, create('/a/e1', { ephemeral: true }), session));
-  tree.apply(txn(5, create('/a/e2', { ephemeral: true }), session));
+  tree.apply(logged(4, create('/a/e1', { ephemeral: true }), session));
+  tree.apply(logged(5, create('/a/e2', { ephemeral: true }), session));
   watches.addWatch('/a', watcher, AddWatchMode.PERSISTENT);
   watches.data.add('/a/e2', watcher, WatchMode.STANDARD);
-  tree.apply(txn(6, closeSession(['/a/e1', '/a/e2']), session));
+  tree.apply(logged(6, closeSession(['/a/e1', '/a/e2']), session));
   assert.deepEqual(watcher.notes, ['children /a @6', 'deleted /a/e2 @6', 'children /a @6']);
 });
 
@@ -258,10 +261,10 @@ test('the ACL of the node in the event decides who receives it', () => {
   const { tree, watches, watcher } = fixture();
   watches.addWatch('/a', watcher, AddWatchMode.PERSISTENT);
   watches.addWatch('/', watcher, AddWatchMode.PERSISTENT_RECURSIVE);
-  tree.apply(txn(10, create('/a/x', { acl: READ_ONLY })));
+  tree.apply(logged(10, create('/a/x', { acl: READ_ONLY })));
   assert.deepEqual(watcher.take(), ['created /a/x @10', 'children /a @10']);
   assert.deepEqual(watcher.acls.splice(0), [READ_ONLY, tree.acl(tree.find('/a'))]);
-  tree.apply(txn(11, remove('/a/x')));
+  tree.apply(logged(11, remove('/a/x')));
   assert.deepEqual(watcher.take(), ['deleted /a/x @11', 'children /a @11']);
   assert.deepEqual(watcher.acls, [READ_ONLY, tree.acl(tree.find('/a'))]);
 });
@@ -440,7 +443,7 @@ test('all watches of a connection are removed from the tables when it closes', (
     register(watches, other);
   }
   watches.removeWatcher(watcher);
-  tree.apply(txn(10, setData('/a', null)));
+  tree.apply(logged(10, setData('/a', null)));
   assert.deepEqual(watcher.notes, []);
   assert.deepEqual(other.notes, ['data /a @10']);
   watches.removeWatcher(other);

@@ -8,10 +8,11 @@ import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { TxnLog } from '../../../../storage/log/txn-log.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { StorageKeeper } from '../../../../storage/storage-keeper.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
+import type { Txn } from '../../../../storage/txn-codec.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { describeDatabase, randomDatabaseTxn, TREE } from '../checkpoint-fixtures.ts';
 import { DIR, LOG_OPTIONS, ManualClock, NotedEvents, NotedLog } from '../txn-log-fixtures.ts';
@@ -133,7 +134,7 @@ class History {
     this.#history = this.#history.slice(0, count);
     this.#acknowledged = count;
     const expected = new Database(TREE);
-    for (const { txn } of this.#history) expected.apply(txn);
+    for (const { txn } of this.#history) expected.apply(encoded(txn));
     deepEqual(comparable(database), comparable(expected));
   }
 
@@ -199,13 +200,13 @@ class History {
     keeper.start();
     // State of the leader: it includes proposed txns that are not applied yet.
     const proposed = new Database(TREE);
-    for (const { txn } of this.#history) proposed.apply(txn);
+    for (const { txn } of this.#history) proposed.apply(encoded(txn));
     let zxid = lastZxid;
     events.onDurable = (id): void => {
       while (this.#acknowledged < this.#history.length) {
         const { txn } = this.#history[this.#acknowledged]!;
         if (compareInt64(txn.header.zxid, id) > 0) break;
-        database.apply(txn);
+        database.apply(encoded(txn));
         this.#acknowledged++;
       }
       const { lastBatchTxnCount, lastBatchByteCount } = txnLog.stats;
@@ -237,7 +238,7 @@ class History {
         zxid = isNewEpoch ? { hi: zxid.hi + 1, lo: 1 } : incrementInt64(zxid);
         const random = randomDatabaseTxn(this.#txnRandom, 1, proposed);
         const txn = { ...random, header: { ...random.header, zxid } };
-        proposed.apply(txn);
+        proposed.apply(encoded(txn));
         const { digest } = proposed.tree;
         this.#history.push({ txn, digest });
         encodeTxn(writer.reset(Buffer.alloc(4096)), txn, digest);

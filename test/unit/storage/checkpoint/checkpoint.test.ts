@@ -20,6 +20,7 @@ import { RecoveryError } from '../../../../storage/recovery-error.ts';
 import { loadSnapshot } from '../../../../storage/snapshot/snapshot-loader.ts';
 import { crc32Bytes, crc32Int } from '../../../../storage/tree/crc32.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import {
   checkpointNow,
@@ -42,9 +43,9 @@ async function smallStore(): Promise<SimCheckpointStore> {
   const database = new Database(TREE);
   for (let zxid = 1; zxid <= 20; zxid++) {
     const fields = { data: Buffer.from(`data ${zxid}`), acl: make.READ_ONLY };
-    database.apply(make.txn(zxid, make.create(`/n${zxid}`, fields)));
+    database.apply(encoded(make.txn(zxid, make.create(`/n${zxid}`, fields))));
   }
-  database.apply(make.txn(21, { type: -10, body: { timeOut: 5000 } }, SESSIONS[0]));
+  database.apply(encoded(make.txn(21, { type: -10, body: { timeOut: 5000 } }, SESSIONS[0])));
   const store = new SimCheckpointStore(new Random(1));
   await checkpointNow(database, store, NOTHING_STORED);
   return store;
@@ -85,11 +86,12 @@ describe('A checkpoint', () => {
       let stored: StoredCheckpoint = NOTHING_STORED;
       let zxid = 0;
       const change = (count: number): void => {
-        for (let i = 0; i < count; i++) database.apply(randomDatabaseTxn(random, ++zxid, database));
+        for (let i = 0; i < count; i++)
+          database.apply(encoded(randomDatabaseTxn(random, ++zxid, database)));
       };
       for (const path of ['/a0', '/b1']) {
         for (const txn of quotaTxns(path, zxid + 1)) {
-          database.apply(txn);
+          database.apply(encoded(txn));
           zxid++;
         }
       }
@@ -128,14 +130,14 @@ describe('A checkpoint', () => {
 
   it('assigns new node ids above all earlier ones when it is loaded, even those of deleted nodes', async () => {
     const database = new Database(TREE);
-    database.apply(make.txn(1, make.create('/a')));
-    database.apply(make.txn(2, make.create('/b')));
+    database.apply(encoded(make.txn(1, make.create('/a'))));
+    database.apply(encoded(make.txn(2, make.create('/b'))));
     const lost = database.tree.nodeId(database.tree.find('/b'));
-    database.apply(make.txn(3, make.remove('/b')));
+    database.apply(encoded(make.txn(3, make.remove('/b'))));
     const store = new SimCheckpointStore(new Random(1));
     await checkpointNow(database, store, NOTHING_STORED);
     const loaded = await load(store);
-    loaded.apply(make.txn(4, make.create('/c')));
+    loaded.apply(encoded(make.txn(4, make.create('/c'))));
     assert.equal(loaded.tree.nodeId(loaded.tree.find('/c')), lost + 1);
   });
 
@@ -143,7 +145,7 @@ describe('A checkpoint', () => {
     const store = await smallStore();
     const loaded = await load(store);
     assert.equal(loaded.tree.changedCount, 0);
-    loaded.apply(make.txn(30, make.setData('/n3', Buffer.from('new'))));
+    loaded.apply(encoded(make.txn(30, make.setData('/n3', Buffer.from('new')))));
     assert.equal(loaded.tree.changedCount, 1);
   });
 
@@ -151,10 +153,10 @@ describe('A checkpoint', () => {
     const database = new Database(TREE);
     const store = new SimCheckpointStore(new Random(1));
     let stored: StoredCheckpoint = NOTHING_STORED;
-    database.apply(make.txn(1, make.create('/a')));
+    database.apply(encoded(make.txn(1, make.create('/a'))));
     for (let zxid = 2; zxid < 300; zxid++) {
       const acl = [{ perms: 31, id: { scheme: 'digest', id: `user${zxid}:x` } }];
-      database.apply(make.txn(zxid, make.setAcl('/a', acl)));
+      database.apply(encoded(make.txn(zxid, make.setAcl('/a', acl))));
       stored = await checkpointNow(database, store, stored);
     }
     let aclCount = 0;
@@ -167,7 +169,7 @@ describe('A checkpoint', () => {
 
   it('can be read with digests when it was written without them, and vice versa', async () => {
     const database = new Database({ ...TREE, digestEnabled: false });
-    database.apply(make.txn(1, make.create('/a', { data: Buffer.from('x') })));
+    database.apply(encoded(make.txn(1, make.create('/a', { data: Buffer.from('x') }))));
     const store = new SimCheckpointStore(new Random(1));
     const options = { digestEnabled: false, records: new NodeRecordWriter() };
     const writer = new CheckpointWriter(database, store, NOTHING_STORED, options);
@@ -176,7 +178,7 @@ describe('A checkpoint', () => {
     store.step();
     await commit;
     const same = new Database(TREE);
-    same.apply(make.txn(1, make.create('/a', { data: Buffer.from('x') })));
+    same.apply(encoded(make.txn(1, make.create('/a', { data: Buffer.from('x') }))));
     assert.deepEqual((await load(store)).tree.digest, same.tree.digest);
 
     const without = await load(await smallStore(), { ...TREE, digestEnabled: false });

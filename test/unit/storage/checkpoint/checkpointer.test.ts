@@ -9,6 +9,7 @@ import {
 import { Database } from '../../../../storage/database.ts';
 import { PAUSE_MS } from '../../../../storage/time-slices.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
@@ -70,7 +71,7 @@ class Scene {
 
   #apply(): void {
     this.#zxid++;
-    this.database.apply(make.txn(this.#zxid, make.create(`/n${this.#zxid}`)));
+    this.database.apply(encoded(make.txn(this.#zxid, make.create(`/n${this.#zxid}`))));
   }
 
   /** Runs everything that can run without much time passing. */

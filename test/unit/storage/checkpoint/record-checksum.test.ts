@@ -9,6 +9,7 @@ import { isListIntact } from '../../../../storage/checkpoint/record-checksum.ts'
 import { Database } from '../../../../storage/database.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { CheckpointTable } from '../../../../storage/ports.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { checkpointNow, TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
@@ -40,7 +41,7 @@ test('a load reports the damaged record when the data of a node has changed on t
   // The records need more than one list, and the damage is not in the first one.
   for (let zxid = 1; zxid <= 1800; zxid++) {
     const data = Buffer.alloc(900, `data of ${zxid}.`);
-    database.apply(make.txn(zxid, make.create(`/n${zxid}`, { data })));
+    database.apply(encoded(make.txn(zxid, make.create(`/n${zxid}`, { data }))));
   }
   const nodeId = database.tree.nodeId(database.tree.find('/n1600'));
   let store = new LmdbCheckpointStore(`${temp.path}/checkpoint`);

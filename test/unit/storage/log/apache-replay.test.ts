@@ -4,7 +4,8 @@ import { JuteReader, JuteWriter } from 'jute-ts';
 import { writeACL } from '../../../../protocol/generated/data.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { Database } from '../../../../storage/database.ts';
-import { decodeTxn, encodeTxn } from '../../../../storage/txn-codec.ts';
+import { decodeTxn } from '../../../../storage/txn-codec.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { type RecordedState, readRecordedState, readRecordedTxns } from '../apache-log.ts';
 
 const OPTIONS = { digestEnabled: true, extendedTypesEnabled: true, emulate353TtlNodes: false };
@@ -28,7 +29,7 @@ describe('a log that Apache ZooKeeper 3.9.5 wrote', () => {
     let compared = 0;
     for (const bytes of readRecordedTxns()) {
       const { txn, digest } = decodeTxn(reader.reset(bytes));
-      database.apply(txn);
+      database.apply(encoded(txn));
       if (digest === null) continue;
       assert.deepEqual(
         database.tree.digest,
@@ -75,6 +76,7 @@ describe('a log that Apache ZooKeeper 3.9.5 wrote', () => {
 function replay(): Database {
   const database = new Database(OPTIONS);
   const reader = new JuteReader();
-  for (const bytes of readRecordedTxns()) database.apply(decodeTxn(reader.reset(bytes)).txn);
+  for (const bytes of readRecordedTxns())
+    database.apply(encoded(decodeTxn(reader.reset(bytes)).txn));
   return database;
 }

@@ -11,10 +11,11 @@ import {
 } from '../../../../storage/recovery/recovery.ts';
 import { RecoveryError } from '../../../../storage/recovery-error.ts';
 import { writeSnapshotFile } from '../../../../storage/snapshot/snapshot-file.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
+import type { Txn } from '../../../../storage/txn-codec.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { checkpointNow, describeDatabase, TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
@@ -35,11 +36,11 @@ function history(count: number, salt = ''): { txns: Txn[]; encoded: Buffer[] } {
   const txns = Array.from({ length: count }, (_, i) =>
     make.txn(i + 1, make.create(`/n${i + 1}`, { data: Buffer.from(`${salt}${i}`) })),
   );
-  const encoded = txns.map((txn) => {
-    database.apply(txn);
+  const entries = txns.map((txn) => {
+    database.apply(encoded(txn));
     return encode(txn, database.tree.digest);
   });
-  return { txns, encoded };
+  return { txns, encoded: entries };
 }
 
 function encode(txn: Txn, digest: Int64 | null): Buffer {
@@ -52,7 +53,7 @@ const { txns: TXNS, encoded: LOG } = history(30);
 
 function databaseAt(zxid: number): Database {
   const database = new Database(TREE);
-  for (const txn of TXNS.slice(0, zxid)) database.apply(txn);
+  for (const txn of TXNS.slice(0, zxid)) database.apply(encoded(txn));
   return database;
 }
 

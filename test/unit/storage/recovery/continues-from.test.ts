@@ -5,6 +5,7 @@ import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { Database } from '../../../../storage/database.ts';
 import { continuesFrom } from '../../../../storage/recovery/continues-from.ts';
 import type { Txn } from '../../../../storage/txn-codec.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
 
@@ -22,7 +23,7 @@ function txn(
 
 function databaseOf(txns: readonly Txn[]): Database {
   const database = new Database(TREE);
-  for (const each of txns) database.apply(each);
+  for (const each of txns) database.apply(encoded(each));
   return database;
 }
 

@@ -12,11 +12,12 @@ import {
   loadDatabase,
 } from '../../../../storage/recovery/load-database.ts';
 import { RecoveryError } from '../../../../storage/recovery-error.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
+import type { Txn } from '../../../../storage/txn-codec.ts';
 import { DatabaseState } from '../../../sim/checkers/database-state.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';
 import { checkpointNow, describeDatabase, TREE } from '../checkpoint-fixtures.ts';
@@ -48,7 +49,7 @@ class History {
   readonly #database = new Database(TREE);
 
   add(txn: Txn): void {
-    this.#database.apply(txn);
+    this.#database.apply(encoded(txn));
     this.txns.push(txn);
     this.encoded.push(encode(txn, this.#database.tree.digest));
   }
@@ -59,7 +60,7 @@ class History {
 
   databaseAt(count: number): Database {
     const database = new Database(TREE);
-    for (const txn of this.txns.slice(0, count)) database.apply(txn);
+    for (const txn of this.txns.slice(0, count)) database.apply(encoded(txn));
     return database;
   }
 
@@ -77,7 +78,8 @@ class History {
     const database = this.databaseAt(count);
     let next = count;
     const goOn = (): void => {
-      for (; next < end && random.fraction() < 0.3; next++) database.apply(this.txns[next]!);
+      for (; next < end && random.fraction() < 0.3; next++)
+        database.apply(encoded(this.txns[next]!));
     };
     return fuzzySnapshot(database, goOn);
   }

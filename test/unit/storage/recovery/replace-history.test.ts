@@ -15,12 +15,13 @@ import {
   type ReplaceHistoryPorts,
   replaceHistory,
 } from '../../../../storage/recovery/replace-history.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
+import type { Txn } from '../../../../storage/txn-codec.ts';
 import { apacheView } from '../../../sim/checkers/apache-view.ts';
 import { DatabaseState } from '../../../sim/checkers/database-state.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';
 import { checkpointNow, TREE } from '../checkpoint-fixtures.ts';
@@ -34,7 +35,7 @@ const DIRECTORIES = { logDir: DIR, snapDir: DIR };
 function history(name: string): (count: number) => Database {
   return (count) => {
     const database = new Database(TREE);
-    for (const txn of txnsOf(name).slice(0, count)) database.apply(txn);
+    for (const txn of txnsOf(name).slice(0, count)) database.apply(encoded(txn));
     return database;
   };
 }

@@ -7,9 +7,10 @@ import { findReplacedFolders } from '../../../../storage/files/replaced-folder.t
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { Purger } from '../../../../storage/retention/purge.ts';
 import { MINIMUM_RULE } from '../../../../storage/retention/retention.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
+import type { Txn } from '../../../../storage/txn-codec.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import { fuzzySnapshot } from '../fuzzy-snapshot.ts';
@@ -32,7 +33,7 @@ class History {
     for (let left = count; left > 0; left--) {
       const zxid = this.encoded.length + 1;
       const txn = make.txn(zxid, make.create(`/${salt}${zxid}`));
-      this.database.apply(txn);
+      this.database.apply(encoded(txn));
       this.encoded.push(encode(txn, this.database.tree.digest));
     }
     return this;

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JuteWriter } from 'jute-ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';
 import type { DataDirectories } from '../../../../storage/files/data-directories.ts';
@@ -16,11 +15,12 @@ import {
   truncateHistory,
   truncateUncommitted,
 } from '../../../../storage/recovery/truncate-history.ts';
-import { encodeTxn, type Txn } from '../../../../storage/txn-codec.ts';
+import type { Txn } from '../../../../storage/txn-codec.ts';
 import { DatabaseState } from '../../../sim/checkers/database-state.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';
 import { checkpointNow, TREE } from '../checkpoint-fixtures.ts';
@@ -34,18 +34,12 @@ const TXNS: readonly Txn[] = Array.from({ length: 30 }, (_, i) =>
 
 function databaseAt(count: number): Database {
   const database = new Database(TREE);
-  for (const txn of TXNS.slice(0, count)) database.apply(txn);
+  for (const txn of TXNS.slice(0, count)) database.apply(encoded(txn));
   return database;
 }
 
-function encoded(txn: Txn): Buffer {
-  const writer = new JuteWriter().reset(Buffer.alloc(1024));
-  encodeTxn(writer, txn, null);
-  return writer.buffer.subarray(0, writer.offset);
-}
-
 function log(from: number, to: number): Buffer {
-  return logFileOf(TXNS.slice(from - 1, to).map(encoded));
+  return logFileOf(TXNS.slice(from - 1, to).map((each) => bytesOfTxn(each)));
 }
 
 function snapshot(count: number): Buffer {

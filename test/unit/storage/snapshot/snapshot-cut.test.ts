@@ -4,6 +4,7 @@ import { Database } from '../../../../storage/database.ts';
 import { SnapshotCut, type SnapshotCutOptions } from '../../../../storage/snapshot/snapshot-cut.ts';
 import { SnapshotLoader } from '../../../../storage/snapshot/snapshot-loader.ts';
 import { settingsFor, whyApacheRefuses } from '../../../sim/checkers/apache-snapshot.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { randomDatabaseTxn } from '../checkpoint-fixtures.ts';
 import {
@@ -33,7 +34,7 @@ class History {
 
   change(txnCount: number): void {
     for (let i = 0; i < txnCount; i++) {
-      this.database.apply(randomDatabaseTxn(this.#random, ++this.#zxid, this.database));
+      this.database.apply(encoded(randomDatabaseTxn(this.#random, ++this.#zxid, this.database)));
     }
   }
 
@@ -78,12 +79,12 @@ test('a snapshot has the sessions and ACLs of the cut when others are added befo
   const database = newDatabase();
   const acl = [{ perms: 31, id: { scheme: 'digest', id: 'a:b' } }];
   const session = { hi: 0, lo: 77 };
-  database.apply(make.txn(1, { type: -10, body: { timeOut: 5000 } }, session));
-  database.apply(make.txn(2, make.create('/a', { acl })));
+  database.apply(encoded(make.txn(1, { type: -10, body: { timeOut: 5000 } }, session)));
+  database.apply(encoded(make.txn(2, make.create('/a', { acl }))));
   const chunks: Buffer[] = [];
   const cut = new SnapshotCut(database, (chunk) => chunks.push(chunk), OPTIONS);
-  database.apply(make.txn(3, make.setAcl('/a', make.READ_ONLY, 1)));
-  database.apply(make.txn(4, make.closeSession(null), session));
+  database.apply(encoded(make.txn(3, make.setAcl('/a', make.READ_ONLY, 1))));
+  database.apply(encoded(make.txn(4, make.closeSession(null), session)));
   while (!cut.step(1));
   const read = readSnapshot(Buffer.concat(chunks));
   assert.deepEqual(read.sessions, [{ id: session, timeoutMs: 5000 }]);
@@ -162,7 +163,7 @@ for (const { digestEnabled, isConsistent, namesLastZxid, digestZxid, hasLastZxid
   const what = JSON.stringify({ digestEnabled, isConsistent, namesLastZxid });
   test(`Apache's server reads a snapshot file when the settings are ${what}`, () => {
     const database = new Database({ ...TREE_OPTIONS, digestEnabled });
-    database.apply(make.txn(1, make.create('/a')));
+    database.apply(encoded(make.txn(1, make.create('/a'))));
     database.isConsistent = isConsistent;
     const chunks: Buffer[] = [];
     const cut = new SnapshotCut(database, (chunk) => chunks.push(chunk), { namesLastZxid });
@@ -179,7 +180,7 @@ for (const { digestEnabled, isConsistent, namesLastZxid, digestZxid, hasLastZxid
 
 test('a new cut can begin when the previous one was cancelled', () => {
   const database = newDatabase();
-  for (let i = 1; i <= 50; i++) database.apply(make.txn(i, make.create(`/n${i}`)));
+  for (let i = 1; i <= 50; i++) database.apply(encoded(make.txn(i, make.create(`/n${i}`))));
   const cut = new SnapshotCut(database, () => {}, OPTIONS);
   cut.step(5);
   cut.cancel();

@@ -13,6 +13,7 @@ import { loadSnapshotFile } from '../../../../storage/snapshot/snapshot-loader.t
 import { PAUSE_MS } from '../../../../storage/time-slices.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { randomDatabaseTxn } from '../checkpoint-fixtures.ts';
 import { describeDatabase, TREE_OPTIONS } from '../snapshot-fixtures.ts';
@@ -36,7 +37,7 @@ class Scene {
 
   change(txnCount: number): void {
     for (let i = 0; i < txnCount; i++) {
-      this.database.apply(randomDatabaseTxn(this.#random, ++this.#zxid, this.database));
+      this.database.apply(encoded(randomDatabaseTxn(this.#random, ++this.#zxid, this.database)));
     }
   }
 
@@ -44,14 +45,14 @@ class Scene {
   fill(count: number, bytes: number): void {
     for (let i = 0; i < count; i++) {
       const data = Buffer.alloc(bytes, ++this.#zxid);
-      this.database.apply(make.txn(this.#zxid, make.create(`/large${i}`, { data })));
+      this.database.apply(encoded(make.txn(this.#zxid, make.create(`/large${i}`, { data }))));
     }
   }
 
   rewrite(count: number, bytes: number): void {
     for (let i = 0; i < count; i++) {
       const data = Buffer.alloc(bytes, ++this.#zxid);
-      this.database.apply(make.txn(this.#zxid, make.setData(`/large${i}`, data)));
+      this.database.apply(encoded(make.txn(this.#zxid, make.setData(`/large${i}`, data))));
     }
   }
 

@@ -20,6 +20,7 @@ import {
 } from '../../../../storage/snapshot/snapshot-loader.ts';
 import { compressed } from '../../../../storage/snapshot/snapshot-stream.ts';
 import { decodeTxn, type MultiOp } from '../../../../storage/txn-codec.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import {
   describeDatabase,
@@ -37,11 +38,11 @@ import {
   create,
   createContainer,
   createTtl,
+  logged,
   READ_ONLY,
   remove,
   setAcl,
   setData,
-  txn,
 } from '../tree-txns.ts';
 
 const VECTORS = path.join(import.meta.dirname, '../../../../../test/vectors');
@@ -184,7 +185,7 @@ describe('an ACL that was added while an Apache server took the snapshot', () =>
     it(`is resolved by ${what} in the log`, async () => {
       const database = newDatabase();
       const load = await loadBytes(database, bytes);
-      database.apply(txn(2, op));
+      database.apply(logged(2, op));
       assert.equal(findUnresolvedAcl(database, load), null);
     });
   }
@@ -310,7 +311,7 @@ async function replayedLog(): Promise<Database> {
   const log = await TxnLogReader.open(file, PORTS.disk, { afterZxid: { hi: -1, lo: -1 } });
   const reader = new JuteReader();
   do {
-    while (log.next()) database.apply(decodeTxn(reader.reset(log.txn)).txn);
+    while (log.next()) database.apply(encoded(decodeTxn(reader.reset(log.txn)).txn));
   } while (await log.fill());
   await log.close();
   return database;
@@ -323,15 +324,15 @@ function randomDatabase(random: Random): Database {
   let zxid = 0;
   for (const session of sessions) {
     const timeOut = 1000 * session.lo;
-    database.apply(txn(++zxid, { type: OpCode.createSession, body: { timeOut } }, session));
+    database.apply(logged(++zxid, { type: OpCode.createSession, body: { timeOut } }, session));
   }
   const paths = ['', '/q'];
-  database.apply(txn(++zxid, create('/q'), sessions[0]));
+  database.apply(logged(++zxid, create('/q'), sessions[0]));
   for (let i = 0; i < 200; i++) {
-    database.apply(txn(++zxid, randomOp(random, paths, i), random.pick(sessions)));
+    database.apply(logged(++zxid, randomOp(random, paths, i), random.pick(sessions)));
   }
   for (const at of ['', '/zookeeper_limits', '/zookeeper_stats']) {
-    database.apply(txn(++zxid, create(`/zookeeper/quota/q${at}`)));
+    database.apply(logged(++zxid, create(`/zookeeper/quota/q${at}`)));
   }
   return database;
 }

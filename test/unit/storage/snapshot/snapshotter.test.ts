@@ -6,6 +6,7 @@ import { SNAPSHOT_MARK } from '../../../../storage/snapshot/snapshot-format.ts';
 import { Snapshotter, type SnapshotterOptions } from '../../../../storage/snapshot/snapshotter.ts';
 import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
@@ -58,7 +59,7 @@ class Scene {
   write(count: number, bytes = 1000): void {
     for (let i = 0; i < count; i++) {
       this.#zxid++;
-      this.database.apply(make.txn(this.#zxid, make.create(`/n${this.#zxid}`)));
+      this.database.apply(encoded(make.txn(this.#zxid, make.create(`/n${this.#zxid}`))));
       this.snapshotter.onLogged(1, bytes);
     }
   }
@@ -184,7 +185,7 @@ test('Snapshotter counts the logs after the newest usable snapshot when it start
   ] as const) {
     const scene = new Scene();
     // These files have the txns up to 9.
-    for (let i = 1; i <= 9; i++) scene.database.apply(make.txn(i, make.create(`/n${i}`)));
+    for (let i = 1; i <= 9; i++) scene.database.apply(encoded(make.txn(i, make.create(`/n${i}`))));
     if (what === 'nothing since') scene.database.lastProcessedZxid = { hi: 0, lo: 5 };
     for (const [name, bytes] of Object.entries(files)) {
       if (name.startsWith('log')) scene.putLog(name, bytes);

@@ -1,33 +1,29 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { crc32 } from 'node:zlib';
-import { crc32Bytes, crc32Int, crc32Long, crc32Text } from '../../../../storage/tree/crc32.ts';
+import { viewOf } from '../../../../lib/view-of.ts';
+import { crc32Bytes, crc32Int, crc32Long, crc32View } from '../../../../storage/tree/crc32.ts';
 import { Random } from '../../../support/random.ts';
 
-describe('crc32Bytes', () => {
-  it('agrees with zlib at every length and alignment', () => {
+describe('crc32Bytes and crc32View', () => {
+  it('agree with zlib at every length and alignment', () => {
     const random = Random.withState(1);
     const bytes = Buffer.from(Array.from({ length: 600 }, () => random.below(256)));
     for (let start = 0; start < 9; start++) {
       for (let end = start; end <= bytes.length; end += 1 + random.below(7)) {
-        assert.equal(crc32Bytes(0, bytes, start, end) >>> 0, crc32(bytes.subarray(start, end)));
+        const expected = crc32(bytes.subarray(start, end));
+        assert.equal(crc32Bytes(0, bytes, start, end) >>> 0, expected);
+        assert.equal(crc32View(0, viewOf(bytes), start, end) >>> 0, expected);
       }
     }
   });
 
-  it('continues a previous checksum', () => {
+  it('continue a previous checksum', () => {
     const bytes = Buffer.from('123456789');
     for (let cut = 0; cut <= bytes.length; cut++) {
       const state = crc32Bytes(0, bytes, 0, cut);
       assert.equal(crc32Bytes(state, bytes, cut, bytes.length) >>> 0, 0xcbf4_3926);
-    }
-  });
-});
-
-describe('crc32Text', () => {
-  it('covers the UTF-8 of ASCII and of other characters', () => {
-    for (const text of ['', '/a', '/a/node-0000000001', '/é/x', '/x/\u20ac', '/\u{1f98c}']) {
-      assert.equal(crc32Text(text) >>> 0, crc32(text), text);
+      assert.equal(crc32View(state, viewOf(bytes), cut, bytes.length) >>> 0, 0xcbf4_3926);
     }
   });
 });

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { JuteWriter } from 'jute-ts';
 import type { ACL } from '../../../../protocol/generated/data.ts';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';
 import { ModelTree } from '../model-tree.ts';
@@ -18,7 +19,7 @@ describe('DataTree', () => {
       for (let zxid = 1; zxid <= 2000; zxid++) {
         const txn = randomTxn(random, zxid, [...model.nodes.keys()]);
         model.apply(txn);
-        tree.apply(txn);
+        tree.apply(encoded(txn));
         if (zxid % 10 === 0) assert.deepEqual(tree.digest, model.digest, `zxid ${zxid}`);
         if (zxid % 200 === 0) assertSame(tree, model);
       }

@@ -15,13 +15,13 @@ import {
   createContainer,
   createTtl,
   error,
+  logged,
   multi,
   newTree,
   READ_ONLY,
   remove,
   setAcl,
   setData,
-  txn,
 } from '../tree-txns.ts';
 
 const SESSION: Int64 = { hi: 0x0100_0000, lo: 1 };
@@ -115,12 +115,12 @@ describe('find', () => {
     const tree = newTree();
     const path = (i: number): string => `/n${i.toString(36)}`;
     const count = 100_000;
-    for (let i = 0; i < count; i++) tree.apply(txn(i + 1, create(path(i))));
+    for (let i = 0; i < count; i++) tree.apply(logged(i + 1, create(path(i))));
     for (let i = 0; i < count; i++) assert.equal(tree.path(tree.find(path(i))), path(i));
-    for (let i = 0; i < count; i += 2) tree.apply(txn(count + i, remove(path(i))));
+    for (let i = 0; i < count; i += 2) tree.apply(logged(count + i, remove(path(i))));
     for (let i = 0; i < count; i++) assert.equal(tree.find(path(i)) >= 0, i % 2 === 1, path(i));
     assert.equal(tree.children(tree.find('/')).length, count / 2 + 1);
-    for (let i = 0; i < count; i += 2) tree.apply(txn(3 * count + i, create(path(i))));
+    for (let i = 0; i < count; i += 2) tree.apply(logged(3 * count + i, create(path(i))));
     for (let i = 0; i < count; i++) assert.equal(tree.path(tree.find(path(i))), path(i));
   });
 });
@@ -128,8 +128,8 @@ describe('find', () => {
 describe('apply', () => {
   it('returns the Stat of every change except a plain create', () => {
     const tree = newTree();
-    assert.equal(tree.apply(txn(1, create('/a'))).stat, null);
-    const made = tree.apply(txn(2, create2('/a/b', { data: Buffer.from('xyz') })));
+    assert.equal(tree.apply(logged(1, create('/a'))).stat, null);
+    const made = tree.apply(logged(2, create2('/a/b', { data: Buffer.from('xyz') })));
     assert.deepEqual(readStat(made.stat), {
       czxid: 2,
       mzxid: 2,
@@ -140,21 +140,21 @@ describe('apply', () => {
       numChildren: 0,
       pzxid: 2,
     });
-    assert.equal(readStat(tree.apply(txn(3, createContainer('/c'))).stat).czxid, 3);
-    assert.equal(readStat(tree.apply(txn(4, createTtl('/t', 5))).stat).czxid, 4);
-    const set = readStat(tree.apply(txn(5, setData('/a', Buffer.from('x'), 9))).stat);
+    assert.equal(readStat(tree.apply(logged(3, createContainer('/c'))).stat).czxid, 3);
+    assert.equal(readStat(tree.apply(logged(4, createTtl('/t', 5))).stat).czxid, 4);
+    const set = readStat(tree.apply(logged(5, setData('/a', Buffer.from('x'), 9))).stat);
     assert.deepEqual([set.mzxid, set.version, set.dataLength], [5, 9, 1]);
     assert.deepEqual([set.cversion, set.numChildren, set.pzxid], [1, 1, 2]);
-    const acl = readStat(tree.apply(txn(6, setAcl('/a', READ_ONLY, 4))).stat);
+    const acl = readStat(tree.apply(logged(6, setAcl('/a', READ_ONLY, 4))).stat);
     assert.deepEqual([acl.mzxid, acl.aversion], [5, 4]);
-    assert.equal(tree.apply(txn(7, remove('/a/b'))).stat, null);
+    assert.equal(tree.apply(logged(7, remove('/a/b'))).stat, null);
   });
 
   it('returns creates and deletes as cversion, and stores the creates', () => {
     const tree = newTree();
-    tree.apply(txn(1, create('/a')));
-    for (let i = 0; i < 5; i++) tree.apply(txn(2 + i, create(`/a/${i}`)));
-    for (let i = 0; i < 3; i++) tree.apply(txn(7 + i, remove(`/a/${i}`)));
+    tree.apply(logged(1, create('/a')));
+    for (let i = 0; i < 5; i++) tree.apply(logged(2 + i, create(`/a/${i}`)));
+    for (let i = 0; i < 3; i++) tree.apply(logged(7 + i, remove(`/a/${i}`)));
     assert.equal(tree.cversion(tree.find('/a')), 5);
     const stat = statOf(tree, '/a');
     assert.deepEqual([stat.cversion, stat.numChildren, stat.pzxid], [8, 2, 9]);
@@ -164,9 +164,9 @@ describe('apply', () => {
     const tree = newTree();
     const ids: number[] = [];
     for (let zxid = 1; zxid <= 20; zxid += 2) {
-      tree.apply(txn(zxid, multi(create('/a'), create('/a/b'))));
+      tree.apply(logged(zxid, multi(create('/a'), create('/a/b'))));
       ids.push(tree.nodeId(tree.find('/a')), tree.nodeId(tree.find('/a/b')));
-      tree.apply(txn(zxid + 1, multi(remove('/a/b'), remove('/a'))));
+      tree.apply(logged(zxid + 1, multi(remove('/a/b'), remove('/a'))));
     }
     assert.deepEqual(
       ids,
@@ -177,9 +177,9 @@ describe('apply', () => {
 
   it('keeps children in the order of their creation', () => {
     const tree = newTree();
-    tree.apply(txn(1, create('/a')));
+    tree.apply(logged(1, create('/a')));
     let zxid = 1;
-    for (const name of ['d', 'b', 'e', 'a', 'c']) tree.apply(txn(++zxid, create(`/a/${name}`)));
+    for (const name of ['d', 'b', 'e', 'a', 'c']) tree.apply(logged(++zxid, create(`/a/${name}`)));
     const children = (): string => tree.children(tree.find('/a')).join('');
     assert.equal(children(), 'dbeac');
     const steps: [string, string][] = [
@@ -190,19 +190,19 @@ describe('apply', () => {
       ['b', ''],
     ];
     for (const [name, left] of steps) {
-      tree.apply(txn(++zxid, remove(`/a/${name}`)));
+      tree.apply(logged(++zxid, remove(`/a/${name}`)));
       assert.equal(children(), left);
     }
-    tree.apply(txn(++zxid, create('/a/z')));
-    tree.apply(txn(++zxid, create('/a/y')));
+    tree.apply(logged(++zxid, create('/a/z')));
+    tree.apply(logged(++zxid, create('/a/y')));
     assert.equal(children(), 'zy');
   });
 
   it('returns an owner only when it is a session', () => {
     const tree = newTree();
-    tree.apply(txn(1, create('/e', { ephemeral: true }), SESSION));
-    tree.apply(txn(2, createContainer('/c')));
-    tree.apply(txn(3, createTtl('/t', 0x1_0000_0005)));
+    tree.apply(logged(1, create('/e', { ephemeral: true }), SESSION));
+    tree.apply(logged(2, createContainer('/c')));
+    tree.apply(logged(3, createTtl('/t', 0x1_0000_0005)));
     const owners = ['/e', '/c', '/t'].map((path) => {
       const writer = new JuteWriter().reset(Buffer.alloc(68));
       tree.writeStat(tree.find(path), writer);
@@ -224,7 +224,7 @@ describe('apply', () => {
       extendedTypesEnabled: false,
       emulate353TtlNodes: false,
     });
-    tree.apply(txn(1, createTtl('/t', 5)));
+    tree.apply(logged(1, createTtl('/t', 5)));
     assert.deepEqual([...tree.ttlPaths()], []);
     assert.deepEqual(tree.ephemeralPaths({ hi: 0xff00_0000 | 0, lo: 5 }), ['/t']);
   });
@@ -242,7 +242,7 @@ describe('apply', () => {
   for (const [name, op] of refused) {
     it(`returns NONODE for ${name} when there is no node`, () => {
       const tree = newTree();
-      const result = tree.apply(txn(1, op));
+      const result = tree.apply(logged(1, op));
       assert.equal(result.err, ErrorCode.NONODE);
       assert.equal(result.stat, null);
       assert.equal(tree.nodeCount, 5);
@@ -251,9 +251,9 @@ describe('apply', () => {
 
   it('returns the error of an error txn and the result of a check', () => {
     const tree = newTree();
-    assert.equal(tree.apply(txn(1, error(-103))).err, -103);
+    assert.equal(tree.apply(logged(1, error(-103))).err, -103);
     const check = { type: OpCode.check, body: { path: '/', version: 1 } } as const;
-    const result = tree.apply(txn(2, multi(check)));
+    const result = tree.apply(logged(2, multi(check)));
     assert.deepEqual(readMultiResults(result.multi), [
       { type: OpCode.check, err: 0, path: null, stat: null },
     ]);
@@ -261,8 +261,8 @@ describe('apply', () => {
 
   it('does not delete or replace the root', () => {
     const tree = newTree();
-    assert.equal(tree.apply(txn(1, remove('/'))).err, ErrorCode.NONODE);
-    assert.equal(tree.apply(txn(2, create('/'))).err, ErrorCode.NODEEXISTS);
+    assert.equal(tree.apply(logged(1, remove('/'))).err, ErrorCode.NONODE);
+    assert.equal(tree.apply(logged(2, create('/'))).err, ErrorCode.NODEEXISTS);
     assert.equal(tree.nodeCount, 5);
   });
 });
@@ -271,7 +271,7 @@ describe('a multi', () => {
   it('is applied operation by operation, with the Stat after each', () => {
     const tree = newTree();
     const ops = [create2('/a'), create('/a/b'), setData('/a', Buffer.from('xx')), remove('/a/b')];
-    const result = tree.apply(txn(1, multi(...ops)));
+    const result = tree.apply(logged(1, multi(...ops)));
     assert.equal(result.err, 0);
     const results = readMultiResults(result.multi);
     assert.deepEqual(
@@ -298,7 +298,7 @@ describe('a multi', () => {
       error(-2),
       remove('/zookeeper'),
     );
-    const { type, err, multi: body } = tree.apply(txn(1, ops));
+    const { type, err, multi: body } = tree.apply(logged(1, ops));
     assert.equal(type, OpCode.multi);
     assert.equal(err, ErrorCode.NONODE);
     assert.deepEqual(readMultiResults(body), [
@@ -312,7 +312,7 @@ describe('a multi', () => {
   });
 
   it('succeeds without operations', () => {
-    assert.equal(newTree().apply(txn(1, multi())).multi?.toString('hex'), 'ffffffff01ffffffff');
+    assert.equal(newTree().apply(logged(1, multi())).multi?.toString('hex'), 'ffffffff01ffffffff');
   });
 });
 
@@ -321,11 +321,11 @@ describe('closeSession', () => {
 
   function treeWithEphemerals(): DataTree {
     const tree = newTree();
-    tree.apply(txn(1, create('/p')));
+    tree.apply(logged(1, create('/p')));
     for (const name of ['a', 'b', 'c']) {
-      tree.apply(txn(2, create(`/p/${name}`, { ephemeral: true }), SESSION));
+      tree.apply(logged(2, create(`/p/${name}`, { ephemeral: true }), SESSION));
     }
-    tree.apply(txn(3, create('/p/other', { ephemeral: true }), OTHER));
+    tree.apply(logged(3, create('/p/other', { ephemeral: true }), OTHER));
     return tree;
   }
 
@@ -333,7 +333,7 @@ describe('closeSession', () => {
     const tree = treeWithEphemerals();
     const deleted: string[] = [];
     tree.observe(recordingObserver((line) => deleted.push(line)));
-    tree.apply(txn(4, closeSession(['/p/c', '/gone', '/p/a']), SESSION));
+    tree.apply(logged(4, closeSession(['/p/c', '/gone', '/p/a']), SESSION));
     assert.deepEqual(deleted, ['deleted /p/c in /p', 'deleted /p/a in /p', 'deleted /p/b in /p']);
     assert.deepEqual(tree.children(tree.find('/p')), ['other']);
     assert.equal(statOf(tree, '/p').pzxid, 4);
@@ -343,15 +343,15 @@ describe('closeSession', () => {
 
   it('deletes all ephemerals of the session when there is no list', () => {
     const tree = treeWithEphemerals();
-    tree.apply(txn(4, closeSession(null), SESSION));
+    tree.apply(logged(4, closeSession(null), SESSION));
     assert.deepEqual(tree.children(tree.find('/p')), ['other']);
   });
 
   it('lists a session without ephemerals until it is closed', () => {
     const tree = treeWithEphemerals();
-    tree.apply(txn(4, remove('/p/other')));
+    tree.apply(logged(4, remove('/p/other')));
     assert.deepEqual([...tree.ephemeralOwners()][1], { session: OTHER, paths: [] });
-    tree.apply(txn(5, closeSession([]), OTHER));
+    tree.apply(logged(5, closeSession([]), OTHER));
     assert.equal([...tree.ephemeralOwners()].length, 1);
   });
 });
@@ -359,54 +359,56 @@ describe('closeSession', () => {
 describe('a replay over a tree that is ahead of the log', () => {
   it('sets the ACL when a created node exists, and updates the parent for a plain create', () => {
     const tree = newTree();
-    tree.apply(txn(1, create('/p')));
-    tree.apply(txn(2, create('/p/a', { data: Buffer.from('new'), acl: READ_ONLY })));
+    tree.apply(logged(1, create('/p')));
+    tree.apply(logged(2, create('/p/a', { data: Buffer.from('new'), acl: READ_ONLY })));
     const again = { data: Buffer.from('old'), parentCVersion: 9 };
-    assert.equal(tree.apply(txn(5, create('/p/a', again))).err, ErrorCode.NODEEXISTS);
+    assert.equal(tree.apply(logged(5, create('/p/a', again))).err, ErrorCode.NODEEXISTS);
     const node = tree.find('/p/a');
     assert.deepEqual(tree.data(node), Buffer.from('new'));
     assert.equal(tree.acl(node), OPEN_ACL_UNSAFE);
     assert.equal(tree.aclCount, 1); // that of /zookeeper/config
     assert.equal(tree.cversion(tree.find('/p')), 9);
     assert.equal(statOf(tree, '/p').pzxid, 5);
-    assert.equal(tree.apply(txn(6, create2('/p/a', { parentCVersion: 20 }))).err, -110);
+    assert.equal(tree.apply(logged(6, create2('/p/a', { parentCVersion: 20 }))).err, -110);
     assert.equal(tree.cversion(tree.find('/p')), 9);
   });
 
   it('does not decrease cversion and pzxid of a parent', () => {
     const tree = newTree();
-    tree.apply(txn(8, create('/p', { parentCVersion: 5 })));
-    tree.apply(txn(9, create('/p/a', { parentCVersion: 7 })));
-    tree.apply(txn(3, create('/p/b', { parentCVersion: 2 })));
-    tree.apply(txn(4, remove('/p/b')));
+    tree.apply(logged(8, create('/p', { parentCVersion: 5 })));
+    tree.apply(logged(9, create('/p/a', { parentCVersion: 7 })));
+    tree.apply(logged(3, create('/p/b', { parentCVersion: 2 })));
+    tree.apply(logged(4, remove('/p/b')));
     assert.equal(tree.cversion(tree.find('/p')), 7);
     assert.equal(statOf(tree, '/p').pzxid, 9);
   });
 
   it('updates the parent when a deleted node does not exist', () => {
     const tree = newTree();
-    tree.apply(txn(1, create('/p')));
-    assert.equal(tree.apply(txn(2, remove('/p/a'))).err, ErrorCode.NONODE);
+    tree.apply(logged(1, create('/p')));
+    assert.equal(tree.apply(logged(2, remove('/p/a'))).err, ErrorCode.NONODE);
     assert.equal(statOf(tree, '/p').pzxid, 2);
   });
 
   it('compares the lower half of a zxid as unsigned', () => {
     const tree = newTree();
-    tree.apply(txn(0x7fff_ffff, create('/p')));
-    tree.apply(txn(0x8000_0001, remove('/p/a')));
+    tree.apply(logged(0x7fff_ffff, create('/p')));
+    tree.apply(logged(0x8000_0001, remove('/p/a')));
     assert.deepEqual(tree.pzxid(tree.find('/p')), { hi: 0, lo: 0x8000_0001 | 0 });
-    tree.apply(txn(0x7fff_fffe, remove('/p/a')));
+    tree.apply(logged(0x7fff_fffe, remove('/p/a')));
     assert.deepEqual(tree.pzxid(tree.find('/p')), { hi: 0, lo: 0x8000_0001 | 0 });
-    tree.apply(txn(0x1_0000_0000, remove('/p/a')));
+    tree.apply(logged(0x1_0000_0000, remove('/p/a')));
     assert.deepEqual(tree.pzxid(tree.find('/p')), { hi: 1, lo: 0 });
   });
 
   it('deletes a node together with children that were created later', () => {
     const tree = newTree();
     const { digest } = tree;
-    tree.apply(txn(1, multi(create('/p'), create('/p/a'), create('/p/a/b'), createTtl('/p/c', 1))));
-    tree.apply(txn(1, create('/p/a/e', { ephemeral: true }), SESSION));
-    tree.apply(txn(2, remove('/p')));
+    tree.apply(
+      logged(1, multi(create('/p'), create('/p/a'), create('/p/a/b'), createTtl('/p/c', 1))),
+    );
+    tree.apply(logged(1, create('/p/a/e', { ephemeral: true }), SESSION));
+    tree.apply(logged(2, remove('/p')));
     assert.equal(tree.nodeCount, 5);
     assert.equal(tree.ephemeralCount, 0);
     assert.deepEqual([...tree.ttlPaths()], []);
@@ -420,10 +422,10 @@ describe('the observer', () => {
     const tree = newTree();
     const lines: string[] = [];
     tree.observe(recordingObserver((line) => lines.push(line)));
-    tree.apply(txn(1, multi(create('/a'), create('/a/b'), setData('/a', null), remove('/a/b'))));
-    tree.apply(txn(2, setAcl('/a', READ_ONLY)));
-    tree.apply(txn(3, remove('/nothing')));
-    tree.apply(txn(4, multi(remove('/a'), error(-101))));
+    tree.apply(logged(1, multi(create('/a'), create('/a/b'), setData('/a', null), remove('/a/b'))));
+    tree.apply(logged(2, setAcl('/a', READ_ONLY)));
+    tree.apply(logged(3, remove('/nothing')));
+    tree.apply(logged(4, multi(remove('/a'), error(-101))));
     assert.deepEqual(lines, [
       'created /a in /',
       'created /a/b in /a',
@@ -435,7 +437,7 @@ describe('the observer', () => {
   it('receives the ACLs of the node and its parent, and the last ACL of a deleted node', () => {
     const tree = newTree();
     const mine: readonly ACL[] = [{ perms: 31, id: { scheme: 'digest', id: 'me:x' } }];
-    tree.apply(txn(1, create('/a', { acl: mine })));
+    tree.apply(logged(1, create('/a', { acl: mine })));
     const acls: unknown[] = [];
     tree.observe({
       isIdle: false,
@@ -443,9 +445,9 @@ describe('the observer', () => {
       nodeDeleted: (...args) => acls.push(args[3], args[4]),
       nodeDataChanged: (...args) => acls.push(args[2]),
     });
-    tree.apply(txn(2, create('/a/b', { acl: READ_ONLY })));
-    tree.apply(txn(3, setData('/a/b', null)));
-    tree.apply(txn(4, remove('/a/b')));
+    tree.apply(logged(2, create('/a/b', { acl: READ_ONLY })));
+    tree.apply(logged(3, setData('/a/b', null)));
+    tree.apply(logged(4, remove('/a/b')));
     assert.deepEqual(acls, [READ_ONLY, mine, READ_ONLY, READ_ONLY, mine]);
   });
 });
@@ -457,7 +459,7 @@ describe('without digests', () => {
       extendedTypesEnabled: false,
       emulate353TtlNodes: false,
     });
-    tree.apply(txn(1, create('/a', { data: Buffer.from('x') })));
+    tree.apply(logged(1, create('/a', { data: Buffer.from('x') })));
     assert.deepEqual(tree.digest, INT64_ZERO);
     assert.equal(tree.nodeDigest(tree.find('/a')), 0);
     assert.equal(tree.contentCrc(tree.find('/a')), 0);

@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
+import { EncodedOp } from '../../../../storage/encoded-txn.ts';
 import {
-  contentCrc,
   DigestSum,
   isExcluded,
   nodeDigestOf,
+  pathCrc,
+  withData,
 } from '../../../../storage/tree/digest.ts';
 import { halvesOf } from '../../../support/stat-halves.ts';
 
@@ -21,6 +25,11 @@ const ZERO_STAT = {
   ephemeralOwner: INT64_ZERO,
   pzxid: INT64_ZERO,
 };
+
+function contentCrc(path: string, data: Buffer | null): number {
+  const op = EncodedOp.of(OpCode.setData, path, data);
+  return withData(pathCrc(op), op);
+}
 
 describe('a node digest', () => {
   it('is the CRC-32 of path, data and sixty bytes of Stat', () => {
@@ -58,9 +67,9 @@ describe('a node digest', () => {
 
 describe('isExcluded', () => {
   it('excludes all nodes below /zookeeper, but not that node', () => {
-    assert.ok(isExcluded('/zookeeper/quota'));
+    assert.ok(isExcluded(encodePath('/zookeeper/quota')));
     for (const path of ['', '/', '/zookeeper', '/zookeeperx/a', '/a/zookeeper/b']) {
-      assert.ok(!isExcluded(path), path);
+      assert.ok(!isExcluded(encodePath(path)), path);
     }
   });
 });

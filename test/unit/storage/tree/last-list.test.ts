@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { JuteReader, JuteWriter } from 'jute-ts';
-import { create, newTree, remove, txn } from '../tree-txns.ts';
+import { create, logged, newTree, remove } from '../tree-txns.ts';
 
 /** Enough for a list that is kept. */
 const CHILDREN = 2000;
@@ -10,7 +10,7 @@ test('a long list of children is complete when it is read again after each kind 
   const tree = newTree();
   let zxid = 0;
   const apply = (op: ReturnType<typeof create> | ReturnType<typeof remove>): void => {
-    assert.equal(tree.apply(txn(++zxid, op)).err, 0);
+    assert.equal(tree.apply(logged(++zxid, op)).err, 0);
   };
   const name = (index: number): string => `child-${String(index).padStart(8, '0')}`;
   const writer = new JuteWriter().reset(Buffer.alloc(1 << 20));

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { OpResult } from '../../../../storage/tree/data-tree.ts';
+import { EncodedOp } from '../../../../storage/encoded-txn.ts';
 import { MultiResults } from '../../../../storage/tree/multi-results.ts';
+
+type OpResult = { type: number; err: number; path: string | null; stat: Buffer | null };
 
 const STAT = Buffer.alloc(68, 0xab);
 const STAT_HEX = STAT.toString('hex');
@@ -67,12 +69,12 @@ test('the buffer grows for a long multi, and is replaced before the next one', (
   const results = new MultiResults();
   const long = { type: OpCode.create, err: 0, path: `/${'x'.repeat(2000)}`, stat: null };
   results.begin();
-  for (let count = 0; count < 1000; count++) results.add(long);
+  for (let count = 0; count < 1000; count++) add(results, long);
   const body = results.end();
   assert.equal(body.length, 1000 * (9 + 4 + 2001) + 9);
   const before = Buffer.from(body);
   results.begin();
-  results.add(long);
+  add(results, long);
   results.end();
   assert.ok(body.equals(before));
 });
@@ -80,6 +82,10 @@ test('the buffer grows for a long multi, and is replaced before the next one', (
 function encode(all: readonly OpResult[]): string {
   const results = new MultiResults();
   results.begin();
-  for (const result of all) results.add(result);
+  for (const result of all) add(results, result);
   return results.end().toString('hex');
+}
+
+function add(results: MultiResults, { path, ...result }: OpResult): void {
+  results.add(EncodedOp.of(result.type, path ?? '', null), { ...result, multi: null });
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hashPath } from '../../../../storage/tree/path-hash.ts';
+import { viewOf } from '../../../../lib/view-of.ts';
+import { hashPath, hashPathIn } from '../../../../storage/tree/path-hash.ts';
 import { PathIndex } from '../../../../storage/tree/path-index.ts';
 import { ZnodeField, ZnodeTable } from '../../../../storage/tree/znode-table.ts';
 import { Random } from '../../../support/random.ts';
@@ -146,6 +147,13 @@ describe('PathIndex', () => {
 });
 
 describe('hashPath', () => {
+  it('returns the same as hashPathIn', () => {
+    const path = Buffer.from('/é/a/path/of/some/length');
+    for (let end = 1; end <= path.length; end++) {
+      assert.equal(hashPathIn(viewOf(path), 1, end, 7), hashPath(path, 1, end, 7));
+    }
+  });
+
   it('depends on every byte, the length and the seed', () => {
     const path = Buffer.from('/a/longer/path');
     const all = new Set([hashPath(path, 0, path.length, 0), hashPath(path, 0, path.length, 1)]);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
 import {
-  childPath,
+  isPlainPath,
   isSpecialPath,
-  nodeName,
   parentPath,
   validatePath,
 } from '../../../../storage/tree/path.ts';
@@ -62,16 +62,10 @@ describe('validatePath', () => {
   }
 });
 
-describe('parts of a path', () => {
-  it('are the parent, / for a node at the top, and the name', () => {
+describe('parentPath', () => {
+  it('returns / for a node at the top', () => {
     assert.equal(parentPath('/a'), '/');
     assert.equal(parentPath('/a/b/c'), '/a/b');
-    assert.equal(nodeName('/a/b/c'), 'c');
-  });
-
-  it('make the path of a child', () => {
-    assert.equal(childPath('/', 'a'), '/a');
-    assert.equal(childPath('/a', 'b'), '/a/b');
   });
 });
 
@@ -82,6 +76,18 @@ describe('isSpecialPath', () => {
     }
     for (const path of ['/a', '/zookeeper/quota/a', '/zookeeperx']) {
       assert.ok(!isSpecialPath(path), path);
+    }
+  });
+});
+
+describe('isPlainPath', () => {
+  it('accepts usual paths, and none that is invalid', () => {
+    assert(['/a', '/app/node-01.json', '/a b/~'].every((path) => isPlainPath(encodePath(path))));
+    const characters = ['', '/', '.', 'a', '-', ' ', '\0', '\x1f', '\x7f', '\x80', 'é', '\ue000'];
+    let paths = [''];
+    for (let i = 0; i < 4; i++) paths = paths.flatMap((path) => characters.map((c) => path + c));
+    for (const path of paths.filter((each) => isPlainPath(encodePath(each)))) {
+      assert.equal(validatePath(path), null, JSON.stringify(path));
     }
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
 import { checkQuota, limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
-import { create, create2, multi, newTree, remove, setData, txn } from '../tree-txns.ts';
+import { create, create2, logged, multi, newTree, remove, setData } from '../tree-txns.ts';
 
 class Quotas {
   readonly tree: DataTree = newTree();
@@ -10,7 +10,7 @@ class Quotas {
 
   apply(...ops: Parameters<typeof multi>): void {
     this.#zxid++;
-    const result = this.tree.apply(txn(this.#zxid, multi(...ops)));
+    const result = this.tree.apply(logged(this.#zxid, multi(...ops)));
     assert.equal(result.err, 0);
   }
 
@@ -120,7 +120,9 @@ describe('usage of a quota', () => {
     quotas.apply(create('/a'));
     quotas.set('/a', 'count=10,bytes=10');
     quotas.apply(remove(statsPath('/a')));
-    const result = quotas.tree.apply(txn(99, create2(statsPath('/a'), { data: Buffer.from('x') })));
+    const result = quotas.tree.apply(
+      logged(99, create2(statsPath('/a'), { data: Buffer.from('x') })),
+    );
     assert.equal(result.stat?.readInt32BE(52), 1);
     assert.equal(quotas.usage('/a'), 'count=1,bytes=0');
   });

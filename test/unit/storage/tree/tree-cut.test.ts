@@ -7,6 +7,7 @@ import { dataOf, pathOf, statOf } from '../../../../storage/tree/node-record.ts'
 import { limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
 import type { CutKind, CutSink, TreeCut } from '../../../../storage/tree/tree-cut.ts';
 import type { Txn } from '../../../../storage/txn-codec.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { randomTxn, SESSIONS } from '../random-txns.ts';
 import * as make from '../tree-txns.ts';
@@ -137,7 +138,7 @@ class History {
   }
 
   #apply(txn: Txn): void {
-    this.#tree.apply(txn);
+    this.#tree.apply(encoded(txn));
   }
 
   #begin(kind: CutKind): void {
@@ -215,17 +216,17 @@ describe('A cut', () => {
     const tree = make.newTree();
     const paths = Array.from({ length: 100 }, (_, i) => `/n${i}`);
     paths.forEach((path, i) => {
-      tree.apply(make.txn(i + 1, make.create(path)));
+      tree.apply(encoded(make.txn(i + 1, make.create(path))));
     });
     assert.deepEqual(emittedBy(tree).nodes.length, 104);
     assert.deepEqual(emittedBy(tree), { nodes: [], removed: [] });
     const gone = tree.nodeId(tree.find('/n7'));
-    tree.apply(make.txn(200, make.setData('/n3', Buffer.from('x'))));
-    tree.apply(make.txn(201, make.setAcl('/n5', make.READ_ONLY)));
-    tree.apply(make.txn(202, make.remove('/n7')));
-    tree.apply(make.txn(203, make.create('/new')));
-    tree.apply(make.txn(204, make.create('/short-lived')));
-    tree.apply(make.txn(205, make.remove('/short-lived')));
+    tree.apply(encoded(make.txn(200, make.setData('/n3', Buffer.from('x')))));
+    tree.apply(encoded(make.txn(201, make.setAcl('/n5', make.READ_ONLY))));
+    tree.apply(encoded(make.txn(202, make.remove('/n7'))));
+    tree.apply(encoded(make.txn(203, make.create('/new'))));
+    tree.apply(encoded(make.txn(204, make.create('/short-lived'))));
+    tree.apply(encoded(make.txn(205, make.remove('/short-lived'))));
     assert.deepEqual(emittedBy(tree), { nodes: ['/', '/n3', '/n5', '/new'], removed: [gone] });
     assert.equal(tree.changedCount, 0);
   });
@@ -237,17 +238,17 @@ describe('A cut', () => {
     const ops = ['/q', '/zookeeper/quota/q'].map((path) => make.create(path));
     ops.push(make.create(limits, { data }), make.create(statsPath('/q'), { data }));
     ops.forEach((op, i) => {
-      tree.apply(make.txn(i + 1, op));
+      tree.apply(encoded(make.txn(i + 1, op)));
     });
     emittedBy(tree);
-    tree.apply(make.txn(9, make.setData('/q', Buffer.alloc(7))));
+    tree.apply(encoded(make.txn(9, make.setData('/q', Buffer.alloc(7)))));
     assert.deepEqual(emittedBy(tree).nodes, ['/q', statsPath('/q')]);
   });
 
   it('takes only a few nodes per step when their data is large', () => {
     const tree = make.newTree();
     for (let i = 1; i <= 10; i++) {
-      tree.apply(make.txn(i, make.create(`/n${i}`, { data: Buffer.alloc(100_000) })));
+      tree.apply(encoded(make.txn(i, make.create(`/n${i}`, { data: Buffer.alloc(100_000) }))));
     }
     for (const kind of ['all', 'changed'] as const) {
       const sink = new Collector();
@@ -263,12 +264,12 @@ describe('A cut', () => {
   it('keeps the raw owner of ephemerals, containers and TTL nodes', () => {
     const tree = make.newTree();
     const session = SESSIONS[0]!;
-    tree.apply(make.txn(1, make.create('/e', { ephemeral: true }), session));
-    tree.apply(make.txn(2, make.createContainer('/c')));
-    tree.apply(make.txn(3, make.createTtl('/t', 5000)));
+    tree.apply(encoded(make.txn(1, make.create('/e', { ephemeral: true }), session)));
+    tree.apply(encoded(make.txn(2, make.createContainer('/c'))));
+    tree.apply(encoded(make.txn(3, make.createTtl('/t', 5000))));
     const sink = new Collector();
     const cut = tree.beginCut('all', sink);
-    tree.apply(make.txn(4, make.closeSession(null), session));
+    tree.apply(encoded(make.txn(4, make.closeSession(null), session)));
     while (!cut.step(1));
     cut.keep();
     const owners = [...sink.nodes.values()]

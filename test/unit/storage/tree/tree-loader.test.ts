@@ -11,11 +11,11 @@ import {
   create,
   createContainer,
   createTtl,
+  logged,
   newTree,
   READ_ONLY,
   remove,
   setData,
-  txn,
 } from '../tree-txns.ts';
 
 const SESSION = { hi: 0x0100_0000, lo: 1 };
@@ -86,7 +86,7 @@ function variedTree(): DataTree {
     remove('/gone'),
     setData('/a', Buffer.from('second'), 1),
   ]) {
-    tree.apply(txn(++zxid, op, SESSION));
+    tree.apply(logged(++zxid, op, SESSION));
   }
   return tree;
 }
@@ -101,11 +101,11 @@ describe('a tree that is loaded node by node', () => {
     const trees = [variedTree()];
     trees.push(copyOf(trees[0]!));
     for (const tree of trees) {
-      tree.apply(txn(100, setData('/q/below', Buffer.alloc(100), 1), SESSION));
-      tree.apply(txn(101, remove('/a/null'), SESSION));
-      tree.apply(txn(102, create('/a/null', { ephemeral: true }), SESSION));
-      tree.apply(txn(103, remove('/c'), SESSION));
-      tree.apply(txn(104, remove('/t'), SESSION));
+      tree.apply(logged(100, setData('/q/below', Buffer.alloc(100), 1), SESSION));
+      tree.apply(logged(101, remove('/a/null'), SESSION));
+      tree.apply(logged(102, create('/a/null', { ephemeral: true }), SESSION));
+      tree.apply(logged(103, remove('/c'), SESSION));
+      tree.apply(logged(104, remove('/t'), SESSION));
       tree.killSession(SESSION, int64FromNumber(105));
     }
     assert.deepEqual(describeTree(trees[1]!), describeTree(trees[0]!));
@@ -115,14 +115,14 @@ describe('a tree that is loaded node by node', () => {
     for (const change of [false, true]) {
       const tree = copyOf(variedTree());
       assert.equal(tree.changedCount, tree.nodeCount - 1);
-      tree.apply(txn(100, remove('/a/null'), SESSION));
+      tree.apply(logged(100, remove('/a/null'), SESSION));
       const nodeIds: number[] = [];
       const sink = {
         node: ({ nodeId }: { readonly nodeId: number }) => nodeIds.push(nodeId),
         removed: () => assert.fail('no store has any of the nodes'),
       };
       const cut = tree.beginCut('changed', sink);
-      if (change) tree.apply(txn(101, setData('/c', Buffer.alloc(7), 1), SESSION));
+      if (change) tree.apply(logged(101, setData('/c', Buffer.alloc(7), 1), SESSION));
       while (!cut.step(1));
       assert.equal(new Set(nodeIds).size, nodeIds.length);
       assert.equal(nodeIds.length, cut.nodeCount);

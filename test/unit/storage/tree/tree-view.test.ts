@@ -6,6 +6,7 @@ import { OpCode } from '../../../../protocol/op-code.ts';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
 import type { MemoryPart } from '../../../../storage/tree/tree-memory.ts';
 import { TreeView } from '../../../../storage/tree/tree-view.ts';
+import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';
 import { randomTxn } from '../random-txns.ts';
@@ -54,7 +55,7 @@ describe('TreeView', () => {
           [...paths].filter((path) => tree.find(path) >= 0),
         );
         if ('path' in (txn.body ?? {})) paths.add((txn.body as { path: string }).path);
-        tree.apply(txn);
+        tree.apply(encoded(txn));
         assert.equal(isChanged, isOpen, `${where}: one notice for each time`);
         if (isOpen) assert.ok(!view.isValid, where);
         assert.equal(view.begin(), false, where);
@@ -93,7 +94,7 @@ describe('TreeView', () => {
           if (isChanged) return make.setData(path, data, zxid);
           return exists ? make.remove(path) : make.create(path, { data });
         });
-        tree.apply(make.txn(zxid, { type: OpCode.multi, body: { ops } }));
+        tree.apply(encoded(make.txn(zxid, { type: OpCode.multi, body: { ops } })));
       }
       sharing.open({ hi: 0, lo: zxid });
       // Lets the messages about new memory leave.

@@ -111,6 +111,14 @@ describe('JuteReader', () => {
     });
   }
 
+  it('skips buffers, which its view shows', () => {
+    const r = reader('ffffffff 00000002 abcd 00000002 ab');
+    assert.deepEqual([r.skipBuffer(), r.skipBuffer()], [-1, 2]);
+    assert.equal(r.view.getUint16(r.offset - 2), 0xabcd);
+    assert.throws(() => r.skipBuffer(), { code: 'UNEXPECTED_END' });
+    assert.equal(r.reset(Buffer.of(7)).view.getUint8(0), 7);
+  });
+
   it('reads within the bounds of reset and no further', () => {
     const r = new JuteReader().reset(Buffer.from('ff00000001ff', 'hex'), 1, 5);
     assert.equal(r.remaining, 4);

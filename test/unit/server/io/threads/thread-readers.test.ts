@@ -5,6 +5,7 @@ import type { TreeMessage } from '../../../../../server/io/threads/socket-thread
 import { ThreadReaders } from '../../../../../server/io/threads/thread-readers.ts';
 import { Database } from '../../../../../storage/database.ts';
 import { TreeView } from '../../../../../storage/tree/tree-view.ts';
+import { encoded } from '../../../../support/encode-txn.ts';
 import * as make from '../../../storage/tree-txns.ts';
 
 const OPTIONS = { digestEnabled: true, extendedTypesEnabled: true, emulate353TtlNodes: false };
@@ -19,7 +20,7 @@ function share() {
   let zxid = 0;
   const apply = (): void => {
     zxid += 1;
-    database.apply(make.txn(zxid, make.create(`/node-${zxid}`)));
+    database.apply(encoded(make.txn(zxid, make.create(`/node-${zxid}`))));
   };
   const flushed: number[] = [];
   readers.start(database, () => flushed.push(zxid));

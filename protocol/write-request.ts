@@ -1,0 +1,74 @@
+import type { Int64, JuteReader } from 'jute-ts';
+import type { ACL } from './generated/data.ts';
+import { INT64_ZERO } from './int64.ts';
+import { OpCode } from './op-code.ts';
+import type { PathBytes } from './path-bytes.ts';
+import type { RecentAcl } from './recent-acl.ts';
+
+/**
+ * A request that writes or checks one node, or such an operation of a multi. Path and data stay
+ * where they are:
+ *
+ *   create, create2, createContainer = path:ustring data:buffer acl:vector<ACL> flags:int
+ *   createTTL                        = the same, ttl:long
+ *   setData                          = path:ustring data:buffer version:int
+ *   setACL                           = path:ustring acl:vector<ACL> version:int
+ *   delete, check                    = path:ustring version:int
+ *   deleteContainer                  = path:ustring
+ */
+export type WriteRequest = PathBytes & {
+  readonly type: number;
+  /** Whether the path is not null. A null path has no bytes. */
+  readonly hasPath: boolean;
+  /** Length of the data; −1 if it is null or the operation has none. */
+  readonly dataBytes: number;
+  readonly acl: readonly ACL[] | null;
+  /** The create mode; 0 for other operations. */
+  readonly flags: number;
+  /** The expected version; −1 matches every one. */
+  readonly version: number;
+  readonly ttl: Int64;
+};
+
+/** Returns whether an operation creates a node. */
+export function isCreate(type: number): boolean {
+  return (
+    type === OpCode.create ||
+    type === OpCode.create2 ||
+    type === OpCode.createContainer ||
+    type === OpCode.createTTL
+  );
+}
+
+/**
+ * Reads a request of one of the types of WriteRequest.
+ *
+ * @throws JuteError
+ */
+export function readWriteRequest(reader: JuteReader, type: number, acls: RecentAcl): WriteRequest {
+  const creates = isCreate(type);
+  reader.field = 'path';
+  const pathAt = reader.offset + 4;
+  const pathBytes = reader.skipBuffer();
+  reader.field = 'data';
+  const dataBytes = creates || type === OpCode.setData ? reader.skipBuffer() : -1;
+  reader.field = 'acl';
+  const acl = creates || type === OpCode.setACL ? acls.read(reader) : null;
+  reader.field = creates ? 'flags' : 'version';
+  const number = type === OpCode.deleteContainer ? -1 : reader.readInt();
+  reader.field = 'ttl';
+  const ttl = type === OpCode.createTTL ? reader.readLong() : INT64_ZERO;
+  return {
+    type,
+    bytes: reader.buffer,
+    view: reader.view,
+    pathAt,
+    pathBytes: Math.max(pathBytes, 0),
+    hasPath: pathBytes >= 0,
+    dataBytes,
+    acl,
+    flags: creates ? number : 0,
+    version: creates ? -1 : number,
+    ttl,
+  };
+}

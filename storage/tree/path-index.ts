@@ -1,3 +1,4 @@
+import { ScratchMemory } from './scratch-memory.ts';
 import { MemoryKind, TreeMemory } from './tree-memory.ts';
 import { ZnodeField, type ZnodeTable } from './znode-table.ts';
 
@@ -114,15 +115,16 @@ export class PathIndex {
   ): number {
     const table = this.#table;
     const starts = new Int32Array(this.#segments.length + 1);
-    const unsorted = new Int32Array(to - from);
+    const scratch = new ScratchMemory(3, to - from);
+    const unsorted = scratch.array(0);
     for (let slot = from; slot < to; slot++) {
       const hash = table.get(slot, ZnodeField.HASH);
       unsorted[slot - from] = hash;
       starts[(this.#bucketOf(hash) >>> SEGMENT_SHIFT) + 1]!++;
     }
     for (let i = 1; i < starts.length; i++) starts[i]! += starts[i - 1]!;
-    const slots = new Int32Array(to - from);
-    const hashes = new Int32Array(to - from);
+    const slots = scratch.array(1);
+    const hashes = scratch.array(2);
     for (let i = 0; i < unsorted.length; i++) {
       const hash = unsorted[i]!;
       const place = starts[this.#bucketOf(hash) >>> SEGMENT_SHIFT]!++;
@@ -139,6 +141,7 @@ export class PathIndex {
       doubled = Math.max(doubled, this.#fillSegment(segment, some, isSame));
       start = end;
     }
+    scratch.free();
     this.#count += to - from;
     while (this.#count > this.#buckets) this.#split();
     return doubled;

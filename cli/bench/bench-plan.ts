@@ -121,7 +121,7 @@ function inRange(name: string, value: number | null, { least, most }: Range): nu
 export function windowOf(benchCase: BenchCase, plan: BenchPlan, nowMs: number): TimeWindow {
   // Its number of znodes ends this case.
   if (isBulk(benchCase)) return { startMs: nowMs, endMs: nowMs + maxCaseMs(benchCase, plan) };
-  const startMs = nowMs + warmUpMs(plan);
+  const startMs = nowMs + warmUpMs(benchCase, plan);
   return { startMs, endMs: startMs + plan.caseMs };
 }
 
@@ -129,12 +129,20 @@ function isBulk(benchCase: BenchCase): boolean {
   return benchCase.name === 'bulk';
 }
 
-function warmUpMs({ caseMs }: BenchPlan): number {
+function isCreating({ name }: BenchCase): boolean {
+  return name.startsWith('create');
+}
+
+function warmUpMs(benchCase: BenchCase, { caseMs }: BenchPlan): number {
+  // These cases end after a number of znodes or sessions, which a fast server would use up.
+  if (isCreating(benchCase) || benchCase.name === 'sessions') return 0;
   return Math.min(MAX_WARM_UP_MS, caseMs / 4);
 }
 
 function maxCaseMs(benchCase: BenchCase, plan: BenchPlan): number {
-  return isBulk(benchCase) ? plan.znodeCount / MIN_ZNODES_PER_MS : warmUpMs(plan) + plan.caseMs;
+  return isBulk(benchCase)
+    ? plan.znodeCount / MIN_ZNODES_PER_MS
+    : warmUpMs(benchCase, plan) + plan.caseMs;
 }
 
 /** Returns the time after which a run ends, whatever the servers do. */
@@ -148,7 +156,7 @@ export function maxRunMs(plan: BenchPlan): number {
 export function maxZnodeCount({ cases, znodeCount }: BenchPlan): number {
   const created = cases.map((benchCase) => {
     if (isBulk(benchCase)) return znodeCount;
-    if (benchCase.name.startsWith('create')) return MAX_CREATED;
+    if (isCreating(benchCase)) return MAX_CREATED;
     return benchCase.name === 'children' ? NAME_COUNT : 0;
   });
   return KEY_COUNT + Math.max(0, ...created);

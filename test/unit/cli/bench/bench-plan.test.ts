@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { benchPlan, maxZnodeCount, planText } from '../../../../cli/bench/bench-plan.ts';
+import { benchPlan, maxZnodeCount, planText, windowOf } from '../../../../cli/bench/bench-plan.ts';
 import { CASES } from '../../../../cli/bench/cases.ts';
 import { parseArguments } from '../../../../cli/io/arguments.ts';
 
@@ -50,4 +50,16 @@ test('planText states the limits of time and znodes', async () => {
   const plan = await planOf('a --against b/c --case bulk --znodes 1000000 --rounds 1');
   assert.equal(maxZnodeCount(plan), 1_001_000);
   assert.match(planText(plan), /^a:2181 and b:2181\/c: .*at most 34 min and 1,001,000 znodes/);
+});
+
+test('a case that ends after a number of operations is measured from its beginning', async () => {
+  const plan = await planOf('a --case set-1x1,create-16x32,sessions');
+  assert.deepEqual(
+    plan.cases.map((benchCase) => windowOf(benchCase, plan, 0)),
+    [
+      { startMs: 500, endMs: 2500 },
+      { startMs: 0, endMs: 2000 },
+      { startMs: 0, endMs: 2000 },
+    ],
+  );
 });

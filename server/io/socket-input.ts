@@ -47,7 +47,7 @@ export class SocketInput {
       this.#waiting.push(chunk);
       return false;
     }
-    if (chunk === null || !this.#isFlowing) return this.#toStream(chunk);
+    if (chunk === null || !this.#isFlowing()) return this.#toStream(chunk);
     const { inputs } = this.#turns;
     if (inputs.admit()) {
       this.#onData(chunk);
@@ -58,7 +58,7 @@ export class SocketInput {
     return true;
   }
 
-  get #isFlowing(): boolean {
+  #isFlowing(): boolean {
     return !this.#socket.isPaused() && this.#socket.readableLength === 0;
   }
 
@@ -70,7 +70,7 @@ export class SocketInput {
     for (const [i, chunk] of waiting.entries()) {
       // Node.js has stopped reading at the second chunk. The stream starts it again.
       const skipsStream = i === 0 || socket.destroyed;
-      if (skipsStream && chunk !== null && this.#isFlowing) this.#onData(chunk);
+      if (skipsStream && chunk !== null && this.#isFlowing()) this.#onData(chunk);
       else this.#toStream(chunk);
     }
   };

@@ -42,10 +42,10 @@ export class LongMultis implements WritePath {
 
   /** Whether a write must wait: for a multi that is prepared or applied, or for earlier writes. */
   get isBusy(): boolean {
-    return this.#isBlocked || (this.#waiting.count > 0 && !this.#isContinuing);
+    return this.#isBlocked() || (this.#waiting.count > 0 && !this.#isContinuing);
   }
 
-  get #isBlocked(): boolean {
+  #isBlocked(): boolean {
     return this.#steps !== null || this.#parts.database.isAhead;
   }
 
@@ -106,7 +106,7 @@ export class LongMultis implements WritePath {
   };
 
   readonly #continue = (): void => {
-    while (!this.#isBlocked && !this.#parts.isStopped()) {
+    while (!this.#isBlocked() && !this.#parts.isStopped()) {
       const run = this.#waiting.shift();
       if (run === undefined) return;
       this.#isContinuing = true;

@@ -23,16 +23,16 @@ export class PendingCreates {
 
   /** Oldest create; undefined if there is none. */
   get first(): EncodedOp | undefined {
-    return this.#ops[this.#first & this.#mask];
+    return this.#ops[this.#first & this.#mask()];
   }
 
-  get #mask(): number {
+  #mask(): number {
     return this.#ops.length - 1;
   }
 
   /** Returns the newest create of a path, which has this hash; undefined if there is none. */
   find(path: PathBytes, hash: number): EncodedOp | undefined {
-    const mask = this.#mask;
+    const mask = this.#mask();
     for (let n = this.#buckets[hash & mask]!; n >= this.#first; n = this.#earlier[n & mask]!) {
       const op = this.#ops[n & mask]!;
       if (op.hash === hash && isSamePath(op, path)) return op;
@@ -43,7 +43,7 @@ export class PendingCreates {
   /** Adds a create that has its `hash`. */
   push(op: EncodedOp): void {
     if (this.#end - this.#first === this.#ops.length) this.#resize(2 * this.#ops.length);
-    const mask = this.#mask;
+    const mask = this.#mask();
     const n = this.#end++;
     this.#ops[n & mask] = op;
     this.#earlier[n & mask] = this.#buckets[op.hash & mask]!;
@@ -52,13 +52,13 @@ export class PendingCreates {
 
   /** Removes the oldest create. There must be one. */
   shift(): void {
-    this.#ops[this.#first++ & this.#mask] = undefined;
+    this.#ops[this.#first++ & this.#mask()] = undefined;
     if (this.#first === this.#end && this.#ops.length > 16 * MIN_PLACES) this.#resize(MIN_PLACES);
   }
 
   /** Removes and returns the newest create. There must be one. */
   pop(): EncodedOp {
-    const mask = this.#mask;
+    const mask = this.#mask();
     const place = --this.#end & mask;
     const op = this.#ops[place]!;
     this.#ops[place] = undefined;

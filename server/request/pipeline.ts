@@ -232,7 +232,7 @@ export class RequestPipeline {
       const operation = operationOf(request);
       if (request.verdict !== null) {
         this.#parts.observer.onRefused(request, request.verdict);
-        connection.reply(request.xid, this.#lastZxid, request.verdict);
+        connection.reply(request.xid, this.#lastZxid(), request.verdict);
       } else if (operation.kind === 'read') {
         const { buffer, start, end, origin, xid } = request;
         this.#answerRead(connection, operation, xid, buffer, start, end, origin.ids);
@@ -272,7 +272,7 @@ export class RequestPipeline {
     read.watcher = connection;
     read.ids = ids;
     read.session = session;
-    const zxid = this.#lastZxid;
+    const zxid = this.#lastZxid();
     if (operation.body !== 'none') read.writer = connection.beginReply(xid, zxid);
     let err: ErrorCode;
     try {
@@ -305,7 +305,7 @@ export class RequestPipeline {
       connection.refuse('the session has moved to another server');
       return;
     }
-    const writer = connection.beginReply(request.xid, this.#lastZxid);
+    const writer = connection.beginReply(request.xid, this.#lastZxid());
     // The reply to a failed multi has no error in its header; the results contain the errors.
     const err = txn.type === OpCode.multi ? ErrorCode.OK : result.err;
     if (err === ErrorCode.OK) operation.answer(writer, result, txn);
@@ -313,7 +313,7 @@ export class RequestPipeline {
     this.#answeredQueued(connection, request, operation, txn, nowMs);
   }
 
-  get #lastZxid(): Int64 {
+  #lastZxid(): Int64 {
     return this.#parts.database.lastProcessedZxid;
   }
 
@@ -354,7 +354,7 @@ export class RequestPipeline {
     const latencyMs = Math.max(0, nowMs - receivedMs);
     if (isRead) stats.addReadLatency(latencyMs);
     else stats.addUpdateLatency(latencyMs);
-    connection.stats.onResponse(shortName, xid, this.#lastZxid, nowMs, latencyMs);
+    connection.stats.onResponse(shortName, xid, this.#lastZxid(), nowMs, latencyMs);
     if (xid > 0) connection.outstandingCount -= 1;
     return latencyMs;
   }

@@ -17,6 +17,9 @@ import {
 } from './prepare-context.ts';
 import { prepareSetData } from './set-data.ts';
 
+/** Number of nodes whose digests are computed without a pause, which takes about 1 ms. */
+const DIGESTS_PER_STEP = 5000;
+
 /**
  * Prepares multi, which executes all of its operations or none. Each operation is prepared against
  * the changes of those before it.
@@ -48,6 +51,7 @@ export function* prepareMulti(
     if ((i + 1) % OPS_PER_STEP === 0) yield;
   }
   if (hasFailed) pending.rollBack();
+  while (!pending.complete(DIGESTS_PER_STEP)) yield;
   return op;
 }
 

@@ -55,6 +55,8 @@ export class PendingChanges {
   /** Nodes that the current transaction creates. */
   readonly #created: NodeState[] = [];
   #createdCount = 0;
+  /** Number of changed and created nodes that have their new digests. */
+  #completedCount = 0;
 
   constructor(tree: DataTree, digestEnabled: boolean) {
     this.#tree = tree;
@@ -123,6 +125,7 @@ export class PendingChanges {
   begin(): void {
     this.#changedCount = 0;
     this.#createdCount = 0;
+    this.#completedCount = 0;
     this.#digestBefore.set(this.#digest);
     if (this.#created.length > MAX_COPIES) this.#created.length = MAX_COPIES;
     if (this.#copies.length > MAX_COPIES) {
@@ -166,11 +169,20 @@ export class PendingChanges {
     node.exists = false;
   }
 
-  /** Ends the transaction: computes the digests of the changed nodes and of the tree. */
-  complete(): void {
-    if (!this.#digestEnabled) return;
-    for (let i = 0; i < this.#changedCount; i++) this.#addDigest(this.#changed[i]!);
-    for (let i = 0; i < this.#createdCount; i++) this.#addDigest(this.#created[i]!);
+  /**
+   * Ends the transaction: computes the digests of the changed nodes and of the tree. Returns false
+   * if more than `maxCount` nodes were left, so that it must be called again.
+   */
+  complete(maxCount: number = 0x3fff_ffff): boolean {
+    if (!this.#digestEnabled) return true;
+    const changedCount = this.#changedCount;
+    const count = changedCount + this.#createdCount;
+    const end = Math.min(count, this.#completedCount + maxCount);
+    for (let i = this.#completedCount; i < end; i++) {
+      this.#addDigest(i < changedCount ? this.#changed[i]! : this.#created[i - changedCount]!);
+    }
+    this.#completedCount = end;
+    return end === count;
   }
 
   #addDigest(node: NodeState): void {

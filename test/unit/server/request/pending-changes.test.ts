@@ -12,7 +12,7 @@ import { bytesOfTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { halvesOf } from '../../../support/stat-halves.ts';
 import { usedHeapBytes } from '../../../support/used-heap.ts';
-import { type Operation, onPath } from '../../../vectors/requests.ts';
+import { create, multi, type Operation, onPath } from '../../../vectors/requests.ts';
 import { logged, newTree, create as txnCreate } from '../../storage/tree-txns.ts';
 import { type Asker, CLIENT, PrepareFixture } from './prepare-fixture.ts';
 import { PATHS, randomWrite } from './random-writes.ts';
@@ -116,6 +116,20 @@ test('rollBack restores the state before the transaction', () => {
     assert.equal(pending.find(encodePath(''))?.version, 0);
     assert.deepEqual(pending.digest, digest);
   }
+});
+
+test('the digest is that of the tree when a multi has more nodes than one step completes', () => {
+  const fixture = new PrepareFixture();
+  const creates = Array.from({ length: 12_000 }, (_, i) => create(`/${i}`));
+  fixture.prepare(multi(OpCode.multi, creates));
+  const received = newTree();
+  received.apply(new TxnScanner().scan(fixture.lastBytes));
+  fixture.apply();
+  assert.equal(received.childCount(received.find('/')), 12_001);
+  assert.deepEqual(
+    [fixture.pending.digest, fixture.tree.digest],
+    [received.digest, received.digest],
+  );
 });
 
 test('PendingChanges releases applied states when a node always has pending changes', () => {

@@ -26,10 +26,14 @@ export type Creation = {
   readonly parentCVersion: number;
 };
 
+type Content = Pick<WriteRequest, keyof PathBytes | 'type' | 'dataBytes'>;
+
 /** Size of the memory in which many short transactions follow each other. */
 const SLAB_BYTES = 32 << 10;
 /** Bytes by which a transaction is usually longer than its request, at most. */
 const EXTRA_BYTES = 64;
+/** Length of data from which an operation refers to its request. */
+const LONG_DATA_BYTES = 4096;
 const HEADER_BYTES = 32;
 /** type:int and length:int before an operation of a multi. */
 const OP_HEADER_BYTES = 8;
@@ -40,7 +44,7 @@ const MINUS = 0x2d;
 
 /**
  * Encodes the transactions that this server prepares, in the format of `decodeTxn`. Path and data
- * are copied from the request in one piece. The bytes of a transaction never change after `end`.
+ * are copied from the request in one piece. The bytes of an operation never change after `end`.
  *
  * A transaction is `begin`, one operation, and `end`. The operation is a multi or a closeSession if
  * it begins with `beginList`. All functions throw a JuteError `OVERFLOW` if the transaction is too
@@ -58,6 +62,8 @@ export class TxnWriter {
   /** Positions of the transaction and of the current operation. */
   #start = 0;
   #opStart = 0;
+  /** Whether no operation refers to the bytes of the transaction. */
+  #isReusable = false;
   /** Operations of a list. */
   #ops: EncodedOp[] | null = null;
 
@@ -68,9 +74,11 @@ export class TxnWriter {
   /** Starts a transaction for a request of this length. */
   begin(requestBytes: number): void {
     const out = this.#out;
+    if (this.#isReusable) out.offset = this.#start;
+    this.#isReusable = false;
     const expectedBytes = Math.min(requestBytes, this.maxBytes) + EXTRA_BYTES;
     if (out.offset + expectedBytes > out.buffer.length) {
-      this.#memory = memoryOf(Buffer.allocUnsafeSlow(Math.max(expectedBytes, SLAB_BYTES)));
+      this.#memory = memoryOf(Buffer.allocUnsafeSlow(expectedBytes + SLAB_BYTES));
       out.reset(this.#memory.bytes);
     }
     this.#start = out.offset;
@@ -112,7 +120,7 @@ export class TxnWriter {
     return encodedTxn(header, op, ops ?? NO_OPS, digest);
   }
 
-  /** Bytes of the transaction that has ended last. */
+  /** Bytes of the transaction that has ended last, valid until `begin`. */
   get encoded(): Uint8Array {
     return new Uint8Array(this.#memory.view.buffer, this.#start, this.#out.offset - this.#start);
   }
@@ -170,24 +178,24 @@ export class TxnWriter {
     if (type === OpCode.create || type === OpCode.create2) out.writeBool(creation.isEphemeral);
     out.writeInt(parentCVersion);
     if (type === OpCode.createTTL) out.writeLong(request.ttl);
-    const op = new EncodedOp(type, this.#memory, at, pathBytes + suffixBytes, dataBytes);
+    const op =
+      sequence === null
+        ? this.#opOf(request, at)
+        : new EncodedOp(type, this.#memory, at, pathBytes + suffixBytes, dataBytes);
     op.acl = acl;
     op.value = parentCVersion;
     return op;
   }
 
   /** Writes setData or reconfig, with the path and the data of `content`. */
-  setData(
-    content: Pick<WriteRequest, keyof PathBytes | 'type' | 'dataBytes'>,
-    version: number,
-  ): EncodedOp {
+  setData(content: Content, version: number): EncodedOp {
     const out = this.#out;
-    const { type, pathAt, pathBytes, dataBytes } = content;
+    const { pathAt, pathBytes, dataBytes } = content;
     out.writeInt(pathBytes);
     const at = out.offset;
     this.#copy(content, pathAt, pathBytes + LENGTH_BYTES + Math.max(dataBytes, 0));
     out.writeInt(version);
-    const op = new EncodedOp(type, this.#memory, at, pathBytes, dataBytes);
+    const op = this.#opOf(content, at);
     op.value = version;
     return op;
   }
@@ -223,6 +231,18 @@ export class TxnWriter {
     this.#out.offset = this.#opStart;
     this.#out.writeInt(err);
     return EncodedOp.withValue(OpCode.error, err);
+  }
+
+  /**
+   * Returns the operation whose path and data were written at `at`. Long data is used from the
+   * request, which is kept until the reply anyway, so that it does not wait in memory twice.
+   */
+  #opOf(content: Content, at: number): EncodedOp {
+    const { type, pathAt, pathBytes, dataBytes } = content;
+    this.#isReusable = dataBytes >= LONG_DATA_BYTES && this.#ops === null;
+    return this.#isReusable
+      ? new EncodedOp(type, content, pathAt, pathBytes, dataBytes)
+      : new EncodedOp(type, this.#memory, at, pathBytes, dataBytes);
   }
 
   #writePath(type: number, path: PathBytes): EncodedOp {

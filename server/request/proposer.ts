@@ -15,7 +15,10 @@ export type ProposerParts = {
   readonly pending: PendingChanges;
   /** Has the bytes of the transaction that `preparer` has returned last. */
   readonly writer: TxnWriter;
-  /** Replicates a transaction to a quorum, and then passes it to the pipeline. */
+  /**
+   * Replicates a transaction to a quorum, and then passes it to the pipeline. The bytes are only
+   * valid until it returns.
+   */
   readonly propose: (request: Request, txn: Uint8Array) => void;
   /**
    * Accepts a sync, and completes it in the pipeline once it is certain that this server still

@@ -57,3 +57,20 @@ test('TxnWriter accepts a transaction at its limit, and can replace a longer one
     assert(bytesOfTxn(refused).equals(writer.encoded));
   }
 });
+
+test('TxnWriter uses its memory again after long data, which stays in the request', () => {
+  const writer = new TxnWriter(1 << 20);
+  const memories = new Set<ArrayBufferLike>();
+  const datas = [50_000, 10, 50_000, 50_000, 10].map((bytes, i) => Buffer.alloc(bytes, i));
+  const ops = datas.map((data, i) => {
+    const expected = txn(i, setData('/a', data));
+    writer.begin(data.length + 14);
+    const op = writer.setData(EncodedOp.of(OpCode.setData, '/a', data), 1);
+    writer.end(expected.header, op, null);
+    assert(bytesOfTxn(expected).equals(writer.encoded));
+    memories.add(writer.encoded.buffer);
+    return op;
+  });
+  assert.equal(memories.size, 1);
+  assert(ops.every((op, i) => op.data?.equals(datas[i]!)));
+});

@@ -19,3 +19,11 @@ export const OPEN_ACL_UNSAFE: readonly ACL[] = [
 export const READ_ACL_UNSAFE: readonly ACL[] = [
   { perms: Permission.READ, id: { scheme: 'world', id: 'anyone' } },
 ];
+
+/** Returns whether a list equals `OPEN_ACL_UNSAFE`. */
+export function isOpenAcl(acl: readonly ACL[]): boolean {
+  if (acl === OPEN_ACL_UNSAFE) return true;
+  const [only] = acl;
+  if (acl.length !== 1 || only?.perms !== Permission.ALL) return false;
+  return only.id.scheme === 'world' && only.id.id === 'anyone';
+}

@@ -2,7 +2,7 @@ import type { JuteReader } from 'jute-ts';
 import { viewOf } from '../lib/view-of.ts';
 import { type ACL, readACL } from './generated/data.ts';
 import { isSameBytes } from './path-bytes.ts';
-import { OPEN_ACL_UNSAFE, Permission } from './permission.ts';
+import { isOpenAcl, OPEN_ACL_UNSAFE } from './permission.ts';
 
 /** Size of an ACL entry with empty strings. */
 const MIN_ENTRY_BYTES = 12;
@@ -40,12 +40,7 @@ export class RecentAcl {
     if (reader.offset - start > MAX_BYTES) return acl;
     this.#view = viewOf(new Uint8Array(reader.buffer.subarray(start, reader.offset)));
     this.#length = reader.offset - start;
-    this.#acl = isOpen(acl) ? OPEN_ACL_UNSAFE : acl;
+    this.#acl = isOpenAcl(acl) ? OPEN_ACL_UNSAFE : acl;
     return this.#acl;
   }
-}
-
-function isOpen([first, second]: readonly ACL[]): boolean {
-  if (first?.perms !== Permission.ALL || second !== undefined) return false;
-  return first.id.scheme === 'world' && first.id.id === 'anyone';
 }

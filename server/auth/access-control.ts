@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Id } from '../../protocol/generated/data.ts';
 import { MalformedRequestError } from '../../protocol/malformed-request-error.ts';
-import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
+import { isOpenAcl, OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import type { AuthenticationProvider } from './authentication-provider.ts';
 
 export type AccessControlOptions = {
@@ -71,13 +71,9 @@ export class AccessControl {
     acl: readonly ACL[] | null,
     ids: readonly Id[],
   ): readonly ACL[] | typeof ErrorCode.INVALIDACL {
-    if (acl === OPEN_ACL_UNSAFE) return acl;
     if (acl === null || acl.length === 0) return ErrorCode.INVALIDACL;
     // Most nodes have the open list, which is compared by identity elsewhere.
-    const [first] = acl;
-    if (acl.length === 1 && first?.perms === Permission.ALL && isWorld(first.id)) {
-      return OPEN_ACL_UNSAFE;
-    }
+    if (isOpenAcl(acl)) return OPEN_ACL_UNSAFE;
     const resolved: ACL[] = [];
     for (const entry of withoutDuplicates(acl)) {
       const { scheme, id } = entry.id;

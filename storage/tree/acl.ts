@@ -1,6 +1,6 @@
 import assert from 'node:assert';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { isOpenAcl, OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 
 /** Id of `world:anyone` with every permission, which is never counted and never removed. */
 export const OPEN_ACL_ID = -1;
@@ -34,7 +34,7 @@ export class AclCache {
    * change afterwards.
    */
   acquire(acl: readonly ACL[] | null): number {
-    if (acl === null || isOpen(acl)) return OPEN_ACL_ID;
+    if (acl === null || isOpenAcl(acl)) return OPEN_ACL_ID;
     const entry = this.#entryOf(acl);
     entry.referenceCount++;
     return entry.id;
@@ -44,7 +44,7 @@ export class AclCache {
    * Returns the id of `acl`, which may be new, without counting it; see `retain` and `dropUnused`.
    */
   intern(acl: readonly ACL[]): number {
-    return isOpen(acl) ? OPEN_ACL_ID : this.#entryOf(acl).id;
+    return isOpenAcl(acl) ? OPEN_ACL_ID : this.#entryOf(acl).id;
   }
 
   #entryOf(acl: readonly ACL[]): AclEntry {
@@ -132,10 +132,6 @@ export class AclCache {
     assert(before !== undefined, `ACL ${entry.id} must be in the chain of its hash`);
     before.next = entry.next;
   }
-}
-
-function isOpen(acl: readonly ACL[]): boolean {
-  return acl === OPEN_ACL_UNSAFE || equalAcl(acl, OPEN_ACL_UNSAFE);
 }
 
 function equalAcl(a: readonly ACL[], b: readonly ACL[]): boolean {

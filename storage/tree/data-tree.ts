@@ -156,14 +156,7 @@ export class DataTree {
 
   /** Returns the bytes of the path of a node, which are valid until the next `apply`. */
   pathBytes(node: number): PathBytes {
-    const { blocks } = this.#store;
-    const pathBytes = this.#store.get(node, ZnodeField.PATH_BYTES);
-    return {
-      bytes: blocks.buffer(node),
-      view: blocks.view(node),
-      pathAt: blocks.pathAt(node),
-      pathBytes,
-    };
+    return this.#store.blocks.pathBytes(node);
   }
 
   /** Returns the path of a node; `/` for the root. */

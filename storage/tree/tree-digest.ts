@@ -6,12 +6,6 @@ import { STAT_BYTES, StatOffset } from './stat-layout.ts';
 import type { ZnodeStore } from './znode-store.ts';
 import { ZnodeField } from './znode-table.ts';
 
-/** The first bytes of an excluded path (see digest.ts), as numbers to compare with. */
-const EXCLUDED_BYTES = 11;
-const EXCLUDED_AT_0 = 0x2f7a_6f6f; // "/zoo"
-const EXCLUDED_AT_4 = 0x6b65_6570; // "keep"
-const EXCLUDED_AT_7 = 0x7065_722f; // "per/"
-
 /**
  * Maintains every node's digest and their sum as the tree changes; costs nothing when it is
  * disabled.
@@ -112,16 +106,7 @@ export class TreeDigest {
   }
 
   #counts(slot: number): boolean {
-    if (!this.isEnabled) return false;
-    const store = this.#store;
-    if (store.get(slot, ZnodeField.PATH_BYTES) < EXCLUDED_BYTES) return true;
-    const view = store.blocks.view(slot);
-    const path = store.blocks.pathAt(slot);
-    return (
-      view.getInt32(path) !== EXCLUDED_AT_0 ||
-      view.getInt32(path + 4) !== EXCLUDED_AT_4 ||
-      view.getInt32(path + 7) !== EXCLUDED_AT_7
-    );
+    return this.isEnabled && !isExcluded(this.#store.blocks.pathBytes(slot));
   }
 }
 

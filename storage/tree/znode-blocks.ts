@@ -114,6 +114,17 @@ export class ZnodeBlocks {
     return true;
   }
 
+  /** Returns where the path is. That of the root is empty. */
+  pathBytes(slot: number): PathBytes {
+    const pathBytes = this.#table.get(slot, ZnodeField.PATH_BYTES);
+    return {
+      bytes: this.buffer(slot),
+      view: this.view(slot),
+      pathAt: this.pathAt(slot),
+      pathBytes,
+    };
+  }
+
   /** Like `isPath`, and faster. */
   hasPath(slot: number, { view, pathAt, pathBytes }: PathBytes): boolean {
     if (this.#table.get(slot, ZnodeField.PATH_BYTES) !== pathBytes) return false;

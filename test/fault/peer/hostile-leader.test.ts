@@ -2,9 +2,9 @@
  * Valid and invalid packets of a leader to a follower. An invalid packet ends the connection and
  * changes nothing.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JuteWriter } from 'jute-ts';
 import { connect } from '../../../client/io/connect.ts';
 import { INT64_MINUS_ONE, INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
@@ -16,8 +16,7 @@ import {
   type LearnerRequest,
 } from '../../../protocol/quorum-bodies.ts';
 import { firstZxidOf, type Zxid, zxidToString } from '../../../protocol/zxid.ts';
-import type { Txn } from '../../../storage/txn-codec.ts';
-import { encodeTxn } from '../../support/encode-txn.ts';
+import { bytesOfTxn } from '../../support/encode-txn.ts';
 import { skipWithoutOkapi } from '../../support/okapi-server.ts';
 import { peerPorts, startMember } from './member.ts';
 import { type PeerSocket, ScriptedLeaderPort } from './peer-socket.ts';
@@ -28,12 +27,6 @@ const { COMMIT, DIFF, LEADERINFO, NEWLEADER, PROPOSAL, REVALIDATE, SNAP, TRUNC, 
 const skip = skipWithoutOkapi();
 const PROTOCOL = encodeInt(0x10000);
 
-function encoded(txn: Txn): Buffer {
-  const writer = new JuteWriter().reset(Buffer.alloc(1024));
-  encodeTxn(writer, txn, null);
-  return writer.buffer.subarray(0, writer.offset);
-}
-
 function createTxn(path: string, zxid: Zxid): Buffer {
   const body = {
     path,
@@ -43,14 +36,14 @@ function createTxn(path: string, zxid: Zxid): Buffer {
     parentCVersion: 1,
   };
   const header = { clientId: INT64_ZERO, cxid: 1, zxid, time: INT64_ZERO, type: OpCode.create };
-  return encoded({ header, type: OpCode.create, body });
+  return bytesOfTxn({ header, type: OpCode.create, body });
 }
 
 /** Returns the txn that creates the session that a client of the follower has requested. */
 function sessionTxn({ sessionId, cxid, type, body }: LearnerRequest, zxid: Zxid): Buffer {
   assert.equal(type, OpCode.createSession);
   const header = { clientId: sessionId, cxid, zxid, time: INT64_ZERO, type };
-  return encoded({ header, type, body: { timeOut: body.readInt32BE(0) } });
+  return bytesOfTxn({ header, type, body: { timeOut: body.readInt32BE(0) } });
 }
 
 test('a follower with a leader that the test simulates', { skip }, async (t) => {

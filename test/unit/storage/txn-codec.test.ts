@@ -1,15 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { JuteError, JuteReader, JuteWriter } from 'jute-ts';
+import { JuteError, JuteReader } from 'jute-ts';
 import { int64FromNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import {
-  decodeTxn,
-  type Txn,
-  type TxnOp,
-  UnsupportedTxnError,
-} from '../../../storage/txn-codec.ts';
-import { encodeTxn } from '../../support/encode-txn.ts';
+import { decodeTxn, type TxnOp, UnsupportedTxnError } from '../../../storage/txn-codec.ts';
+import { bytesOfTxn } from '../../support/encode-txn.ts';
 import {
   closeSession,
   create,
@@ -26,12 +21,6 @@ import {
 } from './tree-txns.ts';
 
 const DIGEST = { hi: 3, lo: -4 };
-
-function encode(value: Txn, digest: { hi: number; lo: number } | null = null): Buffer {
-  const writer = new JuteWriter().reset(Buffer.alloc(4096));
-  encodeTxn(writer, value, digest);
-  return writer.buffer.subarray(0, writer.offset);
-}
 
 function decode(bytes: Buffer): ReturnType<typeof decodeTxn> {
   return decodeTxn(new JuteReader().reset(bytes));
@@ -62,7 +51,7 @@ describe('a txn', () => {
     for (const digest of [DIGEST, null]) {
       it(`is decoded as it was encoded: ${name}, ${digest === null ? 'no digest' : 'with digest'}`, () => {
         const value = txn(7, op);
-        const bytes = encode(value, digest);
+        const bytes = bytesOfTxn(value, digest);
         assert.deepEqual(decode(bytes), {
           txn: value,
           digest: digest === null ? null : { version: 2, treeDigest: digest },
@@ -72,7 +61,7 @@ describe('a txn', () => {
   }
 
   it('may be a create without parentCVersion, as servers before 3.4 wrote it', () => {
-    const bytes = encode(txn(7, create('/a', { data: Buffer.from('d'), parentCVersion: 9 })));
+    const bytes = bytesOfTxn(txn(7, create('/a', { data: Buffer.from('d'), parentCVersion: 9 })));
     const { txn: old } = decode(bytes.subarray(0, bytes.length - 4));
     assert.equal(old.type, OpCode.create);
     assert.deepEqual(old.body, {
@@ -83,13 +72,13 @@ describe('a txn', () => {
 
   it('is decoded without a digest when its list of paths is twelve bytes long', () => {
     const value = txn(7, closeSession(['/abc']));
-    assert.deepEqual(decode(encode(value)), { txn: value, digest: null });
+    assert.deepEqual(decode(bytesOfTxn(value)), { txn: value, digest: null });
   });
 
   const cut: TxnOp[] = [create2('/a'), setData('/a', Buffer.from('x')), multi(create('/a'))];
   for (const op of cut) {
     it(`of type ${op.type} is rejected when it is truncated at any byte`, () => {
-      const bytes = encode(txn(7, op));
+      const bytes = bytesOfTxn(txn(7, op));
       for (let length = 0; length < bytes.length; length++) {
         assert.throws(() => decode(bytes.subarray(0, length)), JuteError, `${length} bytes`);
       }
@@ -97,7 +86,7 @@ describe('a txn', () => {
   }
 
   it('is rejected when an operation of a multi reads beyond its data', () => {
-    const bytes = encode(txn(7, multi(remove('/abcdefgh'))));
+    const bytes = bytesOfTxn(txn(7, multi(remove('/abcdefgh'))));
     // The length of the operation is shorter than the path in it.
     bytes.writeInt32BE(6, 32 + 4 + 4);
     assert.throws(() => decode(bytes), JuteError);
@@ -105,19 +94,19 @@ describe('a txn', () => {
 
   for (const type of [OpCode.check, OpCode.getData, 99]) {
     it(`of type ${type} is rejected`, () => {
-      const bytes = encode(txn(7, remove('/a')));
+      const bytes = bytesOfTxn(txn(7, remove('/a')));
       bytes.writeInt32BE(type, 28);
       assert.throws(() => decode(bytes), UnsupportedTxnError);
     });
   }
 
   it('is rejected when a multi contains setACL', () => {
-    const bytes = encode(txn(7, multi(remove('/a'))));
+    const bytes = bytesOfTxn(txn(7, multi(remove('/a'))));
     bytes.writeInt32BE(OpCode.setACL, 32 + 4);
     assert.throws(() => decode(bytes), UnsupportedTxnError);
   });
 
   it('has the zxid in its header', () => {
-    assert.deepEqual(decode(encode(txn(7, remove('/a')))).txn.header.zxid, int64FromNumber(7));
+    assert.deepEqual(decode(bytesOfTxn(txn(7, remove('/a')))).txn.header.zxid, int64FromNumber(7));
   });
 });

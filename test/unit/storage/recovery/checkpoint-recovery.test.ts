@@ -1,6 +1,5 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Int64, JuteWriter } from 'jute-ts';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';
@@ -15,7 +14,7 @@ import type { Txn } from '../../../../storage/txn-codec.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
-import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
+import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { checkpointNow, describeDatabase, TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
@@ -38,15 +37,9 @@ function history(count: number, salt = ''): { txns: Txn[]; encoded: Buffer[] } {
   );
   const entries = txns.map((txn) => {
     database.apply(encoded(txn));
-    return encode(txn, database.tree.digest);
+    return bytesOfTxn(txn, database.tree.digest);
   });
   return { txns, encoded: entries };
-}
-
-function encode(txn: Txn, digest: Int64 | null): Buffer {
-  const writer = new JuteWriter().reset(Buffer.alloc(4096));
-  encodeTxn(writer, txn, digest);
-  return Buffer.from(writer.buffer.subarray(0, writer.offset));
 }
 
 const { txns: TXNS, encoded: LOG } = history(30);
@@ -137,7 +130,7 @@ test('recovery accepts a new epoch after a checkpoint', async () => {
   const next = { ...TXNS[15]!, header: { ...TXNS[15]!.header, zxid: { hi: 1, lo: 1 } } };
   const disk = diskWith({
     'log.1': logFileOf(LOG.slice(0, 15)),
-    'log.100000001': logFileOf([encode(next, null)]),
+    'log.100000001': logFileOf([bytesOfTxn(next, null)]),
   });
   const recovery = await recoverFrom(disk, await storeAt(15));
   equal(int64ToHex(recovery.lastZxid), '100000001');
@@ -145,7 +138,7 @@ test('recovery accepts a new epoch after a checkpoint', async () => {
 
 test('recovery accepts a new epoch without earlier logs when a snapshot and a checkpoint have the state', async () => {
   const next = { ...TXNS[15]!, header: { ...TXNS[15]!.header, zxid: { hi: 2, lo: 1 } } };
-  const files = { 'log.200000001': logFileOf([encode(next, null)]) };
+  const files = { 'log.200000001': logFileOf([bytesOfTxn(next, null)]) };
   equal((await refusal(diskWith(files), await storeAt(15))).code, 'CHECKPOINT_MISMATCH');
 
   const disk = diskWith(files);
@@ -216,7 +209,7 @@ test('recovery fails when the zxid or the digest shows that the logs are of anot
   const later = { ...TXNS[15]!, header: { ...TXNS[15]!.header, zxid: { hi: 1, lo: 1 } } };
   const short = diskWith({
     'log.1': logFileOf(LOG.slice(0, 12)),
-    'log.100000001': logFileOf([encode(later, null)]),
+    'log.100000001': logFileOf([bytesOfTxn(later, null)]),
   });
   const byZxid = await refusal(short, await storeAt(15), { trustEmptySnapshot: true });
   equal(byZxid.code, 'CHECKPOINT_MISMATCH');

@@ -1,7 +1,6 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { type Int64, JuteWriter } from 'jute-ts';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';
@@ -17,7 +16,7 @@ import { DatabaseState } from '../../../sim/checkers/database-state.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
-import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
+import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';
 import { checkpointNow, describeDatabase, TREE } from '../checkpoint-fixtures.ts';
@@ -34,14 +33,6 @@ const OPTIONS: LoadOptions = {
   upTo: null,
 };
 
-function encode(txn: Txn, digest: Int64 | null): Buffer {
-  const writer = new JuteWriter({
-    grow: (current, used, needed) => Buffer.concat([current, Buffer.alloc(used + needed)]),
-  }).reset(Buffer.alloc(4096));
-  encodeTxn(writer, txn, digest);
-  return Buffer.from(writer.buffer.subarray(0, writer.offset));
-}
-
 /** A history, and all files that a disk may have of it. */
 class History {
   readonly txns: Txn[] = [];
@@ -51,7 +42,7 @@ class History {
   add(txn: Txn): void {
     this.#database.apply(encoded(txn));
     this.txns.push(txn);
-    this.encoded.push(encode(txn, this.#database.tree.digest));
+    this.encoded.push(bytesOfTxn(txn, this.#database.tree.digest));
   }
 
   addRandom(random: Random): void {

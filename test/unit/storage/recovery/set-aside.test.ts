@@ -1,28 +1,20 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Int64, JuteWriter } from 'jute-ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { Database } from '../../../../storage/database.ts';
 import { findReplacedFolders } from '../../../../storage/files/replaced-folder.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { Purger } from '../../../../storage/retention/purge.ts';
 import { MINIMUM_RULE } from '../../../../storage/retention/retention.ts';
-import type { Txn } from '../../../../storage/txn-codec.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
-import { encoded, encodeTxn } from '../../../support/encode-txn.ts';
+import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import { fuzzySnapshot } from '../fuzzy-snapshot.ts';
 import { snapshotOf, writeSnapshot } from '../snapshot-fixtures.ts';
 import * as make from '../tree-txns.ts';
 import { DIR, logFileOf, ManualClock, NotedLog } from '../txn-log-fixtures.ts';
-
-function encode(txn: Txn, digest: Int64 | null): Buffer {
-  const writer = new JuteWriter().reset(Buffer.alloc(4096));
-  encodeTxn(writer, txn, digest);
-  return Buffer.from(writer.buffer.subarray(0, writer.offset));
-}
 
 /** Txns that create `/<salt>1`, and so on, encoded with their digests. */
 class History {
@@ -34,7 +26,7 @@ class History {
       const zxid = this.encoded.length + 1;
       const txn = make.txn(zxid, make.create(`/${salt}${zxid}`));
       this.database.apply(encoded(txn));
-      this.encoded.push(encode(txn, this.database.tree.digest));
+      this.encoded.push(bytesOfTxn(txn, this.database.tree.digest));
     }
     return this;
   }

@@ -3,6 +3,10 @@ import { Fifo } from '../../lib/fifo.ts';
 
 /** Time that the ends of connections may take in one turn of the event loop, in ms. */
 const TURN_MS = 1;
+/** Number of ends in one turn. Most of their work is in events, which follow after that time. */
+const TURN_ENDS = 64;
+/** Number of waiting ends from which more resets are likely to follow in the same turn. */
+const MANY_ENDS = 32;
 
 /**
  * Processes the ends of connections, which take Node.js and the system longer than most requests.
@@ -11,6 +15,8 @@ const TURN_MS = 1;
  */
 export class SocketCloser {
   readonly #waiting = new Fifo<() => void>();
+  /** The usual `Error.stackTraceLimit` while it is 0; null otherwise. */
+  #stackTraceLimit: number | null = null;
 
   /** Closes the socket of a client that has left. */
   close(socket: Socket): void {
@@ -23,10 +29,25 @@ export class SocketCloser {
     if (this.#waiting.count === 1) setImmediate(() => this.#runSome());
   }
 
+  /**
+   * As `add`, for a connection that was reset. Node.js creates an error for each, whose stack trace
+   * takes longer than the rest. So if there are many, errors have none until the end of the turn.
+   */
+  addReset(run: () => void): void {
+    this.add(run);
+    if (this.#waiting.count < MANY_ENDS || Error.stackTraceLimit === 0) return;
+    this.#stackTraceLimit = Error.stackTraceLimit;
+    Error.stackTraceLimit = 0;
+  }
+
   #runSome(): void {
+    if (this.#stackTraceLimit !== null) Error.stackTraceLimit = this.#stackTraceLimit;
+    this.#stackTraceLimit = null;
     const endMs = performance.now() + TURN_MS;
-    do this.#waiting.shift()?.();
-    while (this.#waiting.count > 0 && performance.now() < endMs);
+    for (let left = Math.min(this.#waiting.count, TURN_ENDS); left > 0; left--) {
+      this.#waiting.shift()?.();
+      if (performance.now() >= endMs) break;
+    }
     if (this.#waiting.count > 0) setImmediate(() => this.#runSome());
   }
 }

@@ -64,6 +64,10 @@ export const CASES: readonly Case[] = [
     prepare: (port) => openMany(port, CONNECTIONS),
   },
   {
+    name: `${CONNECTIONS} connections reset at once`,
+    prepare: (port) => openMany(port, CONNECTIONS, 'reset'),
+  },
+  {
     name: `${CONNECTIONS} sessions expire after that`,
     prepare: async (port) => {
       const cut = await openMany(port, CONNECTIONS);

@@ -1,28 +1,55 @@
 /** A process that holds many connections, so that all of them are cut at once when it is killed. */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { OpCode } from '../../../protocol/op-code.ts';
 import { RawConnection } from '../at-size/raw-connection.ts';
+import { RequestEncoder } from '../at-size/tree.ts';
+
+/** How the system ends the connections. It resets those with input that was not read. */
+export type Cut = 'close' | 'reset';
 
 /** Connections that are opened at a time. */
 const BATCH = 100;
+/** Time for which a process that nobody kills stays. */
+const FROZEN_MS = 60_000;
+const STDOUT = 1;
 
 /** Opens connections with a session each, and returns a function that cuts them. */
-export async function openMany(port: number, count: number): Promise<() => Promise<void>> {
-  const child = fork(fileURLToPath(import.meta.url), [String(port), String(count)]);
+export async function openMany(
+  port: number,
+  count: number,
+  cut: Cut = 'close',
+): Promise<() => Promise<void>> {
+  const args = [String(port), String(count), cut];
+  const child = fork(fileURLToPath(import.meta.url), args, { silent: true });
+  child.stderr?.pipe(process.stderr);
   const ended = once(child, 'exit');
-  const [message] = (await Promise.race([once(child, 'message'), ended])) as [unknown];
-  if (message !== 'open') throw new Error(`cannot open ${count} connections`);
+  const [output] = (await Promise.race([once(child.stdout!, 'data'), ended])) as [unknown];
+  if (String(output) !== 'open') throw new Error(`cannot open ${count} connections`);
   return async () => {
     child.kill('SIGKILL');
     await ended;
   };
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const [port = 0, count = 0] = process.argv.slice(2).map(Number);
-  for (let opened = 0; opened < count; opened += BATCH) {
-    await Promise.all(Array.from({ length: BATCH }, () => RawConnection.open(port)));
+async function hold(port: number, count: number, cut: string): Promise<void> {
+  const connections: RawConnection[] = [];
+  while (connections.length < count) {
+    const opening = Array.from({ length: BATCH }, () => RawConnection.open(port));
+    connections.push(...(await Promise.all(opening)));
   }
-  process.send?.('open');
+  if (cut === 'reset') {
+    const ping = new RequestEncoder().frame(1, OpCode.ping);
+    for (const connection of connections) connection.send(ping, () => {});
+  }
+  writeSync(STDOUT, 'open');
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FROZEN_MS);
+  process.exit();
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const [port, count, cut = ''] = process.argv.slice(2);
+  await hold(Number(port), Number(count), cut);
 }

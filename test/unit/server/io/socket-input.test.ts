@@ -112,3 +112,23 @@ test('a socket ends its input when the closer allows it', async (t) => {
   ends.shift()?.();
   await ended;
 });
+
+test('a socket that its client has reset is closed when the closer allows it', async (t) => {
+  const resets: (() => void)[] = [];
+  const closer = { addReset: (run: () => void) => resets.push(run) } as unknown as SocketCloser;
+  const server = createServer(
+    (socket) => new SocketInput(socket, { ...createSocketTurns(), closer }, () => {}),
+  );
+  t.after(() => server.close());
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [[socket]] = await Promise.all([once(server, 'connection'), once(client, 'connect')]);
+  client.resetAndDestroy();
+  while (resets.length === 0 && !socket.destroyed) await new Promise(setImmediate);
+  assert.equal(socket.destroyed, false);
+  const failed = once(socket, 'error');
+  resets.shift()?.();
+  assert.equal((await failed)[0].code, 'ECONNRESET');
+  assert.equal(socket.destroyed, true);
+});

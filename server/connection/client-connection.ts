@@ -21,6 +21,7 @@ import { ConnectionStats } from './connection-stats.ts';
 import { PauseReason } from './pause-reason.ts';
 import { ReplyOutput } from './reply-output.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
+import type { OutputMarks } from './turn-output.ts';
 
 /** Reasons that leave a request or a handshake of the client waiting. */
 const WAITING_REASONS =
@@ -42,7 +43,7 @@ type State = 'new' | 'connecting' | 'open' | 'closed';
  * belongs to the transport.
  */
 export class ClientConnection
-  implements TransportHandler, InputOwner, Watcher, SessionConnection, Expiring
+  implements TransportHandler, InputOwner, Watcher, SessionConnection, Expiring, OutputMarks
 {
   readonly transport: Transport;
   readonly stats: ConnectionStats;
@@ -94,8 +95,9 @@ export class ClientConnection
    * this is the time at which it is read.
    */
   heardMs = 0;
-  /** Whether the connection will be flushed at the end of the turn; set by the host. */
-  isDirty = false;
+  /** As in OutputMarks. */
+  hasReplies = false;
+  hasEvents = false;
   /** Size of the connection's pending large requests in bytes; set by the host. */
   largeBytes = 0;
   /**
@@ -230,12 +232,12 @@ export class ClientConnection
 
   /** Completes the reply, which is sent at the end of the turn. */
   endReply(err: number): void {
-    this.#sent(this.#output.end(err));
+    this.#replied(this.#output.end(err));
   }
 
   /** As `endReply`, for multiRead, whose reply has a body even with an error. */
   endReplyWithBody(err: number): void {
-    this.#sent(this.#output.endWithBody(err));
+    this.#replied(this.#output.endWithBody(err));
   }
 
   /** Sends a reply without a body. */
@@ -251,6 +253,7 @@ export class ClientConnection
     this.#output.writeShared(frame);
     const bytes = frame.length - 4;
     this.#context.metrics.watchBytes.add(bytes);
+    this.#context.host.output.onEvent(this);
     this.#sent(bytes);
   }
 
@@ -328,15 +331,19 @@ export class ClientConnection
     this.#context.host.touch(this);
   }
 
+  #replied(frameBytes: number): void {
+    this.#context.host.output.onReply(this);
+    this.#sent(frameBytes);
+  }
+
   #sent(frameBytes: number): void {
-    const { stats, metrics, limits, host } = this.#context;
+    const { stats, metrics, limits } = this.#context;
     stats.packetsSent += 1;
     this.stats.packetsSent += 1;
     this.lastFrameBytes = frameBytes;
     stats.clientResponse.add(frameBytes);
     metrics.responseBytes.add(frameBytes);
     metrics.okapi.replyBytes.add(frameBytes);
-    host.flushLater(this);
     this.#longestUnsentBytes = Math.max(this.#longestUnsentBytes, frameBytes);
     // The next long reply can then use the same memory. Not while changes are applied: `flush` can
     // resume the connection, which processes requests.
@@ -439,7 +446,7 @@ export class ClientConnection
       passwd,
       readOnly: this.#sendsReadOnly ? this.#context.host.readOnly : undefined,
     });
-    this.#sent(this.#output.endPlain());
+    this.#replied(this.#output.endPlain());
   }
 
   /** Closes the connection because of an error of the client or its silence. */

@@ -33,6 +33,7 @@ import type { ConnectionHost } from './connection-host.ts';
 import { HeldClients } from './held-clients.ts';
 import { recordReads } from './record-reads.ts';
 import type { SessionEnd, SessionLog } from './session-log.ts';
+import { TurnOutput } from './turn-output.ts';
 
 export type ClientServiceParts = {
   readonly config: Config;
@@ -50,11 +51,6 @@ export type ClientServiceParts = {
   readonly onConnectionClosed: (connection: ClientConnection) => void;
 };
 
-/**
- * Time after which output is sent although the turn has not ended, in ms. A turn takes longer if
- * very many clients send something or leave at once.
- */
-const MAX_TURN_MS = 5;
 /** zxid in the reply to an unknown operation. */
 const UNKNOWN_ZXID = INT64_MINUS_ONE;
 
@@ -68,11 +64,7 @@ export class ClientService implements ConnectionHost {
   readonly #connections = new Set<ClientConnection>();
   readonly #idle: ExpiryQueue<ClientConnection>;
   readonly #idleTimer: DeadlineTimer;
-  /** Connections with output to send at the end of this turn. */
-  #dirty: ClientConnection[] = [];
-  #turnScheduled = false;
-  /** Monotonic time in ms since which output waits for the end of the turn. */
-  #dirtySinceMs = 0;
+  readonly output: TurnOutput<ClientConnection>;
   /** Moves clients to other servers. */
   readonly moves: ClientMoves;
   #service: Service | null = null;
@@ -82,6 +74,14 @@ export class ClientService implements ConnectionHost {
     this.#parts = parts;
     this.moves = new ClientMoves(parts.clock, this.#connections);
     const { clock, config } = parts;
+    this.output = new TurnOutput({
+      clock,
+      isHeld: () => this.holdsEvents,
+      send: (connection) => {
+        connection.flush();
+        this.moves.onFlushed(connection);
+      },
+    });
     this.#held = new HeldClients(clock, config.minSessionTimeoutMs, () => this.pause());
     this.#idle = new ExpiryQueue(parts.config.sessionlessCnxnTimeoutMs, parts.clock.monotonicMs());
     this.#idleTimer = silenceTimer(
@@ -124,7 +124,7 @@ export class ClientService implements ConnectionHost {
     const before = this.#service;
     this.#service = service;
     this.#held.serve(this.#connections, { before, service });
-    this.#flushConnections();
+    this.output.sendAll();
     this.#letReadersRead();
   }
 
@@ -164,7 +164,7 @@ export class ClientService implements ConnectionHost {
    */
   keep(reason: 'hand-over' | 'election'): void {
     this.#parts.readers?.stop();
-    this.#flushConnections();
+    this.output.sendAll();
     this.#held.keep(this.#connections, reason);
   }
 
@@ -211,7 +211,7 @@ export class ClientService implements ConnectionHost {
   }
 
   closed(connection: ClientConnection): void {
-    this.#flushIfLate(this.#parts.clock.monotonicMs());
+    this.output.sendIfLate(this.#parts.clock.monotonicMs());
     this.#connections.delete(connection);
     this.#idle.remove(connection);
     const service = this.#service;
@@ -263,15 +263,7 @@ export class ClientService implements ConnectionHost {
 
   touch(connection: ClientConnection, nowMs: number = this.#parts.clock.monotonicMs()): void {
     this.#idle.touch(connection, nowMs, connection.idleTimeoutMs);
-    this.#flushIfLate(nowMs);
-  }
-
-  flushLater(connection: ClientConnection): void {
-    if (!connection.isDirty) {
-      connection.isDirty = true;
-      this.#dirty.push(connection);
-      this.#flushConnectionsLater();
-    }
+    this.output.sendIfLate(nowMs);
   }
 
   admit(connection: ClientConnection): boolean {
@@ -353,36 +345,7 @@ export class ClientService implements ConnectionHost {
   #letReadersRead(): void {
     const service = this.#service;
     if (service === null) return;
-    this.#parts.readers?.start(service.database, () => this.#flushConnections());
-  }
-
-  /** Schedules the output of the turn: one write for each connection, when the turn ends. */
-  #flushConnectionsLater(): void {
-    if (this.#turnScheduled) return;
-    this.#turnScheduled = true;
-    const { clock } = this.#parts;
-    this.#dirtySinceMs = clock.monotonicMs();
-    clock.afterTurn(() => {
-      this.#turnScheduled = false;
-      this.#flushConnections();
-    });
-  }
-
-  #flushIfLate(nowMs: number): void {
-    if (this.#dirty.length === 0 || nowMs - this.#dirtySinceMs < MAX_TURN_MS) return;
-    this.#dirtySinceMs = nowMs;
-    this.#flushConnections();
-  }
-
-  #flushConnections(): void {
-    if (this.holdsEvents) return;
-    const dirty = this.#dirty;
-    this.#dirty = [];
-    for (const connection of dirty) {
-      connection.isDirty = false;
-      connection.flush();
-      this.moves.onFlushed(connection);
-    }
+    this.#parts.readers?.start(service.database, () => this.output.sendAll());
   }
 
   #closeIdle(connection: ClientConnection): void {

@@ -7,6 +7,7 @@ import type { AnsweredReads, Clock } from '../ports.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { EventEncoder } from './event-encoder.ts';
 import type { SlabPool } from './reply-output.ts';
+import type { TurnOutput } from './turn-output.ts';
 
 /** The methods of the server that a connection calls. */
 export interface ConnectionHost {
@@ -43,8 +44,8 @@ export interface ConnectionHost {
   submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void;
   /** Called when reads of an open session were answered by a socket thread. */
   readsAnswered(connection: ClientConnection, reads: AnsweredReads): void;
-  /** Called after output was written. The host calls `flush` at the end of the turn. */
-  flushLater(connection: ClientConnection): void;
+  /** Learns of the output that was written, and calls `flush` later. */
+  readonly output: Pick<TurnOutput<ClientConnection>, 'onReply' | 'onEvent'>;
   /**
    * Called when bytes were received or sent, which shows that the connection is alive.
    *

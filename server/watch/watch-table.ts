@@ -62,9 +62,7 @@ export class WatchTable<W extends object> {
     if ((before & ~left & WatchMode.PERSISTENT_RECURSIVE) !== 0) this.#recursiveCount -= 1;
     if (left === 0) {
       this.#forget(path, watcher);
-      const paths = this.#byWatcher.get(watcher);
-      paths?.delete(path);
-      if (paths?.size === 0) this.#byWatcher.delete(watcher);
+      this.#forgetPath(watcher, path);
     } else {
       this.#setModes(path, watcher, left);
     }
@@ -90,14 +88,8 @@ export class WatchTable<W extends object> {
    * if there are none.
    */
   trigger(path: string): Set<W> | undefined {
-    let watchers: Set<W> | undefined;
     const watches = this.#byPath.get(path);
-    if (watches instanceof Map) {
-      watchers = new Set(watches.keys());
-    } else if (watches !== undefined) {
-      watchers = new Set([watches.watcher]);
-    }
-    for (const watcher of watchers ?? []) this.remove(path, watcher, WatchMode.STANDARD);
+    const watchers = watches === undefined ? undefined : this.#fire(path, watches);
     return this.#recursiveCount === 0 ? watchers : this.#addRecursiveWatchers(path, watchers);
   }
 
@@ -118,6 +110,25 @@ export class WatchTable<W extends object> {
     for (const [path, watches] of this.#byPath) {
       yield [path, watches instanceof Map ? [...watches.keys()] : [watches.watcher]];
     }
+  }
+
+  /** Removes the one-shot watches of a path, and returns all of its watchers. */
+  #fire(path: string, watches: SingleWatch<W> | Map<W, number>): Set<W> {
+    const watchers = new Set<W>();
+    const fire = (modes: number, watcher: W): void => {
+      watchers.add(watcher);
+      if (modes !== WatchMode.STANDARD) {
+        this.#setModes(path, watcher, modes & ~WatchMode.STANDARD);
+        return;
+      }
+      this.#watchCount -= 1;
+      this.#forgetPath(watcher, path);
+    };
+    // Most watches are one-shot. To add the others again is faster than to delete each of them.
+    this.#byPath.delete(path);
+    if (watches instanceof Map) watches.forEach(fire);
+    else fire(watches.modes, watches.watcher);
+    return watchers;
   }
 
   #addRecursiveWatchers(path: string, watchers: Set<W> | undefined): Set<W> | undefined {
@@ -155,6 +166,12 @@ export class WatchTable<W extends object> {
         ]),
       );
     }
+  }
+
+  #forgetPath(watcher: W, path: string): void {
+    const paths = this.#byWatcher.get(watcher);
+    if (paths?.size === 1) this.#byWatcher.delete(watcher);
+    else paths?.delete(path);
   }
 
   #forget(path: string, watcher: W): void {

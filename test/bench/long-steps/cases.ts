@@ -65,7 +65,20 @@ export const CASES: readonly Case[] = [
   },
   {
     name: `${CONNECTIONS} connections reset at once`,
-    prepare: (port) => openMany(port, CONNECTIONS, 'reset'),
+    prepare: (port) => openMany(port, CONNECTIONS, 'reply'),
+  },
+  {
+    name: `event for ${CONNECTIONS} watchers`,
+    prepare: async (port) => {
+      const connection = await RawConnection.open(port);
+      const cut = await openMany(port, CONNECTIONS, 'watch');
+      return async () => {
+        await expectOk(connection.request(multiOf(OpCode.setData, ['/'])));
+        await delay(SETTLE_MS);
+        await connection.close();
+        await cut();
+      };
+    },
   },
   {
     name: `${CONNECTIONS} sessions expire after that`,

@@ -3,12 +3,16 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { writeGetDataRequest } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { RawConnection } from '../at-size/raw-connection.ts';
 import { RequestEncoder } from '../at-size/tree.ts';
 
-/** How the system ends the connections. It resets those with input that was not read. */
-export type Cut = 'close' | 'reset';
+/**
+ * What the connections have when their process freezes: a reply that was not read, so that the
+ * system resets them, a watch of the root, or nothing.
+ */
+export type Holding = 'reply' | 'watch' | 'nothing';
 
 /** Connections that are opened at a time. */
 const BATCH = 100;
@@ -20,9 +24,9 @@ const STDOUT = 1;
 export async function openMany(
   port: number,
   count: number,
-  cut: Cut = 'close',
+  holding: Holding = 'nothing',
 ): Promise<() => Promise<void>> {
-  const args = [String(port), String(count), cut];
+  const args = [String(port), String(count), holding];
   const child = fork(fileURLToPath(import.meta.url), args, { silent: true });
   child.stderr?.pipe(process.stderr);
   const ended = once(child, 'exit');
@@ -34,14 +38,20 @@ export async function openMany(
   };
 }
 
-async function hold(port: number, count: number, cut: string): Promise<void> {
+async function hold(port: number, count: number, holding: string): Promise<void> {
   const connections: RawConnection[] = [];
   while (connections.length < count) {
     const opening = Array.from({ length: BATCH }, () => RawConnection.open(port));
     connections.push(...(await Promise.all(opening)));
   }
-  if (cut === 'reset') {
-    const ping = new RequestEncoder().frame(1, OpCode.ping);
+  const encoder = new RequestEncoder();
+  if (holding === 'watch') {
+    const watch = encoder.frame(1, OpCode.getData, (writer) => {
+      writeGetDataRequest(writer, { path: '/', watch: true });
+    });
+    await Promise.all(connections.map((connection) => connection.request(watch)));
+  } else if (holding === 'reply') {
+    const ping = encoder.frame(1, OpCode.ping);
     for (const connection of connections) connection.send(ping, () => {});
   }
   writeSync(STDOUT, 'open');
@@ -50,6 +60,6 @@ async function hold(port: number, count: number, cut: string): Promise<void> {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const [port, count, cut = ''] = process.argv.slice(2);
-  await hold(Number(port), Number(count), cut);
+  const [port, count, holding = ''] = process.argv.slice(2);
+  await hold(Number(port), Number(count), holding);
 }

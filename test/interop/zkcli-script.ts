@@ -209,6 +209,8 @@ const WATCHES: readonly Step[] = [
   'printwatches off',
   'get -w /watch/quiet',
   'set /watch/quiet 1',
+  // Its result passes through the client's thread for events, which has then dropped the event.
+  'sync /watch/quiet',
   'printwatches on',
 ];
 

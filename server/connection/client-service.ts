@@ -2,6 +2,7 @@ import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import { readInt32 } from '../../lib/int32.ts';
+import { visitInTurns } from '../../lib/steps.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
@@ -88,7 +89,8 @@ export class ClientService implements ConnectionHost {
       parts.clock,
       () => this.#idle.deadlineMs,
       (heardUntilMs) => {
-        for (const connection of this.#idle.poll(heardUntilMs)) this.#closeIdle(connection);
+        const silent = this.#idle.poll(heardUntilMs);
+        visitInTurns(silent, (connection) => this.#closeIdle(connection), clock);
       },
     );
   }
@@ -350,6 +352,8 @@ export class ClientService implements ConnectionHost {
 
   #closeIdle(connection: ClientConnection): void {
     const { metrics } = this.#parts;
+    // While it waited for its turn, the client may have left or sent something.
+    if (!connection.isOpen || connection.expiresAtMs !== 0) return;
     if (connection.hasWaitingRequests && connection.unsentBytes === 0) {
       this.touch(connection);
       return;

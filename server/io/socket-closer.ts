@@ -18,7 +18,7 @@ export class SocketCloser {
   /** The usual `Error.stackTraceLimit` while it is 0; null otherwise. */
   #stackTraceLimit: number | null = null;
 
-  /** Closes the socket of a client that has left. */
+  /** Closes a socket that has nothing more to send. */
   close(socket: Socket): void {
     this.add(() => socket.destroy());
   }

@@ -83,12 +83,15 @@ export class TcpTransport implements Transport {
       this.#closer.close(socket);
       return;
     }
-    socket.end();
     // Further input is read and discarded, because Node.js closes the socket only after it has
     // received the client's FIN. A client that neither reads its bytes nor closes its side is
     // disconnected.
     socket.resume();
-    this.#lingerTimer = setTimeout(() => socket.destroy(), LINGER_MS).unref();
+    this.#closer.add(() => {
+      if (socket.destroyed) return;
+      socket.end();
+      this.#lingerTimer = setTimeout(() => this.#closer.close(socket), LINGER_MS).unref();
+    });
   }
 
   destroy(): void {

@@ -89,6 +89,16 @@ export const CASES: readonly Case[] = [
       return () => delay(1.3 * SESSION_TIMEOUT_MS);
     },
   },
+  {
+    name: `${CONNECTIONS} silent clients are disconnected`,
+    prepare: async (port) => {
+      const cut = await openMany(port, CONNECTIONS);
+      return async () => {
+        await delay(2 * SESSION_TIMEOUT_MS);
+        await cut();
+      };
+    },
+  },
   setWatches('restored', { hi: 0x7fff_ffff, lo: 0 }),
   setWatches('that were missed', { hi: 0, lo: 0 }),
   {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { test } from 'node:test';
 import * as tls from 'node:tls';
 import { SocketCloser } from '../../../../server/io/socket-closer.ts';
@@ -41,4 +41,21 @@ test('TcpTransport sends the last frame of each write in a TLS record of its own
   client.on('data', (chunk: Buffer) => records.push(chunk.toString().replace(/[^a-z]/g, '')));
   await once(client, 'close');
   assert.deepEqual(records, ['ab', 'c', 'd', 'e', 'f']);
+});
+
+test('TcpTransport sends its last bytes at once, and its end when the closer allows it', async (t) => {
+  const ends: (() => void)[] = [];
+  const closer = { add: (run: () => void) => ends.push(run) } as unknown as SocketCloser;
+  const server = createServer().listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [socket] = await once(server, 'connection');
+  const transport = new TcpTransport(socket, closer);
+  transport.write(frame('a'), () => {});
+  transport.end();
+  assert.deepEqual(await once(client, 'data'), [frame('a')]);
+  assert.equal(socket.writableEnded, false);
+  ends.shift()?.();
+  await once(client, 'end');
 });

@@ -51,7 +51,8 @@ export class ProcessFacts implements SystemFacts {
 
   openFileDescriptorCount(): number {
     try {
-      return readdirSync('/proc/self/fd').length;
+      // Since Linux 6.2, the size is this number. A list of 10,000 takes 10 ms, and has itself too.
+      return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length - 1;
     } catch {
       // Not Linux.
       return -1;

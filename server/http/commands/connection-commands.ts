@@ -9,10 +9,10 @@ import { readingCommand, resettingCommand } from './reading-command.ts';
 /** Commands about the connections of clients. */
 export const CONNECTION_COMMANDS: readonly AdminCommand[] = [
   readingCommand(['connections', 'cons'], 'cons', ({ connections }) =>
-    connectionLists(connections, (connection) => ({
-      ...connectionFields(connection),
-      ...sessionFields(connection.session ?? NO_SESSION),
-    })),
+    // To spread both takes V8 in Node.js 20 many times as long.
+    connectionLists(connections, (connection) =>
+      Object.assign(connectionFields(connection), sessionFields(connection.session ?? NO_SESSION)),
+    ),
   ),
   resettingCommand(['connection_stat_reset', 'crst'], 'crst', (host) =>
     host.resetConnectionStats(),

@@ -28,6 +28,7 @@ import type { Service } from '../role/service.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
 import { silenceTimer } from '../session/silence-timer.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
+import { WatchRemovals } from '../watch/watch-removals.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { ClientMoves } from './client-moves.ts';
 import type { ConnectionHost } from './connection-host.ts';
@@ -70,6 +71,7 @@ export class ClientService implements ConnectionHost {
   readonly moves: ClientMoves;
   #service: Service | null = null;
   readonly #held: HeldClients;
+  readonly #watchRemovals: WatchRemovals;
 
   constructor(parts: ClientServiceParts) {
     this.#parts = parts;
@@ -83,6 +85,7 @@ export class ClientService implements ConnectionHost {
         this.moves.onFlushed(connection);
       },
     });
+    this.#watchRemovals = new WatchRemovals(clock);
     this.#held = new HeldClients(clock, config.minSessionTimeoutMs, () => this.pause());
     this.#idle = new ExpiryQueue(parts.config.sessionlessCnxnTimeoutMs, parts.clock.monotonicMs());
     this.#idleTimer = silenceTimer(
@@ -222,7 +225,7 @@ export class ClientService implements ConnectionHost {
     }
     service?.pipeline.forget(connection);
     service?.sessions.detach(connection);
-    service?.watches.removeWatcher(connection);
+    if (service !== null) this.#watchRemovals.add(service.watches, connection);
     service?.admission.onConnectionClosed(connection);
     this.#parts.onConnectionClosed(connection);
     this.moves.onClosed(connection);

@@ -3,6 +3,8 @@ import { Fifo } from '../../lib/fifo.ts';
 
 /** Number of inputs that are processed without an end of the turn, which takes a few ms. */
 const TURN_INPUTS = 256;
+/** Time after which a turn takes no more input. One input can have thousands of watches. */
+const TURN_MS = 10;
 /** Number of inputs after which the end of the turn is awaited. Most turns have far fewer. */
 const UNWATCHED_INPUTS = 64;
 /** Limits of a burst: the connections that it accepts, and its duration. */
@@ -23,6 +25,8 @@ export class InputQueue {
   /** Number of inputs since the last end of a turn that was awaited. */
   #inputCount = 0;
   #isAwaitingEnd = false;
+  /** Monotonic time in ms at which it has last begun to await an end. */
+  #awaitedMs = 0;
   /** Whether this turn has accepted a connection. */
   #hasAccepted = false;
   /** Number of turns of the current burst; 0 if there is none. */
@@ -43,7 +47,10 @@ export class InputQueue {
   /** Returns whether an input may be processed now, and counts it. If not, it is for `add`. */
   admit(): boolean {
     this.#inputCount += 1;
-    if (this.#inputCount === UNWATCHED_INPUTS) this.#awaitEnd();
+    const isLate = this.#clock.monotonicMs() - this.#awaitedMs >= TURN_MS;
+    if (isLate && this.#isAwaitingEnd) return false;
+    // Unless an end is awaited, that time may have passed in many short turns.
+    if (isLate || this.#inputCount === UNWATCHED_INPUTS) this.#awaitEnd();
     return this.#inputCount <= TURN_INPUTS && this.#burstCount === 0 && this.#waiting.count === 0;
   }
 
@@ -62,6 +69,7 @@ export class InputQueue {
   #awaitEnd(): void {
     if (this.#isAwaitingEnd) return;
     this.#isAwaitingEnd = true;
+    this.#awaitedMs = this.#clock.monotonicMs();
     this.#clock.afterTurn(() => this.#endTurn());
   }
 
@@ -69,11 +77,16 @@ export class InputQueue {
     this.#isAwaitingEnd = false;
     this.#inputCount = 0;
     this.#advanceBurst();
-    if (this.#burstCount === 0) {
-      const count = Math.min(TURN_INPUTS, this.#waiting.count);
-      for (let i = 0; i < count; i++) this.#waiting.shift()?.();
-    }
+    if (this.#burstCount === 0) this.#runSome();
     if (this.#burstCount > 0 || this.#waiting.count > 0) this.#awaitEnd();
+  }
+
+  #runSome(): void {
+    const endMs = this.#clock.monotonicMs() + TURN_MS;
+    for (let left = Math.min(TURN_INPUTS, this.#waiting.count); left > 0; left--) {
+      this.#waiting.shift()?.();
+      if (this.#clock.monotonicMs() >= endMs) return;
+    }
   }
 
   #advanceBurst(): void {

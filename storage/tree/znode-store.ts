@@ -16,6 +16,8 @@ import { ZnodeField, ZnodeTable } from './znode-table.ts';
 
 /** Slot of the root, which is the first node created. */
 export const ROOT_SLOT = 0;
+/** Memory for a path that is searched. */
+const PATH: Buffer = Buffer.alloc(1024);
 
 const LENGTH_BYTES = 4;
 const SLASH = 0x2f;
@@ -129,6 +131,8 @@ export class ZnodeStore {
 
   /** Like `find`, for a string. */
   findPath(path: string): number {
+    // A character has at most three bytes. Writing them is faster than a new buffer.
+    if (3 * path.length <= PATH.length) return this.find(PATH, 0, PATH.write(path));
     const bytes = Buffer.from(path);
     return this.find(bytes, 0, bytes.length);
   }

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Int64 } from 'jute-ts';
 import {
   writeCreateRequest,
   writeDeleteRequest,
@@ -101,6 +102,7 @@ export const CASES: readonly Case[] = [
   },
   setWatches('restored', { hi: 0x7fff_ffff, lo: 0 }),
   setWatches('that were missed', { hi: 0, lo: 0 }),
+  setWatches('from each of 300 clients', { hi: 0x7fff_ffff, lo: 0 }, 300),
   {
     name: `list of ${CHILDREN} children read ${LIST_READS} times`,
     prepare: async (port) => {
@@ -141,7 +143,7 @@ function multi(
   };
 }
 
-function setWatches(name: string, relativeZxid: { hi: number; lo: number }): Case {
+function setWatches(name: string, relativeZxid: Int64, clientCount: number = 1): Case {
   return {
     name: `setWatches with ${WATCHES} watches ${name}`,
     prepare: async (port) => {
@@ -151,9 +153,12 @@ function setWatches(name: string, relativeZxid: { hi: number; lo: number }): Cas
       const frame = encoder.frame(1, OpCode.setWatches, (writer) => {
         writeSetWatches(writer, { relativeZxid, dataWatches, existWatches: [], childWatches: [] });
       });
+      await connection.close();
+      const opening = Array.from({ length: clientCount }, () => RawConnection.open(port));
+      const clients = await Promise.all(opening);
       return async () => {
-        await expectOk(connection.request(frame));
-        await connection.close();
+        await Promise.all(clients.map((client) => expectOk(client.request(frame))));
+        await Promise.all(clients.map((client) => client.close()));
         await delay(SETTLE_MS);
       };
     },

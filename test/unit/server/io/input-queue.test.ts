@@ -71,3 +71,30 @@ test('input is processed after 20 ms when connections are accepted slowly', () =
   acceptTurn();
   assert.deepEqual(processed, [0]);
 });
+
+test('a few inputs that take long are processed in several turns', () => {
+  const clock = new SimClock();
+  const queue = new InputQueue(clock);
+  let count = 0;
+  const process = () => {
+    clock.pass(4);
+    count += 1;
+  };
+  for (let i = 0; i < 10; i++) {
+    if (queue.admit()) process();
+    else queue.add(process);
+  }
+  const counts = [count];
+  while (clock.endTurn()) counts.push(count);
+  assert.deepEqual(counts, [3, 6, 9, 10]);
+});
+
+test('input does not wait because the server was idle before', () => {
+  const { clock, processed, send } = setUp();
+  for (let turn = 1; turn <= 3; turn++) {
+    clock.pass(1000);
+    send(2);
+    assert.equal(processed.length, 2 * turn);
+    clock.endTurn();
+  }
+});

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { WatchManager } from '../../../../server/watch/watch-manager.ts';
+import { WatchRemovals } from '../../../../server/watch/watch-removals.ts';
+import { WatchMode } from '../../../../server/watch/watch-table.ts';
+import { SimClock } from '../../../sim/clock.ts';
+
+/** Returns the watches that are left at first and after each turn, when all watchers have left. */
+function watchesLeft(watcherCount: number, watchCount: number): number[] {
+  const clock = new SimClock();
+  const watches = new WatchManager({ onTriggered: () => {} });
+  const watchers = Array.from({ length: watcherCount }, () => ({ onWatchEvent: () => {} }));
+  for (const watcher of watchers) {
+    for (let i = 0; i < watchCount; i++) watches.data.add(`/${i}`, watcher, WatchMode.STANDARD);
+  }
+  const removals = new WatchRemovals(clock);
+  for (const watcher of watchers) removals.add(watches, watcher);
+  const counts = [watches.watchCount];
+  while (clock.endTurn()) counts.push(watches.watchCount);
+  return counts;
+}
+
+test('a few watches of closed connections are removed at once', () => {
+  assert.deepEqual(watchesLeft(100, 10), [0, 0]);
+  assert.deepEqual(watchesLeft(100, 0), [0]);
+});
+
+test('the watches of many connections with thousands of them are removed in several turns', () => {
+  assert.deepEqual(watchesLeft(5, 5000), [15_000, 5000, 0, 0]);
+});

@@ -12,11 +12,11 @@ import { COUNTED_ROUNDS, LOADS, REQUESTS_PER_ROUND } from './loads.ts';
  * there is a good reason, enter the new number and state the reason in the commit.
  */
 const USUAL = {
-  get: 19_500,
-  set: 25_000,
-  'create and delete': 60_000,
-  'multi of 10': 195_000,
-  'watch and event': 39_000,
+  get: 18_500,
+  set: 22_000,
+  'create and delete': 51_000,
+  'multi of 10': 165_000,
+  'watch and event': 40_000,
 };
 /** V8 can decide otherwise about which code to compile, which changes the numbers by a quarter. */
 const TOLERANCE = 1.5;

@@ -114,20 +114,15 @@ export class WatchTable<W extends object> {
 
   /** Removes the one-shot watches of a path, and returns all of its watchers. */
   #fire(path: string, watches: SingleWatch<W> | Map<W, number>): Set<W> {
-    const watchers = new Set<W>();
-    const fire = (modes: number, watcher: W): void => {
-      watchers.add(watcher);
-      if (modes !== WatchMode.STANDARD) {
-        this.#setModes(path, watcher, modes & ~WatchMode.STANDARD);
-        return;
-      }
-      this.#watchCount -= 1;
-      this.#forgetPath(watcher, path);
-    };
-    // Most watches are one-shot. To add the others again is faster than to delete each of them.
-    this.#byPath.delete(path);
-    if (watches instanceof Map) watches.forEach(fire);
-    else fire(watches.modes, watches.watcher);
+    const watchers = new Set(watches instanceof Map ? watches.keys() : [watches.watcher]);
+    if (watches instanceof Map && areOneShot(watches)) {
+      // This is faster than to delete each of perhaps thousands of watchers from the map.
+      this.#byPath.delete(path);
+      this.#watchCount -= watchers.size;
+      for (const watcher of watchers) this.#forgetPath(watcher, path);
+    } else {
+      for (const watcher of watchers) this.remove(path, watcher, WatchMode.STANDARD);
+    }
     return watchers;
   }
 
@@ -186,3 +181,8 @@ export class WatchTable<W extends object> {
 }
 
 const ALL_MODES = WatchMode.STANDARD | WatchMode.PERSISTENT | WatchMode.PERSISTENT_RECURSIVE;
+
+function areOneShot(watches: ReadonlyMap<unknown, number>): boolean {
+  for (const modes of watches.values()) if (modes !== WatchMode.STANDARD) return false;
+  return true;
+}

@@ -55,9 +55,6 @@ const STRICT: ReadonlySet<string> = new Set([
   'DigestAuthenticationProvider.digestAlg',
 ]);
 
-/** Prefix of the meaning of Okapi's own keys, which Apache ZooKeeper ignores. */
-const OWN = 'Okapi’s own:';
-
 /**
  * Keys for which an invalid value disables a protection in Apache ZooKeeper although the operator
  * wants it. Here they are an error.
@@ -78,10 +75,13 @@ const DEFAULT_IF_TOO_SMALL: ReadonlySet<string> = new Set([
   'electionPortBindRetry',
 ]);
 
-/** Whether Apache ZooKeeper reads a key from a Java property of this name. */
-export function isPropertyInApache(key: ConfigKey, property: string): boolean {
-  const { name, meaning, family, jvmOnly } = key;
-  if (PARSED.has(name) || meaning.startsWith(OWN)) return false;
+/**
+ * Whether a flag of the JVM with this name sets a key: Apache ZooKeeper reads that property, or the
+ * key is Okapi's own and has the prefix `zookeeper.`.
+ */
+export function isSetByProperty(key: ConfigKey, property: string): boolean {
+  const { name, family, jvmOnly } = key;
+  if (PARSED.has(name)) return false;
   if (jvmOnly === true) return property === name;
   return family === undefined
     ? property === `zookeeper.${name}`
@@ -90,13 +90,13 @@ export function isPropertyInApache(key: ConfigKey, property: string): boolean {
 
 /**
  * Returns the value that Apache ZooKeeper uses instead of an invalid one: for a boolean false, for
- * everything else the default. Undefined if Apache ZooKeeper does not start, if its value is
- * unknown, or if using it would be dangerous.
+ * everything else the default. Undefined if Apache ZooKeeper does not start, if it does not
+ * know the key, if its value is unknown, or if using it would be dangerous.
  */
 export function valueInApache(key: ConfigKey, text: string): Value | undefined {
-  const { name, type, meaning } = key;
-  const isStrict = [PARSED, STRICT, PROTECTING].some((names) => names.has(name));
-  const isRead = !isStrict && !meaning.startsWith(OWN);
+  const { name, type } = key;
+  if (key.own === true) return undefined;
+  const isRead = ![PARSED, STRICT, PROTECTING].some((names) => names.has(name));
   switch (type.kind) {
     case 'boolean':
       return isRead ? false : undefined;

@@ -9,9 +9,10 @@ const METRICS_KEYS = ['metricsProvider.httpPort', 'metricsProvider.httpHost'];
 
 /** Reads the keys of HTTP; null if it is disabled. */
 export function readHttp(settings: Settings, findings: Findings): HttpConfig | null {
+  const allowedHosts = readAllowedHosts(settings, findings);
   if (!settings.boolean('http.enabled')) return null;
   return {
-    allowedHosts: namesIn(settings.text('http.allowedHosts') ?? ''),
+    allowedHosts,
     tokenFile: settings.text('http.tokenFile'),
     ...readAdmin(settings, findings),
     metrics: readMetrics(settings),
@@ -21,6 +22,24 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
     snapshotEnabled: settings.boolean('admin.snapshot.enabled'),
     restoreEnabled: settings.boolean('admin.restore.enabled'),
   };
+}
+
+/** `*`, a host name with or without a dot before it, or an IPv6 address. */
+const ALLOWED_HOST = /^(\*|\.?[\w-]+(\.[\w-]+)*|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i;
+
+/** Reads `http.allowedHosts`. An entry that no `Host` header can match is an error. */
+function readAllowedHosts(settings: Settings, findings: Findings): readonly string[] {
+  const setting = settings.get('http.allowedHosts');
+  if (setting === undefined) return [];
+  const names = namesIn(setting.text);
+  const invalid = names.find((name) => !ALLOWED_HOST.test(name));
+  if (invalid !== undefined) {
+    const remedy =
+      'write names without port or quotes, separated by commas; .example.org for all names below it, * for all';
+    const message = `${setting.name}=${setting.text} is not accepted: ${invalid} is no host name; ${remedy}`;
+    findings.error('BAD_VALUE', setting, setting.name, message);
+  }
+  return names;
 }
 
 function readMetrics(settings: Settings): HttpAddress | null {

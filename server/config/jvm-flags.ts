@@ -1,4 +1,4 @@
-import { isPropertyInApache } from './apache-value.ts';
+import { isSetByProperty } from './apache-value.ts';
 import { findKey } from './keys.ts';
 
 /** A `-Dkey=value` that the scripts of Apache ZooKeeper pass to the JVM. */
@@ -47,7 +47,7 @@ function flagsOfWords(
     if (name === undefined) continue;
     const key = findKey(name.replace(/^zookeeper\./, ''));
     if (key === undefined || key.status.kind === 'notApplicable') continue;
-    if (!isPropertyInApache(key, name)) continue;
+    if (!isSetByProperty(key, name)) continue;
     // The JVM uses the last one.
     flags.set(key.family === undefined ? key.name : name, {
       name,

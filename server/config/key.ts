@@ -19,6 +19,8 @@ export type ConfigKey = {
   readonly jvmOnly?: true;
   /** The value never appears in a message. */
   readonly secret?: true;
+  /** Apache ZooKeeper does not know the key. An invalid value prevents the start. */
+  readonly own?: true;
 };
 
 /** Accepted values of a key, and its default; null for no default. */
@@ -110,6 +112,11 @@ export function used(
   extras: Extras = {},
 ): ConfigKey {
   return { name, type, meaning, status: { kind: 'used' }, ...extras };
+}
+
+/** Returns a key of Okapi's own, which Apache ZooKeeper does not know. */
+export function own(name: string, type: ValueType, meaning: string): ConfigKey {
+  return { ...used(name, type, meaning), own: true };
 }
 
 /** Returns a key of Java, its libraries, or threads that Okapi does not have. */

@@ -5,6 +5,7 @@ import {
   decimal,
   integer,
   notApplicable,
+  own,
   port,
   text,
   used,
@@ -66,10 +67,10 @@ export const CORE_KEYS: readonly ConfigKey[] = [
     integer(1),
     'hours between purges, which also follow each snapshot; 0: never purge',
   ),
-  used(
+  own(
     'autopurge.retainSizeInKb',
     integer(0, { max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'Okapi’s own: KiB of logs and snapshots above which purging keeps fewer snapshots; 0: no limit',
+    'KiB of logs and snapshots above which purging keeps fewer snapshots; 0: no limit',
   ),
   used('snapCount', integer(100_000, { floor: 2 }), 'transactions between checkpoints'),
   used(
@@ -177,10 +178,10 @@ export const CORE_KEYS: readonly ConfigKey[] = [
     jvmOnly: true,
   }),
   used('clientTcpKeepAlive', boolean(false), 'TCP keep-alive on client connections'),
-  used(
+  own(
     'socketThreads',
     integer(0, { min: 0, max: 64 }),
-    'Okapi’s own: threads that serve the connections of clients and answer reads; 0: the main thread does',
+    'threads that serve the connections of clients and answer reads; 0: the main thread does',
   ),
   notApplicable('tcpKeepAlive', 'TCP keep-alive on election connections, which always have it'),
   used(

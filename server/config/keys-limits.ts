@@ -1,4 +1,13 @@
-import { boolean, type ConfigKey, decimal, integer, later, notApplicable, used } from './key.ts';
+import {
+  boolean,
+  type ConfigKey,
+  decimal,
+  integer,
+  later,
+  notApplicable,
+  own,
+  used,
+} from './key.ts';
 
 const pathStats = later('path statistics');
 const stalls = later('the monitor of event loop stalls');
@@ -135,25 +144,25 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     'maximum bytes of all pending large requests',
   ),
   used('largeRequestThreshold', integer(-1), 'bytes above which a request is large; -1: no limit'),
-  used(
+  own(
     'maxChildrenReplyBytes',
     integer(null, { min: 1 }),
-    'Okapi’s own: bytes of a reply to getChildren above which creates are rejected; no limit unless given',
+    'bytes of a reply to getChildren above which creates are rejected; no limit unless given',
   ),
-  used(
+  own(
     'diskLowWaterInKb',
     integer(-1, { min: -1, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'Okapi’s own: KiB of free disk space below which clients cannot add data; -1: 131072, at most 5% of the disk; 0: no limit',
+    'KiB of free disk space below which clients cannot add data; -1: 131072, at most 5% of the disk; 0: no limit',
   ),
-  used(
+  own(
     'replacedRetainDays',
     integer(7, { floor: 0 }),
-    'Okapi’s own: days to keep files that the history of a leader has replaced; 0: for ever',
+    'days to keep files that the history of a leader has replaced; 0: for ever',
   ),
-  used(
+  own(
     'memoryLowWaterInKb',
     integer(-1, { min: -1, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'Okapi’s own: KiB of available memory below which clients cannot add data; -1: 114688 and a tenth of the tree, at most 40% of the memory; 0: no limit',
+    'KiB of available memory below which clients cannot add data; -1: 114688 and a tenth of the tree, at most 40% of the memory; 0: no limit',
   ),
   used('flushDelay', integer(0, { floor: 0 }), 'ms that a batch of writes waits for more'),
   used(
@@ -193,10 +202,10 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     'netty.server.earlyDropSecureConnectionHandshakes',
     'reject clients before the TLS handshake while the server does not serve',
   ),
-  used(
+  own(
     'slowRequestThresholdMs',
     integer(1000),
-    'Okapi’s own: ms from the arrival of a request to its reply, above which it is logged with the time of each stage; 0: never',
+    'ms from the arrival of a request to its reply, above which it is logged with the time of each stage; 0: never',
   ),
   notApplicable('serverCnxnFactory', 'class of the listener'),
   notApplicable('watchManagerName', 'class of the watch table'),

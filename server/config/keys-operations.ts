@@ -1,25 +1,31 @@
-import { boolean, type ConfigKey, integer, later, notApplicable, port, text, used } from './key.ts';
+import {
+  boolean,
+  type ConfigKey,
+  integer,
+  later,
+  notApplicable,
+  own,
+  port,
+  text,
+  used,
+} from './key.ts';
 
 const metricsClasses = later('this metrics provider');
 
 /** Keys of operations, and flags that the scripts of Apache ZooKeeper pass to the JVM. */
 export const OPERATION_KEYS: readonly ConfigKey[] = [
-  used(
+  own(
     'stopDelayMs',
     integer(0, { min: 0, max: 3_600_000 }),
     'ms after SIGTERM in which the server still serves clients, but /readyz reports the stop',
   ),
-  used('http.enabled', boolean(true), 'false: answer no HTTP requests on any port'),
-  used(
+  own('http.enabled', boolean(true), 'false: answer no HTTP requests on any port'),
+  own(
     'http.allowedHosts',
     text(),
-    'host names under which browsers may address this server, besides its own; .example.org: all below it',
+    'further host names of this server, separated by commas; .example.org: all below it',
   ),
-  used(
-    'http.tokenFile',
-    text(),
-    'file with a token that authorizes HTTP requests to change things',
-  ),
+  own('http.tokenFile', text(), 'file with a token that authorizes HTTP requests to change things'),
   used(
     'admin.enableServer',
     boolean(true),

@@ -4,6 +4,7 @@ import {
   integer,
   later,
   notApplicable,
+  own,
   refused,
   text,
   used,
@@ -72,21 +73,17 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
   notApplicable('leader.closeSocketAsync', 'a thread that closes connections'),
   notApplicable('learner.closeSocketAsync', 'a thread that closes the connection'),
   notApplicable('learner.asyncSending', 'a thread that sends to the leader'),
-  used(
-    'witness',
-    text(),
-    'Okapi’s own: ids of the participants that vote without data, separated by commas',
-  ),
+  own('witness', text(), 'ids of the participants that vote without data, separated by commas'),
   used('forceSnapshotSync', boolean(false), 'always send snapshots to followers'),
-  used(
+  own(
     'rebalanceClients',
     boolean(false),
-    'Okapi’s own: 10 s after a member has joined, move clients from fuller members',
+    '10 s after a member has joined, move clients from fuller members',
   ),
-  used(
+  own(
     'learnerQueueLimitInKb',
     integer(131_072, { min: 1, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'Okapi’s own: KiB of unsent data for a follower above which its connection is closed',
+    'KiB of unsent data for a follower above which its connection is closed',
   ),
   notApplicable(
     'forward_learner_requests_to_commit_processor_disabled',

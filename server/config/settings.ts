@@ -170,7 +170,8 @@ export class Settings {
     const flag = isSecret ? `-D${name}` : `-D${name}=${text}`;
     if (isCertain) {
       const remedy = `write ${isSecret ? written : `${written}=${text}`} to zoo.cfg`;
-      const message = `${flag} is used, as by Apache ZooKeeper; ${remedy} to keep it when you remove the old service`;
+      const used = key.own === true ? 'is used' : 'is used, as by Apache ZooKeeper';
+      const message = `${flag} ${used}; ${remedy} to keep it when you remove the old service`;
       // The checks below report keys without effect.
       if (key.status.kind === 'used') this.#findings.warn('JVM_FLAG', place, written, message);
       this.#add({ source: `${source}: -D${name}`, line: null }, name, { text, raw: text });
@@ -214,7 +215,9 @@ export class Settings {
     if (slip === null) return;
     const shown = key.secret === true ? name : `${name}=${text}`;
     const remedy = key.secret === true ? 'write only the value' : `write ${name}=${slip.meant}`;
-    this.#findings.warn('VALUE_SLIP', setting, name, `${shown}: ${slip.why}; ${remedy}`);
+    const message = `${shown}: ${slip.why}; ${remedy}`;
+    if (key.own === true) this.#findings.error('BAD_VALUE', setting, name, message);
+    else this.#findings.warn('VALUE_SLIP', setting, name, message);
   }
 
   /** Converts all settings, even unused ones, so that an invalid value is reported at once. */
@@ -245,6 +248,7 @@ const EXAMINED_ELSEWHERE: ReadonlySet<string> = new Set([
   'weight.N',
   'dataDir',
   'dataLogDir',
+  'http.allowedHosts',
 ]);
 
 function whyApacheIgnores(

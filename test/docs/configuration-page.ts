@@ -41,7 +41,7 @@ escapes: \`dataDir=/daten/z\\u00fcrich\`.
 An invalid value has the effect that it has in Apache ZooKeeper, with a warning: \`skipACL=true\`
 checks ACLs, because only \`skipACL=yes\` disables the checks. An invalid value prevents the start if
 it prevents that of Apache's server, or if it would protect less than it says, as in
-\`enforce.auth.enabled=yes\`.
+\`enforce.auth.enabled=yes\`. So does every invalid value of a key of Okapi's own.
 
 ## Flags of the JVM
 
@@ -73,7 +73,7 @@ export function configurationPage(): string {
 
 function section(heading: string, keys: readonly ConfigKey[]): string {
   const rows = keys.map((key) =>
-    [name(key), range(key), defaultOf(key), key.meaning, effect(key)].map(cell).join(' | '),
+    [name(key), range(key), defaultOf(key), meaning(key), effect(key)].map(cell).join(' | '),
   );
   return [
     `### ${heading}`,
@@ -88,6 +88,10 @@ function section(heading: string, keys: readonly ConfigKey[]): string {
 function name(key: ConfigKey): string {
   const aliases = (key.aliases ?? []).map((alias) => `, \`${alias}\``).join('');
   return `\`${key.name}\`${aliases}`;
+}
+
+function meaning(key: ConfigKey): string {
+  return key.own === true ? `Okapi’s own: ${key.meaning}` : key.meaning;
 }
 
 function range(key: ConfigKey): string {

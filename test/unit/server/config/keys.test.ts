@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash, getHashes } from 'node:crypto';
 import { test } from 'node:test';
 import { nearestName } from '../../../../lib/nearest-name.ts';
+import { parseConfig } from '../../../../server/config/config.ts';
 import { findKey, KEY_NAMES, KEYS } from '../../../../server/config/keys.ts';
 import { DIGEST_ALGORITHMS } from '../../../../server/config/keys-security.ts';
 
@@ -146,4 +147,47 @@ test('nearestName returns a similar name, or none', () => {
   ];
   for (const [written, meant] of cases)
     assert.equal(nearestName(written, KEY_NAMES), meant, written);
+});
+
+test('KEYS marks each key that Apache ZooKeeper does not read as own, and no other', () => {
+  const apache = new Set(
+    [
+      ...words(READ_BY_APACHE),
+      ...words(READ_FROM_JVM_ONLY),
+      ...words(TLS_KEYS).flatMap((name) => [`ssl.${name}`, `ssl.quorum.${name}`]),
+      // Its configuration of logging reads this property.
+      'log.dir',
+    ].map(findKey),
+  );
+  for (const key of KEYS.filter(({ status }) => status.kind === 'used')) {
+    assert.equal(key.own === true, !apache.has(key), `${key.name}: define it with own() or used()`);
+    assert.doesNotMatch(key.meaning, /Okapi.s own/, key.name);
+  }
+});
+
+test('an invalid value of any key of Okapi’s own prevents the start', () => {
+  const parse = (line: string): unknown =>
+    parseConfig(`dataDir=/data\nclientPort=2181\n${line}\n`, {
+      file: 'zoo.cfg',
+      systemProperties: new Map(),
+    });
+  const own = KEYS.filter((key) => key.own === true);
+  assert.ok(own.some(({ name }) => name === 'http.enabled'));
+  for (const { name, type } of own) {
+    const slips = ['"1"', '1 # one'];
+    const others = type.kind === 'text' ? [] : ['', 'on', 'Yes', '10s', '1,5', '010'];
+    const tooLarge = type.kind === 'integer' ? [String(Math.floor(type.max) + 1)] : [];
+    const yes = type.kind === 'boolean' ? ['yes', '1'] : [];
+    for (const value of [...slips, ...others, ...tooLarge, ...yes]) {
+      const line = `${name}=${value}`;
+      assert.throws(
+        () => parse(line),
+        (error: Error) => error.message.includes(`zoo.cfg:3: ${name}=`),
+        line,
+      );
+    }
+  }
+  for (const host of ['https://zk.example', 'zk.example:2181', '*.example.org', 'a.org b.org']) {
+    assert.throws(() => parse(`http.allowedHosts=${host}`), /is no host name/, host);
+  }
 });

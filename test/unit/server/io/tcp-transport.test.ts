@@ -45,13 +45,16 @@ test('TcpTransport sends the last frame of each write in a TLS record of its own
 
 test('TcpTransport sends its last bytes at once, and its end when the closer allows it', async (t) => {
   const ends: (() => void)[] = [];
-  const closer = { add: (run: () => void) => ends.push(run) } as unknown as SocketCloser;
+  const closer = new SocketCloser();
+  closer.add = (run) => void ends.push(run);
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close());
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
   const [socket] = await once(server, 'connection');
   const transport = new TcpTransport(socket, closer);
+  // Cancels the timer of `end`, which would otherwise fire during a later test of this process.
+  socket.on('close', () => transport.onClose());
   transport.write(frame('a'), () => {});
   transport.end();
   assert.deepEqual(await once(client, 'data'), [frame('a')]);

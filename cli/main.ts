@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 // Only syntax that old versions of Node.js can read, so that they reach the message below.
-const NEEDED = [20, 19];
+// The versions are those of `engines` in package.json. 21 and 22.2 lack `getBuiltinModule`.
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-if (major < NEEDED[0]! || (major === NEEDED[0] && minor < NEEDED[1]!)) {
+if (!((major === 20 && minor >= 19) || (major === 22 && minor >= 3) || major > 22)) {
   process.stderr.write(
-    `okapi needs Node.js ${NEEDED.join('.')} or later; this is ${process.versions.node}\n`,
+    `okapi cannot run on Node.js ${process.versions.node}: it needs 20.19 or a later 20, or 22.3 or later; install Node.js 24\n`,
   );
   process.exitCode = 1;
 } else {

@@ -37,7 +37,7 @@ export class ThreadedListener {
   constructor(threadCount: number, options: SocketListenerOptions, parts: ClientListenerParts) {
     const count = canSharePort() ? threadCount : 1;
     if (count < threadCount) {
-      const reason = 'several threads need Linux and Node.js 22.12 or later';
+      const reason = 'several threads need Linux and Node.js 22.12 or later, except 23.0';
       parts.log.warn({ socketThreads: threadCount }, `using one socket thread: ${reason}`);
     }
     this.#threadCount = count;
@@ -83,10 +83,13 @@ export class ThreadedListener {
   }
 }
 
+/** First minor version with `reusePort`, by major version of Node.js before 24. */
+const FIRST_MINORS: Readonly<Record<number, number>> = { 22: 12, 23: 1 };
+
 /** Whether several sockets can listen on one port: the option `reusePort` of Node.js. */
 function canSharePort(): boolean {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  return process.platform === 'linux' && (major > 22 || (major === 22 && minor >= 12));
+  return process.platform === 'linux' && (major > 23 || minor >= (FIRST_MINORS[major] ?? Infinity));
 }
 
 /** The main thread's side of a socket thread. */

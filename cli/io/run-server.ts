@@ -1,7 +1,7 @@
 import { basename, relative, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { setFlagsFromString } from 'node:v8';
+import { setV8Flags } from '../../lib/io/v8-flags.ts';
 import { type LogLevel, toggleDebug, toLogLevel } from '../../server/admin/log-level.ts';
 import { ConfigError } from '../../server/config/config.ts';
 import type { Config } from '../../server/config/config-type.ts';
@@ -21,12 +21,6 @@ import { serverVersion } from './version.ts';
 /** Limit for writing the last lines of the log after the server has stopped. */
 const LOG_FLUSH_MS = 500;
 
-/**
- * Lets V8 put more of the functions that a request passes into one. The default, 920, ends in the
- * middle of the way, and each call that remains costs about 20 instructions.
- */
-const INLINING = '--max-inlined-bytecode-size-cumulative=4000';
-
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
 /** Port that the commands on znodes use by default. */
@@ -44,7 +38,7 @@ function hasTerminal(): boolean {
  * remain and can be resumed.
  */
 export async function runServer(command: ServerCommand): Promise<void> {
-  setFlagsFromString(INLINING);
+  setV8Flags();
   const { source, systemProperties, logFormat = process.stdout.isTTY ? 'text' : 'json' } = command;
   const level = readLogLevel();
   const serverLog = openLog(level, logFormat);

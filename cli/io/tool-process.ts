@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { createInterface } from 'node:readline/promises';
+import { setV8Flags } from '../../lib/io/v8-flags.ts';
 import { SystemClock } from '../../server/io/system-clock.ts';
 import { readTextFile } from '../../server/io/text-file.ts';
 import { DirectoryLock } from '../../storage/io/directory-lock.ts';
@@ -16,6 +17,7 @@ import { SYSTEM_TIME } from './system-time.ts';
 
 /** Runs a tool in this process. Resolves with the exit code; errors are printed. */
 export function runToolProcess(tool: Tool, args: ToolArguments): Promise<number> {
+  setV8Flags();
   return printing(tool.name, (out, progress) =>
     runTool(tool, args, systemToolPorts(out, progress)),
   );

@@ -47,7 +47,7 @@ if (rolldown === null) {
       input: [
         'cli/io/run-command.ts',
         'server/io/threads/socket-thread.ts',
-        'storage/io/lmdb-thread.ts',
+        'storage/io/lmdb-worker.ts',
         'storage/io/lmdb-probe-process.ts',
       ],
       output,

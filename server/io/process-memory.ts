@@ -15,7 +15,6 @@ import {
   machineLevel,
   memoryCgroups,
 } from '../memory/memory-levels.ts';
-import type { HeapGrowth } from './heap-growth.ts';
 
 /** Size of the heap above which a garbage collection would take too long. */
 const MAX_COLLECTED_BYTES = 64 << 20;
@@ -29,17 +28,10 @@ export class ProcessMemory implements MemorySource {
   #cgroups: Promise<readonly MemoryCgroup[]> | null = null;
 
   readonly totalBytes: number = memoryBytes();
-  readonly #growth: HeapGrowth | null;
-
-  /** @param growth receives the size of the heap at each reading; null if nothing adapts it */
-  constructor(growth: HeapGrowth | null = null) {
-    this.#growth = growth;
-  }
 
   async levels(): Promise<readonly MemoryLevel[]> {
     const { heap_size_limit: heapLimit, used_heap_size: heapUsed } = getHeapStatistics();
     const heap = this.#heap.level(heapLimit, heapUsed);
-    this.#growth?.adapt(heapLimit - heap.availableBytes);
     this.#cgroups ??= findCgroups();
     const cgroups = await Promise.all((await this.#cgroups).map(readCgroup));
     return [heap, await readMachine(), ...cgroups.filter((level) => level !== null)];

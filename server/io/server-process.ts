@@ -3,7 +3,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { checkpointDirectory } from '../../storage/files/data-directories.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
-import { memoryBytes } from '../../storage/io/memory-size.ts';
 import { NodeGzip } from '../../storage/io/snapshot-gzip.ts';
 import { LimitedLog } from '../admin/limited-log.ts';
 import type { Environment } from '../admin/server-status.ts';
@@ -17,7 +16,6 @@ import type { StateListener } from '../server-state.ts';
 import { StartError } from '../startup/start-error.ts';
 import { openAudit } from './audit-output.ts';
 import { ClientPorts } from './client-ports.ts';
-import { HeapGrowth } from './heap-growth.ts';
 import type { ServerLog } from './log.ts';
 import { NodeProcessMetrics } from './node-process-metrics.ts';
 import { openPeerNetwork } from './open-peer-network.ts';
@@ -128,7 +126,7 @@ export async function startServer(
       random: Math.random,
       newNonce: () => randomBytes(NONCE_BYTES).toString('base64'),
       network: await openPeerNetwork(config.ensemble, log).catch(auditFailure),
-      memory: new ProcessMemory(new HeapGrowth(memoryBytes())),
+      memory: new ProcessMemory(),
       system: facts,
       ...(config.socketThreads > 0 ? { readers } : {}),
       processMetrics,

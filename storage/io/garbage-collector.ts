@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 /**
@@ -10,16 +9,11 @@ export class GarbageCollector {
 
   /**
    * Runs a collection. Takes about 5 ms, plus one millisecond for each megabyte of objects in use,
-   * and blocks this thread.
+   * and blocks this thread. Has no effect in a process that has not called `setV8Flags`.
    */
   collect(): void {
-    if (this.#collect === null) {
-      // Only a context that is created while this flag is set has the function, so no other code
-      // can call it.
-      setFlagsFromString('--expose-gc');
-      this.#collect = runInNewContext('gc') as () => void;
-      setFlagsFromString('--no-expose-gc');
-    }
+    // The context of the main thread is older than the flag, and lacks the function.
+    this.#collect ??= runInNewContext('globalThis.gc ?? (() => {})') as () => void;
     this.#collect();
   }
 }

@@ -192,7 +192,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
    */
   #post(request: LmdbRequest): void {
     try {
-      this.#worker ??= this.#start(request.kind === 'begin');
+      this.#worker ??= this.#start();
     } catch (error) {
       // The system does not allow another thread.
       this.#failAll(error as Error);
@@ -210,14 +210,13 @@ export class LmdbCheckpointStore implements CheckpointStore {
     });
   }
 
-  #start(hasLowPriority: boolean): Worker {
-    const worker = new Worker(new URL('./lmdb-thread.js', import.meta.url), {
+  #start(): Worker {
+    const worker = new Worker(new URL('./lmdb-worker.js', import.meta.url), {
       name: 'checkpoint',
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEGABYTES },
       workerData: {
         directory: this.path,
         access: this.#access,
-        hasLowPriority,
         isFirst: !this.#hasWorked,
       } satisfies LmdbWorkerData,
     });

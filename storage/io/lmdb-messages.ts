@@ -12,11 +12,6 @@ export type LmdbWorkerData = {
   readonly directory: string;
   readonly access: LmdbAccess;
   /**
-   * Whether the worker was started for a checkpoint, for which no client waits. It then runs with
-   * low priority.
-   */
-  readonly hasLowPriority: boolean;
-  /**
    * Whether this process uses the checkpoint for the first time. If so, earlier crashes must be
    * checked.
    */

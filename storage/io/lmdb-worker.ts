@@ -1,5 +1,8 @@
 /**
  * The thread of an LmdbCheckpointStore. All operations that wait for LMDB or for its file run here.
+ *
+ * The thread keeps the priority of the process. Starts, stops and synchronizations wait for it, a
+ * thread with a lower priority starves on a busy machine, and only root could raise it again.
  */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -20,7 +23,6 @@ import { probeCheckpoint, probePlace } from './lmdb-probe.ts';
 import { LmdbRecords, type LmdbRecordsOptions } from './lmdb-records.ts';
 import { type LmdbAccess, type LmdbView, viewForReading } from './lmdb-view.ts';
 import { memoryBytes } from './memory-size.ts';
-import { lowerThreadPriority } from './nice-thread.ts';
 
 /**
  * Size of the changes that are written together, in bytes. It is a compromise between the number of
@@ -74,7 +76,6 @@ class LmdbWorker {
   #failure: Error | null = null;
   /** The remaining steps of folding after the last commit. */
   #folding: Iterator<void> | null = null;
-  #hasLowPriority: boolean;
   readonly #listOptions: LmdbRecordsOptions = {
     maxListBytes: memoryBytes() * LIST_MEMORY_PART,
     onRead: (bytes) => this.#passed(bytes),
@@ -88,11 +89,10 @@ class LmdbWorker {
    */
   #handled: Promise<void> = Promise.resolve();
 
-  constructor(port: MessagePort, { directory, access, hasLowPriority, isFirst }: LmdbWorkerData) {
+  constructor(port: MessagePort, { directory, access, isFirst }: LmdbWorkerData) {
     this.#port = port;
     this.#directory = directory;
     this.#access = access;
-    this.#hasLowPriority = hasLowPriority;
     this.#guard = access === 'write' ? new LmdbCrashGuard(directory) : null;
     this.#mayCrash = isFirst && this.#guard?.isSuspicious === true;
     port.on('message', (request: LmdbRequest) => {
@@ -251,8 +251,6 @@ class LmdbWorker {
 
   async #begin(base: Uint8Array | null): Promise<void> {
     this.#forget();
-    if (!this.#hasLowPriority) lowerThreadPriority();
-    this.#hasLowPriority = true;
     try {
       if (base === null) await this.#removeUnfinished();
       const { meta } = this.#open;

@@ -43,7 +43,7 @@ export function checkAuthorization(
   if (header === undefined) {
     return { status: 401, reason: `this request needs authorization: ${REMEDY}` };
   }
-  const [, scheme = '', text = ''] = /^\s*(\S+)\s*(.*?)\s*$/s.exec(header) ?? [];
+  const [, scheme = '', text = ''] = /^(\S+)\s*(.*)$/s.exec(header.trim()) ?? [];
   switch (scheme.toLowerCase()) {
     case 'bearer':
       if (token !== null && isSame(text, token)) return null;

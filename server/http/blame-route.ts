@@ -22,7 +22,9 @@ export function blameReply({ path, query }: HttpRequest, blame: Blame): HttpRepl
   if (znode === null || !znode.startsWith('/')) {
     return textReply(400, 'the path of the znode is missing, as in /blame?path=/app\n');
   }
-  return jsonReply(blame.blame(znode === '/' ? znode : znode.replace(/\/+$/, '')));
+  let end = znode.length;
+  while (end > 1 && znode[end - 1] === '/') end -= 1;
+  return jsonReply(blame.blame(znode.slice(0, end)));
 }
 
 function jsonReply(value: object): HttpReply {

@@ -17,8 +17,18 @@ const PRIVATE_SUFFIXES: readonly string[] = [
   'home.arpa',
 ];
 
-/** An IPv4 or IPv6 address; no host name consists of these characters. */
-const ADDRESS = /^(\d+(\.\d+){3}|[\da-f:.]*:[\da-f:.]*(%.*)?)$/;
+const IPV4_ADDRESS = /^\d+(\.\d+){3}$/;
+/** No host name has a colon. The first colon ends the first group, so the time is linear. */
+const IPV6_ADDRESS = /^[\da-f.]*:[\da-f:.]*(%.*)?$/;
+
+/** Headers that browsers send, and that programs for monitoring do not. */
+const BROWSER_HEADERS: readonly string[] = [
+  'accept-language',
+  'origin',
+  'referer',
+  'sec-fetch-mode',
+  'sec-fetch-site',
+];
 
 /** Host names under which a server may be addressed. */
 export type HostNames = {
@@ -29,19 +39,33 @@ export type HostNames = {
 };
 
 /**
- * Returns the reason for which a request probably comes from a foreign web page; null if it does
- * not.
+ * Returns the host name of a request if it is not among `names`; null if it is.
  *
  * A browser sends requests of any page to any address that it can reach, also to this port. The
  * page cannot read the replies, unless its own name resolves to this server (DNS rebinding). Then
  * `Host` has that name. Addresses are safe, and so are names that no public DNS server can have.
  */
-export function whyForeign({ headers }: HttpRequest, names: HostNames): string | null {
+export function unknownHostOf({ headers }: HttpRequest, names: HostNames): string | null {
+  const host = hostOf(headers['host'] ?? '');
+  return isKnownHost(host, names) ? null : host;
+}
+
+/**
+ * Returns whether a browser may have sent a request. In some browsers a page can replace
+ * `User-Agent`, but the browser adds `Accept-Language` to each request that has none (Fetch
+ * Standard, section 4, "Fetching").
+ */
+export function mayBeOfBrowser({ headers }: HttpRequest): boolean {
+  return (
+    BROWSER_HEADERS.some((name) => headers[name] !== undefined) ||
+    headers['user-agent']?.startsWith('Mozilla/') === true
+  );
+}
+
+/** Returns how a request shows that it comes from a page of another site; null if it does not. */
+export function whyForeign({ headers }: HttpRequest): string | null {
   const { host, origin } = headers;
   if (headers['sec-fetch-site'] === 'cross-site') return 'the request is from another web site';
-  if (host !== undefined && !isKnownHost(hostOf(host), names)) {
-    return `this server is not known as ${JSON.stringify(hostOf(host))}; add the name to http.allowedHosts, or use an address`;
-  }
   if (origin !== undefined && !isOriginOf(origin, host)) {
     return `the request is from a page of ${JSON.stringify(origin)}`;
   }
@@ -55,7 +79,7 @@ function hostOf(header: string): string {
 }
 
 function isKnownHost(host: string, { own, allowed }: HostNames): boolean {
-  if (ADDRESS.test(host) || !host.includes('.')) return true;
+  if (IPV4_ADDRESS.test(host) || IPV6_ADDRESS.test(host) || !host.includes('.')) return true;
   if (PRIVATE_SUFFIXES.some((suffix) => host.endsWith(`.${suffix}`))) return true;
   if (own.some((name) => name.toLowerCase() === host)) return true;
   return allowed.some((name) => {

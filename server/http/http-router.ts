@@ -3,7 +3,7 @@ import type { LogLevelControl } from '../admin/log-level.ts';
 import { checkAuthorization, type Refusal } from './authorization.ts';
 import { BLAME_PATH, blameReply, TOP_PATH } from './blame-route.ts';
 import { answerCommand, commandList } from './commands/admin-commands.ts';
-import { type HostNames, whyForeign } from './foreign-request.ts';
+import { type HostNames, mayBeOfBrowser, unknownHostOf, whyForeign } from './foreign-request.ts';
 import { healthReply } from './health.ts';
 import type { HttpBackend } from './http-backend.ts';
 import { type HttpReply, type HttpRequest, textReply } from './http-message.ts';
@@ -45,6 +45,11 @@ const RESETTING_WORDS: ReadonlySet<string> = new Set(['crst', 'srst', 'stmk']);
 
 const LOADING_DATA = 'the server is loading its data';
 
+/** Number of refused host names that are logged, each once. */
+const MAX_LOGGED_HOSTS = 100;
+/** Length of the longest name in the DNS. */
+const MAX_HOST_LENGTH = 253;
+
 const INDEX = `Okapi, a server for ZooKeeper clients
 
 /livez     whether the process works
@@ -59,6 +64,7 @@ const INDEX = `Okapi, a server for ZooKeeper clients
 /** Answers HTTP requests. */
 export class HttpRouter {
   readonly #options: HttpRouterOptions;
+  readonly #loggedHosts = new Set<string>();
 
   constructor(options: HttpRouterOptions) {
     this.#options = options;
@@ -66,7 +72,7 @@ export class HttpRouter {
 
   /** Returns the reply to a request. Does not throw. */
   async answer(request: HttpRequest, door: HttpDoor): Promise<HttpReply> {
-    const foreign = whyForeign(request, this.#options.hostNames);
+    const foreign = whyForeign(request) ?? this.#whyHostRefused(request, door);
     if (foreign !== null) return textReply(403, `${foreign}\n`);
     try {
       return await this.#route(request, door);
@@ -75,6 +81,22 @@ export class HttpRouter {
       this.#options.log.error({ path: request.path, error: text }, 'cannot answer an HTTP request');
       return textReply(500, 'internal error; see the log of the server\n');
     }
+  }
+
+  /** Returns why the host name of a request is refused, and logs that; null if it is accepted. */
+  #whyHostRefused(request: HttpRequest, door: HttpDoor): string | null {
+    const { hostNames, log } = this.#options;
+    const host = unknownHostOf(request, hostNames)?.slice(0, MAX_HOST_LENGTH);
+    if (host === undefined || acceptsAnyHost(request, door)) return null;
+    const remedy = 'add the name to http.allowedHosts, or use an address';
+    if (!this.#loggedHosts.has(host) && this.#loggedHosts.size < MAX_LOGGED_HOSTS) {
+      this.#loggedHosts.add(host);
+      log.warn(
+        { host, client: request.remoteAddress },
+        `HTTP request refused: this server is not known by that host name; ${remedy}`,
+      );
+    }
+    return `this server is not known as ${JSON.stringify(host)}; ${remedy}`;
   }
 
   async #route(request: HttpRequest, door: HttpDoor): Promise<HttpReply> {
@@ -160,6 +182,18 @@ export class HttpRouter {
       needsProof,
     });
   }
+}
+
+/**
+ * Returns whether a request may use any host name. The check of the name protects against browsers
+ * only. Other programs are exempt on the ports that the operator has opened for them, where Apache's
+ * server has no such check. On the client port, probes and scrapers that name themselves are.
+ */
+function acceptsAnyHost(request: HttpRequest, door: HttpDoor): boolean {
+  if (mayBeOfBrowser(request)) return false;
+  const { path, headers } = request;
+  if (door !== 'clients' || path === '/livez' || path === '/readyz') return true;
+  return path === '/metrics' && headers['user-agent'] !== undefined;
 }
 
 /** Returns the reply to a request with another method than `method`; null if it has that one. */

@@ -1,15 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { whyForeign } from '../../../../server/http/foreign-request.ts';
+import { unknownHostOf, whyForeign } from '../../../../server/http/foreign-request.ts';
 import { request } from './http-request.ts';
 
 const NAMES = { own: ['zk1.example.org'], allowed: ['Probe.example.com', '.k8s.example.net'] };
 
 function isForeign(headers: Record<string, string>): boolean {
-  return whyForeign(request('/', { headers }), NAMES) !== null;
+  const asked = request('/', { headers });
+  return (whyForeign(asked) ?? unknownHostOf(asked, NAMES)) !== null;
 }
 
-test('whyForeign accepts addresses, private names, own names and allowed names', () => {
+test('unknownHostOf accepts addresses, private names, own names and allowed names', () => {
   for (const host of [
     '10.0.0.1:2181',
     '[::1]:2181',
@@ -27,7 +28,7 @@ test('whyForeign accepts addresses, private names, own names and allowed names',
   assert.equal(isForeign({}), false, 'HTTP/1.0 has no Host header');
 });
 
-test('whyForeign rejects a name that a foreign page could have', () => {
+test('unknownHostOf returns a name that a foreign page could have', () => {
   for (const host of [
     'evil.example',
     'k8s.example.net',

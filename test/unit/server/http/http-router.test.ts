@@ -38,9 +38,13 @@ type Given = { readonly words?: readonly string[]; readonly facts?: Partial<Read
 
 function answer(
   asked: HttpRequest,
-  { words = ['mntr'], facts = {} }: Given = {},
+  given: Given = {},
   door: HttpDoor = 'clients',
 ): Promise<HttpReply> {
+  return routerOf(given).answer(asked, door);
+}
+
+function routerOf({ words = ['mntr'], facts = {} }: Given, log: SimLog = new SimLog()): HttpRouter {
   const backend: HttpBackend = {
     readiness: () => readinessOf({ ...READY, ...facts }),
     metrics: { contentType: 'text/plain; version=0.0.4', render: async () => 'uptime 1\n' },
@@ -49,16 +53,15 @@ function answer(
     blame: null,
     authorization: null,
   };
-  const router = new HttpRouter({
+  return new HttpRouter({
     words: new Set(words),
     hostNames: { own: [], allowed: [] },
     token: () => null,
     backend: () => backend,
     commandUrl: '/commands',
-    log: new SimLog(),
+    log,
     logLevel: openLevel(),
   });
-  return router.answer(asked, door);
 }
 
 test('readyz replies with 200 when the server serves clients', async () => {
@@ -104,4 +107,58 @@ test('requests of foreign pages, for unknown paths or with other methods are rej
   assert.equal((await answer(request('/nothing'))).status, 404);
   const post = await answer(request('/readyz', { method: 'POST' }));
   assert.deepEqual([post.status, post.headers['allow']], [405, 'GET']);
+});
+
+const PLATFORM_NAMES = ['zookeeper.kafka:7000', 'zk-0.zk-headless', 'zookeeper.service.consul'];
+const PROMETHEUS = { 'user-agent': 'Prometheus/3.1.0', 'accept-encoding': 'gzip' };
+
+test('programs that are no browsers may use any host name for monitoring', async () => {
+  const cases: readonly [HttpDoor, path: string, headers: object, status: number][] = [
+    ['metrics', '/metrics', PROMETHEUS, 200],
+    ['metrics', '/metrics', {}, 200],
+    ['admin', '/commands/ruok', { 'user-agent': 'curl/8.5.0' }, 200],
+    ['admin', '/commands/ruok', {}, 200],
+    ['clients', '/metrics', PROMETHEUS, 200],
+    ['clients', '/livez', { 'user-agent': 'kube-probe/1.31' }, 200],
+    ['clients', '/readyz', {}, 200],
+    ['clients', '/commands/mntr', { 'user-agent': 'curl/8.5.0' }, 403],
+  ];
+  for (const host of PLATFORM_NAMES) {
+    for (const [door, path, headers, status] of cases) {
+      const reply = await answer(request(path, { headers: { ...headers, host } }), {}, door);
+      assert.equal(reply.status, status, `${host} ${door} ${path}`);
+    }
+  }
+});
+
+test('a browser may use an unknown host name on no port, whatever its page sets', async () => {
+  const host = 'evil.example';
+  for (const headers of [
+    { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64)' },
+    { ...PROMETHEUS, 'accept-language': 'en-US' },
+    { ...PROMETHEUS, 'accept-language': '' },
+    { ...PROMETHEUS, origin: `http://${host}` },
+    { ...PROMETHEUS, referer: `http://${host}/` },
+    { ...PROMETHEUS, 'sec-fetch-site': 'same-origin' },
+  ]) {
+    for (const door of ['clients', 'admin', 'metrics'] as const) {
+      for (const path of ['/metrics', '/readyz', '/commands/mntr']) {
+        const reply = await answer(request(path, { headers: { ...headers, host } }), {}, door);
+        assert.equal(reply.status, 403, `${JSON.stringify(headers)} ${door} ${path}`);
+      }
+    }
+  }
+});
+
+test('a refused host name is logged once with the remedy, up to 100 names', async () => {
+  const log = new SimLog();
+  const router = routerOf({}, log);
+  const ask = (host: string): Promise<HttpReply> =>
+    router.answer(request('/', { headers: { host } }), 'clients');
+  await ask('zk.example:2181');
+  await ask('ZK.example');
+  assert.equal(log.lines.length, 1);
+  assert.match(JSON.stringify(log.lines), /http\.allowedHosts/);
+  for (let i = 0; i < 200; i++) await ask(`zk${i}.example`);
+  assert.equal(log.lines.length, 100);
 });

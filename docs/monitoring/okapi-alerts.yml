@@ -98,9 +98,11 @@ groups:
             other programs that write to it.
 
       - alert: OkapiPauses
+        # Prometheus 3 stores le="1" as le="1.0"; after an upgrade, there are both series.
         expr: >-
           increase(okapi_event_loop_stall_seconds_count{job="okapi"}[10m])
-          - ignoring (le) increase(okapi_event_loop_stall_seconds_bucket{job="okapi",le="1"}[10m]) > 0
+          - sum without (le)
+          (increase(okapi_event_loop_stall_seconds_bucket{job="okapi",le=~"1|1\\.0"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has paused for more than a second'

@@ -18,23 +18,22 @@ export async function fires(alert: string, { before, after }: Scrapes): Promise<
   const temp = await makeTempDir('rules');
   const file = path.join(temp.path, 'test.yml');
   const firing = `ALERTS{alertname="${alert}",alertstate="firing"}`;
+  const series = await seriesOf(before, after);
   const test = {
     rule_files: [RULES],
     evaluation_interval: '1m',
-    tests: [
-      {
-        interval: '1m',
-        input_series: await seriesOf(before, after),
-        promql_expr_test: [
-          { expr: `count(${firing})`, eval_time: `${BEFORE - 1}m`, exp_samples: [] },
-          {
-            expr: `clamp_max(count(count_over_time(${firing}[2h])), 1)`,
-            eval_time: `${BEFORE + GROWTH + AFTER - 1}m`,
-            exp_samples: [{ labels: '{}', value: 1 }],
-          },
-        ],
-      },
-    ],
+    tests: [series, series.map(asInPrometheus3)].map((input) => ({
+      interval: '1m',
+      input_series: input,
+      promql_expr_test: [
+        { expr: `count(${firing})`, eval_time: `${BEFORE - 1}m`, exp_samples: [] },
+        {
+          expr: `clamp_max(count(count_over_time(${firing}[2h])), 1)`,
+          eval_time: `${BEFORE + GROWTH + AFTER - 1}m`,
+          exp_samples: [{ labels: '{}', value: 1 }],
+        },
+      ],
+    })),
   };
   // JSON is YAML.
   await writeFile(file, JSON.stringify(test));
@@ -43,10 +42,17 @@ export async function fires(alert: string, { before, after }: Scrapes): Promise<
   return status === 0 ? '' : output;
 }
 
+type InputSeries = { readonly series: string; readonly values: string };
+
+/** Prometheus 3 stores whole numbers in the labels `le` and `quantile` with a fraction. */
+function asInPrometheus3({ series, values }: InputSeries): InputSeries {
+  return { series: series.replace(/\b(le|quantile)="(\d+)"/g, '$1="$2.0"'), values };
+}
+
 async function seriesOf(
   before: string | null,
   after: string | null,
-): Promise<readonly { readonly series: string; readonly values: string }[]> {
+): Promise<readonly InputSeries[]> {
   const rules = await readFile(RULES, 'utf8');
   const [old, now] = [before, after].map((text) => valuesOf(text ?? ''));
   const counters = new Set(

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { escapeUnprintable } from '../../lib/client-text.ts';
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
 import { javaDate, javaSocketAddress } from './java-format.ts';
 import type { ConnectionStatus, ExpiryBucket, ServingStatus } from './server-status.ts';
@@ -39,7 +40,8 @@ function ephemerals(owners: ServingStatus['ephemerals']): string {
   const lines: string[] = [];
   for (const { session, paths } of owners) {
     ownerCount += 1;
-    lines.push(`${hex(session)}:\n`, ...paths.map((path) => `\t${path}\n`));
+    lines.push(`${hex(session)}:\n`);
+    for (const path of paths) lines.push(`\t${escapeUnprintable(path)}\n`);
   }
   return `Sessions with Ephemerals (${ownerCount}):\n${lines.join('')}`;
 }

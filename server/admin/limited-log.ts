@@ -1,3 +1,4 @@
+import { shortened } from '../../lib/client-text.ts';
 import type { Log } from '../../storage/ports.ts';
 import type { Clock } from '../ports.ts';
 
@@ -7,11 +8,15 @@ const MAX_LINES = 100;
 /** Number of different messages to remember. There are a few dozen. */
 const MAX_MESSAGES = 1000;
 
+/** Length above which a text in a field is shortened. Clients can send a million characters. */
+const MAX_FIELD_LENGTH = 4096;
+
 type Count = { startMs: number; lines: number; skipped: number };
 
 /**
  * Passes at most 100 lines a second of each message, so that clients cannot fill the log. The next
- * line of the message has the number of those before it that were skipped.
+ * line of the message has the number of those before it that were skipped. Long texts are
+ * shortened.
  */
 export class LimitedLog implements Log {
   readonly #log: Log;
@@ -58,6 +63,10 @@ export class LimitedLog implements Log {
     count.lines += 1;
     const skipped = count.skipped === 0 ? {} : { skippedLines: count.skipped };
     count.skipped = 0;
-    this.#log[level]({ ...fields, ...skipped }, message);
+    const shown: Record<string, unknown> = { ...fields, ...skipped };
+    for (const [name, value] of Object.entries(shown)) {
+      if (typeof value === 'string') shown[name] = shortened(value, MAX_FIELD_LENGTH);
+    }
+    this.#log[level](shown, message);
   }
 }

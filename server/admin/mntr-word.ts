@@ -12,10 +12,25 @@ export function mntrWord(status: ServingStatus): string {
   if (member !== null && member.observerMasterId !== null) {
     lines.push(`zk_observer_master_id\t${member.observerMasterId}\n`);
   }
+  const keys = new Set<string>();
   status.metrics.dump((name, value, kind) => {
-    lines.push(`zk_${name}\t${kind === 'double' ? javaDouble(value) : value}\n`);
+    let key = plainKey(name);
+    // The name of a znode can equal the escaped name of another znode.
+    while (keys.has(key)) key = `_${key}`;
+    keys.add(key);
+    lines.push(`zk_${key}\t${kind === 'double' ? javaDouble(value) : value}\n`);
   });
   return lines.join('');
+}
+
+/**
+ * Returns the name of a metric as one word that collectors accept: letters, digits and `_`, and
+ * after the first character also `.` and `-`. Other characters become `_` and their hexadecimal code.
+ *
+ * deviates: Apache's server copies the names of znodes as they are. Telegraf then reports nothing.
+ */
+function plainKey(name: string): string {
+  return name.replace(/^\W|[^\w.-]/g, (character) => `_${character.charCodeAt(0).toString(16)}`);
 }
 
 /** Renders `hash`: digests of the tree at zxids divisible by 128, for comparing two servers. */

@@ -2,6 +2,7 @@ import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { QUOTA_PATH } from '../../storage/tree/path.ts';
 import { LIMITS_NODE, STATS_NODE } from '../../storage/tree/quota.ts';
 import { StatsTrack } from '../../storage/tree/stats-track.ts';
+import { MAX_KEY_LENGTH, OTHER_KEYS } from '../metrics/metric-set.ts';
 
 /** Quota limits and usage, summed by the first component of the path. */
 export type QuotaUsage = {
@@ -21,18 +22,29 @@ export function quotaUsageOf(tree: DataTree): QuotaUsage {
   };
   const root = tree.find(QUOTA_PATH);
   for (const namespace of root < 0 ? [] : tree.children(root)) {
-    collect(tree, `${QUOTA_PATH}/${namespace}`, namespace, usage);
+    const key = namespace.length <= MAX_KEY_LENGTH ? namespace : OTHER_KEYS;
+    // A list instead of recursion, because clients decide how deep the nodes are.
+    const paths = [`${QUOTA_PATH}/${namespace}`];
+    for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
+      for (const child of collect(tree, path, key, usage)) paths.push(child);
+    }
   }
   return usage;
 }
 
-function collect(tree: DataTree, path: string, namespace: string, usage: QuotaUsage): void {
+/** Adds the quota at `path` to `usage`, and yields the children that can have further quotas. */
+function* collect(
+  tree: DataTree,
+  path: string,
+  namespace: string,
+  usage: QuotaUsage,
+): Iterable<string> {
   const node = tree.find(path);
   if (node < 0) return;
   for (const name of tree.children(node)) {
     const child = `${path}/${name}`;
     if (name !== LIMITS_NODE && name !== STATS_NODE) {
-      collect(tree, child, namespace, usage);
+      yield child;
       continue;
     }
     const track = new StatsTrack(tree.data(tree.find(child)));

@@ -1,3 +1,4 @@
+import { escapeUnprintable } from '../../lib/client-text.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import type { WatchStatus } from './server-status.ts';
 
@@ -16,7 +17,7 @@ export function wchcWord(watches: WatchStatus): string {
   const lines: string[] = [];
   for (const { session, paths } of watches.bySession) {
     lines.push(`0x${int64ToHex(session)}\n`);
-    for (const path of paths) lines.push(`\t${path}\n`);
+    for (const path of paths) lines.push(`\t${escapeUnprintable(path)}\n`);
   }
   return `${lines.join('')}\n`;
 }
@@ -27,7 +28,7 @@ export function wchcWord(watches: WatchStatus): string {
 export function wchpWord(watches: WatchStatus): string {
   const lines: string[] = [];
   for (const { path, sessions } of watches.byPath) {
-    lines.push(`${path}\n`);
+    lines.push(`${escapeUnprintable(path)}\n`);
     for (const session of sessions) lines.push(`\t0x${int64ToHex(session)}\n`);
   }
   return `${lines.join('')}\n`;

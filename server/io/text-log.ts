@@ -1,3 +1,5 @@
+import { escapeUnprintable } from '../../lib/client-text.ts';
+
 /** Fields that a text line shows in its own columns. */
 const OWN_FIELDS: ReadonlySet<string> = new Set(['time', 'level', 'msg']);
 
@@ -16,7 +18,6 @@ export function textLogLine(json: string): string {
 
 function valueText(value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  return /^[\x21-\x7e\u00a1-\uffff]+$/u.test(text) && !text.includes('"')
-    ? text
-    : JSON.stringify(text);
+  const isPlain = /^[\x21-\x7e\u00a1-\uffff]+$/u.test(text) && !/["\s]/.test(text);
+  return isPlain ? text : escapeUnprintable(JSON.stringify(text));
 }

@@ -6,7 +6,10 @@ import type { Metric, MetricSink, MetricType } from './metric.ts';
  */
 export const MAX_SET_KEYS: number = 100;
 
-/** Key for everything beyond `MAX_SET_KEYS`. */
+/** Length of the longest key that is counted separately. Each key is repeated in many lines. */
+export const MAX_KEY_LENGTH: number = 255;
+
+/** Key for everything beyond `MAX_SET_KEYS` and `MAX_KEY_LENGTH`. */
 export const OTHER_KEYS = '_other_';
 
 /** One metric for each key, created when the key first occurs, with the name `<key>_<name>`. */
@@ -31,7 +34,8 @@ export class MetricSet<M extends Metric & { add(value: number): void }> implemen
   get(key: string): M {
     const known = this.#byKey.get(key);
     if (known !== undefined) return known;
-    const newKey = this.#byKey.size < MAX_SET_KEYS ? key : OTHER_KEYS;
+    const newKey =
+      this.#byKey.size < MAX_SET_KEYS && key.length <= MAX_KEY_LENGTH ? key : OTHER_KEYS;
     const existing = this.#byKey.get(newKey);
     if (existing !== undefined) return existing;
     const created = this.#create(`${newKey}_${this.name}`);

@@ -1,6 +1,7 @@
 import { OpCode } from '../../protocol/op-code.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { EncodedOp } from '../../storage/encoded-txn.ts';
+import { MAX_KEY_LENGTH } from './metric-set.ts';
 import type { SummarySet } from './metrics-registry.ts';
 import type { Summary } from './summary.ts';
 
@@ -97,7 +98,7 @@ class Namespaces {
   /** Looks a namespace up by its name. The last one at an index is found without that. */
   #find(bytes: Buffer, index: number): Entry {
     const entry = { name: Buffer.from(bytes), summary: this.#summaries.get(bytes.toString()) };
-    this.#table[index] = entry;
+    if (bytes.length <= MAX_KEY_LENGTH) this.#table[index] = entry;
     return entry;
   }
 }

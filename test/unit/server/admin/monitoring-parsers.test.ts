@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { fourLetterWord } from '../../../../server/admin/four-letter-word.ts';
 import type { MemberStatus } from '../../../../server/admin/server-status.ts';
 import { BufferStats } from '../../../../server/metrics/buffer-stats.ts';
-import { serving } from './serving-status.ts';
+import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
+import { A, serving } from './serving-status.ts';
 
 const member: MemberStatus = {
   peerState: 'leading - broadcast',
@@ -21,6 +22,48 @@ test('each line of mntr is a name and a value for Telegraf', () => {
       [],
     );
   }
+});
+
+test('mntr has short, distinct keys of one word, whatever the znodes are called', () => {
+  const metrics = new ServerMetrics();
+  const names = ['a:b', 'a@b', 'a_3ab', 'a b', 'zürich', '-a', '.a', 'a.b-c', 'x'.repeat(100_000)];
+  for (const name of names) {
+    metrics.writePerNamespace.add(name, 1);
+    metrics.quotaExceededErrorPerNamespace.add(name, 1);
+  }
+  const text = fourLetterWord('mntr', serving({ metrics: metrics.registry }));
+  const keys = text
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.split('\t')[0]!);
+  assert.deepEqual(
+    keys.filter((key) => !/^zk_\w[\w.-]{0,300}$/.test(key)),
+    [],
+  );
+  assert.equal(new Set(keys).size, keys.length);
+  assert.equal(keys.filter((key) => /cnt_.*_write_per_namespace$/.test(key)).length, names.length);
+  assert.ok(keys.includes('zk_cnt_a.b-c_write_per_namespace'));
+});
+
+test('the path of a watch or an ephemeral node cannot add a line to a four-letter word', () => {
+  const path = '/a\n0x1\r\u2028';
+  const status = serving({
+    watches: {
+      ...serving().watches,
+      bySession: [{ session: A, paths: [path] }],
+      byPath: [{ path, sessions: [A] }],
+    },
+    ephemerals: [{ session: A, paths: [path] }],
+  });
+  for (const word of ['wchc', 'wchp', 'dump'] as const) {
+    assert.ok(fourLetterWord(word, status).includes('/a\\u000a0x1\\u000d\\u2028\n'), word);
+  }
+});
+
+test('dump lists a session with 200,000 ephemeral nodes', () => {
+  const paths = Array.from({ length: 200_000 }, (_, i) => `/${i}`);
+  const text = fourLetterWord('dump', serving({ ephemerals: [{ session: A, paths }] }));
+  assert.ok(text.includes('\t/199999\n'));
 });
 
 test('stat has the lines that the check of Datadog expects, in its order', () => {

@@ -9,6 +9,8 @@ test('textLogLine shows time, level, message and fields in one line', () => {
     [{ path: '/a b' }, 'path="/a b"'],
     [{ path: '/a\u001b[2J' }, 'path="/a\\u001b[2J"'],
     [{ keys: ['a', 'b'] }, 'keys="[\\"a\\",\\"b\\"]"'],
+    [{ path: '/a\u009b2J' }, 'path="/a\\u009b2J"'],
+    [{ path: '/a\u2028b' }, 'path="/a\\u2028b"'],
     [{ path: '/ü' }, 'path=/ü'],
   ];
   for (const [fields, text] of cases) {

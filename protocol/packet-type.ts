@@ -56,6 +56,11 @@ export const PacketType = {
    * Ld→L: without data, how many clients are there; then, how many may stay. L→Ld: their number.
    */
   CLIENTS: 1004,
+  /**
+   * JSON; see `MemberDirectory`. Ld→L: the members' ports for clients, and a request for the
+   * learner's profile. L→Ld: its ports for clients, and the settings that must be equal.
+   */
+  PROFILE: 1010,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

@@ -84,6 +84,8 @@ export type EpochAck = {
    * observers, those of Okapi that write a log.
    */
   readonly storesHistory: boolean;
+  /** Whether it knows the packet PROFILE. */
+  readonly knowsProfiles: boolean;
 };
 
 const TRUNCATES_EXACTLY = 1;
@@ -91,6 +93,7 @@ const KNOWS_SILENCE_LIMIT = 2;
 const KNOWS_HAND_OVER = 4;
 const IS_WITNESS = 8;
 const STORES_HISTORY = 16;
+const KNOWS_PROFILES = 32;
 
 /**
  * ACKEPOCH:
@@ -105,6 +108,7 @@ export function encodeEpochAck(ack: EpochAck): Buffer {
     (ack.knowsSilenceLimit ? KNOWS_SILENCE_LIMIT : 0) |
     (ack.knowsHandOver ? KNOWS_HAND_OVER : 0) |
     (ack.isWitness ? IS_WITNESS : 0) |
+    (ack.knowsProfiles ? KNOWS_PROFILES : 0) |
     (ack.storesHistory ? STORES_HISTORY : 0);
   if (abilities === 0) return encodeInt(ack.currentEpoch);
   return Buffer.concat([encodeInt(ack.currentEpoch), encodeInt(abilities)]);
@@ -121,6 +125,7 @@ export function decodeEpochAck(data: Buffer | null): EpochAck {
     knowsHandOver: (abilities & KNOWS_HAND_OVER) !== 0,
     isWitness: (abilities & IS_WITNESS) !== 0,
     storesHistory: (abilities & STORES_HISTORY) !== 0,
+    knowsProfiles: (abilities & KNOWS_PROFILES) !== 0,
   };
 }
 

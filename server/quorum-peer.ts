@@ -13,6 +13,8 @@ import { ROOT_SLOT } from '../storage/tree/znode-store.ts';
 import { ServerCommands } from './admin/command-host.ts';
 import { LimitedLog } from './admin/limited-log.ts';
 import { LongNodeLog } from './admin/long-node-log.ts';
+import { listeningPort } from './admin/member-report.ts';
+import { type ReportedMember, reportMember } from './admin/report-member.ts';
 import type { Environment, ServerMode } from './admin/server-status.ts';
 import { ServerTransfers } from './admin/server-transfers.ts';
 import { StatusReporter, type SystemFacts } from './admin/status-reporter.ts';
@@ -44,6 +46,7 @@ import { CombinedGrowthLimits } from './request/combined-growth-limits.ts';
 import { RequestIds } from './request/request-ids.ts';
 import { RequestObservers } from './request/request-observers.ts';
 import { Member } from './role/member.ts';
+import { MemberDirectory } from './role/member-directory.ts';
 import type { ClientAddress } from './role/member-host.ts';
 import { ServiceRunner } from './role/service-runner.ts';
 import { standAlone } from './role/stand-alone.ts';
@@ -202,7 +205,8 @@ export class QuorumPeer {
         metrics,
       },
     });
-    this.member = this.#makeMember();
+    const reported = this.#makeMember();
+    this.member = reported?.member ?? null;
     this.#longNodes = new LongNodeLog({
       tree: () => this.history.database.tree,
       maxReplyBytes: config.juteMaxBufferBytes,
@@ -231,6 +235,7 @@ export class QuorumPeer {
       stats,
       clients: this.#clients,
       member,
+      memberReport: () => (reported === null ? null : reportMember(reported, this.mode)),
       random,
       transfers: new ServerTransfers({
         ...ports,
@@ -373,8 +378,8 @@ export class QuorumPeer {
     return new MemoryGuard({ lowWaterBytes }, { source, clock, log, metrics: this.metrics, tree });
   }
 
-  #makeMember(): Member | null {
-    const { config, epochs } = this.#options;
+  #makeMember(): (ReportedMember & { readonly member: Member }) | null {
+    const { config } = this.#options;
     const { network } = this.#ports;
     const { ensemble, serverId } = config;
     if (ensemble === null || serverId === null || network === null) return null;
@@ -387,13 +392,26 @@ export class QuorumPeer {
       sasl === null
         ? network
         : new SaslNetwork({ ...sasl, newNonce }, port, { network, clock, log });
-    return new Member({
+    const { snapDir } = dataDirectories(config);
+    const epochs = new Epochs(snapDir, this.#options.epochs, { ...this.#ports, onFatal });
+    const directory = new MemberDirectory({
+      serverId,
+      config,
+      newNonce,
+      log,
+      ownPorts: () => ({
+        plain: listeningPort(config.clientPortAddress, system.clientPort()),
+        secure: listeningPort(config.secureClient?.address ?? null, system.secureClientPort()),
+      }),
+    });
+    const member = new Member({
+      directory,
       ...this.#ports,
       config,
       ensemble,
       serverId: toServerId(serverId),
       history: this.history,
-      epochs: new Epochs(dataDirectories(config).snapDir, epochs, { ...this.#ports, onFatal }),
+      epochs,
       position: this.position,
       network: authenticated('quorum'),
       electionNetwork: authenticated('election'),
@@ -409,6 +427,7 @@ export class QuorumPeer {
         fatal: (error, what) => this.#fatal(error, what),
       },
     });
+    return { serverId, config, member, directory, epochs };
   }
 
   #fatal(error: Error, what: string): void {

@@ -158,8 +158,10 @@ export interface LeaderEffects<P extends LeaderProposal> {
   onStayed(learner: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
   /** Reports the number of a learner's clients; −1 if it accepts none. */
   onClientCount(learner: LearnerHandler, count: number): void;
+  /** Handles the data of a learner's PROFILE packet. */
+  onProfile(learner: LearnerHandler, data: Buffer | null): void;
   /** Reports that a learner has the history, and serves clients from now on. */
-  onActive(learner: LearnerHandler): void;
+  onActive(learner: LearnerHandler, joined: 'at the start' | 'later'): void;
   /** Returns whether all requests that this server has received have results. */
   isIdle(): boolean;
   /**

@@ -427,7 +427,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     }
     learner.activate();
     this.#witnesses.update();
-    this.#effects.onActive(learner);
+    this.#effects.onActive(learner, 'later');
   }
 
   onAck(learner: LearnerHandler, zxid: Zxid): void {
@@ -463,6 +463,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     if (packet.type === PacketType.HANDOVER) this.handOver.onAnswer(learner, packet);
     const data = asBuffer(packet.data);
     if (packet.type === PacketType.CLIENTS) this.#effects.onClientCount(learner, decodeInt(data));
+    if (packet.type === PacketType.PROFILE) this.#effects.onProfile(learner, data);
     if (packet.type !== PacketType.STAYED) return;
     visitTouched(data, (id, timeoutMs) => this.#effects.onStayed(learner, id, timeoutMs));
   }
@@ -485,7 +486,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     if (unfinished) this.#quorum.complete(unfinished);
     this.#effects.established(zxid);
     for (const learner of this.#learners.all) {
-      if (learner.state === 'synchronized') learner.activate();
+      if (learner.state !== 'synchronized') continue;
+      learner.activate();
+      this.#effects.onActive(learner, 'at the start');
     }
     this.#witnesses.onEstablished();
   }

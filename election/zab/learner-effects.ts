@@ -92,6 +92,8 @@ export interface LearnerEffects {
    * Handles a question for the number of this server's clients: null; or how many of them may stay.
    */
   onClientBalance(target: number | null): void;
+  /** Handles the data of a PROFILE packet. */
+  onProfile(data: Buffer | null): void;
   /** Reports that the client of a session has connected to another server. */
   onMoved(sessionId: Int64): void;
   /** Completes the oldest pending sync. */

@@ -109,6 +109,7 @@ export class LearnerHandler {
   #knowsHandOver = false;
   #isWitness = false;
   #storesHistory = false;
+  #knowsProfiles = false;
   #epoch = 0;
   #silentHalfTicks = 0;
   /** Number of calls of `onStep` since anything was received. */
@@ -175,6 +176,11 @@ export class LearnerHandler {
   /** See `EpochAck`. */
   get storesHistory(): boolean {
     return this.#storesHistory;
+  }
+
+  /** Whether the learner knows the packet PROFILE. */
+  get knowsProfiles(): boolean {
+    return this.#knowsProfiles;
   }
 
   /** Zxid of the last proposal that was sent to the learner; −1 if there was none. */
@@ -409,6 +415,7 @@ export class LearnerHandler {
     this.#knowsHandOver = ack.knowsHandOver;
     this.#isWitness = ack.isWitness;
     this.#storesHistory = ack.storesHistory;
+    this.#knowsProfiles = ack.knowsProfiles;
     this.#state = 'accepted';
     this.#master.onEpochAck(this, ack.currentEpoch);
   }

@@ -217,7 +217,7 @@ export class Learner {
   }
 
   /** Sends a packet of Okapi's own, to a leader that knows it. */
-  tell(type: 'HANDOVER' | 'STAYED' | 'CLIENTS', data: Buffer): void {
+  tell(type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE', data: Buffer): void {
     this.#effects.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
   }
 
@@ -323,6 +323,7 @@ export class Learner {
       truncatesExactly: true,
       knowsSilenceLimit: true,
       knowsHandOver: true,
+      knowsProfiles: true,
       isWitness: this.#isWitness,
       storesHistory: this.#options.isLogging,
     };
@@ -446,6 +447,9 @@ export class Learner {
         this.#effects.onClientBalance(
           packet.data === null ? null : decodeInt(asBuffer(packet.data)),
         );
+        break;
+      case PacketType.PROFILE:
+        this.#effects.onProfile(asBuffer(packet.data));
         break;
       case PacketType.MOVED:
         this.#effects.onMoved(decodeLong(asBuffer(packet.data)));

@@ -6,8 +6,9 @@ import type { CommandHost, DatabaseTransfers } from '../http/commands/admin-comm
 import type { Maintenance } from '../http/commands/maintenance-commands.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Member } from '../role/member.ts';
-import { fourLetterWord, type OwnWord } from './four-letter-word.ts';
+import { fourLetterWord, MEMBERS, type OwnWord } from './four-letter-word.ts';
 import { MemberMaintenance } from './member-maintenance.ts';
+import type { MemberReport } from './member-report.ts';
 import type { ServerStatus } from './server-status.ts';
 import type { StatusReporter } from './status-reporter.ts';
 
@@ -18,6 +19,8 @@ export type ServerCommandsParts = {
   readonly clients: ClientService;
   /** Null for a standalone server. */
   readonly member: Member | null;
+  /** Returns the reply to `memb`; null for a standalone server. */
+  readonly memberReport: () => MemberReport | null;
   readonly transfers: DatabaseTransfers;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -37,6 +40,8 @@ export class ServerCommands implements CommandHost {
    * @param argument the eight bytes after `stmk`
    */
   executeWord(word: FourLetterWord | OwnWord, argument: Buffer | undefined): string {
+    const report = word === MEMBERS ? this.#parts.memberReport() : null;
+    if (report !== null) return `${JSON.stringify(report)}\n`;
     if (word === 'srst') this.resetStats();
     if (word === 'crst') this.resetConnectionStats();
     if (word === 'stmk' && argument !== undefined) {

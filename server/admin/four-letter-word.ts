@@ -26,8 +26,14 @@ export const LOADING = 'load';
  */
 export const POSITION = 'zxid';
 
+/**
+ * Okapi's own command, for the commands that find members: a `MemberReport`. Empty on a standalone
+ * server, and while the data is loaded.
+ */
+export const MEMBERS = 'memb';
+
 /** Commands that Apache ZooKeeper does not have. Whoever may use `srvr` may use them. */
-export type OwnWord = typeof LOADING | typeof POSITION;
+export type OwnWord = typeof LOADING | typeof POSITION | typeof MEMBERS;
 
 export const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
@@ -38,6 +44,7 @@ const BY_CODE: ReadonlyMap<number, Command> = new Map<number, Command>([
   ...FOUR_LETTER_WORDS.map((word) => [codeOf(word), word] as const),
   [codeOf(LOADING), LOADING],
   [codeOf(POSITION), POSITION],
+  [codeOf(MEMBERS), MEMBERS],
   [0xfff4_fffd | 0, TELNET_CLOSE],
 ]);
 
@@ -58,12 +65,13 @@ export function notWhitelisted(name: string): string {
  * Returns the whole reply to a four-letter word, after which the server closes the connection.
  *
  * This function only reads `status`. The caller executes `srst`, `crst` and `stmk` (whose mask
- * follows in eight more bytes) before.
+ * follows in eight more bytes) before, and answers `memb` itself if the server is a member.
  */
 export function fourLetterWord(name: FourLetterWord | OwnWord, status: ServerStatus): string {
   if (name === 'ruok') return 'imok';
   if (name === LOADING) return status.serving ? '' : (status.loading ?? '');
   if (name === POSITION) return status.serving ? '' : positionWord(status);
+  if (name === MEMBERS) return '';
   if (name === 'envi') return enviWord(status);
   if (name === 'gtmk' || name === 'stmk') return int64ToDecimal(status.traceMask);
   if (status.serving) return servingWord(name, status);

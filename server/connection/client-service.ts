@@ -12,6 +12,7 @@ import type { Log } from '../../storage/ports.ts';
 import {
   fourLetterWordOfCode,
   LOADING,
+  MEMBERS,
   notWhitelisted,
   type OwnWord,
   POSITION,
@@ -256,7 +257,7 @@ export class ClientService implements ConnectionHost {
   }
 
   #allows(word: string): boolean {
-    const isOwn = word === LOADING || word === POSITION;
+    const isOwn = word === LOADING || word === POSITION || word === MEMBERS;
     return this.#parts.config.fourLetterWords.has(isOwn ? 'srvr' : word);
   }
 

@@ -287,8 +287,11 @@ export class LeadingRole implements Role {
       onStayed: (learner, sessionId, timeoutMs) =>
         this.#service?.sessions.stayed(learner, sessionId, timeoutMs),
       onClientCount: (learner, count) => this.balance.onCount(learner, count),
-      onActive: () => {
-        if (this.#parts.ensemble.rebalancesClients) this.balance.onJoined();
+      onProfile: (learner, data) =>
+        this.#parts.directory.onProfile(learner, data, this.#leader.learners),
+      onActive: (learner, joined) => {
+        this.#parts.directory.onLearnerActive(learner);
+        if (joined === 'later' && this.#parts.ensemble.rebalancesClients) this.balance.onJoined();
       },
       isIdle: () => (this.#service?.service.pipeline.requestCount ?? 0) === 0,
       handedOver: (next) => {

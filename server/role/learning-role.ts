@@ -197,6 +197,10 @@ export class LearningRole implements Role {
       },
       onSynced: () => this.#service?.onSynced(),
       onHandOver: (next) => this.#onHandOver(next),
+      onProfile: (data) => {
+        const reply = this.#parts.directory.onLeaderNote(data);
+        if (reply !== null) this.#learner.tell('PROFILE', reply);
+      },
       onClientBalance: (target) => {
         if (target !== null) clients.moves.balance(target);
         else this.#learner.tell('CLIENTS', encodeInt(clients.moves.balancedCount));

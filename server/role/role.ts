@@ -13,6 +13,7 @@ import type { BufferStats } from '../metrics/buffer-stats.ts';
 import type { Gauges } from '../metrics/role-gauges.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
+import type { MemberDirectory } from './member-directory.ts';
 import type { MemberHost } from './member-host.ts';
 import type { Membership } from './membership.ts';
 import type { Service } from './service.ts';
@@ -63,6 +64,7 @@ export type RoleParts = {
   /** Uniform in [0, 1). */
   readonly random: () => number;
   readonly server: MemberHost;
+  readonly directory: MemberDirectory;
   readonly services: ServiceRunner;
   readonly clients: Pick<ClientService, 'hold' | 'release' | 'moves'>;
   readonly host: RoleHost;

@@ -110,6 +110,10 @@ export class WitnessRole implements Role {
       configure: (text) => this.#members.onNewLeader(text),
       serve: () => this.#serve(),
       rejected: (why) => host.rejected(why),
+      onProfile: (data) => {
+        const reply = this.#parts.directory.onLeaderNote(data);
+        if (reply !== null) this.learner.tell('PROFILE', reply);
+      },
       onClientBalance: (target) => {
         if (target === null) this.learner.tell('CLIENTS', encodeInt(-1));
       },

@@ -244,6 +244,7 @@ export class LeadingRole {
       onStayed: () => {},
       onClientCount: () => {},
       onActive: () => {},
+      onProfile: () => {},
       isIdle: () => false,
       handedOver: () => {},
       handOverCancelled: () => {},

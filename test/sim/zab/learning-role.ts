@@ -225,6 +225,7 @@ export class LearningRole {
       takeTouched: () => [{ id: { hi: server.sid, lo: 1 }, timeoutMs: 1000 }],
       onRevalidated: (id, valid) => assert.equal(valid, id.lo % 2 === 0),
       onHandOver: () => {},
+      onProfile: () => {},
       onClientBalance: () => {},
       onMoved: () => {},
       onSynced: () => {

@@ -92,6 +92,7 @@ export class LeaderScript {
         onStayed: (learner, { lo }) => this.#note(`${lo} has stayed on ${learner.sid}`),
         onClientCount: ({ sid }, count) => this.#note(`${count} clients of ${sid}`),
         onActive: () => {},
+        onProfile: () => {},
         isIdle: () => this.isIdle,
         handedOver: (next) => this.#note(`handed over to ${next}`),
         handOverCancelled: (why) => this.#note(`leads on: ${why}`),
@@ -178,6 +179,7 @@ export class LeaderScript {
       truncatesExactly: isOkapi,
       knowsSilenceLimit: isOkapi,
       knowsHandOver: isOkapi,
+      knowsProfiles: isOkapi,
       isWitness,
       storesHistory: isOkapi && !isWitness,
     };

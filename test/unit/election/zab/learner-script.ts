@@ -51,6 +51,7 @@ export class LearnerScript {
         onRevalidated: ({ lo }, valid) => this.#note(`revalidated ${lo} ${valid}`),
         onSynced: () => this.#note('synced'),
         onHandOver: (next) => this.#note(`hand over to ${next?.lo ?? 'another server'}`),
+        onProfile: () => {},
         onClientBalance: (target) => this.#note(`clients: ${target}`),
         onMoved: ({ lo }) => this.#note(`moved ${lo}`),
         rejected: ({ conflict, leaderEpoch, historyEpoch }) =>

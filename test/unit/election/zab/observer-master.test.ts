@@ -152,6 +152,7 @@ function epochAck(currentEpoch: number): Buffer {
     knowsHandOver: true,
     isWitness: false,
     storesHistory: true,
+    knowsProfiles: true,
   });
 }
 

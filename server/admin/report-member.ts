@@ -1,0 +1,59 @@
+import { formatEpochIds } from '../../election/history-origin.ts';
+import type { Config } from '../config/config-type.ts';
+import { HIDDEN } from '../config/given-settings.ts';
+import { sharedSettingsOf } from '../config/shared-settings.ts';
+import type { Epochs } from '../history/epochs.ts';
+import { LeadingRole } from '../role/leading-role.ts';
+import type { Member } from '../role/member.ts';
+import type { MemberDirectory } from '../role/member-directory.ts';
+import type { LearnerReport, MemberReport } from './member-report.ts';
+import type { ServerMode } from './server-status.ts';
+
+export type ReportedMember = {
+  readonly serverId: number;
+  readonly config: Config;
+  readonly member: Pick<Member, 'role' | 'leaderId' | 'membership'>;
+  readonly directory: MemberDirectory;
+  readonly epochs: Pick<Epochs, 'ids'>;
+};
+
+/** Returns what a member knows of itself and its ensemble. @param mode null without a service */
+export function reportMember(parts: ReportedMember, mode: ServerMode | null): MemberReport {
+  const { serverId, config, member, directory, epochs } = parts;
+  const showsSettings = config.fourLetterWords.has('conf');
+  const hasLeader = mode !== null && mode !== 'read-only';
+  const learners = hasLeader ? learnersOf(parts) : [];
+  return {
+    id: serverId,
+    instance: directory.instance,
+    mode,
+    leaderId: hasLeader ? member.leaderId : null,
+    epochIds: formatEpochIds(epochs.ids),
+    members: member.membership.committed.text,
+    witnesses: [...(config.ensemble?.witnesses ?? [])],
+    addresses: directory.addresses,
+    learners: showsSettings ? learners : learners.map(withoutValues),
+    settings: showsSettings ? sharedSettingsOf(config) : null,
+  };
+}
+
+function learnersOf({ member: { role }, directory }: ReportedMember): readonly LearnerReport[] {
+  if (!(role instanceof LeadingRole)) {
+    const facts = { isObserver: true, isWitness: false, instance: null, differences: [] };
+    return (role?.observers ?? []).map(({ serverId }) => ({ id: serverId, ...facts }));
+  }
+  return [...role.leader.learners].flatMap((learner) => {
+    const { sid: id, state, isObserver, isWitness } = learner;
+    if (id === null || state !== 'active') return [];
+    return [{ id, isObserver, isWitness, ...directory.examined(learner) }];
+  });
+}
+
+function withoutValues(learner: LearnerReport): LearnerReport {
+  const differences = learner.differences.map(({ key }) => ({
+    key,
+    value: HIDDEN,
+    expected: HIDDEN,
+  }));
+  return { ...learner, differences };
+}

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type MemberReport, parseMemberReport } from '../../../../server/admin/member-report.ts';
+import { EnsembleScript } from '../ensemble-script.ts';
+
+async function reportOf(script: EnsembleScript, sid: number): Promise<MemberReport> {
+  await script.run(100);
+  const text = await script.client(sid).word('memb');
+  assert.doesNotMatch(text, /super:/);
+  return parseMemberReport(text) ?? assert.fail(text);
+}
+
+test('every member knows the client ports of all, and the leader lists its learners', async () => {
+  const script = await EnsembleScript.start({ observerCount: 1 });
+  const leader = await reportOf(script, script.inMode('leader'));
+  for (const sid of script.sids) {
+    const report = await reportOf(script, sid);
+    assert.deepEqual(
+      [report.id, report.leaderId, report.epochIds],
+      [sid, leader.id, leader.epochIds],
+    );
+    const ports = report.addresses.map(({ id, plain }) => `${id}:${plain?.port}`);
+    assert.deepEqual(ports.sort(), ['1:2181', '2:2181', '3:2181', '4:2181']);
+    if (sid === leader.id) continue;
+    assert.deepEqual(
+      leader.learners.find(({ id }) => id === sid),
+      {
+        id: sid,
+        isObserver: sid === 4,
+        isWitness: false,
+        instance: report.instance,
+        differences: [],
+      },
+    );
+  }
+});
+
+test('the leader reports different settings without secrets, and the server follows', async () => {
+  const script = await EnsembleScript.start({
+    observerCount: 1,
+    config: { superDigest: 'super:one' },
+    configOf: { 4: { extendedTypesEnabled: true, superDigest: 'super:two' } },
+  });
+  const { learners } = await reportOf(script, script.inMode('leader'));
+  assert.deepEqual(
+    learners.flatMap(({ id, differences }) => differences.map((it) => ({ id, ...it }))),
+    [
+      { id: 4, key: 'extendedTypesEnabled', value: 'true', expected: 'false' },
+      { id: 4, key: 'DigestAuthenticationProvider.superDigest', value: '***', expected: '***' },
+    ],
+  );
+});
+
+test('without conf in the whitelist, a report names the keys that differ and no value', async () => {
+  const script = await EnsembleScript.start({
+    observerCount: 1,
+    settings: { '4lw.commands.whitelist': 'srvr' },
+    configOf: { 4: { skipAcl: true } },
+  });
+  const { learners, settings } = await reportOf(script, script.inMode('leader'));
+  assert.equal(settings, null);
+  assert.deepEqual(
+    learners.flatMap(({ differences }) => differences),
+    [{ key: 'skipACL', value: '***', expected: '***' }],
+  );
+});

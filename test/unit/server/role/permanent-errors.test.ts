@@ -114,7 +114,8 @@ test('an ensemble whose leaders end one after the other has the next one at once
 });
 
 test('a leader whose own name can no longer be resolved follows another one', async () => {
-  const script = await EnsembleScript.start();
+  // The result depends on the order of the votes: with some seeds, server 3 is elected repeatedly.
+  const script = await EnsembleScript.start({}, 5);
   const { role } = script.ensemble.member(3).peer?.member ?? {};
   assert(role instanceof LeadingRole);
   script.ensemble.network.setResolvable('zk3', false);

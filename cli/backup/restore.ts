@@ -3,7 +3,7 @@ import type { Database } from '../../storage/database.ts';
 import { partOfDatabase } from '../../storage/recovery/part-of-database.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import type { SnapshotFile } from '../../storage/snapshot/snapshot-file.ts';
-import { EphemeralType, ephemeralType } from '../../storage/tree/ephemeral-type.ts';
+import { EphemeralType, ephemeralType, ttlKeyOf } from '../../storage/tree/ephemeral-type.ts';
 import { QUOTA_PATH } from '../../storage/tree/path.ts';
 import { DATA_SOURCE_WORD, type DataSource, findDataSource } from '../tool/data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../tool/load-data.ts';
@@ -173,7 +173,8 @@ function takePart(
     keepSessions: withEphemerals,
     keepNode: (node, owner) => {
       const isEphemeral = ephemeralType(owner.hi, owner.lo, tree) === EphemeralType.NORMAL;
-      if (isEphemeral && !withEphemerals) return false;
+      // The configuration may lack the key that enables TTL nodes.
+      if (isEphemeral && ttlKeyOf(owner) === null && !withEphemerals) return false;
       return isWanted(node, top);
     },
   });

@@ -155,7 +155,8 @@ function examineContent(
     diagnosis.error({
       topic: 'znodes',
       what: orphansText(orphans),
-      remedy: 'set extendedTypesEnabled=true, as on the server that created the znodes',
+      remedy:
+        'set extendedTypesEnabled=true, as on the server that created the znodes; for znodes of Apache ZooKeeper 3.5.3 also emulate353TTLNodes=true',
     });
   } else if (orphans.count > 0) {
     diagnosis.note({ topic: 'znodes', what: orphansText(orphans), remedy: null });

@@ -10,7 +10,7 @@ import {
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import { RetentionHold } from '../../storage/retention/retention-hold.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
-import { EphemeralType, ephemeralType } from '../../storage/tree/ephemeral-type.ts';
+import { ttlKeyOf } from '../../storage/tree/ephemeral-type.ts';
 import type { DataSource } from './data-source.ts';
 import type { ToolPorts } from './tool-ports.ts';
 
@@ -32,7 +32,7 @@ export type LoadedData = LoadedDatabase & {
 
 export type Orphans = {
   readonly count: number;
-  /** Number of those that are TTL nodes if `extendedTypesEnabled=true`. */
+  /** Number of those that are TTL nodes, for which the configuration lacks a key. */
   readonly ttlCount: number;
 };
 
@@ -127,13 +127,10 @@ function findOrphans({ tree, sessions }: Database): Orphans {
   for (const { session, paths } of tree.ephemeralOwners()) {
     if (sessions.has(int64Key(session))) continue;
     count += paths.length;
-    const type = ephemeralType(session.hi, session.lo, WITH_TTL);
-    if (type === EphemeralType.TTL) ttlCount += paths.length;
+    if (ttlKeyOf(session) !== null) ttlCount += paths.length;
   }
   return { count, ttlCount };
 }
-
-const WITH_TTL = { extendedTypesEnabled: true, emulate353TtlNodes: false } as const;
 
 /**
  * Returns null if this process has no write permission. A purge during the load then causes another

@@ -24,9 +24,10 @@ export function originText({
 
 /** Returns how many ephemerals have no session, and what happens to them. */
 export function orphansText({ count, ttlCount }: Orphans): string {
-  const text = `${toPlural(count, 'ephemeral')} of sessions that do not exist: a server deletes them at its start`;
-  if (ttlCount === 0) return text;
-  return `${text}. This includes ${toPlural(ttlCount, 'znode')} with a TTL, unless extendedTypesEnabled=true is set`;
+  const ephemerals = `${toPlural(count - ttlCount, 'ephemeral')} of sessions that do not exist: a server deletes them at its start`;
+  const ttls = `${toPlural(ttlCount, 'znode')} with a TTL that this configuration does not enable: they never expire, and Apache ZooKeeper would delete them at its start`;
+  if (ttlCount === 0) return ephemerals;
+  return count === ttlCount ? ttls : `${ephemerals}. ${ttls}`;
 }
 
 /** See LoadedData.mayLackLogs. */

@@ -37,7 +37,7 @@ export class AuditLog implements RequestObserver {
   onApplied(txn: EncodedTxn, result: TxnResult, request: Request | null): void {
     const { clientId, cxid } = txn.header;
     if (txn.type === OpCode.closeSession) {
-      for (const op of txn.ops) this.#ephemeralDeleted(clientId, op);
+      for (const op of txn.ops.concat(result.unlisted ?? [])) this.#ephemeralDeleted(clientId, op);
       return;
     }
     const abandoned = request === null ? this.#abandoned.get(cxid) : undefined;
@@ -100,6 +100,7 @@ export class AuditLog implements RequestObserver {
       const znode = pathText(txn.op);
       this.#output({ user: this.#parts.serverUser, operation: 'delete', znode, result: 'success' });
     } else if (txn.type === OpCode.multi) {
+      // A leader of an earlier version deletes the ephemerals of a large session in this way.
       for (const op of txn.ops) {
         if (op.type === OpCode.delete) this.#ephemeralDeleted(INT64_ZERO, op);
       }

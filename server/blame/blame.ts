@@ -70,7 +70,8 @@ export class Blame implements RequestObserver, ReplySampler {
     // A multi with an error has no other effects.
     if (result.err !== ErrorCode.OK) return;
     if (txn.type === OpCode.closeSession) {
-      for (const op of txn.ops) this.#writers.add(op, txn.type, header);
+      const deletes = txn.ops.concat(result.unlisted ?? []);
+      for (const op of deletes) this.#writers.add(op, txn.type, header);
     } else if (txn.type === OpCode.multi) {
       visitInTurns(txn.ops, (op) => this.#noteWrite(op, header), this.#parts.clock);
     } else {

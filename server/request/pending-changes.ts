@@ -8,10 +8,6 @@ import { NodeState } from './node-state.ts';
 import { PendingCreates } from './pending-creates.ts';
 import { PendingOwners } from './pending-owners.ts';
 
-/** Largest number of ephemeral nodes to return, and largest total length of their paths. */
-export type EphemeralLimits = { readonly count: number; readonly pathBytes: number };
-
-const UNLIMITED: EphemeralLimits = { count: Infinity, pathBytes: Infinity };
 /** Number of nodes without pending changes that are kept, because they are often written again. */
 const MAX_APPLIED = 2048;
 /** Number of copies that are kept for the next transactions. */
@@ -237,32 +233,19 @@ export class PendingChanges {
   // -- ephemeral nodes ----------------------------------------------------------------------------
 
   /**
-   * Returns the paths of the session's ephemeral nodes up to `limits`, with those being created and
-   * without those being deleted, and whether these are all. The first path is returned even if it
-   * is longer than `limits.pathBytes`. The paths are valid until the tree changes.
+   * Yields the paths of the session's ephemeral nodes, with those being created and without those
+   * being deleted. Pending transactions may be applied during the iteration, because they delete
+   * none of these nodes. Each path is valid until the tree changes.
    */
-  ephemerals(
-    session: Int64,
-    limits: EphemeralLimits = UNLIMITED,
-  ): { readonly paths: PathBytes[]; readonly isAll: boolean } {
-    const paths: PathBytes[] = [];
-    let totalBytes = 0;
-    const add = (path: PathBytes): boolean => {
-      totalBytes += path.pathBytes;
-      const isFull = paths.length >= limits.count || totalBytes > limits.pathBytes;
-      if (isFull && paths.length > 0) return false;
-      paths.push(path);
-      return true;
-    };
-    for (const slot of this.#tree.ephemeralsOf(session)) {
-      if (this.#inSlot(slot)?.exists === false) continue;
-      if (!add(this.#tree.pathBytes(slot))) return { paths, isAll: false };
-    }
-    for (const op of this.#owners.createsOf(session)) {
-      const { exists, slot } = stateOf(op);
-      if (exists && slot < 0 && !add(op)) return { paths, isAll: false };
-    }
-    return { paths, isAll: true };
+  *ephemerals(session: Int64): Generator<PathBytes> {
+    const slots = [...this.#tree.ephemeralsOf(session)].filter(
+      (slot) => this.#inSlot(slot)?.exists !== false,
+    );
+    const creates = [...this.#owners.createsOf(session)].filter(
+      (op) => stateOf(op).exists && stateOf(op).slot < 0,
+    );
+    for (const slot of slots) yield this.#tree.pathBytes(slot);
+    yield* creates;
   }
 }
 

@@ -15,7 +15,7 @@ import type { TxnWriter } from '../../storage/txn-writer.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Session, SessionOwner } from '../session/session-tracker.ts';
 import type { NodeState } from './node-state.ts';
-import type { EphemeralLimits, PendingChanges } from './pending-changes.ts';
+import type { PendingChanges } from './pending-changes.ts';
 import type { ChangeableEnsemble } from './reconfig.ts';
 import type { SequenceNumbers } from './sequence-numbers.ts';
 
@@ -27,8 +27,6 @@ export type PrepareOptions = {
   readonly reconfigEnabled: boolean;
   /** As in UnusedNodeRules. */
   readonly maxNeverUsedMs: number | null;
-  /** Limits for the ephemeral nodes that one transaction deletes when their session is closed. */
-  readonly ephemeralLimits: EphemeralLimits;
   /**
    * Longest reply to getChildren2, in bytes: a create that would exceed it is rejected. Null if
    * there is no limit.

@@ -25,7 +25,7 @@ import {
 } from './prepare-context.ts';
 import { prepareReconfig } from './reconfig.ts';
 import type { Request } from './request.ts';
-import { DELETE_EPHEMERALS, prepareCloseSession, prepareDeleteEphemerals } from './session-txns.ts';
+import { prepareCloseSession } from './session-txns.ts';
 import { prepareSetACL } from './set-acl.ts';
 import { prepareSetData } from './set-data.ts';
 
@@ -71,7 +71,9 @@ export class Preparer {
 
   /** Returns the transaction of a write. `encoded` of the TxnWriter has its bytes. */
   prepare(request: Request, wallMs: number): EncodedTxn {
-    if (request.type === OpCode.multi) return finish(this.prepareMulti(request, wallMs));
+    if (request.type === OpCode.multi || request.type === OpCode.closeSession) {
+      return finish(this.prepareInSteps(request, wallMs));
+    }
     const origin = this.#originOf(request, wallMs);
     try {
       const prepared = this.#open(request, origin) ?? this.#dispatch(request.type, origin);
@@ -82,15 +84,17 @@ export class Preparer {
   }
 
   /**
-   * As `prepare`, for a multi. Between the steps, reads can be executed and earlier transactions
-   * can be applied, but no other write can be prepared.
+   * Returns the transaction of a multi or a closeSession. Between the steps, reads can be executed
+   * and earlier transactions can be applied, but no other write can be prepared.
    */
-  *prepareMulti(request: Request, wallMs: number): Generator<void, EncodedTxn> {
+  *prepareInSteps(request: Request, wallMs: number): Generator<void, EncodedTxn> {
     const origin = this.#originOf(request, wallMs);
     try {
       const prepared =
         this.#open(request, origin) ??
-        (yield* prepareMulti(this.#context, this.#reader, this.#acls, origin));
+        (yield* request.type === OpCode.multi
+          ? prepareMulti(this.#context, this.#reader, this.#acls, origin)
+          : prepareCloseSession(this.#context, origin));
       return this.#end(request, origin, prepared);
     } catch (error) {
       return this.#end(request, origin, this.#refusalOf(request, error));
@@ -210,10 +214,6 @@ export class Preparer {
       case OpCode.createSession:
         // The tracker already has the session; the transaction makes it durable.
         return context.txn.createSession(readCreateSessionTxn(reader).timeOut);
-      case OpCode.closeSession:
-        return prepareCloseSession(context, origin.sessionId, origin);
-      case DELETE_EPHEMERALS:
-        return prepareDeleteEphemerals(context, reader.readLong(), origin);
       default:
         // Another server has forwarded the request. Apache's followers do so with a check that is
         // not part of a multi. No server, not even Apache's, can read such a check as a

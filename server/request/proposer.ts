@@ -57,13 +57,16 @@ export class Proposer implements WritePath {
     this.#propose(request, preparer.prepare(request, this.#wallMsOf(request)));
   }
 
-  /** As `submit`, for a multi that is prepared in steps; see `LongMultis`. */
-  *proposeMulti(multi: Request): Generator<void, void> {
+  /** Prepares a multi or a closeSession in steps, and proposes it; see `LongWrites`. */
+  *proposeInSteps(request: Request): Generator<void, void> {
     const { preparer, clock } = this.#parts;
-    this.#identify(multi);
-    const prepared = yield* preparer.prepareMulti(multi, clock.wallMs());
+    const { session, owner } = request.origin;
+    // The session must not be resumed between the steps.
+    if (request.type === OpCode.closeSession && session?.owner === owner) session.closing = true;
+    this.#identify(request);
+    const prepared = yield* preparer.prepareInSteps(request, clock.wallMs());
     yield;
-    this.#propose(multi, prepared);
+    this.#propose(request, prepared);
   }
 
   /**

@@ -1,73 +1,60 @@
-import type { Int64 } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { OPS_PER_STEP } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { type PathBytes, parentOf } from '../../protocol/path-bytes.ts';
 import { EncodedOp } from '../../storage/encoded-txn.ts';
 import { type Removal, removeNode, writeDelete } from './delete.ts';
 import type { PrepareContext, Prepared, WriteOrigin } from './prepare-context.ts';
 
-/**
- * Type of the request with which a server that leads deletes ephemeral nodes before a closeSession.
- * Clients cannot send it.
- */
-export const DELETE_EPHEMERALS = -0x8000_0000;
+/** Upper bound for the header, the length of the list and the digest of a transaction, in bytes. */
+const FIXED_BYTES = 64;
+const LENGTH_BYTES = 4;
 
 /**
- * Prepares a multi that deletes as many of the session's ephemeral nodes as `ephemeralLimits`
- * allows.
+ * Prepares closeSession. One transaction ends the session and deletes all of its ephemeral nodes,
+ * so that no crash or change of the leader can leave a session with a part of them.
+ *
+ * The transaction lists the nodes, with pending changes taken into account, so that a replay over a
+ * fuzzy snapshot updates their parents (ZOOKEEPER-3145).
+ *
+ * deviates: the list is empty if it would make the transaction too long. Each server also deletes
+ * the nodes that its tree has for the session (DataTree.killSession). Apache's leader proposes a
+ * list of any length, which no server can read.
  */
-export function prepareDeleteEphemerals(
+export function* prepareCloseSession(
   context: PrepareContext,
-  session: Int64,
   origin: WriteOrigin,
-): Prepared {
-  const { pending, txn, options } = context;
-  const multi = txn.beginList(OpCode.multi);
-  for (const removal of removalsOf(context, pending.ephemerals(session, options.ephemeralLimits))) {
-    txn.beginOp();
-    txn.endOp(writeDelete(context, OpCode.delete, removal, origin));
-  }
-  return multi;
-}
-
-/**
- * Prepares closeSession. The transaction lists the ephemeral nodes to delete, with pending changes
- * taken into account, so that every server deletes the same nodes (ZOOKEEPER-3145).
- */
-export function prepareCloseSession(
-  context: PrepareContext,
-  session: Int64,
-  origin: WriteOrigin,
-): Prepared {
+): Generator<void, Prepared> {
+  const { session, sessionId } = origin;
   // The session may still be in use on another server. A request from a connection that the client
   // has left must not close it.
-  if (origin.session !== null && origin.session.owner !== origin.owner) {
-    return ErrorCode.SESSIONMOVED;
-  }
+  if (session !== null && session.owner !== origin.owner) return ErrorCode.SESSIONMOVED;
   const { pending, txn, options } = context;
-  const removals = removalsOf(context, pending.ephemerals(session));
-  if (!options.closeSessionTxnEnabled) {
-    for (const removal of removals) removeNode(context, removal, origin);
-    return new EncodedOp(OpCode.closeSession);
+  let isListing = options.closeSessionTxnEnabled;
+  const op = isListing ? txn.beginList(OpCode.closeSession) : new EncodedOp(OpCode.closeSession);
+  let txnBytes = FIXED_BYTES;
+  let count = 0;
+  for (const path of pending.ephemerals(sessionId)) {
+    txnBytes += LENGTH_BYTES + path.pathBytes;
+    if (isListing && txnBytes > txn.maxBytes) {
+      isListing = false;
+      txn.restart();
+      txn.beginList(OpCode.closeSession);
+    }
+    const removal = removalOf(context, path);
+    if (removal === null) continue;
+    if (isListing) txn.addDelete(writeDelete(context, OpCode.delete, removal, origin));
+    else removeNode(context, removal, origin);
+    if (++count % OPS_PER_STEP === 0) yield;
   }
-  const closeSession = txn.beginList(OpCode.closeSession);
-  for (const removal of removals)
-    txn.addDelete(writeDelete(context, OpCode.delete, removal, origin));
-  return closeSession;
+  return op;
 }
 
-/** Returns the nodes at these paths, and their parents. */
-function removalsOf(
-  { pending }: PrepareContext,
-  { paths }: { readonly paths: readonly PathBytes[] },
-): Removal[] {
-  const removals: Removal[] = [];
-  for (const path of paths) {
-    const parentPath = parentOf(path);
-    const node = pending.find(path);
-    if (parentPath === null || node === undefined) continue;
-    const parent = pending.findParent(parentPath);
-    if (parent !== undefined) removals.push({ path, parentPath, node, parent });
-  }
-  return removals;
+/** Returns the node at a path, and its parent; null if one of them does not exist. */
+function removalOf({ pending }: PrepareContext, path: PathBytes): Removal | null {
+  const parentPath = parentOf(path);
+  const node = pending.find(path);
+  if (parentPath === null || node === undefined) return null;
+  const parent = pending.findParent(parentPath);
+  return parent === undefined ? null : { path, parentPath, node, parent };
 }

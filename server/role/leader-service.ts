@@ -1,4 +1,4 @@
-import { type Int64, JuteWriter } from 'jute-ts';
+import type { Int64 } from 'jute-ts';
 import { RepeatLimit } from '../../lib/repeat-limit.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { OpCode } from '../../protocol/op-code.ts';
@@ -8,17 +8,14 @@ import type { Config } from '../config/config-type.ts';
 import type { LiveDatabase } from '../history/live-database.ts';
 import { namespaceOf } from '../metrics/namespace-traffic.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
-import { LongMultis } from '../request/long-multis.ts';
-import { type EphemeralLimits, PendingChanges } from '../request/pending-changes.ts';
+import { LongWrites } from '../request/long-writes.ts';
+import { PendingChanges } from '../request/pending-changes.ts';
 import type { PrepareContext, PrepareOptions } from '../request/prepare-context.ts';
 import { Preparer } from '../request/preparer.ts';
 import { Proposer } from '../request/proposer.ts';
 import type { ChangeableEnsemble } from '../request/reconfig.ts';
-import { ownOrigin, type Request } from '../request/request.ts';
-import { isRequestId } from '../request/request-ids.ts';
+import type { Request } from '../request/request.ts';
 import { SequenceNumbers } from '../request/sequence-numbers.ts';
-import { SessionCloser } from '../request/session-closer.ts';
-import { DELETE_EPHEMERALS } from '../request/session-txns.ts';
 import { LeaderSessions } from '../session/leader-sessions.ts';
 import { type SessionOwner, SessionTracker } from '../session/session-tracker.ts';
 import { handshakeParts, newLocalSessions, Service, type ServiceParts } from './service.ts';
@@ -44,8 +41,7 @@ export class LeaderService {
   readonly service: Service;
   readonly sessions: LeaderSessions;
   readonly #live: Pick<LiveDatabase, 'apply' | 'isReady'>;
-  readonly #closer: SessionCloser;
-  readonly #multis: LongMultis;
+  readonly #writes: LongWrites;
   readonly #metrics: ServerMetrics;
 
   constructor(parts: ServiceParts, options: LeadOptions) {
@@ -81,24 +77,14 @@ export class LeaderService {
       clock,
       metrics,
     });
-    const isStopped = (): boolean => this.sessions.isStopped;
-    this.#closer = new SessionCloser({
+    this.#writes = new LongWrites({
       next: proposer,
-      pending,
-      limits: ephemeralLimitsOf(config, MAX_EPHEMERALS),
-      deleteEphemerals: (sessionId) => this.#deleteEphemerals(sessionId),
-      whenIdle: (run) => this.#multis.whenIdle(run),
-      clock,
-      isStopped,
-    });
-    this.#multis = new LongMultis({
-      next: this.#closer,
-      propose: (multi) => proposer.proposeMulti(multi),
+      propose: (write) => proposer.proposeInSteps(write),
       database,
       clock,
-      isStopped,
+      isStopped: () => this.sessions.isStopped,
     });
-    this.service = new Service(parts, { mode, sessions: this.sessions, writes: this.#multis });
+    this.service = new Service(parts, { mode, sessions: this.sessions, writes: this.#writes });
   }
 
   /** As in LiveDatabase, for the transaction of `request`. */
@@ -120,15 +106,14 @@ export class LeaderService {
     this.service.pipeline.committed(txn, result, request);
   }
 
-  /** Whether requests of a learner must be delayed with `hold`. */
-  holds(learner: SessionOwner): boolean {
-    return this.#multis.isBusy || this.#closer.holds(learner);
+  /** Whether requests of learners must wait for a long write, with `whenIdle`. */
+  get isBusy(): boolean {
+    return this.#writes.isBusy;
   }
 
-  /** Calls `run` when the earlier requests of the learner are proposed. */
-  hold(learner: SessionOwner, run: () => void): void {
-    if (this.#closer.holds(learner)) this.#closer.hold(learner, run);
-    else this.#multis.whenIdle(run);
+  /** Calls `run` when the earlier requests are proposed. */
+  whenIdle(run: () => void): void {
+    this.#writes.whenIdle(run);
   }
 
   /** Processes a request that a learner has forwarded. Its body must not change. */
@@ -138,28 +123,9 @@ export class LeaderService {
       this.sessions.adopt(learner, sessionId, body.readInt32BE(0));
     }
     const origin = this.sessions.originOf(learner, sessionId, ids);
-    const submitted = this.service.pipeline.submitOwn(origin, type, body, cxid);
-    const isDeferred = submitted.isDeferred && type === OpCode.closeSession;
-    if (isDeferred && !isRequestId(cxid)) this.#closer.holdAfter(submitted, learner);
-  }
-
-  #deleteEphemerals(sessionId: Int64): Request {
-    const writer = new JuteWriter().reset(Buffer.allocUnsafe(8));
-    writer.writeLong(sessionId);
-    return this.service.pipeline.submitOwn(ownOrigin(), DELETE_EPHEMERALS, writer.buffer);
+    this.service.pipeline.submitOwn(origin, type, body, cxid);
   }
 }
-
-/**
- * Largest number of ephemeral nodes that a closeSession deletes itself. With paths of 200 bytes,
- * this takes a server about 15 ms.
- */
-const MAX_EPHEMERALS = 2000;
-/**
- * Largest number of ephemeral nodes that each transaction before it deletes. Other requests can
- * wait for several of these transactions.
- */
-const MAX_EPHEMERALS_OF_PART = 500;
 
 /**
  * Returns the length of the longest buffer that Apache's servers read with the same configuration
@@ -167,14 +133,6 @@ const MAX_EPHEMERALS_OF_PART = 500;
  */
 function maxTxnBytesOf(config: Config): number {
   return config.juteMaxBufferBytes + config.juteMaxBufferExtraBytes;
-}
-
-/**
- * Returns limits with which the deleted paths fit into a transaction, where each takes up to 12
- * additional bytes.
- */
-function ephemeralLimitsOf(config: Config, count: number): EphemeralLimits {
-  return { count, pathBytes: Math.floor(maxTxnBytesOf(config) / 8) };
 }
 
 /** Interval between two warnings with the same cause. */
@@ -209,7 +167,6 @@ function prepareOptionsOf(config: Config): PrepareOptions {
     closeSessionTxnEnabled: config.closeSessionTxnEnabled,
     reconfigEnabled: config.reconfigEnabled,
     maxNeverUsedMs: config.container.maxNeverUsedMs,
-    ephemeralLimits: ephemeralLimitsOf(config, MAX_EPHEMERALS_OF_PART),
     maxChildrenReplyBytes: config.maxChildrenReplyBytes,
   };
 }

@@ -338,8 +338,8 @@ export class LeadingRole implements Role {
    */
   readonly #execute: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
     const service = this.#service;
-    if (service?.holds(learner) === true) {
-      service.hold(learner, () => this.#execute(learner, request, ids));
+    if (service?.isBusy === true) {
+      service.whenIdle(() => this.#execute(learner, request, ids));
     } else if (request.type === OpCode.sync) {
       this.#leader.sync(learner);
     } else {

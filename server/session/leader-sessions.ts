@@ -4,6 +4,7 @@ import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { writeCreateSessionTxn } from '../../protocol/generated/txn.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { ttlKeyOf } from '../../storage/tree/ephemeral-type.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
 import { ownOrigin, type RequestOrigin } from '../request/request.ts';
 import type { HandshakeParts } from './handshake.ts';
@@ -286,17 +287,30 @@ export class LeaderSessions implements Sessions {
   /**
    * Deletes ephemeral nodes whose sessions do not exist, before any other request. Such sessions
    * never expire.
+   *
+   * deviates: Apache's server also deletes TTL nodes here if it lacks the key that enables them.
    */
   #closeDead(): void {
-    const dead = this.#parts.database.deadSessions();
-    for (const sessionId of dead) {
+    const { database, log } = this.#parts;
+    const missingKeys = new Set<string>();
+    let count = 0;
+    for (const sessionId of database.deadSessions()) {
+      const key = ttlKeyOf(sessionId);
+      if (key !== null) {
+        missingKeys.add(key);
+        continue;
+      }
+      count += 1;
       this.#pipeline.submitOwn({ ...ownOrigin(), sessionId }, OpCode.closeSession, NOTHING);
     }
-    if (dead.length === 0) return;
-    this.#parts.log.warn(
-      { sessions: dead.length },
-      'removing ephemeral nodes of sessions that no longer exist',
-    );
+    for (const key of missingKeys) {
+      log.warn(
+        { key },
+        `TTL nodes do not expire: the data has some, and this server lacks ${key}=true; add it to zoo.cfg and restart the server`,
+      );
+    }
+    if (count === 0) return;
+    log.warn({ sessions: count }, 'removing ephemeral nodes of sessions that no longer exist');
   }
 
   /**

@@ -49,6 +49,15 @@ export function ephemeralType(hi: number, lo: number, rules: EphemeralRules): Ep
   return EphemeralType.NORMAL;
 }
 
+/**
+ * Returns the key of `zoo.cfg` with which an owner would be a time to live; null if it has the form
+ * of none. Session ids have a time in bits 40 to 55, where these owners have zeros.
+ */
+export function ttlKeyOf({ hi }: Int64): 'extendedTypesEnabled' | 'emulate353TTLNodes' | null {
+  if (hi >>> 8 === 0xff_0000) return 'extendedTypesEnabled';
+  return hi >>> 8 === 0x80_0000 ? 'emulate353TTLNodes' : null;
+}
+
 /** Whether `ttl` may be the time to live of a node, in ms. */
 export function isValidTtl(ttl: Int64): boolean {
   return ttl.hi >= 0 && ttl.hi <= 0xff && (ttl.hi !== 0 || ttl.lo !== 0);

@@ -3,7 +3,7 @@ import { keepExample } from '../../lib/keep-example.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { TxnHeader } from '../../protocol/generated/txn.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { EncodedOp, EncodedTxn } from '../encoded-txn.ts';
+import { type EncodedOp, type EncodedTxn, NO_OPS } from '../encoded-txn.ts';
 import { MultiResults } from './multi-results.ts';
 import type { NodeOwners } from './node-owners.ts';
 import type { TreeParts, TreeWriter } from './tree-writer.ts';
@@ -30,18 +30,21 @@ export class TxnApplier {
     }
     if (type === OpCode.closeSession) {
       for (const op of ops) this.#writer.delete(op, header.zxid);
-      this.killSession(header.clientId, header.zxid);
+      const unlisted = this.killSession(header.clientId, header.zxid);
+      if (unlisted.length > 0) return { ...resultOf(type, ErrorCode.OK), unlisted };
     }
     return this.#applyOp(header, txn.op);
   }
 
-  /** Deletes the nodes that a session owns. */
-  killSession(session: Int64, zxid: Int64): void {
+  /** Deletes the nodes that a session owns, and returns these deletes. */
+  killSession(session: Int64, zxid: Int64): readonly EncodedOp[] {
     const owned = this.#owners.ephemerals.owned(session);
-    if (owned === undefined) return;
+    if (owned === undefined) return NO_OPS;
     const writer = this.#writer;
-    for (const op of Array.from(owned, (node) => writer.deleteOf(node))) writer.delete(op, zxid);
+    const ops = Array.from(owned, (node) => writer.deleteOf(node));
+    for (const op of ops) writer.delete(op, zxid);
     this.#owners.ephemerals.forget(session);
+    return ops;
   }
 
   /** Starts to apply a multi; `MultiSteps.step` does it. */

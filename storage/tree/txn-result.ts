@@ -1,3 +1,5 @@
+import type { EncodedOp } from '../encoded-txn.ts';
+
 /** The result of a transaction, or of one operation of a multi. */
 export type TxnResult = {
   /** Type of the operation. For all operations of a failed multi, it is `error`. */
@@ -11,6 +13,8 @@ export type TxnResult = {
   readonly stat: Buffer | null;
   /** Body of the reply to a multi, which is valid until the next `apply`; see `MultiResults`. */
   readonly multi: Buffer | null;
+  /** For a closeSession, the deletes of the ephemeral nodes that the transaction does not list. */
+  readonly unlisted?: readonly EncodedOp[];
 };
 
 /** Returns the result of an operation that is not a multi. */

@@ -1,6 +1,6 @@
 /**
- * Sessions with more ephemerals than Apache's servers accept in one txn. They can be closed, and
- * other clients are served meanwhile.
+ * Sessions with more ephemerals than Apache's servers accept in the list of one txn. Apache's servers
+ * delete all of them for a txn that lists none.
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
@@ -65,7 +65,7 @@ async function close(
   t.diagnostic(`closed in ${Math.round(performance.now() - startMs)} ms: ${texts.join('; ')}`);
 }
 
-describe('a session with more ephemerals than one txn can delete', {
+describe('a session with more ephemerals than one txn can list', {
   skip: skipWithoutApache(),
 }, () => {
   it('is closed by a standalone server, and Apache’s server can read the log', async (t) => {

@@ -308,7 +308,7 @@ const CASES: readonly Case[] = [
     name: 'znodes with a TTL without extendedTypesEnabled',
     config: ['extendedTypesEnabled=false'],
     says: [
-      /^error {4}znodes: 3 ephemerals of sessions that do not exist: a server deletes them at its start\. This includes 3 znodes with a TTL/,
+      /^error {4}znodes: 3 znodes with a TTL that this configuration does not enable: they never expire/,
       /-> set extendedTypesEnabled=true/,
     ],
     verdict: BUT,

@@ -105,7 +105,7 @@ test('okapi snapshot export keeps znodes that a server deletes at its start', as
   const { out } = await runOkapiTool(['snapshot', 'export', config, target]);
   assert.equal(
     out[2],
-    '3 ephemerals of sessions that do not exist: a server deletes them at its start. This includes 3 znodes with a TTL, unless extendedTypesEnabled=true is set',
+    '3 znodes with a TTL that this configuration does not enable: they never expire, and Apache ZooKeeper would delete them at its start',
   );
   const compared = await runOkapiTool(['snapshot', 'compare', target, data]);
   assert.deepEqual(compared.out, ['no difference']);

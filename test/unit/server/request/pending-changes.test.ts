@@ -215,7 +215,7 @@ test('PendingChanges equals a tree to which random writes are applied immediatel
       }
       for (const { session } of ASKERS) {
         assert.deepEqual(
-          pending.ephemerals(session!.id).paths.map(pathText).sort(),
+          Array.from(pending.ephemerals(session!.id), pathText).sort(),
           ahead.ephemeralPaths(session!.id).sort(),
           where,
         );

@@ -106,7 +106,6 @@ export class PrepareFixture {
       closeSessionTxnEnabled: true,
       reconfigEnabled: false,
       maxNeverUsedMs: null,
-      ephemeralLimits: { count: 2000, pathBytes: 0x7ffff },
       maxChildrenReplyBytes: null,
       ...rest,
     };

@@ -6,41 +6,43 @@ import type { Clock } from '../ports.ts';
 import type { WritePath } from './pipeline.ts';
 import type { Request } from './request.ts';
 
-export type LongMultisParts = {
+export type LongWritesParts = {
   /** Processes all other writes. */
   readonly next: WritePath;
-  /** Prepares and proposes a multi, in steps between which the server can execute reads. */
-  readonly propose: (multi: Request) => Generator<void, void>;
+  /** Prepares and proposes a write, in steps between which the server can execute reads. */
+  readonly propose: (write: Request) => Generator<void, void>;
   readonly clock: Clock;
-  readonly database: Pick<Database, 'isAhead' | 'whenCommitted'>;
+  readonly database: Pick<Database, 'isAhead' | 'whenCommitted' | 'tree'>;
   /** Whether this server no longer leads. */
   readonly isStopped: () => boolean;
 };
 
 /** Size of the body of a multi in bytes from which on it is prepared in steps. */
 const LONG_BYTES = 32 * 1024;
+/** Number of ephemeral nodes from which on the end of their session is prepared in steps. */
+const MANY_EPHEMERALS = 2000;
 
 /**
- * Divides the preparation of multis with thousands of operations into steps of a few ms, on a
+ * Divides the preparation of writes that change thousands of nodes into steps of a few ms, on a
  * server that leads. In between, the server executes reads and answers pings. Other writes wait,
  * because each is prepared against the changes of those before it.
  */
-export class LongMultis implements WritePath {
+export class LongWrites implements WritePath {
   readonly takesSyncs: boolean;
-  readonly #parts: LongMultisParts;
-  /** Steps of the multi in preparation; null if there is none. */
+  readonly #parts: LongWritesParts;
+  /** Steps of the write in preparation; null if there is none. */
   #steps: Generator<void, void> | null = null;
-  /** What waits for the multi, in order. */
+  /** What waits for that write, in order. */
   readonly #waiting = new Fifo<() => void>();
   /** Whether one of them is being executed. It does not wait for the others. */
   #isContinuing = false;
 
-  constructor(parts: LongMultisParts) {
+  constructor(parts: LongWritesParts) {
     this.#parts = parts;
     this.takesSyncs = parts.next.takesSyncs;
   }
 
-  /** Whether a write must wait: for a multi that is prepared or applied, or for earlier writes. */
+  /** Whether a write must wait: for a long one that is prepared or applied, or for earlier ones. */
   get isBusy(): boolean {
     return this.#isBlocked() || (this.#waiting.count > 0 && !this.#isContinuing);
   }
@@ -60,14 +62,19 @@ export class LongMultis implements WritePath {
   }
 
   #process(request: Request): void {
-    const { type, start, end } = request;
-    if (type === OpCode.multi && end - start >= LONG_BYTES) {
+    if (this.#isLong(request)) {
       request.isDeferred = true;
       this.#steps = this.#parts.propose(request);
       this.#step();
     } else {
       this.#parts.next.submit(request);
     }
+  }
+
+  #isLong({ type, start, end, origin }: Request): boolean {
+    if (type === OpCode.multi) return end - start >= LONG_BYTES;
+    if (type !== OpCode.closeSession) return false;
+    return this.#parts.database.tree.ephemeralCountOf(origin.sessionId) >= MANY_EPHEMERALS;
   }
 
   /** Calls `run` as soon as writes can be prepared, in the order of the calls. */

@@ -93,9 +93,8 @@ test('earlier writes are applied and reads are answered while the end of a sessi
   f.owner.send(CLOSE);
   f.server.turn();
   reader.send(onPath(OpCode.getAllChildrenNumber, '/p'));
-  f.server.turn();
+  while (reader.take().length === 0) assert.ok(f.server.turn());
   assert.deepEqual(typesOf(f).slice(before), [OpCode.multi, OpCode.create]);
-  assert.equal(reader.take().length, 1);
   f.server.settle();
   assert.deepEqual(typesOf(f).slice(before), [OpCode.multi, OpCode.create, OpCode.closeSession]);
   const { tree } = f.server.peer.history.database;

@@ -7,6 +7,7 @@ import {
   type Server,
   type Socket,
 } from 'node:net';
+import { ConnectionQuota, type ConnectionQuotaLimits } from '../../lib/connection-quota.ts';
 import { openServer, setBackgroundTimer } from '../../lib/io/listening-sockets.ts';
 import { ListeningSet } from '../../lib/listening-set.ts';
 import { formatEndpoint } from '../../protocol/election-handshake.ts';
@@ -27,6 +28,9 @@ import type { TlsPeers } from './tls-peers.ts';
  * remaining time.
  */
 const NEXT_ADDRESS_MS = 500;
+
+/** Limits of each port for servers. The total is the number of learners that a server accepts. */
+const PORT_QUOTA: ConnectionQuotaLimits = { perAddress: 200, total: 1000 };
 
 /** IP address of a host. `family` is 4 or 6. */
 export type HostAddress = { readonly address: string; readonly family: number };
@@ -102,17 +106,44 @@ export class TcpNetwork implements Network {
 }
 
 function createPeerServer(events: ListenerEvents, tls: TlsPeers | null): Server {
-  const accept = (socket: Socket): void => acceptLink(socket, events);
-  if (tls === null) return createServer({ noDelay: true }, accept);
-  const server = createServer(
-    { noDelay: true },
-    tls.acceptor((socket) => {
-      // A handshake can end after the listener is closed, which then reports no connection.
-      if (server.listening) accept(socket);
-      else socket.destroy();
-    }),
-  );
+  const accept = (socket: Socket): void => {
+    // A connection can be ready after the listener is closed, which then reports no connection.
+    if (server.listening) acceptLink(socket, events);
+    else socket.destroy();
+  };
+  const server = createServer({ noDelay: true }, withinQuota(tls?.acceptor(accept) ?? accept));
   return server;
+}
+
+/**
+ * Returns a function that passes the connections of one port to `accept`. At a limit, a connection
+ * to which this server has sent nothing makes room. If there is none, the new one is closed, so
+ * that a connection with a member never is.
+ */
+function withinQuota(accept: (socket: Socket) => void): (socket: Socket) => void {
+  const quota = new ConnectionQuota<Socket>(PORT_QUOTA);
+  const isUnanswered = (socket: Socket): boolean => !socket.bytesWritten;
+  return (socket) => {
+    const address = socket.remoteAddress ?? '';
+    const candidates = quota.candidatesFor(address);
+    if (candidates.length > 0 && !candidates.some(isUnanswered)) {
+      socket.destroy();
+      return;
+    }
+    const displaced = quota.add(socket, address, isUnanswered);
+    socket.once('close', () => quota.delete(socket));
+    if (displaced === undefined) {
+      accept(socket);
+      return;
+    }
+    // A `close` event follows each error.
+    socket.on('error', () => {});
+    // A leader has a limit of its own, and counts the other connection until it is closed.
+    displaced.once('close', () => {
+      if (!socket.destroyed) accept(socket);
+    });
+    displaced.destroy();
+  };
 }
 
 function acceptLink(socket: Socket, events: ListenerEvents): void {

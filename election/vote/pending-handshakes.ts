@@ -1,3 +1,4 @@
+import { ConnectionQuota } from '../../lib/connection-quota.ts';
 import {
   type InitialMessageReading,
   readInitialMessage,
@@ -16,13 +17,13 @@ export type FailedHandshake = { readonly link: LinkId; readonly remote: string }
  */
 export class PendingHandshakes {
   readonly #timeoutMs: number;
-  readonly #maxCount: number;
+  readonly #quota: ConnectionQuota<LinkId>;
   /** In order of acceptance, which is also the order of their deadlines. */
   readonly #handshakes = new Map<LinkId, Handshake>();
 
   constructor(timeoutMs: number, maxCount: number) {
     this.#timeoutMs = timeoutMs;
-    this.#maxCount = maxCount;
+    this.#quota = new ConnectionQuota({ perAddress: maxCount, total: maxCount });
   }
 
   get deadline(): Millis | undefined {
@@ -31,13 +32,12 @@ export class PendingHandshakes {
   }
 
   /**
-   * Adds a connection. If there are too many, removes and returns the oldest, because a valid peer
-   * sends its initial message immediately.
+   * Adds a connection. If there are too many, removes and returns the oldest of the address with
+   * the most, because a valid peer sends its initial message immediately.
    */
   add(now: Millis, link: LinkId, remote: string): FailedHandshake | undefined {
-    const [oldest] = this.#handshakes.keys();
-    const isFull = oldest !== undefined && this.#handshakes.size >= this.#maxCount;
-    const failed = isFull ? this.remove(oldest) : undefined;
+    const displaced = this.#quota.add(link, remote.replace(/:\d+$/, ''));
+    const failed = displaced === undefined ? undefined : this.remove(displaced);
     this.#handshakes.set(link, { remote, untilMs: now + this.#timeoutMs, received: EMPTY });
     return failed;
   }
@@ -62,13 +62,14 @@ export class PendingHandshakes {
   remove(link: LinkId): FailedHandshake | undefined {
     const handshake = this.#handshakes.get(link);
     this.#handshakes.delete(link);
+    this.#quota.delete(link);
     return handshake === undefined ? undefined : { link, remote: handshake.remote };
   }
 
   /** Removes and returns the connections whose time limit has passed. */
   takeExpired(now: Millis): readonly FailedHandshake[] {
     const expired = [...this.#handshakes].filter(([, { untilMs }]) => untilMs <= now);
-    for (const [link] of expired) this.#handshakes.delete(link);
+    for (const [link] of expired) this.remove(link);
     return expired.map(([link, { remote }]) => ({ link, remote }));
   }
 }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { createSecureContext, createServer, type Server, TLSSocket } from 'node:tls';
+import { ConnectionQuota, type ConnectionQuotaLimits } from '../connection-quota.ts';
 import type { TlsContext } from '../tls/tls-settings.ts';
 import { whyUntrusted } from './trusted-by-java.ts';
 
@@ -12,7 +13,12 @@ export type AcceptedTls = {
   readonly acceptsPlainText: boolean;
   /** Time in which a client must complete the handshake, in ms. */
   readonly handshakeTimeoutMs: number;
-  /** Handshakes at one time, above which new clients are disconnected; absent: no limit. */
+  /** Handshakes of this acceptor above which the oldest is ended. Default `HANDSHAKE_QUOTA`. */
+  readonly handshakeQuota?: ConnectionQuotaLimits;
+  /**
+   * Handshakes at one time, above which new clients are disconnected, unless another address has at
+   * least two handshakes more and makes room; absent: no limit.
+   */
   readonly maxHandshakes?: number;
   /** Memory for their number, which several acceptors can share: an int32. */
   readonly handshakeCount?: SharedArrayBuffer;
@@ -26,11 +32,14 @@ export type TlsAcceptorEvents = {
   readonly onSocket: (socket: Socket) => void;
   /** Called when a connection was closed because it could not be secured. */
   readonly onFailed: (client: string, reason: string) => void;
-  /** Called when a connection was closed because of `maxHandshakes`. */
+  /** Called when a connection was closed because of `maxHandshakes` or `handshakeQuota`. */
   readonly onExceeded?: () => void;
   /** Returns why a client with this certificate is rejected; null if it is accepted. */
   readonly reject?: (socket: TLSSocket) => Promise<string | null>;
 };
+
+/** Limits for ports with few clients. */
+export const HANDSHAKE_QUOTA: ConnectionQuotaLimits = { perAddress: 100, total: 200 };
 
 /** First byte of a TLS connection: the record type of a handshake. */
 const HANDSHAKE_RECORD = 0x16;
@@ -41,11 +50,16 @@ export class TlsAcceptor {
   readonly #events: TlsAcceptorEvents;
   readonly #server: Server;
   readonly #handshakeCount: Int32Array;
+  /** Connections that were not passed on yet. */
+  readonly #quota: ConnectionQuota<Socket>;
+  /** The same by `endpointsOf`, because Node.js does not say which one a TLSSocket wraps. */
+  readonly #byEndpoints = new Map<string, Socket>();
   #trusted: readonly string[] = [];
 
   constructor(tls: AcceptedTls, events: TlsAcceptorEvents) {
     this.#tls = tls;
     this.#events = events;
+    this.#quota = new ConnectionQuota(tls.handshakeQuota ?? HANDSHAKE_QUOTA);
     this.#handshakeCount = new Int32Array(tls.handshakeCount ?? new SharedArrayBuffer(4));
     // This server does not listen. It only creates the sockets for TLS.
     this.#server = createServer({
@@ -78,13 +92,7 @@ export class TlsAcceptor {
 
   /** Secures a new connection. */
   accept(socket: Socket): void {
-    const others = Atomics.add(this.#handshakeCount, 0, 1);
-    if (others >= (this.#tls.maxHandshakes ?? Number.POSITIVE_INFINITY)) {
-      this.#endHandshake();
-      this.#events.onExceeded?.();
-      socket.destroy();
-      return;
-    }
+    if (!this.#admit(socket)) return;
     // A `close` event follows each error.
     socket.on('error', ignore);
     const stop = (): void => {
@@ -114,6 +122,41 @@ export class TlsAcceptor {
     socket.on('data', onFirst);
   }
 
+  /** Counts a new connection. At a limit, closes another one, or this one and returns false. */
+  #admit(socket: Socket): boolean {
+    const address = socket.remoteAddress ?? '';
+    const others = Atomics.add(this.#handshakeCount, 0, 1);
+    if (others >= (this.#tls.maxHandshakes ?? Number.POSITIVE_INFINITY)) {
+      const displaced = this.#quota.oldestOfAddressAbove(this.#quota.countOf(address) + 1);
+      if (displaced === undefined) this.#endHandshake();
+      this.#closeExceeding(displaced ?? socket);
+      if (displaced === undefined) return false;
+    }
+    const displaced = this.#quota.add(socket, address);
+    if (displaced !== undefined) this.#closeExceeding(displaced);
+    const endpoints = endpointsOf(socket);
+    this.#byEndpoints.set(endpoints, socket);
+    socket.once('close', () => {
+      this.#quota.delete(socket);
+      if (this.#byEndpoints.get(endpoints) === socket) this.#byEndpoints.delete(endpoints);
+    });
+    return true;
+  }
+
+  #closeExceeding(socket: Socket): void {
+    this.#quota.delete(socket);
+    this.#events.onExceeded?.();
+    socket.destroy();
+  }
+
+  /** Passes on a connection that can be used, which then no longer makes room for others. */
+  #passOn(socket: Socket): void {
+    const endpoints = endpointsOf(socket);
+    this.#quota.delete(this.#byEndpoints.get(endpoints) ?? socket);
+    this.#byEndpoints.delete(endpoints);
+    this.#events.onSocket(socket);
+  }
+
   /** The first byte of a client shows whether it uses TLS. */
   #identify(socket: Socket, first: Buffer): void {
     socket.pause();
@@ -126,7 +169,7 @@ export class TlsAcceptor {
     }
     this.#endHandshake();
     if (this.#tls.acceptsPlainText) {
-      this.#events.onSocket(socket);
+      this.#passOn(socket);
       socket.resume();
     } else {
       this.#fail(socket, 'it does not use TLS');
@@ -142,7 +185,7 @@ export class TlsAcceptor {
       this.#fail(socket, reason);
       return;
     }
-    this.#events.onSocket(socket);
+    this.#passOn(socket);
   }
 
   #whyRejected(socket: TLSSocket): string | null {
@@ -169,6 +212,10 @@ export class TlsAcceptor {
 /** Returns the certificate of the other side in DER; null if there is none. */
 export function certificateOf(socket: Socket): Buffer | null {
   return socket instanceof TLSSocket ? (socket.getPeerX509Certificate()?.raw ?? null) : null;
+}
+
+function endpointsOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {
+  return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 }
 
 function reasonOf(error: Error): string {

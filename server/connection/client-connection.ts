@@ -181,14 +181,17 @@ export class ClientConnection
 
   onClose(): void {
     this.processRest();
-    if (this.#state === 'closed') return;
-    this.#context.metrics.connectionDropCount.add(1);
-    this.endReason = 'closed by the client';
-    this.#closeState();
+    if (this.#state !== 'closed') {
+      this.#context.metrics.connectionDropCount.add(1);
+      this.endReason = 'closed by the client';
+      this.#closeState();
+    }
+    this.#context.listener.onReleased(this);
   }
 
   onHandedOver(): void {
-    this.#closeState();
+    if (this.#state !== 'closed') this.#closeState();
+    this.#context.listener.onReleased(this);
   }
 
   /** As in RequestInput, like the next two. */
@@ -390,6 +393,7 @@ export class ClientConnection
   }
 
   #connect(request: ConnectRequest): void {
+    this.#context.listener.onHandshake(this);
     this.#handshake = request;
     this.#state = 'connecting';
     this.#sendsReadOnly = request.readOnly !== undefined;

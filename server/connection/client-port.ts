@@ -76,12 +76,13 @@ export class ClientPort {
       readers: config.enforceAuth.enabled ? null : readers,
       sessionLog: new SessionLog({ access, clock, log, serverId: config.serverId }),
       render,
-      onConnectionClosed: ({ transport }) => this.#listener.closed(transport.remoteAddress),
+      onConnectionClosed: (connection) => this.#listener.closed(connection),
     });
     this.#listener = new ClientListener({
       maxCnxns: config.maxCnxns,
       maxOpenCnxns: openFileLimit <= 0 ? null : clientsWithin(openFileLimit),
       maxClientCnxns: config.maxClientCnxns,
+      clock,
       open: (transport) => this.#open(transport),
       onRejected: (client, reason) => {
         metrics.connectionRejected.add(1);
@@ -90,6 +91,7 @@ export class ClientPort {
     });
     this.#context = {
       host: this.clients,
+      listener: this.#listener,
       limits: {
         maxFrameBytes: Math.min(config.juteMaxBufferBytes, MAX_FRAME_BYTES),
         outputHighWaterBytes: OUTPUT_HIGH_WATER_BYTES,
@@ -105,8 +107,8 @@ export class ClientPort {
     };
   }
 
-  /** Returns the handler for a new connection; undefined if the connection was rejected. */
-  accept(transport: Transport): TransportHandler | undefined {
+  /** Returns the handler for a new connection. */
+  accept(transport: Transport): TransportHandler {
     return this.#listener.accept(transport);
   }
 

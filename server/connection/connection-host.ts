@@ -5,6 +5,7 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock } from '../ports.ts';
 import type { ClientConnection } from './client-connection.ts';
+import type { ClientListener } from './client-listener.ts';
 import type { EventEncoder } from './event-encoder.ts';
 import type { SlabPool } from './reply-output.ts';
 import type { TurnOutput } from './turn-output.ts';
@@ -73,6 +74,7 @@ export type ConnectionLimits = {
 /** Objects that all connections of a server share. */
 export type ConnectionContext = {
   readonly host: ConnectionHost;
+  readonly listener: Pick<ClientListener, 'onHandshake' | 'onReleased'>;
   readonly limits: ConnectionLimits;
   readonly clock: Clock;
   readonly log: Log;

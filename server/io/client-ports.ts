@@ -1,4 +1,5 @@
 import { openTls } from '../../lib/io/open-tls.ts';
+import { HANDSHAKE_QUOTA } from '../../lib/io/tls-acceptor.ts';
 import type { TlsContext } from '../../lib/tls/tls-settings.ts';
 import type { ClientTls, Config } from '../config/config-type.ts';
 import { UNKNOWN_PORT } from '../config/myid.ts';
@@ -42,7 +43,7 @@ export class ClientPorts {
     }).catch((error: Error) => {
       throw new StartError(`cannot use TLS for clients: ${error.message}`);
     });
-    ports = new ClientPorts(config, listenerTls(clientTls, context), parts);
+    ports = new ClientPorts(config, listenerTls(clientTls, context, config.maxClientCnxns), parts);
     ports.#endWatch = endWatch;
     return ports;
   }
@@ -115,7 +116,7 @@ export class ClientPorts {
   }
 }
 
-function listenerTls(tls: ClientTls, context: TlsContext): ListenerTls {
+function listenerTls(tls: ClientTls, context: TlsContext, maxClientCnxns: number): ListenerTls {
   const { clientAuth, checksAddresses, looksUpNames, handshakeTimeoutMs, maxHandshakes } = tls;
   return {
     context,
@@ -124,6 +125,14 @@ function listenerTls(tls: ClientTls, context: TlsContext): ListenerTls {
     looksUpNames,
     handshakeTimeoutMs,
     acceptsPlainText: false,
+    // Thousands of clients can connect at once, and probes share the port with them.
+    handshakeQuota: {
+      perAddress:
+        maxClientCnxns === 0
+          ? Number.POSITIVE_INFINITY
+          : Math.max(maxClientCnxns, HANDSHAKE_QUOTA.perAddress),
+      total: Number.POSITIVE_INFINITY,
+    },
     // All ports and threads count together.
     handshakeCount: new SharedArrayBuffer(4),
     ...(maxHandshakes === null ? {} : { maxHandshakes }),

@@ -2,12 +2,14 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Server as NetServer, Socket } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { ConnectionQuota, type ConnectionQuotaLimits } from '../../lib/connection-quota.ts';
 import { openServer } from '../../lib/io/listening-sockets.ts';
 import { certificateOf } from '../../lib/io/tls-acceptor.ts';
 import type { Log } from '../../storage/ports.ts';
 import type { AdminTls, HttpAddress } from '../config/config-type.ts';
 import { toHostAddress } from '../connection/remote-address.ts';
-import { type HttpReply, type HttpRequest, textReply } from '../http/http-message.ts';
+import type { HttpReply, HttpRequest } from '../http/http-message.ts';
 import type { HttpDoor } from '../http/http-router.ts';
 import { type SecureHttp, secureHttp } from './secure-http.ts';
 import { ConnectionStream } from './threads/connection-stream.ts';
@@ -21,21 +23,30 @@ export type HttpPortOptions = {
   readonly log: Log;
 };
 
-/** Connections above this number are rejected. Probes and scrapers need a few. */
-const MAX_CONNECTIONS = 200;
+/** Limits for all ports together. Probes and scrapers need a few connections. */
+const CONNECTIONS: ConnectionQuotaLimits = { perAddress: 100, total: 200 };
+/** Number of requests without a complete reply above which their connection is closed. */
+const MAX_PENDING_REQUESTS = 100;
 /** Time in which the headers of the first request on a connection must arrive. */
 const HEADERS_TIMEOUT_MS = 10_000;
 
+type Connection = {
+  /** Closes the connection unless its first request arrives. */
+  readonly deadline: NodeJS.Timeout;
+  /** Number of requests without a complete reply. */
+  pendingCount: number;
+};
+
 /**
  * Speaks HTTP on connections that the client port hands over, and on ports of its own. Requests of
- * both go to `answer`.
+ * both go to `answer`. A new connection is never rejected: at a limit, another one is closed.
  */
 export class HttpPort {
   readonly #options: HttpPortOptions;
   readonly #servers = new Map<HttpDoor, Server>();
   readonly #secured: SecureHttp[] = [];
-  /** Open connections with the timer for their first request; null after it has arrived. */
-  readonly #connections = new Map<Duplex, NodeJS.Timeout | null>();
+  readonly #connections = new Map<Duplex, Connection>();
+  readonly #quota = new ConnectionQuota<Duplex>(CONNECTIONS);
 
   constructor(options: HttpPortOptions) {
     this.#options = options;
@@ -93,7 +104,6 @@ export class HttpPort {
         tls,
         log,
         handshakeTimeoutMs: HEADERS_TIMEOUT_MS,
-        maxHandshakes: MAX_CONNECTIONS,
         onPlainText: onInsecureAdmin,
       });
       this.#secured.push(secured);
@@ -113,39 +123,57 @@ export class HttpPort {
     if (known !== undefined) return known;
     const { idleTimeoutMs } = this.#options;
     const server = createServer({ keepAliveTimeout: idleTimeoutMs }, (message, response) => {
-      void this.#reply(message, response, door);
+      this.#onRequest(message, response, door);
     });
     // A restore can take longer than any limit for a whole request.
     server.requestTimeout = 0;
     server.timeout = Math.max(idleTimeoutMs, HEADERS_TIMEOUT_MS);
-    server.on('connection', (socket: Duplex) => this.#onConnection(socket));
+    server.on('connection', (socket: Socket) => this.#onConnection(socket));
     this.#servers.set(door, server);
     return server;
   }
 
-  #onConnection(socket: Duplex): void {
+  #onConnection(socket: Socket | ConnectionStream): void {
     socket.on('error', () => {});
     // Node.js checks the time for headers only on connections that its server has accepted itself.
     const deadline = setTimeout(() => socket.destroy(), HEADERS_TIMEOUT_MS);
     deadline.unref();
-    this.#connections.set(socket, deadline);
+    this.#connections.set(socket, { deadline, pendingCount: 0 });
+    const isIdle = (other: Duplex): boolean => this.#connections.get(other)?.pendingCount === 0;
+    this.#quota.add(socket, toHostAddress(socket.remoteAddress ?? ''), isIdle)?.destroy();
     socket.once('close', () => {
       clearTimeout(deadline);
       this.#connections.delete(socket);
+      this.#quota.delete(socket);
     });
+  }
+
+  #onRequest(message: IncomingMessage, response: ServerResponse, door: HttpDoor): void {
+    const { socket } = message;
+    const connection = this.#connections.get(socket);
+    if (connection === undefined || connection.pendingCount >= MAX_PENDING_REQUESTS) {
+      socket.destroy();
+      return;
+    }
+    clearTimeout(connection.deadline);
+    this.#quota.touch(socket);
+    connection.pendingCount += 1;
+    response.once('close', () => {
+      connection.pendingCount -= 1;
+    });
+    const reply = (): Promise<void> => this.#reply(message, response, door);
+    // Node.js reports all pipelined requests at once, and gives each response the socket after the
+    // previous one is sent. Other clients are served in between.
+    if (response.socket === null) response.once('socket', () => void nextTurn().then(reply));
+    else void reply();
   }
 
   async #reply(message: IncomingMessage, response: ServerResponse, door: HttpDoor): Promise<void> {
     const { socket } = message;
-    clearTimeout(this.#connections.get(socket) ?? undefined);
-    this.#connections.set(socket, null);
     // Writing or loading a large snapshot takes longer than a connection may be idle.
     const timeoutMs = socket.timeout ?? 0;
     socket.setTimeout(0);
-    const isCrowded = this.#connections.size > MAX_CONNECTIONS;
-    const reply = isCrowded
-      ? textReply(503, 'too many HTTP connections\n', { connection: 'close' })
-      : await this.#options.answer(requestOf(message), door);
+    const reply = await this.#options.answer(requestOf(message), door);
     socket.setTimeout(timeoutMs);
     const { status, headers, body } = reply;
     const bytes = typeof body === 'string' ? Buffer.from(body) : body;

@@ -12,8 +12,6 @@ export type SecureHttpOptions = {
   readonly tls: AdminTls;
   /** Time in which a client must complete the handshake. */
   readonly handshakeTimeoutMs: number;
-  /** Handshakes at one time, above which new connections are closed. */
-  readonly maxHandshakes: number;
   readonly log: Log;
   /** Called with each connection without TLS that is accepted. */
   readonly onPlainText: () => void;
@@ -50,7 +48,6 @@ export async function secureHttp(server: Server, options: SecureHttpOptions): Pr
       clientAuth: tls.clientAuth,
       acceptsPlainText: tls.acceptsPlainText,
       handshakeTimeoutMs: options.handshakeTimeoutMs,
-      maxHandshakes: options.maxHandshakes,
     },
     {
       onSocket: (socket) => {

@@ -4,8 +4,8 @@ import type { CommandText, ToolOption, ToolWord } from '../tool/tool.ts';
 const CONFIG_WORD: ToolWord = {
   name: 'zoo.cfg',
   describe:
-    'path of the configuration file, or its name in $ZOOCFGDIR, the current directory, /etc/okapi ' +
-    'or /etc/zookeeper/conf; default zoo.cfg',
+    'path of the configuration file, or its name in $ZOOCFGDIR, else in the current directory, ' +
+    '/etc/okapi or /etc/zookeeper/conf; default $ZOOCFG or zoo.cfg',
   required: false,
 };
 
@@ -23,7 +23,7 @@ export const start: CommandText = {
     'not 0.\n\n' +
     'The process id is in zookeeper_server.pid in dataDir, or in $ZOOPIDFILE. The log is appended ' +
     'to zookeeper_server.out in dataDir, or to zookeeper-$USER-server-$HOSTNAME.out in ' +
-    '$ZOO_LOG_DIR.',
+    '$ZOO_LOG_DIR. These variables can also be assigned in zookeeper-env.sh or java.env.',
   words: [CONFIG_WORD],
   options: [KEY_OPTION],
   examples: [

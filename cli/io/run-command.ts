@@ -11,7 +11,7 @@ const STATUS_TIMEOUT_MS = 5000;
 
 /** Runs the command of these arguments. Each command loads only the modules that it needs. */
 export async function runCommand(args: readonly string[]): Promise<void> {
-  const command = await parseArguments(args, terminalStyle());
+  const command = await parseArguments(withoutConfigDirectory(args), terminalStyle());
   switch (command.kind) {
     case 'server':
       await (await import('./run-server.ts')).runServer(command);
@@ -87,6 +87,14 @@ export async function runCommand(args: readonly string[]): Promise<void> {
       process.exitCode = INVALID_INVOCATION;
       break;
   }
+}
+
+/** Moves `--config <directory>` before a command to ZOOCFGDIR, as zkServer.sh does. */
+function withoutConfigDirectory(args: readonly string[]): readonly string[] {
+  const [option, directory, ...rest] = args;
+  if (option !== '--config' || directory === undefined || rest.length === 0) return args;
+  process.env['ZOOCFGDIR'] = directory;
+  return rest;
 }
 
 /** Uses colour only on a terminal (https://no-color.org). */

@@ -8,22 +8,11 @@ import {
 } from './config.ts';
 import { ConfigError, Findings } from './config-error.ts';
 import { nextFileOf } from './dynamic-config.ts';
-import {
-  flagsOfFile,
-  flagsOfVariable,
-  JVM_FLAG_FILES,
-  JVM_FLAG_VARIABLES,
-  type JvmFlag,
-} from './jvm-flags.ts';
+import type { EnvironmentPorts } from './environment-files.ts';
+import { findJvmFlags } from './jvm-flags.ts';
 import { settleDirectories } from './settle-directories.ts';
 
-export type ConfigPorts = {
-  readonly disk: Pick<Disk, 'listDirectory'>;
-  /** Returns the text of a small file in any encoding; null if it does not exist. */
-  readText(path: string): Promise<DecodedText | null>;
-  /** Returns an environment variable; undefined if it is not set. */
-  environmentVariable(name: string): string | undefined;
-};
+export type ConfigPorts = EnvironmentPorts & { readonly disk: Pick<Disk, 'listDirectory'> };
 
 /**
  * Loads zoo.cfg with its related files: the file of the server lines, the JVM flags beside it, and
@@ -70,33 +59,4 @@ async function readDynamicFile(
     const message = `cannot read ${path}: ${(cause as Error).message}; dynamicConfigFile in ${file} must name the file with the server lines`;
     throw new ConfigError([{ code: 'UNREADABLE', key: '', source: path, line: null, message }]);
   }
-}
-
-/**
- * Returns the JVM flags of the service that used this zoo.cfg. If two set the same key, the later
- * one.
- */
-async function findJvmFlags(
-  file: string,
-  ports: ConfigPorts,
-  findings: Findings,
-): Promise<readonly JvmFlag[]> {
-  const flags: JvmFlag[] = [];
-  const folder = file.slice(0, file.lastIndexOf('/') + 1);
-  for (const name of JVM_FLAG_FILES) {
-    const path = folder + name;
-    try {
-      const content = await ports.readText(path);
-      if (content !== null) flags.push(...flagsOfFile(content.text, path));
-    } catch (error) {
-      const reason = (error as Error).message;
-      const text = `cannot read the JVM flags in it: ${reason}; write the necessary ones to zoo.cfg, such as jute.maxbuffer`;
-      findings.warn('JVM_FLAG', { source: path, line: null }, '', text);
-    }
-  }
-  for (const name of JVM_FLAG_VARIABLES) {
-    const value = ports.environmentVariable(name);
-    if (value !== undefined) flags.push(...flagsOfVariable(name, value));
-  }
-  return [...new Map(flags.map((flag) => [flag.name, flag])).values()];
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { nearestName } from '../../lib/nearest-name.ts';
 import type { Findings, Place } from './config-error.ts';
-import type { JvmFlag } from './jvm-flags.ts';
+import { isProtection, type JvmFlag } from './jvm-flags.ts';
 import type { ConfigKey, Value } from './key.ts';
 import { findKey, KEY_NAMES } from './keys.ts';
 import type { Property } from './properties.ts';
@@ -179,7 +179,9 @@ export class Settings {
       const known = isSecret || /[$`'"\\]/.test(text) ? '<value>' : text;
       const remedy = `write ${written}=${known} to zoo.cfg, or start with -D${name}=${known}`;
       const message = `Apache ZooKeeper receives ${flag} from a script, but this server does not; ${remedy}`;
-      this.#findings.warn('JVM_FLAG', place, written, message);
+      if (isProtection({ name, value: text })) {
+        this.#findings.error('MISSING_KEY', place, written, message);
+      } else this.#findings.warn('JVM_FLAG', place, written, message);
     }
   }
 

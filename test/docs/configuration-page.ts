@@ -47,9 +47,17 @@ it prevents that of Apache's server, or if it would protect less than it says, a
 
 Apache ZooKeeper takes some settings only from \`-D\` flags of the JVM, such as \`jute.maxbuffer\`. If
 neither \`zoo.cfg\` nor \`-D\` of \`okapi server\` sets such a key, Okapi takes it from \`zookeeper-env.sh\`
-and \`java.env\` beside \`zoo.cfg\`, and from the variables \`SERVER_JVMFLAGS\` and \`JVMFLAGS\`, and logs a
-warning with the line for \`zoo.cfg\`. It never runs these files. From a file with commands or
-conditions it takes nothing, and asks for the value.
+and \`java.env\` (beside \`zoo.cfg\`, and in \`$ZOOCFGDIR\`) and from the environment, and logs a warning
+with the line for \`zoo.cfg\`. These variables count:
+
+- \`SERVER_JVMFLAGS\`, \`JVMFLAGS\`, \`JAVA_TOOL_OPTIONS\`, \`JDK_JAVA_OPTIONS\` and \`_JAVA_OPTIONS\`;
+- if the configuration file ends in \`.properties\`, as Kafka's does: \`KAFKA_OPTS\`, the other
+  \`KAFKA_…_OPTS\`, and \`EXTRA_ARGS\`.
+
+Okapi never runs the files. It evaluates assignments with quotes, \`$NAME\` and \`\${NAME:-default}\`.
+A flag that depends on a condition or a command, or is in a variable that does not count, such as
+\`JAVA_OPTS\`, is only named in a warning. If it is a protection, such as
+\`sessionRequireClientSASLAuth\`, the server does not start until \`zoo.cfg\` sets the key.
 
 ## Keys
 

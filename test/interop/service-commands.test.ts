@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { isRunning, lookUpProcess } from '../../cli/control/io/process-lookup.ts';
@@ -115,6 +115,36 @@ test('okapi stop and status work with a server that zkServer.sh has started', {
   const pid = await site.pid();
   assert.equal((await site.okapi('stop')).stdout, 'Stopping zookeeper ... STOPPED\n');
   assert.deepEqual(await lookUpProcess(pid ?? 0, site.configFile), { kind: 'ended' });
+});
+
+test('the variables of zookeeper-env.sh and java.env count, or are named', async (t) => {
+  const site = await Site.make(t);
+  const folder = path.dirname(site.configFile);
+  const run = (command: string, directory = folder): Promise<ProgramResult> => {
+    const args = [OKAPI_MAIN, '--config', directory, command];
+    return runProgram({ command: process.execPath, args, cwd: folder, timeoutMs: 120_000 });
+  };
+  // The scripts are written while a server runs.
+  await site.okapi('start');
+  await rename(site.configFile, `${folder}/one.cfg`);
+  await symlink(`${folder}/one.cfg`, site.configFile);
+  const script = 'ZOOCFG=one.cfg\nRUN=$ZOOCFGDIR/run\nexport ZOOPIDFILE="$RUN/zk.pid"\n';
+  await writeFile(`${folder}/zookeeper-env.sh`, script);
+  await writeFile(`${folder}/java.env`, 'ZOO_LOG_DIR=$RUN/log\nZOO_DATADIR=/x\nJMXPORT=9\n');
+  const { stdout, stderr } = await run('restart');
+  try {
+    assert.equal(stdout, 'Stopping zookeeper ... STOPPED\nStarting zookeeper ... STARTED\n');
+    assert.match(stderr, /^Using config: .*\/one\.cfg$/m);
+    assert.match(stderr, /^ZOO_DATADIR=\/x has no effect, as with zkServer\.sh/m);
+    assert.match(stderr, /java\.env: these variables do not apply to Okapi: JMXPORT$/m);
+    assert.ok(isRunning(Number(await readFile(`${folder}/run/zk.pid`, 'utf8'))));
+    assert.match((await readdir(`${folder}/run/log`)).join(), /^zookeeper-.*-server-.*\.out$/);
+    // The zoo.cfg of the current directory is not that of the named one.
+    const elsewhere = await run('stop', `${folder}/run`);
+    assert.match(elsewhere.stderr, /there is no configuration file at \S*\/run\/zoo\.cfg;/);
+  } finally {
+    assert.equal((await run('stop')).stdout, 'Stopping zookeeper ... STOPPED\n');
+  }
 });
 
 test('okapi start returns when the server serves, and restart replaces it', async (t) => {

@@ -1,29 +1,50 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { InvocationError } from '../../tool/tool-ports.ts';
+import { ScriptVariables } from './script-variables.ts';
 
 const DEFAULT_NAME = 'zoo.cfg';
 const CONFIG_DIRECTORIES = ['/etc/okapi', '/etc/zookeeper/conf'] as const;
 
 /**
  * Finds the configuration file of a server, as zkServer.sh does: a path, or a name in the directory
- * ZOOCFGDIR. Without that variable the current directory comes first.
+ * ZOOCFGDIR. Without that variable, the current directory and the usual ones are searched. The
+ * zookeeper-env.sh of a directory can set ZOOCFG and ZOOCFGDIR.
  *
- * @param text path or name; null for zoo.cfg
+ * @param text path or name; null for ZOOCFG, or zoo.cfg
  * @throws InvocationError if there is no such file
  */
 export async function findConfigFile(text: string | null): Promise<string> {
-  const name = text ?? DEFAULT_NAME;
-  const candidates = name.includes('/')
-    ? [name]
-    : [process.env['ZOOCFGDIR'] ?? '.', '.', ...CONFIG_DIRECTORIES].map((dir) =>
-        path.join(dir, name),
-      );
-  const files = [...new Set(candidates.map((file) => path.resolve(file)))];
-  for (const file of files) if (await isFile(file)) return file;
+  const tried = new Set<string>();
+  for await (const candidate of candidatesOf(text)) {
+    const file = path.resolve(candidate);
+    if (await isFile(file)) return file;
+    tried.add(file);
+  }
   throw new InvocationError(
-    `there is no configuration file at ${files.join(', ')}; name an existing zoo.cfg by its path`,
+    `there is no configuration file at ${[...tried].join(', ')}; name an existing zoo.cfg by its path`,
   );
+}
+
+async function* candidatesOf(text: string | null): AsyncGenerator<string> {
+  if (text?.includes('/')) return yield text;
+  const named = process.env['ZOOCFGDIR'];
+  // Another directory than the named one has the file of another server.
+  for (const directory of named ? [named] : ['.', ...CONFIG_DIRECTORIES]) {
+    const variables = await ScriptVariables.of(path.join(directory, DEFAULT_NAME));
+    for (const name of text === null ? ['ZOOCFGDIR', 'ZOOCFG'] : []) {
+      const source = variables.uncertainIn(name);
+      if (source === null) continue;
+      throw new InvocationError(
+        `${source}: ${name} is unknown: only a shell can evaluate it; name zoo.cfg by its path`,
+      );
+    }
+    const name = text ?? variables.get('ZOOCFG') ?? DEFAULT_NAME;
+    const folder = variables.get('ZOOCFGDIR') ?? directory;
+    yield path.resolve(folder, name);
+    if (text !== null) yield path.join(directory, text);
+  }
+  if (text !== null) yield text;
 }
 
 async function isFile(file: string): Promise<boolean> {

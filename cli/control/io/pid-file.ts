@@ -9,6 +9,9 @@ export type ServerPlace = {
   readonly configFile: string;
   readonly dataDir: string;
   readonly dataLogDir: string;
+  /** ZOOPIDFILE and ZOO_LOG_DIR of zkServer.sh; null or absent if they are not set. */
+  readonly pidFile?: string | null;
+  readonly logDir?: string | null;
 };
 
 /** What a pid file says. */
@@ -25,7 +28,18 @@ export class PidFile {
 
   constructor(place: ServerPlace) {
     this.#place = place;
-    this.path = process.env['ZOOPIDFILE'] || path.join(place.dataDir, 'zookeeper_server.pid');
+    this.path = place.pidFile ?? path.join(place.dataDir, 'zookeeper_server.pid');
+  }
+
+  /**
+   * Returns the file of a running server. The file of `place` comes first; the server can have been
+   * started before zookeeper-env.sh named that file.
+   */
+  static async find(place: ServerPlace): Promise<PidFile> {
+    const own = new PidFile(place);
+    const earlier = new PidFile({ ...place, pidFile: process.env['ZOOPIDFILE'] || null });
+    if ((await own.state()).kind === 'running') return own;
+    return (await earlier.state()).kind === 'running' ? earlier : own;
   }
 
   async state(): Promise<PidFileState> {

@@ -6,6 +6,7 @@ import { reportFailure } from '../../tool/run-tool.ts';
 import type { ToolArguments } from '../../tool/tool.ts';
 import { findConfigFile } from './config-file.ts';
 import type { ServerPlace } from './pid-file.ts';
+import { ScriptVariables } from './script-variables.ts';
 import { startServer } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
@@ -26,15 +27,17 @@ export async function runControl(name: string, args: ToolArguments): Promise<voi
         foregroundFile = file;
         return 0;
       }
+      const variables = await ScriptVariables.of(file);
       if (name !== 'start') {
         // A server can be stopped even if its configuration has become invalid.
         const ports = systemToolPorts(out, progress);
         const source = await findDataSource(file, { systemProperties }, ports);
-        const exitCode = await stopServer(placeOf(file, source));
+        const exitCode = await stopServer(placeOf(file, source, variables));
         if (name === 'stop' || exitCode !== 0) return exitCode;
       }
       const { config } = await readServerConfig({ kind: 'file', path: file }, systemProperties);
-      return await startServer(placeOf(file, config), systemProperties);
+      for (const line of variables.remarks(config)) out.error(line);
+      return await startServer(placeOf(file, config, variables), systemProperties);
     } catch (error) {
       return reportFailure(name, error, out);
     }
@@ -51,6 +54,8 @@ export async function runControl(name: string, args: ToolArguments): Promise<voi
 function placeOf(
   configFile: string,
   { dataDir, dataLogDir }: Omit<ServerPlace, 'configFile'>,
+  variables: ScriptVariables,
 ): ServerPlace {
-  return { configFile, dataDir, dataLogDir };
+  const [pidFile, logDir] = [variables.get('ZOOPIDFILE'), variables.get('ZOO_LOG_DIR')];
+  return { configFile, dataDir, dataLogDir, pidFile, logDir };
 }

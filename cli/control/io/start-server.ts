@@ -31,7 +31,7 @@ async function start(
   line: StepLine,
 ): Promise<number> {
   const pidFile = new PidFile(place);
-  const state = await pidFile.state();
+  const state = await (await PidFile.find(place)).state();
   const running = state.kind === 'running' ? state.pid : await pidFile.lockHolder();
   if (running !== null) {
     line.end(`already running as process ${running}.`);
@@ -99,10 +99,9 @@ function hasStarted(child: ChildProcess, line: StepLine): Promise<boolean> {
   });
 }
 
-function logFileOf({ dataDir }: ServerPlace): string {
-  const folder = process.env['ZOO_LOG_DIR'];
-  if (folder === undefined || folder === '') return path.join(dataDir, 'zookeeper_server.out');
-  return path.join(folder, `zookeeper-${userInfo().username}-server-${hostname()}.out`);
+function logFileOf({ dataDir, logDir = null }: ServerPlace): string {
+  if (logDir === null) return path.join(dataDir, 'zookeeper_server.out');
+  return path.join(logDir, `zookeeper-${userInfo().username}-server-${hostname()}.out`);
 }
 
 /** Returns the sentence with which the server ended, or the last lines of its log. */

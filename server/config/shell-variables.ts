@@ -1,0 +1,135 @@
+import { endOfPart, shellCommandsOf } from './shell-words.ts';
+
+/** Stands in a value before each word that only a shell can evaluate. No variable contains it. */
+export const UNKNOWN = '\0';
+
+/** A variable that a script assigns. */
+export type ShellVariable = {
+  /** Its possible values; several if an assignment depends on a condition. */
+  readonly values: readonly string[];
+  /** The script with the last assignment. */
+  readonly source: string;
+};
+
+/** Limits for scripts whose values double with each line. Values beyond them are unknown. */
+const MAX_VALUES = 16;
+const MAX_VALUE_LENGTH = 65_536;
+const MAX_NESTING = 8;
+
+const ASSIGNMENT = /^([a-z_]\w*)(\+?)=(.*)$/is;
+const DECLARATIONS: ReadonlySet<string> = new Set(['export', 'readonly', 'declare', 'typeset']);
+const INCLUSIONS: ReadonlySet<string> = new Set(['.', 'source', 'eval']);
+const NAME = /\$([a-z_]\w*)/iy;
+
+/** The context in which a word is expanded. */
+type Expansion = {
+  /** The variable that receives the value; it is empty if it is not set. */
+  readonly target: string | null;
+  readonly isQuoted: boolean;
+  readonly depth: number;
+  readonly assign: (name: string, values: readonly string[]) => void;
+};
+
+/**
+ * The variables of shell scripts such as zookeeper-env.sh, found without running them. Quotes,
+ * `$NAME`, `${NAME}` and `${NAME:-default}` are evaluated.
+ */
+export class ShellVariables {
+  readonly #assigned: Map<string, ShellVariable> = new Map();
+  readonly #inherited: (name: string) => string | undefined;
+
+  /** @param inherited returns a variable that exists before the scripts run */
+  constructor(inherited: (name: string) => string | undefined) {
+    this.#inherited = inherited;
+  }
+
+  /** The variables that the scripts have assigned so far. */
+  get assigned(): ReadonlyMap<string, ShellVariable> {
+    return this.#assigned;
+  }
+
+  /** Applies the assignments of a script. Returns its commands that run further scripts. */
+  read(script: string, source: string): readonly string[] {
+    const inclusions: string[] = [];
+    for (const { words, isCertain } of shellCommandsOf(script)) {
+      const assign = (name: string, values: readonly string[]): void => {
+        const earlier = isCertain ? [] : (this.#valuesOf(name) ?? ['']);
+        this.#assigned.set(name, { values: bounded([...earlier, ...values]), source });
+      };
+      const [first = '', ...rest] = words;
+      const context = { target: null, isQuoted: false, depth: 0, assign };
+      if (INCLUSIONS.has(first)) inclusions.push(first === 'eval' ? first : words.join(' '));
+      if (first === 'unset') for (const name of rest) assign(name, ['']);
+      // For `: "${NAME:=default}"`.
+      if (first === ':') for (const word of rest) this.#expand(word, context);
+      // Assignments before a command are for that command only.
+      if (!DECLARATIONS.has(first) && !words.every((word) => ASSIGNMENT.test(word))) continue;
+      for (const word of words) {
+        const [, target, plus, value = ''] = ASSIGNMENT.exec(word) ?? [];
+        if (target === undefined) continue;
+        const text = plus === '+' ? `\${${target}}${value}` : value.replace(/^~(?=\/|$)/, '$HOME');
+        assign(target, this.#expand(text, { ...context, target }));
+      }
+    }
+    return inclusions;
+  }
+
+  #valuesOf(name: string): readonly string[] | undefined {
+    const inherited = this.#inherited(name);
+    return this.#assigned.get(name)?.values ?? (inherited === undefined ? undefined : [inherited]);
+  }
+
+  #expand(word: string, context: Expansion): readonly string[] {
+    if (context.depth > MAX_NESTING) return [unknown(word)];
+    let values: readonly string[] = [''];
+    for (let at = 0; at < word.length; ) {
+      NAME.lastIndex = at;
+      const isLiteral = context.isQuoted && word[at] === "'";
+      const end = isLiteral ? at + 1 : NAME.test(word) ? NAME.lastIndex : endOfPart(word, at);
+      const part = word.slice(at, end ?? undefined);
+      const endings = end === null ? [unknown(part)] : this.#expandPart(part, context);
+      const all = values.flatMap((value) => endings.map((ending) => value + ending));
+      values = all.length === 1 && all[0]!.length <= MAX_VALUE_LENGTH ? all : bounded(all);
+      at = end ?? word.length;
+    }
+    return values;
+  }
+
+  #expandPart(part: string, context: Expansion): readonly string[] {
+    const inner = { ...context, depth: context.depth + 1 };
+    // A single `$` begins a parameter such as `$1`.
+    if (part.length === 1) return [part === '$' ? unknown(part) : part];
+    if (part === '\\\n') return [''];
+    if (part[0] === '\\') return [context.isQuoted && !/^.[$`"\\]/.test(part) ? part : part[1]!];
+    if (part[0] === "'") return [part.slice(1, -1)];
+    if (part[0] === '"') return this.#expand(part.slice(1, -1), { ...inner, isQuoted: true });
+    const [, name, colon, operator, byDefault = ''] =
+      /^\$\{([a-z_]\w*)(?:(:?)([-=])(.*))?\}$/is.exec(part) ?? /^\$(\w+)$/.exec(part) ?? [];
+    if (name === undefined) return [unknown(part)];
+    const values = this.#valuesOf(name);
+    // zkServer.sh or a service can define a variable that does not exist here.
+    if (operator === undefined) return values ?? [name === context.target ? '' : unknown(part)];
+    const result = (values ?? [undefined]).flatMap((value) =>
+      value === undefined || (value === '' && colon === ':')
+        ? this.#expand(byDefault, inner)
+        : [value],
+    );
+    if (operator === '=') context.assign(name, result);
+    return result;
+  }
+}
+
+/** Returns the value of a variable; null if only a shell can evaluate it. */
+export function certainValueOf({ values }: ShellVariable): string | null {
+  const [value, ...others] = values;
+  return value === undefined || others.length > 0 || value.includes(UNKNOWN) ? null : value;
+}
+
+function unknown(text: string): string {
+  return UNKNOWN + text.replace(/\s+/g, ` ${UNKNOWN}`);
+}
+
+function bounded(values: readonly string[]): readonly string[] {
+  const all = [...new Set(values.map((it) => (it.length > MAX_VALUE_LENGTH ? UNKNOWN : it)))];
+  return all.length > MAX_VALUES ? [UNKNOWN, ...all.slice(1 - MAX_VALUES)] : all;
+}

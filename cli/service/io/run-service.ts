@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { chown, mkdir, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { checkpointDirectory } from '../../../storage/files/data-directories.ts';
 import { findConfigFile } from '../../control/io/config-file.ts';
 import { PidFile } from '../../control/io/pid-file.ts';
 import { askServerAt } from '../../io/ask-place.ts';
@@ -16,6 +17,7 @@ import { InvocationError, type ToolPorts } from '../../tool/tool-ports.ts';
 import { installService, uninstallService } from '../install-service.ts';
 import { systemdUnit } from '../systemd-unit.ts';
 import { readUnitName } from '../unit-name.ts';
+import { type WrittenDirectories, writtenDirectories } from '../written-directories.ts';
 import { runProgram, SYSTEM_SERVICES, type UserIds } from './system-service.ts';
 
 const DEFAULT_NAME = 'okapi';
@@ -48,14 +50,15 @@ async function install(
 ): Promise<void> {
   const configFile = await findConfigFile(args.optionalWord(0));
   const source = await findDataSource(configFile, { systemProperties: new Map() }, ports);
-  const places = [source.dataDir, source.dataLogDir];
+  const written = writtenDirectories(configFile, source);
+  const places = [...written.data, ...written.audit];
   const user = args.text('user') ?? (await ownerOf(source.dataDir));
   const main = path.resolve(process.argv[1] ?? '');
   const unitOf = async (): Promise<string> =>
     systemdUnit({
       command: [process.execPath, main, 'server', configFile],
       user,
-      dataDirectories: await writtenDirectories(places),
+      dataDirectories: await realDirectories(written),
       workingDirectory: places.every((it) => path.isAbsolute(it)) ? null : process.cwd(),
     });
   if (args.flag('print')) {
@@ -80,16 +83,21 @@ async function install(
 }
 
 /**
- * Returns the real directories that the server writes to. `version-2` can be a link to another
- * disk.
+ * Returns the real paths of the directories that the server writes to. `version-2`, and the
+ * checkpoint in it, can be links to other disks.
  */
-async function writtenDirectories(places: readonly string[]): Promise<readonly string[]> {
+async function realDirectories({
+  data,
+  audit,
+  config,
+}: WrittenDirectories): Promise<readonly string[]> {
   const found = new Set<string>();
-  for (const place of places) {
-    const full = await realpath(place).catch(() => path.resolve(place));
-    found.add(full);
-    const version = await realpath(path.join(full, 'version-2')).catch(() => full);
-    if (!version.startsWith(`${full}/`)) found.add(version);
+  for (const place of [...data, ...audit, ...config]) {
+    found.add(await realpath(place).catch(() => path.resolve(place)));
+  }
+  for (const inner of data.flatMap((it) => [path.join(it, 'version-2'), checkpointDirectory(it)])) {
+    const full = await realpath(inner).catch(() => null);
+    if (full !== null && ![...found].some((it) => full.startsWith(`${it}/`))) found.add(full);
   }
   return [...found];
 }

@@ -35,6 +35,9 @@ export interface Network {
    */
   dial(endpoint: PeerEndpoint, timeoutMs: number, events: LinkEvents): Link;
 
+  /** Resolves with the IP addresses of a host. Rejects if it is unknown; has no time limit. */
+  addressesOf(host: string): Promise<readonly string[]>;
+
   /** Starts to listen. No event occurs within this call. */
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener;
 }

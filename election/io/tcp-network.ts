@@ -83,6 +83,10 @@ export class TcpNetwork implements Network {
     return link;
   }
 
+  addressesOf(host: string): Promise<readonly string[]> {
+    return this.#names.addressesOf(host);
+  }
+
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener {
     const set = new ListeningSet(
       endpoints,

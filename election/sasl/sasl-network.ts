@@ -50,6 +50,10 @@ export class SaslNetwork implements Network {
     return link;
   }
 
+  addressesOf(host: string): Promise<readonly string[]> {
+    return this.#ports.network.addressesOf(host);
+  }
+
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener {
     return this.#ports.network.listen(endpoints, {
       onListening: (port) => events.onListening(port),

@@ -10,18 +10,26 @@ import { firstZxidOf } from '../../protocol/zxid.ts';
 import type { ChangeableEnsemble } from '../request/reconfig.ts';
 import type { Request } from '../request/request.ts';
 import { ENSEMBLE_CHANGED, type RoleParts } from './role.ts';
+import { haveSameQuorumAddresses } from './same-addresses.ts';
+
+type LeaderMembersParts = Pick<
+  RoleParts,
+  'serverId' | 'ensemble' | 'host' | 'oracle' | 'log' | 'network' | 'clock'
+>;
 
 /** Members of the ensemble as its leader changes them; see LearnedMembers for the learners. */
 export class LeaderMembers implements ChangeableEnsemble {
-  readonly #parts: Pick<RoleParts, 'serverId' | 'ensemble' | 'host' | 'oracle' | 'log'>;
+  readonly #parts: LeaderMembersParts;
   readonly #leader: () => Leader<Request>;
+  readonly #onReady: () => void;
+  /** The reconfig for which the names of this server are being resolved; null if there is none. */
+  #resolving: Request | null = null;
 
-  constructor(
-    parts: Pick<RoleParts, 'serverId' | 'ensemble' | 'host' | 'oracle' | 'log'>,
-    leader: () => Leader<Request>,
-  ) {
+  /** @param onReady called when `isReady` has become true */
+  constructor(parts: LeaderMembersParts, leader: () => Leader<Request>, onReady: () => void) {
     this.#parts = parts;
     this.#leader = leader;
+    this.#onReady = onReady;
   }
 
   get committed(): QuorumConfig {
@@ -70,12 +78,29 @@ export class LeaderMembers implements ChangeableEnsemble {
   /**
    * Records the change of the ensemble that a transaction contains. Returns null if it has none.
    */
-  propose({ txn }: Request): EnsembleChange | null {
+  propose(request: Request): EnsembleChange | null {
+    const { txn } = request;
     if (txn?.type !== OpCode.reconfig) return null;
+    const { serverId, host } = this.#parts;
     const config = QuorumConfig.parse(String(txn.op.data));
-    const change = this.#changeTo(config);
-    this.#parts.host.membership.propose(config);
+    const change = { ...this.#changeTo(config) };
+    const before = this.committed.servers.get(serverId);
+    const after = config.servers.get(serverId);
+    host.membership.propose(config);
+    if (change.keepsLeader || before === undefined || after?.role !== 'participant') return change;
+    // As with Apache's server, another name of the same address is no reason to hand over.
+    this.#resolving = request;
+    void haveSameQuorumAddresses(before, after, this.#parts).then((areSame) => {
+      change.keepsLeader = areSame;
+      this.#resolving = null;
+      this.#onReady();
+    });
     return change;
+  }
+
+  /** Whether a transaction may be committed: for a reconfig, the next leader must be known. */
+  isReady(request: Request): boolean {
+    return request !== this.#resolving;
   }
 
   /** Puts the proposed change into force, because it is committed. */

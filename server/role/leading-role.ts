@@ -73,7 +73,7 @@ export class LeadingRole implements Role {
     history.live.commit(null);
     history.live.markConsistent();
     const { membership } = parts.host;
-    const members = new LeaderMembers(parts, () => this.#leader);
+    const members = new LeaderMembers(parts, () => this.#leader, this.#onReady);
     this.#members = members;
     this.#leader = new Leader<Request>(
       {
@@ -268,7 +268,8 @@ export class LeadingRole implements Role {
         if (ms !== undefined) metrics.ackLatency.add(String(learner.sid), ms);
       },
       established: (zxid) => this.#serve(zxid),
-      isReady: (request) => this.#service?.isReady(request, this.#onReady) !== false,
+      isReady: (request) =>
+        this.#members.isReady(request) && this.#service?.isReady(request, this.#onReady) !== false,
       settle: () => history.live.settle(),
       apply: (request) => {
         const ms = this.#times.since(request.zxid, clock.recent.wallMs());

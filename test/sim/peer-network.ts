@@ -172,6 +172,12 @@ export class SimPeerHost implements Network {
     return link;
   }
 
+  /** As in the DNS, case does not matter. */
+  async addressesOf(host: string): Promise<readonly string[]> {
+    if (!this.#network.isResolvable(host)) throw new Error(`${host} is unknown`);
+    return [host.toLowerCase()];
+  }
+
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener {
     let isOpen = true;
     const ports = [...new Set(endpoints.map(({ port }) => port))];

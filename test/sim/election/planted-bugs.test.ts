@@ -152,6 +152,7 @@ function mutedWhenSettled(
     destroy: () => link.destroy(),
   });
   return {
+    addressesOf: (host) => network.addressesOf(host),
     dial: (endpoint, timeoutMs, events) => muted(network.dial(endpoint, timeoutMs, events)),
     listen: (endpoint, events) =>
       network.listen(endpoint, {

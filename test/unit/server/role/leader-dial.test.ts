@@ -18,6 +18,10 @@ class LateLeader implements Network {
     this.#fromMs = fromMs;
   }
 
+  addressesOf(): never {
+    assert.fail();
+  }
+
   dial(
     { host }: PeerEndpoint,
     _timeoutMs: number,
@@ -119,6 +123,7 @@ test('a learner tries the next address of a leader after half a second when one 
       return { ...link, unsentBytes: 0 };
     },
     listen: () => assert.fail(),
+    addressesOf: () => assert.fail(),
   };
   new LeaderDial(
     {

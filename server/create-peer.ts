@@ -8,7 +8,6 @@ import type { Config } from './config/config-type.ts';
 import { isWitness } from './config/read-witnesses.ts';
 import { openWitness } from './history/open-witness.ts';
 import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
-import { StartError } from './startup/start-error.ts';
 
 export type CreatePeerOptions = {
   readonly config: Config;
@@ -82,25 +81,17 @@ export async function createPeer(
   return { peer, recovery };
 }
 
-/**
- * Returns the files of the ensemble if it can be changed; else null. Shows before the start that
- * they can be written.
- */
+/** Returns the files of the ensemble if it can be changed; else null. */
 async function openConfigFiles(
-  { file, ensemble, reconfigEnabled }: Config,
+  { file, dataDir, ensemble, reconfigEnabled }: Config,
   ports: CreatePeerPorts,
 ): Promise<ConfigFiles | null> {
   if (file === null || ensemble === null || !reconfigEnabled) return null;
   const path = resolve(ports.system.workingDirectory(), file);
   const onFatal = (error: Error): void =>
-    ports.onFatal(error, `cannot store the members of the ensemble beside ${path}`);
-  const files = new ConfigFiles(path, { ...ports, onFatal });
-  if (ensemble.hasServerLinesInFile) {
-    await files.backUp().catch((error: Error) => {
-      const remedy = 'make the directory writable, or remove reconfigEnabled';
-      throw new StartError(`cannot write ${path}.bak: ${error.message}; ${remedy}`);
-    });
-  }
+    ports.onFatal(error, `cannot store the members of the ensemble in ${dataDir}`);
+  const files = new ConfigFiles({ file: path, dataDir, ensemble }, { ...ports, onFatal });
+  if (ensemble.hasServerLinesInFile) await files.backUp();
   return files;
 }
 

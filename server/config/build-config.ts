@@ -6,13 +6,14 @@ import { readHttp } from './build-http.ts';
 import { readLimits } from './build-limits.ts';
 import { readStorage } from './build-storage.ts';
 import { readClientTls } from './build-tls.ts';
+import { chooseMembers, type MemberSources } from './choose-members.ts';
 import type { Findings, Place } from './config-error.ts';
 import type { Config } from './config-type.ts';
 import { FOUR_LETTER_WORDS } from './four-letter-words.ts';
 import type { GivenSetting } from './given-settings.ts';
 import { UNKNOWN_PORT } from './myid.ts';
 import { namesIn } from './names-in.ts';
-import { type Members, readMembers } from './read-members.ts';
+import type { Members } from './read-members.ts';
 import type { Settings } from './settings.ts';
 
 /**
@@ -34,23 +35,15 @@ export const DEFAULT_FOUR_LETTER_WORDS: readonly string[] = [
 ];
 
 /** Sources of a Config. */
-export type ConfigSources = {
-  /** Name of the file for messages; null if there is none. */
-  readonly file: string | null;
+export type ConfigSources = MemberSources & {
   readonly settings: Settings;
   readonly given: readonly GivenSetting[];
-  /** The text of the file that `dynamicConfigFile` names; null if it was not read. */
-  readonly dynamicText: string | null;
-  /**
-   * The text of the file with a quorum configuration that is not committed; null if there is none.
-   */
-  readonly proposedText: string | null;
 };
 
 /** Builds a Config from the settings. If `findings` then has errors, the result is invalid. */
 export function buildConfig(sources: ConfigSources, findings: Findings): Config {
-  const { file, settings, given, dynamicText, proposedText } = sources;
-  const members = readMembers(settings, dynamicText, findings);
+  const { file, settings, given } = sources;
+  const members = chooseMembers(sources, settings, findings);
   const { servers, quorum } = members;
   const times = readTimes(file, settings, findings);
   return {
@@ -65,7 +58,7 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
     servers,
     peerType: readPeerType(settings),
     ensemble:
-      quorum === null ? null : readEnsemble({ file, quorum, proposedText }, settings, findings),
+      quorum === null ? null : readEnsemble(file, { ...members, quorum }, settings, findings),
     fourLetterWords: readFourLetterWords(settings, findings),
     stopDelayMs: settings.number('stopDelayMs'),
     slowRequestMs: settings.limit('slowRequestThresholdMs'),

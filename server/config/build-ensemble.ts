@@ -1,10 +1,9 @@
-import { QuorumConfig, QuorumConfigError } from '../../election/quorum-config.ts';
-import { compareInt64 } from '../../protocol/int64.ts';
+import type { QuorumConfig } from '../../election/quorum-config.ts';
 import { readPeerSasl } from './build-sasl.ts';
 import { readPeerTls } from './build-tls.ts';
+import type { ChosenMembers } from './choose-members.ts';
 import type { Findings, Place } from './config-error.ts';
 import type { EnsembleConfig } from './config-type.ts';
-import { nextFileOf } from './dynamic-config.ts';
 import { readWitnesses } from './read-witnesses.ts';
 import type { Settings } from './settings.ts';
 
@@ -12,29 +11,23 @@ const KIB = 1024;
 
 /** Reads the keys that apply to the members of an ensemble. */
 export function readEnsemble(
-  sources: {
-    readonly file: string | null;
-    readonly quorum: QuorumConfig;
-    /** As in ConfigSources. */
-    readonly proposedText: string | null;
-  },
+  file: string | null,
+  members: ChosenMembers & { readonly quorum: QuorumConfig },
   settings: Settings,
   findings: Findings,
 ): EnsembleConfig {
-  const { file, quorum } = sources;
+  const { quorum, proposed, stored, overridden } = members;
   const place: Place = { source: file, line: null };
   const initLimitTicks = readLimit('initLimit', { place, example: 10 }, settings, findings);
   const snapshotSizeFactor = settings.number('snapshotSizeFactor');
   const maxTimeToWaitForEpochMs = settings.number('leader.maxTimeToWaitForEpoch');
   const wins = settings.get('observer.syncEnabled') !== undefined;
-  const proposed = readProposed(sources, settings, findings);
-  const hasServerLinesInFile = settings.text('dynamicConfigFile') === null;
   return {
-    // The first leader has only given the server lines a version. As in Apache's server, other
-    // differences do not count: an operator has changed the lines since.
-    quorum: hasServerLinesInFile && proposed?.equals(quorum) === true ? proposed : quorum,
-    proposed: hasServerLinesInFile ? null : proposed,
-    hasServerLinesInFile,
+    quorum,
+    proposed,
+    hasServerLinesInFile: settings.text('dynamicConfigFile') === null,
+    stored,
+    overridden,
     witnesses: readWitnesses(quorum, settings, findings),
     standaloneEnabled: settings.boolean('standaloneEnabled'),
     oraclePath: settings.text('oraclePath'),
@@ -65,25 +58,6 @@ export function readEnsemble(
     observerMasterPort: settings.limit('observerMasterPort'),
     observerMasterLimitBytes: settings.number('observerMaster.sizeLimit'),
   };
-}
-
-/** Reads the quorum configuration that is not committed; null if there is none. */
-function readProposed(
-  { file, quorum, proposedText }: Parameters<typeof readEnsemble>[0],
-  settings: Settings,
-  findings: Findings,
-): QuorumConfig | null {
-  if (proposedText === null || !settings.boolean('reconfigEnabled')) return null;
-  try {
-    const proposed = QuorumConfig.parse(proposedText);
-    return compareInt64(proposed.version, quorum.version) > 0 ? proposed : null;
-  } catch (error) {
-    if (!(error instanceof QuorumConfigError)) throw error;
-    const place = { source: nextFileOf(file ?? ''), line: null };
-    const remedy = 'restore the file, or remove it if all members have the same dynamicConfigFile';
-    findings.error('BAD_VALUE', place, 'server.N', `${error.message}; ${remedy}`);
-    return null;
-  }
 }
 
 /** Reads a limit that has no default in Apache ZooKeeper either. */

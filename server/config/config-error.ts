@@ -19,6 +19,8 @@ export type ConfigWarningCode =
   /** The encoding of the file changes the meaning of a value, here or for Apache ZooKeeper. */
   | 'ENCODING'
   | 'UNSAFE'
+  /** The server lines and the members that are stored with the data differ. */
+  | 'STORED_MEMBERS'
   /** A feature stays off because of an error that would otherwise prevent the start. */
   | 'DISABLED'
   | 'NOT_IN_THIS_RELEASE';

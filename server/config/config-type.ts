@@ -5,6 +5,7 @@ import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
 import type { SnapshotCompression } from '../../storage/snapshot/snapshot-format.ts';
 import type { Place } from './config-error.ts';
 import type { GivenSetting } from './given-settings.ts';
+import type { StoredMembers } from './stored-members.ts';
 
 /**
  * What a server is told: one flat, read-only value, made from zoo.cfg, `-D` properties and
@@ -277,8 +278,15 @@ export type EnsembleConfig = {
   readonly quorum: QuorumConfig;
   /** A change of `quorum` that was proposed and may not be committed; null if there is none. */
   readonly proposed: QuorumConfig | null;
-  /** Whether `quorum` is in zoo.cfg itself, and not in the file of `dynamicConfigFile`. */
+  /** Whether zoo.cfg has no `dynamicConfigFile`, so that its server lines are in it. */
   readonly hasServerLinesInFile: boolean;
+  /** The members that are stored with the data; null if there are none. */
+  readonly stored: StoredMembers | null;
+  /**
+   * Null unless `quorum` is from `stored` because zoo.cfg is older. Then the members of zoo.cfg,
+   * which are null if they form no ensemble.
+   */
+  readonly overridden: { readonly quorum: QuorumConfig | null } | null;
   /** Okapi's own `witness`: the servers that vote without data. */
   readonly witnesses: ReadonlySet<ServerId>;
   /** Whether a server without others is standalone, and reconfig needs two voters. */

@@ -1,4 +1,5 @@
 import { buildConfig } from './build-config.ts';
+import type { MemberSources, MembersFile } from './choose-members.ts';
 import { ConfigError, type ConfigProblem, type ConfigWarning, Findings } from './config-error.ts';
 import type { Config } from './config-type.ts';
 import { givenSettings } from './given-settings.ts';
@@ -41,6 +42,8 @@ export type ConfigTextOptions = {
   readonly dynamicText?: string | null;
   /** Text of `nextFileOf` the file; null or absent if there is none. */
   readonly proposedText?: string | null;
+  /** The members that are stored with the data; null or absent if there are none. */
+  readonly membersFile?: MembersFile | null;
   /** Text as Java decodes it, see `DecodedText`; null or absent if it does not matter. */
   readonly asLatin1?: string | null;
   /** JVM flags of Apache ZooKeeper. */
@@ -92,7 +95,8 @@ export function parseConfigOfData(
 function parsedText(text: string, options: ConfigTextOptions, findings: Findings): ParsedConfig {
   const { dynamicText = null, proposedText = null, asLatin1 = null, ...sources } = options;
   const properties = parseFile(text, options.file, findings);
-  return parsed({ ...sources, properties, dynamicText, proposedText, asLatin1 }, findings);
+  const texts = { dynamicText, proposedText, asLatin1, membersFile: options.membersFile ?? null };
+  return parsed({ ...sources, properties, ...texts }, findings);
 }
 
 /**
@@ -148,7 +152,7 @@ function parsedFrom(
     line: 0,
   }));
   const findings = new Findings();
-  const texts = { dynamicText: null, proposedText: null, asLatin1: null };
+  const texts = { dynamicText: null, proposedText: null, asLatin1: null, membersFile: null };
   const sources = { file: null, properties, systemProperties, ...texts };
   const result = parsed(sources, findings);
   findings.throwIfAny();
@@ -157,17 +161,13 @@ function parsedFrom(
 
 /** Builds a configuration. If `findings` then has errors, the result is invalid. */
 function parsed(
-  sources: SettingSources & {
-    readonly dynamicText: string | null;
-    readonly proposedText: string | null;
-    readonly asLatin1: string | null;
-  },
+  sources: SettingSources & MemberSources & { readonly asLatin1: string | null },
   findings: Findings,
 ): ParsedConfig {
-  const { file, dynamicText, proposedText, asLatin1 } = sources;
+  const { file, asLatin1 } = sources;
   const settings = new Settings(sources, findings);
   const given = givenSettings(sources);
-  const config = buildConfig({ file, settings, given, dynamicText, proposedText }, findings);
+  const config = buildConfig({ ...sources, settings, given }, findings);
   const directories = file === null ? [] : namedDirectories(settings, asLatin1);
   const { notApplicable } = settings;
   return { config, warnings: findings.warnings, notApplicable, directories };

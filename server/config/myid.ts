@@ -18,7 +18,8 @@ const MAX_ID_WITH_EXTENDED_TYPES = 254;
  * Throws a ConfigError if a member of an ensemble has no number, or one without a server line, or
  * if that line names another client port than `clientPort`.
  */
-export function withMyid(config: Config, text: string | null): Config {
+export function withMyid(given: Config, text: string | null): Config {
+  const config = withJoiningLines(given, Number(firstLineOf(text ?? '')));
   const findings = new Findings();
   const place = placeOfMyid(config);
   if (config.ensemble === null && (text === null || !isId(firstLineOf(text)))) return config;
@@ -31,11 +32,13 @@ export function withMyid(config: Config, text: string | null): Config {
   if (config.ensemble !== null) checkMember(config, serverId, place, findings);
   const client = lineOf(config, serverId)?.client ?? null;
   const isUnknown = config.clientPort === UNKNOWN_PORT;
+  // If zoo.cfg is older than the members, reconfig may have changed the port since.
+  const isCurrent = (config.ensemble?.overridden ?? null) === null;
   const inFile = { source: config.file, line: null };
   if (client === null && isUnknown && config.secureClient === null) {
     const message = `clientPort is missing, and server.${serverId} has no client port; add clientPort=2181`;
     findings.error('MISSING_KEY', inFile, 'clientPort', message);
-  } else if (client !== null && !isUnknown && client.port !== config.clientPort) {
+  } else if (client !== null && isCurrent && !isUnknown && client.port !== config.clientPort) {
     const message = `clientPort=${config.clientPort} but server.${serverId} says ${client.port}; make them equal`;
     findings.error('CONFLICT', inFile, 'clientPort', message);
   }
@@ -46,6 +49,24 @@ export function withMyid(config: Config, text: string | null): Config {
     clientPort: client?.port ?? config.clientPort,
     clientPortAddress: client?.host ?? config.clientPortAddress,
   };
+}
+
+/**
+ * Lets a server that is not among its stored members start, if its zoo.cfg has the lines of their
+ * voters and its own. The stored members count like a pending change, so that no leader is elected
+ * without a quorum of them.
+ */
+function withJoiningLines(config: Config, serverId: number): Config {
+  const { ensemble, reconfigEnabled } = config;
+  const quorum = ensemble?.overridden?.quorum ?? null;
+  if (ensemble === null || quorum === null || !reconfigEnabled) return config;
+  const isJoining =
+    lineOf(config, serverId) === undefined &&
+    equalInt64(quorum.version, INT64_ZERO) &&
+    [toServerId(serverId), ...ensemble.quorum.voters].every((id) => quorum.servers.has(id));
+  if (!isJoining) return config;
+  const servers = [...quorum.servers.values()];
+  return { ...config, servers, ensemble: { ...ensemble, quorum, proposed: ensemble.quorum } };
 }
 
 /**
@@ -60,6 +81,10 @@ export function warningsOfMember(config: Config, myid: string | null): readonly 
   if (ensemble === null && myid !== null && !/^-?\d+$/.test(firstLineOf(myid))) {
     const text = `${describe(firstLineOf(myid))}, and a standalone server does without; remove the file, or write a number`;
     findings.warn('UNKNOWN_KEY', placeOfMyid(config), 'myid', text);
+  }
+  if (ensemble?.overridden?.quorum === ensemble?.quorum && ensemble !== null) {
+    const text = `server ${serverId} is not among the members that it has last learned, and has no vote; add it with okapi member add, or stop it`;
+    findings.warn('STORED_MEMBERS', placeOfMyid(config), 'myid', text);
   }
   const role = servers.find(({ id }) => id === serverId)?.role;
   if (peerType === null || role === undefined || role === peerType) return findings.warnings;
@@ -82,8 +107,11 @@ function readId(text: string, place: Place, findings: Findings): number {
 /** Throws a ConfigError if this is not the id of a member. */
 function checkMember(config: Config, serverId: number, place: Place, findings: Findings): void {
   const isMissing = lineOf(config, serverId) === undefined;
-  const { quorum, hasServerLinesInFile } = config.ensemble!;
-  if (isMissing && !hasServerLinesInFile && !equalInt64(quorum.version, INT64_ZERO)) {
+  const { quorum, hasServerLinesInFile, overridden } = config.ensemble!;
+  if (isMissing && overridden !== null) {
+    const text = `server ${serverId} is not among the members that it has last learned (${idsOf(config)}), so it was removed; leave it stopped, or add it again with okapi member add and an empty dataDir`;
+    findings.error('CONFLICT', place, 'myid', text);
+  } else if (isMissing && !hasServerLinesInFile && !equalInt64(quorum.version, INT64_ZERO)) {
     const text = `reconfig has removed server ${serverId} from the ensemble; to add it again, replace dynamicConfigFile in zoo.cfg by the lines of the members and server.${serverId}, start the server, and send a reconfig`;
     findings.error('CONFLICT', place, 'myid', text);
   } else if (isMissing) {

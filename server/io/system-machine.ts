@@ -1,8 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
-import { access, constants, lstat, readlink, stat } from 'node:fs/promises';
+import { access, constants, lstat, readFile, readlink, realpath, stat } from 'node:fs/promises';
 import { createServer, isIP } from 'node:net';
+import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { loadTls } from '../../lib/io/load-tls.ts';
 import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
@@ -54,6 +55,22 @@ export class SystemMachine implements StartMachine {
         () => false,
       );
       return isLink ? { kind: 'dangling link', target: await readlink(path) } : { kind: 'missing' };
+    }
+  }
+
+  async isMountPoint(path: string): Promise<boolean> {
+    try {
+      // A rename replaces a link, and not its target.
+      const full = join(await realpath(dirname(path)), basename(path));
+      const mounts = await readFile('/proc/self/mountinfo', 'utf8');
+      const escaped = full.replace(
+        /[ \t\n\\]/g,
+        (it) => `\\${it.charCodeAt(0).toString(8).padStart(3, '0')}`,
+      );
+      return mounts.split('\n').some((line) => line.split(' ')[4] === escaped);
+    } catch {
+      // Not Linux.
+      return false;
     }
   }
 

@@ -111,6 +111,7 @@ export class Member implements RoleHost {
       tree: parts.history.database.tree,
       lastLogged: parts.history.isLogging ? parts.history.lastZxid : null,
       files: parts.configFiles,
+      log,
       versions: () => this.configVersions,
       onChanged: () => this.#onMembersChanged(),
     });

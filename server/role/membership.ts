@@ -7,6 +7,7 @@ import type { ServerLine } from '../../election/server-line.ts';
 import type { ConfigVersions } from '../../election/vote/config-versions.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import type { Log } from '../../storage/ports.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { CONFIG_PATH } from '../../storage/tree/path.ts';
 import type { ConfigFiles } from '../config/config-files.ts';
@@ -14,7 +15,10 @@ import type { EnsembleConfig } from '../config/config-type.ts';
 
 export type MembershipParts = {
   readonly serverId: ServerId;
-  readonly ensemble: Pick<EnsembleConfig, 'quorum' | 'proposed' | 'hasServerLinesInFile'>;
+  readonly ensemble: Pick<
+    EnsembleConfig,
+    'quorum' | 'proposed' | 'hasServerLinesInFile' | 'stored' | 'overridden'
+  >;
   /** The recovered database, whose last transactions may not be committed. */
   readonly tree: Pick<DataTree, 'find' | 'data'>;
   /** zxid with which the recovered log ends; null if this server writes no log. */
@@ -25,14 +29,15 @@ export type MembershipParts = {
   readonly files: ConfigFiles | null;
   /** Versions of the unchangeable configuration, which only Apache's servers count. */
   readonly versions: () => ConfigVersions;
+  readonly log: Pick<Log, 'warn'>;
   /** Called when the committed or the proposed configuration has changed. */
   readonly onChanged: () => void;
 };
 
 /**
  * Quorum configurations that a server knows: the committed one, and a later one if it is proposed.
- * They are stored beside zoo.cfg. Without `reconfigEnabled`, the configuration remains as it is in
- * the files.
+ * They are stored with the data, and beside zoo.cfg. Without `reconfigEnabled`, the configuration
+ * remains as it was at the start.
  */
 export class Membership {
   readonly #parts: MembershipParts;
@@ -53,16 +58,31 @@ export class Membership {
     if (!isChangeable) return;
     // A proposed change is stored before its transaction. A crash in between leaves a change that
     // this server has not acknowledged, and that the other members may not know.
-    if (parts.lastLogged !== null && isLater(this.#proposed, parts.lastLogged)) {
+    const isCommitted = this.#proposed === ensemble.stored?.committed;
+    if (!isCommitted && parts.lastLogged !== null && isLater(this.#proposed, parts.lastLogged)) {
       this.#proposed = this.#committed;
       parts.files?.removeProposed();
     }
     this.#logged = configIn(parts.tree);
-    // Without a version, an operator has written the server lines, and they replace all earlier
-    // ones.
-    if (equalInt64(this.#committed.version, INT64_ZERO)) return;
-    if (ensemble.hasServerLinesInFile) this.#writeCommitted();
+    // Without a version, an operator has written the server lines, and they replace those in the
+    // log, which can be from a backup of another ensemble.
+    if (equalInt64(this.#committed.version, INT64_ZERO)) {
+      if (!isCommitted) this.#reportReplaced();
+      return;
+    }
+    if (ensemble.hasServerLinesInFile || ensemble.overridden !== null) this.#writeCommitted();
+    else parts.files?.keepCommitted(this.#committed);
     this.#proposeLogged();
+  }
+
+  /** Logs that the server lines replace the result of a reconfig in the recovered log. */
+  #reportReplaced(): void {
+    const logged = this.#logged;
+    if (logged === null || logged.version.lo === 0 || logged.equals(this.#committed)) return;
+    this.#parts.log.warn(
+      { servers: [...this.#committed.servers.keys()], serversInData: [...logged.servers.keys()] },
+      'the server lines replace the members of the last reconfig in the data; if zoo.cfg is outdated, stop this server and write the present members into it, or a second ensemble can form',
+    );
   }
 
   /**

@@ -1,4 +1,5 @@
 import { checkAddresses } from './check-addresses.ts';
+import { checkConfigFile } from './check-config-file.ts';
 import { checkDataPlace } from './check-data-place.ts';
 import { checkDirectories } from './check-directories.ts';
 import { checkOpenFiles } from './check-open-files.ts';
@@ -19,6 +20,7 @@ const START_CHECKS: readonly StartCheck[] = [
   checkOpenFiles,
   checkTls,
   checkWitness,
+  checkConfigFile,
 ];
 
 /** Runs all checks. Returns the findings in the order of the list. */

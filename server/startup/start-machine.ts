@@ -49,6 +49,8 @@ export type TlsFacts =
 /** Properties of the machine that matter before a server starts. `server/io/` has the real one. */
 export interface StartMachine {
   inspect(path: string): Promise<PathFacts>;
+  /** Returns whether something is mounted at a path; false if that is not known. */
+  isMountPoint(path: string): Promise<boolean>;
   /**
    * Listens on an address for a moment.
    *

@@ -53,6 +53,8 @@ test('parseConfig uses the defaults of Apache ZooKeeper for a member of an ensem
   assert.deepEqual(rest, {
     proposed: null,
     hasServerLinesInFile: true,
+    stored: null,
+    overridden: null,
     standaloneEnabled: true,
     oraclePath: null,
     multiAddressEnabled: false,

@@ -18,11 +18,12 @@ function membershipOf(
 ): Membership {
   return new Membership({
     serverId: toServerId(1),
-    ensemble: { quorum, proposed, hasServerLinesInFile: true },
+    ensemble: { quorum, proposed, hasServerLinesInFile: true, stored: null, overridden: null },
     lastLogged,
     tree: { find: () => 0, data: () => Buffer.from(logged.text) },
     isChangeable: true,
     files: null,
+    log: { warn: () => {} },
     versions: () => new ConfigVersions(quorum),
     onChanged: () => {},
   });

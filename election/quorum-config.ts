@@ -68,7 +68,9 @@ export class QuorumConfig {
     for (const raw of text.split(/\r\n|\r|\n/)) {
       const line = raw.trim();
       if (line === '' || line.startsWith('#')) continue;
-      const [, key = '', value = ''] = /^([^=]*?)\s*=\s*(.*)$/.exec(line) ?? malformed(line);
+      const equals = line.indexOf('=');
+      if (equals < 0) malformed(line);
+      const [key, value] = [line.slice(0, equals).trim(), line.slice(equals + 1).trim()];
       const [, family, digits] = /^(server|group|weight)\.(\d{1,15})$/.exec(key) ?? [];
       const number = Number(digits);
       if (key === 'version') version = int64FromHex(value) ?? malformed(line);

@@ -97,7 +97,7 @@ function parseEndpoint(text: string): ElectionEndpoint | undefined {
 }
 
 function isWildcard(host: string): boolean {
-  return host === '0.0.0.0' || /^[0:]*:[0:]*$/.test(host);
+  return host === '0.0.0.0' || /^0*:[0:]*$/.test(host);
 }
 
 function invalid(reason: string): InitialMessageReading {

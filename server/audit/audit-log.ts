@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { shortened } from '../../lib/client-text.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
@@ -20,6 +21,8 @@ export type AuditLogParts = {
 
 /** Limit of pending writes whose clients have disconnected; the oldest ones are not audited. */
 const MAX_ABANDONED = 10_000;
+/** Length of the users in the further lines of a multi. A client can present 1 MiB of names. */
+const MAX_REPEATED_USERS_LENGTH = 1024;
 
 /**
  * Writes who has changed what, in Apache ZooKeeper's format (`audit.enable`). A server audits the
@@ -77,16 +80,14 @@ export class AuditLog implements RequestObserver {
       this.#output({ ...who, ...facts, znode: path ?? znode ?? null, result });
       return;
     }
+    let user = who.user ?? '';
     for (const [index, op] of txn.ops.entries()) {
-      this.#writePart(who, op, modes?.[index] ?? null);
+      const operation = auditOperation(op.type);
+      if (operation === undefined) continue;
+      const znodeType = modes?.[index] ?? null;
+      this.#output({ ...who, user, operation, znode: pathText(op), znodeType, result: 'success' });
+      user = shortened(user, MAX_REPEATED_USERS_LENGTH);
     }
-  }
-
-  #writePart(who: Who, op: EncodedOp, znodeType: string | null): void {
-    const operation = auditOperation(op.type);
-    if (operation === undefined) return;
-    const znode = pathText(op);
-    this.#output({ ...who, operation, znode, znodeType, result: 'success' });
   }
 
   /**

@@ -1,7 +1,9 @@
+import { shortened } from '../../lib/client-text.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Id } from '../../protocol/generated/data.ts';
 import { MalformedRequestError } from '../../protocol/malformed-request-error.ts';
 import { isOpenAcl, OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { AclIndex, isWorld } from './acl-index.ts';
 import type { AuthenticationProvider } from './authentication-provider.ts';
 
 export type AccessControlOptions = {
@@ -9,10 +11,26 @@ export type AccessControlOptions = {
   readonly skipAcl: boolean;
 };
 
+/** Largest ACL that is searched entry by entry. */
+const MAX_SCANNED_ENTRIES = 16;
+/** Largest number of identities, and length of each, that are compared anew at each check. */
+const MAX_SCANNED_IDS = 8;
+const MAX_SCANNED_ID_LENGTH = 1024;
+/** Size of an encoded ACL entry with empty strings. */
+const MIN_ENTRY_BYTES = 12;
+/** Length above which the name of a user is shortened for reports. */
+const MAX_USER_LENGTH = 256;
+
 /** Decides whether an ACL permits an access, by the registered authentication schemes. */
 export class AccessControl {
   readonly #skipAcl: boolean;
   readonly #providers: ReadonlyMap<string, AuthenticationProvider>;
+  readonly #indexes = new WeakMap<readonly ACL[], AclIndex>();
+  /**
+   * Permissions by identities and ACL, if one of the lists is long; neither is ever modified. One
+   * multi can check the same pair 50,000 times.
+   */
+  readonly #granted = new WeakMap<readonly Id[], WeakMap<readonly ACL[], number>>();
 
   constructor(options: AccessControlOptions, providers: Iterable<AuthenticationProvider>) {
     this.#skipAcl = options.skipAcl;
@@ -36,7 +54,7 @@ export class AccessControl {
       .filter(({ scheme }) => scheme !== 'ip')
       .map(({ scheme, id }) => {
         const user = this.provider(scheme)?.userName(id ?? '') ?? (id ?? '').split(':', 1)[0];
-        return user === '' ? `${scheme}` : `${scheme}:${user}`;
+        return user === '' ? `${scheme}` : `${scheme}:${shortened(user ?? '', MAX_USER_LENGTH)}`;
       });
   }
 
@@ -47,41 +65,72 @@ export class AccessControl {
   permits(acl: readonly ACL[], permissions: number, ids: readonly Id[]): boolean {
     // The open list is interned in the tree, so one comparison decides for most nodes.
     if (acl === OPEN_ACL_UNSAFE || this.#skipAcl || acl.length === 0) return true;
-    for (const id of ids) if (id.scheme === 'super') return true;
+    const isShort = acl.length <= MAX_SCANNED_ENTRIES && areShort(ids);
+    if (!isShort) return (this.#grantedTo(ids, acl) & permissions) !== 0;
+    if (ids.some(isSuper)) return true;
     for (const entry of acl) {
-      if ((entry.perms & permissions) === 0) continue;
-      if (isWorld(entry.id)) return true;
-      const provider = this.provider(entry.id.scheme);
-      if (provider === undefined) continue;
-      for (const id of ids) {
-        if (id.scheme !== entry.id.scheme) continue;
-        if (provider.matches(id.id ?? '', entry.id.id ?? '')) return true;
-      }
+      if ((entry.perms & permissions) !== 0 && this.#applies(entry, ids)) return true;
     }
     return false;
+  }
+
+  #applies(entry: ACL, ids: readonly Id[]): boolean {
+    if (isWorld(entry.id)) return true;
+    const provider = this.provider(entry.id.scheme);
+    if (provider === undefined) return false;
+    for (const id of ids) {
+      if (id.scheme !== entry.id.scheme) continue;
+      if (provider.matches(id.id ?? '', entry.id.id ?? '')) return true;
+    }
+    return false;
+  }
+
+  /** Returns the bits of all permissions of `ids`, which are computed once for each ACL. */
+  #grantedTo(ids: readonly Id[], acl: readonly ACL[]): number {
+    const byAcl = this.#granted.get(ids) ?? new WeakMap<readonly ACL[], number>();
+    const known = byAcl.get(acl);
+    if (known !== undefined) return known;
+    const granted = this.#computeGranted(ids, acl);
+    this.#granted.set(ids, byAcl.set(acl, granted));
+    return granted;
+  }
+
+  #computeGranted(ids: readonly Id[], acl: readonly ACL[]): number {
+    if (ids.some(isSuper)) return ~0;
+    if (acl.length <= MAX_SCANNED_ENTRIES) {
+      return acl.reduce((all, entry) => (this.#applies(entry, ids) ? all | entry.perms : all), 0);
+    }
+    const index = this.#indexes.get(acl) ?? new AclIndex(acl, this.#providers);
+    this.#indexes.set(acl, index);
+    return index.grantedTo(ids);
   }
 
   /**
    * Returns the list to store for a client's request: without duplicates, with `auth` expanded to
    * the client's own identities, and with valid entries only (PrepRequestProcessor.fixupACL).
    *
+   * @param maxBytes size of the longest transaction. A list that cannot fit is incomplete, but too
+   *   long nevertheless, so that the write fails in the same way
    * @throws MalformedRequestError if an id is null that a scheme must examine
    */
   resolve(
     acl: readonly ACL[] | null,
     ids: readonly Id[],
+    maxBytes: number = Number.POSITIVE_INFINITY,
   ): readonly ACL[] | typeof ErrorCode.INVALIDACL {
     if (acl === null || acl.length === 0) return ErrorCode.INVALIDACL;
     // Most nodes have the open list, which is compared by identity elsewhere.
     if (isOpenAcl(acl)) return OPEN_ACL_UNSAFE;
     const resolved: ACL[] = [];
+    let own: readonly Id[] | undefined;
     for (const entry of withoutDuplicates(acl)) {
       const { scheme, id } = entry.id;
       if (scheme === null) return ErrorCode.INVALIDACL;
       if (scheme === 'auth') {
-        const own = ids.filter(({ scheme }) => this.provider(scheme)?.authenticates === true);
+        own ??= ids.filter(({ scheme }) => this.provider(scheme)?.authenticates === true);
         if (own.length === 0) return ErrorCode.INVALIDACL;
-        resolved.push(...own.map((ownId) => ({ perms: entry.perms, id: ownId })));
+        if (resolved.length * MIN_ENTRY_BYTES > maxBytes) continue;
+        for (const ownId of own) resolved.push({ perms: entry.perms, id: ownId });
         continue;
       }
       const provider = this.provider(scheme);
@@ -99,8 +148,14 @@ export class AccessControl {
   }
 }
 
-function isWorld(id: Id): boolean {
-  return id.scheme === 'world' && id.id === 'anyone';
+function isSuper({ scheme }: Id): boolean {
+  return scheme === 'super';
+}
+
+function areShort(ids: readonly Id[]): boolean {
+  if (ids.length > MAX_SCANNED_IDS) return false;
+  for (const { id } of ids) if (id !== null && id.length > MAX_SCANNED_ID_LENGTH) return false;
+  return true;
 }
 
 /**
@@ -109,19 +164,24 @@ function isWorld(id: Id): boolean {
  * @throws MalformedRequestError for a null that must be compared, before any entry is examined, as
  *   in Apache's server
  */
-function withoutDuplicates(acl: readonly ACL[]): ACL[] {
-  const kept: ACL[] = [];
-  for (const entry of acl) {
-    if (!kept.some((other) => isSame(entry, other))) kept.push(entry);
-  }
-  return kept;
-}
-
-function isSame(entry: ACL, other: ACL): boolean {
-  const { scheme, id } = entry.id;
-  if (entry.perms !== other.perms) return false;
-  if (scheme === null) throw new MalformedRequestError('the scheme of an ACL entry is null');
-  if (scheme !== other.id.scheme) return false;
-  if (id === null) throw new MalformedRequestError('the id of an ACL entry is null');
-  return id === other.id.id;
+function withoutDuplicates(acl: readonly ACL[]): readonly ACL[] {
+  if (acl.length === 1) return acl;
+  // Apache's server compares permissions, scheme and id in this order, until they differ. So a null
+  // is compared if an earlier entry has the same fields before it. No key is a number, because V8
+  // hashes those without a secret.
+  const seen = new Set<string>();
+  return acl.filter(({ perms, id: { scheme, id } }) => {
+    const ofPerms = `${perms}:`;
+    const ofScheme = `${ofPerms}${scheme?.length}:${scheme}`;
+    if (scheme === null && seen.has(ofPerms)) {
+      throw new MalformedRequestError('the scheme of an ACL entry is null');
+    }
+    if (id === null && seen.has(ofScheme)) {
+      throw new MalformedRequestError('the id of an ACL entry is null');
+    }
+    const ofEntry = id === null ? ofScheme : `${ofScheme}:${id}`;
+    const isNew = !seen.has(ofEntry);
+    seen.add(ofPerms).add(ofScheme).add(ofEntry);
+    return isNew;
+  });
 }

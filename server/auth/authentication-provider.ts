@@ -27,6 +27,13 @@ export interface AuthenticationProvider {
   isValid(id: string): boolean;
   /** Whether the client's `id` is meant by an ACL entry's `expression`. */
   matches(id: string, expression: string): boolean;
+  /**
+   * Returns the keys of all expressions that `matches` accepts for `id`, or `all` if it accepts
+   * every expression. With them, a long ACL is searched by look-ups.
+   */
+  keysMatching(id: string): readonly string[] | 'all';
+  /** Returns the key of an expression; undefined if no id matches it. Absent: the expression. */
+  keyOf?(expression: string): string | undefined;
   /** Returns `id` for display, without its private part. */
   userName(id: string): string;
 }

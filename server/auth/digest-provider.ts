@@ -49,6 +49,10 @@ export class DigestProvider implements AuthenticationProvider {
     return id === expression;
   }
 
+  keysMatching(id: string): readonly string[] {
+    return [id];
+  }
+
   userName(id: string): string {
     return id.split(':', 1)[0] ?? '';
   }

@@ -43,6 +43,10 @@ export class EnsembleProvider implements AuthenticationProvider {
     return false;
   }
 
+  keysMatching(): readonly string[] {
+    return [];
+  }
+
   userName(id: string): string {
     return id;
   }

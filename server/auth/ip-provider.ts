@@ -22,15 +22,36 @@ export class IpProvider implements AuthenticationProvider {
     const address = parseAddress(id);
     if (network === undefined || address?.length !== network.address.length) return false;
     return network.address.every((byte, i) => {
-      const bits = Math.min(8, Math.max(0, network.bits - 8 * i));
-      const mask = (0xff00 >> bits) & 0xff;
+      const mask = maskOf(network.bits, i);
       return (byte & mask) === ((address[i] as number) & mask);
     });
+  }
+
+  /** Returns the keys of all networks that contain the address. */
+  keysMatching(id: string): readonly string[] {
+    const address = parseAddress(id);
+    if (address === undefined) return [];
+    return Array.from({ length: 8 * address.length + 1 }, (_, bits) => networkKey(address, bits));
+  }
+
+  keyOf(expression: string): string | undefined {
+    const network = parseNetwork(expression);
+    return network === undefined ? undefined : networkKey(network.address, network.bits);
   }
 
   userName(id: string): string {
     return id;
   }
+}
+
+/** Returns the byte at `index` of the mask of a network with a prefix of `bits`. */
+function maskOf(bits: number, index: number): number {
+  return (0xff00 >> Math.min(8, Math.max(0, bits - 8 * index))) & 0xff;
+}
+
+/** Returns a text that is equal for all spellings of a network. */
+function networkKey(address: readonly number[], bits: number): string {
+  return String.fromCharCode(bits, ...address.map((byte, i) => byte & maskOf(bits, i)));
 }
 
 function parseNetwork(expression: string): { address: number[]; bits: number } | undefined {

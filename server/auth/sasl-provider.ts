@@ -30,6 +30,11 @@ export class SaslProvider implements AuthenticationProvider {
     return id === SUPER || id === expression || expression === this.#anyUserId;
   }
 
+  keysMatching(id: string): readonly string[] | 'all' {
+    if (id === SUPER) return 'all';
+    return this.#anyUserId === null ? [id] : [id, this.#anyUserId];
+  }
+
   userName(id: string): string {
     return id;
   }

@@ -34,6 +34,10 @@ export class X509Provider implements AuthenticationProvider {
     return id === expression || id === this.#superSubject;
   }
 
+  keysMatching(id: string): readonly string[] | 'all' {
+    return id === this.#superSubject ? 'all' : [id];
+  }
+
   userName(id: string): string {
     return id;
   }

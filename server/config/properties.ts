@@ -46,7 +46,8 @@ export function parseProperties(text: string): {
  * DOS, but not the other spaces of Unicode, which occur in text that was copied from web pages.
  */
 function trimmed(text: string): string {
-  return text.replace(/^[\0-\x20\s]+|[\0-\x20\s]+$/g, '');
+  // Without the lookbehind, white space between words would take quadratic time.
+  return text.replace(/^[\0-\x20\s]+|(?<![\0-\x20\s])[\0-\x20\s]+$/g, '');
 }
 
 /**
@@ -75,14 +76,16 @@ function* logicalLines(
   const naturalLines = text.replace(/^\uFEFF/, '').split(/\r\n|\r|\n/);
   for (let i = 0; i < naturalLines.length; i++) {
     const line = i + 1;
-    let content = withoutIndent(naturalLines[i]!);
+    let part = withoutIndent(naturalLines[i]!);
     // A line with only a backslash does not begin a setting: the next line can be blank or a
     // comment.
-    if (content === '' || content === '\\' || content[0] === '#' || content[0] === '!') continue;
-    while (isContinued(content)) {
-      content = content.slice(0, -1) + withoutIndent(naturalLines[++i] ?? '');
+    if (part === '' || part === '\\' || part[0] === '#' || part[0] === '!') continue;
+    let before = '';
+    while (isContinued(part)) {
+      before += part.slice(0, -1);
+      part = withoutIndent(naturalLines[++i] ?? '');
     }
-    yield { line, lineCount: i + 2 - line, content };
+    yield { line, lineCount: i + 2 - line, content: before + part };
   }
 }
 
@@ -92,7 +95,9 @@ function withoutIndent(line: string): string {
 
 /** Whether an odd number of backslashes ends the line; a pair stands for one backslash. */
 function isContinued(line: string): boolean {
-  return /\\*$/.exec(line)![0].length % 2 === 1;
+  let count = 0;
+  while (line[line.length - 1 - count] === '\\') count += 1;
+  return count % 2 === 1;
 }
 
 /**

@@ -51,7 +51,7 @@ export function prepareCreate(
   if (parentPath === null || (!isPlain && pathText(request).includes('\0'))) {
     return ErrorCode.BADARGUMENTS;
   }
-  const acl = context.access.resolve(request.acl, origin.ids);
+  const acl = context.access.resolve(request.acl, origin.ids, context.txn.maxBytes);
   if (acl === ErrorCode.INVALIDACL) return acl;
 
   const { pending } = context;

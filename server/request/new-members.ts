@@ -39,14 +39,26 @@ export function changedMembers(
     if (id === undefined) return ErrorCode.MARSHALLINGERROR;
     servers.delete(id);
   }
+  /** Ids of the servers that use each place. */
+  const users = new Map<string, Set<number>>();
+  const use = (server: ServerLine): void => {
+    for (const place of placesOf(server)) {
+      users.set(place, (users.get(place) ?? new Set<number>()).add(server.id));
+    }
+  };
+  for (const server of servers.values()) use(server);
   for (const text of partsOf(joining, ',')) {
     const [key, value, ...rest] = partsOf(text, '=');
     if (key === undefined || value === undefined || rest.length > 0) return ErrorCode.BADARGUMENTS;
     const server = readServer(key, value, options);
     if (typeof server === 'number') return server;
     if (server.client === null) return ErrorCode.BADARGUMENTS;
-    const others = [...servers.values()].filter(({ id }) => id !== server.id);
-    if (others.some((other) => hasCommonPlace(server, other))) return ErrorCode.BADARGUMENTS;
+    const before = servers.get(server.id);
+    for (const place of before === undefined ? [] : placesOf(before)) {
+      users.get(place)?.delete(server.id);
+    }
+    if (placesOf(server).some((place) => users.get(place)?.size)) return ErrorCode.BADARGUMENTS;
+    use(server);
     servers.set(server.id, server);
   }
   return { servers: [...servers.values()], hierarchy: null };
@@ -119,21 +131,17 @@ function readServer(
 
 /** Whether a number after a colon or semicolon is an integer, but no port. */
 function hasInvalidPort(value: string): boolean {
-  const numbers = value.replace(/\[[^\]]*\]/g, '').match(/(?<=[:;])[+-]?\d{1,9}(?=[:;|]|$)/g) ?? [];
+  const numbers =
+    value.replace(/\[[^[\]]*\]/g, '').match(/(?<=[:;])[+-]?\d{1,9}(?=[:;|]|$)/g) ?? [];
   return numbers.some((number) => Number(number) < 0 || Number(number) > 65_535);
 }
 
 /**
- * Returns whether two servers use the same port of the same host. Wildcard and loopback addresses
- * do not count.
+ * Returns the ports of a server as `host:port`, which no other server may use. Wildcard and loopback
+ * addresses do not count.
  *
  * deviates: Apache's server compares the addresses to which the names resolve.
  */
-function hasCommonPlace(a: ServerLine, b: ServerLine): boolean {
-  const places = new Set(placesOf(a));
-  return placesOf(b).some((place) => places.has(place));
-}
-
 function placesOf({ addresses, client }: ServerLine): readonly string[] {
   return [
     ...addresses.flatMap(({ host, port, electionPort }) => [

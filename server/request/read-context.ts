@@ -16,6 +16,8 @@ export class ReadContext {
   readonly watches: WatchManager;
   readonly access: AccessControl;
   readonly traffic: NamespaceTraffic;
+  /** `jute.maxbuffer`. */
+  readonly maxBufferBytes: number;
   /** Positioned at the body of the request. */
   readonly reader: JuteReader;
   /** Writer for the body of the reply. */
@@ -39,6 +41,7 @@ export class ReadContext {
     this.tree = tree;
     this.watches = watches;
     this.access = access;
+    this.maxBufferBytes = options.maxBufferBytes;
     this.reader = new JuteReader(options);
     this.traffic = options.traffic;
   }

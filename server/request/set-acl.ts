@@ -26,7 +26,7 @@ export function prepareSetACL(
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
   if (validatePath(pathText(request)) !== null) return ErrorCode.BADARGUMENTS;
-  const acl = context.access.resolve(request.acl, origin.ids);
+  const acl = context.access.resolve(request.acl, origin.ids, context.txn.maxBytes);
   if (acl === ErrorCode.INVALIDACL) return acl;
   const node = context.pending.find(request);
   if (node === undefined) return ErrorCode.NONODE;

@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+
 /** Bits of the kinds of watches that a watcher has on a path (WatcherMode). */
 export const WatchMode = { STANDARD: 1, PERSISTENT: 2, PERSISTENT_RECURSIVE: 4 } as const;
 
@@ -15,10 +17,14 @@ type SingleWatch<W> = { readonly watcher: W; modes: number };
  * (`test/bench/watch-memory.ts` measures it).
  */
 export class WatchTable<W extends object> {
+  /** Both maps have each path as its `keyOf`. */
   readonly #byPath = new Map<string, SingleWatch<W> | Map<W, number>>();
   readonly #byWatcher = new Map<W, Set<string>>();
+  /** The watched paths that are not their own key. */
+  readonly #longPaths = new Map<string, string>();
   #watchCount = 0;
-  #recursiveCount = 0;
+  /** Number of recursive watches by the length of their path, so that others are not looked up. */
+  readonly #recursiveByLength = new Map<number, number>();
 
   /** Number of pairs of watcher and path. */
   get watchCount(): number {
@@ -34,21 +40,27 @@ export class WatchTable<W extends object> {
   }
 
   add(path: string, watcher: W, mode: WatchMode): void {
-    const before = this.modes(path, watcher);
+    const key = keyOf(path);
+    const before = this.#modes(key, watcher);
     if ((before & mode) !== 0) return;
     if (before === 0) {
+      if (key !== path) this.#longPaths.set(key, path);
       this.#watchCount += 1;
       const paths = this.#byWatcher.get(watcher);
-      if (paths === undefined) this.#byWatcher.set(watcher, new Set([path]));
-      else paths.add(path);
+      if (paths === undefined) this.#byWatcher.set(watcher, new Set([key]));
+      else paths.add(key);
     }
-    if (mode === WatchMode.PERSISTENT_RECURSIVE) this.#recursiveCount += 1;
-    this.#setModes(path, watcher, before | mode);
+    if (mode === WatchMode.PERSISTENT_RECURSIVE) this.#countRecursive(path, 1);
+    this.#setModes(key, watcher, before | mode);
   }
 
   /** Returns the modes in which `watcher` watches `path`; 0 if it does not. */
   modes(path: string, watcher: W): number {
-    const watches = this.#byPath.get(path);
+    return this.#modes(keyOf(path), watcher);
+  }
+
+  #modes(key: string, watcher: W): number {
+    const watches = this.#byPath.get(key);
     if (watches === undefined) return 0;
     if (watches instanceof Map) return watches.get(watcher) ?? 0;
     return watches.watcher === watcher ? watches.modes : 0;
@@ -56,29 +68,35 @@ export class WatchTable<W extends object> {
 
   /** Removes the given modes (by default all) and returns whether one of them existed. */
   remove(path: string, watcher: W, modes: number = ALL_MODES): boolean {
-    const before = this.modes(path, watcher);
+    return this.#remove(keyOf(path), watcher, modes);
+  }
+
+  #remove(key: string, watcher: W, modes: number): boolean {
+    const before = this.#modes(key, watcher);
     if ((before & modes) === 0) return false;
     const left = before & ~modes;
-    if ((before & ~left & WatchMode.PERSISTENT_RECURSIVE) !== 0) this.#recursiveCount -= 1;
+    if ((before & ~left & WatchMode.PERSISTENT_RECURSIVE) !== 0) {
+      this.#countRecursive(this.#pathOf(key), -1);
+    }
     if (left === 0) {
-      this.#forget(path, watcher);
-      this.#forgetPath(watcher, path);
+      this.#forget(key, watcher);
+      this.#forgetPath(watcher, key);
     } else {
-      this.#setModes(path, watcher, left);
+      this.#setModes(key, watcher, left);
     }
     return true;
   }
 
   /** Removes every watch of `watcher`. */
   removeWatcher(watcher: W): void {
-    const paths = this.#byWatcher.get(watcher);
-    if (paths === undefined) return;
+    const keys = this.#byWatcher.get(watcher);
+    if (keys === undefined) return;
     this.#byWatcher.delete(watcher);
-    for (const path of paths) {
-      if ((this.modes(path, watcher) & WatchMode.PERSISTENT_RECURSIVE) !== 0) {
-        this.#recursiveCount -= 1;
+    for (const key of keys) {
+      if ((this.#modes(key, watcher) & WatchMode.PERSISTENT_RECURSIVE) !== 0) {
+        this.#countRecursive(this.#pathOf(key), -1);
       }
-      this.#forget(path, watcher);
+      this.#forget(key, watcher);
     }
   }
 
@@ -88,50 +106,57 @@ export class WatchTable<W extends object> {
    * if there are none.
    */
   trigger(path: string): Set<W> | undefined {
-    const watches = this.#byPath.get(path);
-    const watchers = watches === undefined ? undefined : this.#fire(path, watches);
-    return this.#recursiveCount === 0 ? watchers : this.#addRecursiveWatchers(path, watchers);
+    const key = keyOf(path);
+    const watches = this.#byPath.get(key);
+    const watchers = watches === undefined ? undefined : this.#fire(key, watches);
+    return this.#recursiveByLength.size === 0
+      ? watchers
+      : this.#addRecursiveWatchers(path, watchers);
   }
 
   /** Returns the watchers that a change of `path` would notify. Undefined if there are none. */
   watchersOf(path: string): Set<W> | undefined {
-    const watches = this.#byPath.get(path);
+    const watches = this.#byPath.get(keyOf(path));
     const own = watches instanceof Map ? watches.keys() : watches && [watches.watcher];
     return this.#addRecursiveWatchers(path, own && new Set(own));
   }
 
   /** Yields paths by watcher, for `wchc`. */
-  watchersWithPaths(): Iterable<[W, ReadonlySet<string>]> {
-    return this.#byWatcher;
+  *watchersWithPaths(): Iterable<[W, readonly string[]]> {
+    for (const [watcher, keys] of this.#byWatcher) {
+      yield [watcher, Array.from(keys, (key) => this.#pathOf(key))];
+    }
   }
 
   /** Yields watchers by path, for `wchp`. */
   *pathsWithWatchers(): Iterable<[string, W[]]> {
-    for (const [path, watches] of this.#byPath) {
-      yield [path, watches instanceof Map ? [...watches.keys()] : [watches.watcher]];
+    for (const [key, watches] of this.#byPath) {
+      yield [this.#pathOf(key), watches instanceof Map ? [...watches.keys()] : [watches.watcher]];
     }
   }
 
   /** Removes the one-shot watches of a path, and returns all of its watchers. */
-  #fire(path: string, watches: SingleWatch<W> | Map<W, number>): Set<W> {
+  #fire(key: string, watches: SingleWatch<W> | Map<W, number>): Set<W> {
     const watchers = new Set(watches instanceof Map ? watches.keys() : [watches.watcher]);
     if (watches instanceof Map && areOneShot(watches)) {
       // This is faster than to delete each of perhaps thousands of watchers from the map.
-      this.#byPath.delete(path);
+      this.#deletePath(key);
       this.#watchCount -= watchers.size;
-      for (const watcher of watchers) this.#forgetPath(watcher, path);
+      for (const watcher of watchers) this.#forgetPath(watcher, key);
     } else {
-      for (const watcher of watchers) this.remove(path, watcher, WatchMode.STANDARD);
+      for (const watcher of watchers) this.#remove(key, watcher, WatchMode.STANDARD);
     }
     return watchers;
   }
 
   #addRecursiveWatchers(path: string, watchers: Set<W> | undefined): Set<W> | undefined {
     let found = watchers;
-    let ancestor = path;
-    while (ancestor.length > 1) {
-      ancestor = ancestor.slice(0, Math.max(1, ancestor.lastIndexOf('/')));
-      const watches = this.#byPath.get(ancestor);
+    let length = path.length;
+    while (length > 1) {
+      length = Math.max(1, path.lastIndexOf('/', length - 1));
+      // To hash each ancestor would take quadratic time for a deep path.
+      if (!this.#recursiveByLength.has(length)) continue;
+      const watches = this.#byPath.get(keyOf(path.slice(0, length)));
       if (watches === undefined) continue;
       const entries: Iterable<[W, number]> =
         watches instanceof Map ? watches : [[watches.watcher, watches.modes]];
@@ -144,17 +169,23 @@ export class WatchTable<W extends object> {
     return found;
   }
 
-  #setModes(path: string, watcher: W, modes: number): void {
-    const watches = this.#byPath.get(path);
+  #countRecursive({ length }: string, change: number): void {
+    const count = (this.#recursiveByLength.get(length) ?? 0) + change;
+    if (count === 0) this.#recursiveByLength.delete(length);
+    else this.#recursiveByLength.set(length, count);
+  }
+
+  #setModes(key: string, watcher: W, modes: number): void {
+    const watches = this.#byPath.get(key);
     if (watches === undefined) {
-      this.#byPath.set(path, { watcher, modes });
+      this.#byPath.set(key, { watcher, modes });
     } else if (watches instanceof Map) {
       watches.set(watcher, modes);
     } else if (watches.watcher === watcher) {
       watches.modes = modes;
     } else {
       this.#byPath.set(
-        path,
+        key,
         new Map([
           [watches.watcher, watches.modes],
           [watcher, modes],
@@ -163,21 +194,39 @@ export class WatchTable<W extends object> {
     }
   }
 
-  #forgetPath(watcher: W, path: string): void {
+  #forgetPath(watcher: W, key: string): void {
     const paths = this.#byWatcher.get(watcher);
     if (paths?.size === 1) this.#byWatcher.delete(watcher);
-    else paths?.delete(path);
+    else paths?.delete(key);
   }
 
-  #forget(path: string, watcher: W): void {
+  #forget(key: string, watcher: W): void {
     this.#watchCount -= 1;
-    const watches = this.#byPath.get(path);
+    const watches = this.#byPath.get(key);
     if (watches instanceof Map) {
       watches.delete(watcher);
       if (watches.size > 0) return;
     }
-    this.#byPath.delete(path);
+    this.#deletePath(key);
   }
+
+  #deletePath(key: string): void {
+    this.#byPath.delete(key);
+    if (this.#longPaths.size > 0) this.#longPaths.delete(key);
+  }
+
+  #pathOf(key: string): string {
+    return this.#longPaths.get(key) ?? key;
+  }
+}
+
+/** V8 hashes a longer string by its length alone, so that a map compares it with all of that length. */
+const MAX_HASHED_LENGTH = 16_383;
+
+/** Returns a path itself, or a digest in place of a long one. Digests alone begin with NUL. */
+function keyOf(path: string): string {
+  if (path.length <= MAX_HASHED_LENGTH && path.charCodeAt(0) !== 0) return path;
+  return `\0${createHash('sha256').update(path, 'utf16le').digest('base64')}`;
 }
 
 const ALL_MODES = WatchMode.STANDARD | WatchMode.PERSISTENT | WatchMode.PERSISTENT_RECURSIVE;

@@ -22,7 +22,13 @@ type AclEntry = {
 export class AclCache {
   readonly #byId: Map<number, AclEntry> = new Map();
   readonly #byHash: Map<number, AclEntry> = new Map();
+  readonly #hashSeed: number;
   #lastId = 0;
+
+  /** @param hashSeed a secret, so that clients cannot choose lists with the same hash */
+  constructor(hashSeed: number = 0) {
+    this.#hashSeed = hashSeed;
+  }
 
   /** Number of lists, without the open one. */
   get size(): number {
@@ -48,7 +54,7 @@ export class AclCache {
   }
 
   #entryOf(acl: readonly ACL[]): AclEntry {
-    const hash = hashAcl(acl);
+    const hash = hashAcl(acl, this.#hashSeed);
     const first = this.#byHash.get(hash);
     for (let entry = first; entry !== undefined; entry = entry.next) {
       if (equalAcl(entry.acl, acl)) return entry;
@@ -73,7 +79,7 @@ export class AclCache {
    * Assigns `id` to `acl`, which must be new, without counting it; see `retain` and `dropUnused`.
    */
   restore(id: number, acl: readonly ACL[]): void {
-    const hash = hashAcl(acl);
+    const hash = hashAcl(acl, this.#hashSeed);
     const entry: AclEntry = { id, hash, acl, referenceCount: 0, next: this.#byHash.get(hash) };
     this.#byHash.set(hash, entry);
     this.#byId.set(id, entry);
@@ -144,19 +150,21 @@ function equalAcl(a: readonly ACL[], b: readonly ACL[]): boolean {
   return true;
 }
 
-function hashAcl(acl: readonly ACL[]): number {
-  let hash = acl.length;
-  for (const { perms, id } of acl) {
-    hash = Math.imul(hash, 31) + perms;
-    hash = hashText(hash, id.scheme);
-    hash = hashText(hash, id.id);
-  }
-  return hash | 0;
+function hashAcl(acl: readonly ACL[], seed: number): number {
+  let hash = seed;
+  for (const { perms, id } of acl) hash = hashText(hashText(mix(hash, perms), id.scheme), id.id);
+  return hash;
 }
 
 function hashText(seed: number, text: string | null): number {
-  let hash = seed;
-  if (text === null) return Math.imul(hash, 31) - 1;
-  for (let i = 0; i < text.length; i++) hash = (Math.imul(hash, 31) + text.charCodeAt(i)) | 0;
+  if (text === null) return mix(seed, -1);
+  let hash = mix(seed, text.length);
+  for (let i = 0; i < text.length; i++) hash = mix(hash, text.charCodeAt(i));
   return hash;
+}
+
+/** Not linear, so that the seed decides which inputs collide. */
+function mix(hash: number, value: number): number {
+  const product = Math.imul(hash ^ value, 0x9e37_79b1);
+  return product ^ (product >>> 15);
 }

@@ -83,7 +83,7 @@ export class DataTree {
   readonly #store: ZnodeStore;
   readonly #digest: TreeDigest;
   readonly #quota: QuotaUpkeep;
-  readonly #acls: AclCache = new AclCache();
+  readonly #acls: AclCache;
   readonly #owners: NodeOwners;
   readonly #changes: TreeChanges;
   readonly #parts: TreeParts;
@@ -94,6 +94,7 @@ export class DataTree {
 
   /** @param content 'none' for a tree that is filled with `beginLoad`. */
   constructor(options: DataTreeOptions, content: 'built-ins' | 'none' = 'built-ins') {
+    this.#acls = new AclCache(options.hashSeed);
     this.#store = new ZnodeStore(options.hashSeed ?? 0, options.maxReplyBytes);
     this.#digest = new TreeDigest(this.#store, options.digestEnabled);
     this.#changes = new TreeChanges(this.#store, this.#acls);

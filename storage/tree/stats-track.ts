@@ -4,6 +4,8 @@ const COUNT_HARD_LIMIT = 'countHardLimit';
 const BYTE_HARD_LIMIT = 'byteHardLimit';
 /** Numbers that Long.parseLong accepts. */
 const INTEGER = /^[+-]?[0-9]+$/;
+/** Length of the data that is parsed, at each write below a quota. Four values take 130 bytes. */
+const MAX_BYTES = 512;
 
 /**
  * Content of the two nodes of a quota, limits and usage (StatsTrack):
@@ -14,7 +16,7 @@ const INTEGER = /^[+-]?[0-9]+$/;
  * The `=` after bytes prevents servers before 3.5.8 from reading further. Missing values are −1.
  *
  * deviates: Apache's server exits at a text that it cannot parse, although any client can write
- * one. Here the parts that cannot be parsed are ignored.
+ * one. Here the parts that cannot be parsed are ignored, and so are those beyond MAX_BYTES.
  */
 export class StatsTrack {
   readonly #values: Map<string, string> = new Map();
@@ -22,7 +24,9 @@ export class StatsTrack {
   /** Parses the data of the node; empty data and null are equal. */
   constructor(data: Uint8Array | null = null) {
     if (data === null) return;
-    for (const pair of Buffer.from(data).toString('utf8').split(/[,;]+/)) {
+    const pairs = Buffer.from(data.subarray(0, MAX_BYTES)).toString('utf8').split(/[,;]+/);
+    if (data.length > MAX_BYTES) pairs.pop();
+    for (const pair of pairs) {
       const [key, value] = pair.split('=');
       if (key === undefined || key === '' || value === undefined) continue;
       if (value === '') this.#values.set(key, '-1');

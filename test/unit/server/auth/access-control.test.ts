@@ -7,6 +7,9 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../../protocol/permission.ts'
 import { AccessControl } from '../../../../server/auth/access-control.ts';
 import { DigestProvider } from '../../../../server/auth/digest-provider.ts';
 import { IpProvider } from '../../../../server/auth/ip-provider.ts';
+import { SaslProvider } from '../../../../server/auth/sasl-provider.ts';
+import { X509Provider } from '../../../../server/auth/x509-provider.ts';
+import { Random } from '../../../support/random.ts';
 
 const PROVIDERS = [
   new IpProvider(),
@@ -204,4 +207,65 @@ test('a provider is selected by its scheme', () => {
     assert.equal(access().provider(scheme), undefined);
   }
   assert.deepEqual(access().schemes, ['ip', 'digest']);
+});
+
+test('long lists permit exactly what one of their entries permits to one of the identities', () => {
+  const control = new AccessControl({ skipAcl: false }, [
+    ...PROVIDERS,
+    new SaslProvider('any'),
+    new X509Provider('CN=root'),
+  ]);
+  const identities = `ip:10.1.2.3 ip:10.1.130.3 ip:a01:203:0:0:0:0:0:1 ip:bad digest:u:h digest:v:h
+    sasl:u sasl:super sasl:u:h x509:CN=a x509:CN=root other:u`.split(/\s+/);
+  const expressions = `ip:10.1.2.0/24 ip:10.1.255.9/17 ip:010.1.2.3 ip:9.9.9.9/0 ip:::/0 ip:a01::/16
+    ip:a01:203::1 ip:10.1.2.3/33 ip:10.1.2.2/31 sasl:any world:anyone world:other`.split(/\s+/);
+  const random = new Random(1);
+  const some = (count: number, texts: readonly string[]): Id[] =>
+    Array.from({ length: count }, () => id(random.pick(texts)));
+  for (let round = 0; round < 3000; round++) {
+    const entries = [
+      ...some(random.pick([1, 3]), [...identities, ...expressions]),
+      ...some(random.pick([0, 20]), ['digest:nobody:h', 'ip:1.1.1.1']),
+    ].map((entryId) => ({ perms: random.pick([0, READ, WRITE, READ | ADMIN]), id: entryId }));
+    const ids = [
+      ...some(2, round % 50 === 0 ? ['super:'] : identities),
+      ...some(random.pick([0, 10]), ['digest:w:h']),
+    ];
+    for (const asked of [READ, WRITE, WRITE | ADMIN]) {
+      const expected = entries.some((entry) =>
+        ids.some((one) => control.permits([entry], asked, [one])),
+      );
+      assert.equal(control.permits(entries, asked, ids), expected, JSON.stringify([entries, ids]));
+    }
+  }
+});
+
+test('resolve finds duplicates and compared nulls as a comparison of all pairs does', () => {
+  const random = new Random(2);
+  for (let round = 0; round < 3000; round++) {
+    const entries: ACL[] = Array.from({ length: 4 }, () => ({
+      perms: random.pick([1, 2, 3]),
+      id: {
+        scheme: random.pick(['auth', 'auth', 'auth', 'auth', 'x', null]),
+        id: random.pick(['a', 'null', '', null]),
+      },
+    }));
+    const earlier = (i: number): ACL[] =>
+      entries.slice(0, i).filter(({ perms }) => perms === entries[i]?.perms);
+    const isMalformed = entries.some(({ id: own }, i) =>
+      earlier(i).some(
+        ({ id: other }) => own.scheme === null || (own.scheme === other.scheme && own.id === null),
+      ),
+    );
+    const resolve = (): unknown => access().resolve(entries, [id('digest:u:h')]);
+    if (isMalformed) assert.throws(resolve, MalformedRequestError);
+    else if (entries.some((entry) => entry.id.scheme !== 'auth'))
+      assert.equal(resolve(), ErrorCode.INVALIDACL);
+    else {
+      const kept = entries.filter(
+        (entry, i) => !earlier(i).some((other) => other.id.id === entry.id.id),
+      );
+      assert.deepEqual(resolve(), acl(...kept.map(({ perms }) => [perms, 'digest:u:h'] as const)));
+    }
+  }
 });

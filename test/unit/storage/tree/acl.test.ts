@@ -58,9 +58,9 @@ describe('AclCache', () => {
   });
 
   it('finds and removes lists when their hashes collide', () => {
-    // "Aa" and "BB" have the same hash under multiplication by 31.
+    // A search has found these ids, whose lists have the same hash with the seed 0.
     const cache = new AclCache();
-    const lists = ['AaAa', 'AaBB', 'BBAa', 'BBBB'].map((id) => [acl(1, 's', id)]);
+    const lists = ['59kteg', '243wz5b', '2ij686f', '3ep2mze'].map((id) => [acl(1, 's', id)]);
     const ids = lists.map((list) => cache.acquire(list));
     assert.equal(new Set(ids).size, 4);
     for (const i of [1, 3, 0]) cache.release(ids[i]!);

@@ -2,7 +2,9 @@
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are escaped
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 
-/** Returns a text with escapes like `\u000a` for all that could end a line or control a terminal. */
+/**
+ * Returns a text with escapes like `\u000a` for all that could end a line or control a terminal.
+ */
 export function escapeUnprintable(text: string): string {
   return text.replace(
     UNPRINTABLE,

@@ -25,7 +25,8 @@ export function mntrWord(status: ServingStatus): string {
 
 /**
  * Returns the name of a metric as one word that collectors accept: letters, digits and `_`, and
- * after the first character also `.` and `-`. Other characters become `_` and their hexadecimal code.
+ * after the first character also `.` and `-`. Other characters become `_` and their hexadecimal
+ * code.
  *
  * deviates: Apache's server copies the names of znodes as they are. Telegraf then reports nothing.
  */

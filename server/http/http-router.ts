@@ -186,8 +186,9 @@ export class HttpRouter {
 
 /**
  * Returns whether a request may use any host name. The check of the name protects against browsers
- * only. Other programs are exempt on the ports that the operator has opened for them, where Apache's
- * server has no such check. On the client port, probes and scrapers that name themselves are.
+ * only. Other programs are exempt on the ports that the operator has opened for them, where
+ * Apache's server has no such check. On the client port, probes and scrapers that name themselves
+ * are.
  */
 function acceptsAnyHost(request: HttpRequest, door: HttpDoor): boolean {
   if (mayBeOfBrowser(request)) return false;

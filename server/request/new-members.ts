@@ -137,8 +137,8 @@ function hasInvalidPort(value: string): boolean {
 }
 
 /**
- * Returns the ports of a server as `host:port`, which no other server may use. Wildcard and loopback
- * addresses do not count.
+ * Returns the ports of a server as `host:port`, which no other server may use. Wildcard and
+ * loopback addresses do not count.
  *
  * deviates: Apache's server compares the addresses to which the names resolve.
  */

@@ -220,7 +220,9 @@ export class WatchTable<W extends object> {
   }
 }
 
-/** V8 hashes a longer string by its length alone, so that a map compares it with all of that length. */
+/**
+ * V8 hashes a longer string by its length alone, so that a map compares it with all of that length.
+ */
 const MAX_HASHED_LENGTH = 16_383;
 
 /** Returns a path itself, or a digest in place of a long one. Digests alone begin with NUL. */

@@ -11,8 +11,8 @@ const NOISE_MICROS = 20_000;
 const ROUNDS = 4;
 
 /**
- * Asserts that an input of `size` needs about as much work as ten inputs of a tenth of that size. It
- * compares processor times, so neither the speed nor the load of the machine matters.
+ * Asserts that an input of `size` needs about as much work as ten inputs of a tenth of that size.
+ * It compares processor times, so neither the speed nor the load of the machine matters.
  */
 export async function assertLinear(size: number, workload: Workload): Promise<void> {
   const rounds: string[] = [];

@@ -3,7 +3,6 @@ export type { Int64 } from 'jute-ts';
 export { CreateMode } from '../protocol/create-mode.ts';
 export { ErrorCode } from '../protocol/error-code.ts';
 export type { ACL, ClientInfo, Id } from '../protocol/generated/data.ts';
-export { int64ToHex, int64ToNumber } from '../protocol/int64.ts';
 export {
   OPEN_ACL_UNSAFE,
   Permission,
@@ -12,7 +11,9 @@ export {
 export { WatcherType } from '../protocol/watch-event.ts';
 export type { ClientOptions } from './client-options.ts';
 export { ConnectStringError } from './connect-string.ts';
+export type { Data } from './data.ts';
 export { digestId } from './digest-id.ts';
+export { int64ToHex, int64ToNumber } from './int64.ts';
 export { type ConnectOptions, connect, openClient } from './io/connect.ts';
 export {
   MultiError,

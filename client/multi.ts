@@ -7,6 +7,7 @@ import { int64FromNumber } from '../protocol/int64.ts';
 import { OpCode } from '../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
 import type { Chroot } from './chroot.ts';
+import { bytesOf, type Data } from './data.ts';
 import { type NodeStat, toNodeStat } from './node-stat.ts';
 import {
   createOpCode,
@@ -25,7 +26,7 @@ export type MultiOp =
   | {
       readonly kind: 'create';
       readonly path: string;
-      readonly data?: Uint8Array | null;
+      readonly data?: Data;
       readonly acl?: readonly ACL[];
       readonly mode?: CreateMode;
       readonly ttlMs?: number;
@@ -36,7 +37,7 @@ export type MultiOp =
   | {
       readonly kind: 'setData';
       readonly path: string;
-      readonly data: Uint8Array | null;
+      readonly data: Data;
       readonly version?: number;
     }
   /** Only checks that the node exists, with this version unless it is −1. */
@@ -154,7 +155,7 @@ function toWire(op: MultiOp, chroot: Chroot): WireOp {
       };
     }
     case 'setData': {
-      const record = { path, data: op.data, version: op.version ?? -1 };
+      const record = { path, data: bytesOf(op.data), version: op.version ?? -1 };
       return {
         type: OpCode.setData,
         bytes: proto.sizeSetDataRequest(record),
@@ -175,7 +176,7 @@ function toWire(op: MultiOp, chroot: Chroot): WireOp {
 function createToWire(op: Extract<MultiOp, { kind: 'create' }>, path: string): WireOp {
   const flags = op.mode ?? CreateMode.PERSISTENT;
   const type = createOpCode(flags, op.withStat === true);
-  const record = { path, data: op.data ?? null, acl: op.acl ?? OPEN_ACL_UNSAFE, flags };
+  const record = { path, data: bytesOf(op.data ?? null), acl: op.acl ?? OPEN_ACL_UNSAFE, flags };
   if (type === OpCode.createTTL) {
     const withTtl = { ...record, ttl: int64FromNumber(op.ttlMs ?? 0) };
     return {

@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { Stat } from '../protocol/generated/data.ts';
 import { equalInt64, INT64_ZERO, int64ToNumber } from '../protocol/int64.ts';
+import { INT64, objectOf } from './argument-checks.ts';
 
 /**
  * Stat of a znode: numbers where they are exact, Int64 otherwise. `int64ToHex` (protocol/int64.ts)
@@ -47,5 +48,6 @@ export function toNodeStat(stat: Stat): NodeStat {
 
 /** Returns whether the node is deleted with the session that created it. */
 export function isEphemeralNode(stat: NodeStat): boolean {
+  objectOf({ ephemeralOwner: INT64 })(stat, 'isEphemeralNode: stat');
   return !equalInt64(stat.ephemeralOwner, INT64_ZERO);
 }

@@ -5,9 +5,11 @@ import type { ACL, ClientInfo } from '../protocol/generated/data.ts';
 import { INT64_MINUS_ONE, INT64_ZERO } from '../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
 import { AddWatchMode, WatcherType } from '../protocol/watch-event.ts';
+import { FUNCTION, INT32, STRING, STRING_OR_BYTES } from './argument-checks.ts';
 import { Chroot } from './chroot.ts';
 import { type ClientOptions, resolveOptions } from './client-options.ts';
 import type { Endpoint } from './connect-string.ts';
+import { bytesOf, type Data } from './data.ts';
 import { Listeners } from './listeners.ts';
 import {
   MultiError,
@@ -22,6 +24,18 @@ import type { NodeStat } from './node-stat.ts';
 import * as operations from './operations.ts';
 import type { ClientPorts } from './ports.ts';
 import type { Request, WatchRegistration } from './request.ts';
+import {
+  ACL_LIST,
+  ADD_WATCH_OPTIONS,
+  CREATE_OPTIONS,
+  DATA,
+  MULTI_OPS,
+  MULTI_READ_OPS,
+  RECONFIG_CHANGE,
+  REMOVE_WATCHES_OPTIONS,
+  WATCH_OPTIONS,
+  WATCHER_TYPE,
+} from './request-checks.ts';
 import { type Delivery, SessionDriver } from './session-driver.ts';
 import type { SessionIdentity, SessionState } from './session-events.ts';
 import { Transaction } from './transaction.ts';
@@ -59,8 +73,8 @@ type Call = Request<unknown> & {
 
 /**
  * A session with a ZooKeeper ensemble. Requests return promises, which settle in the order of the
- * requests and reject with ZkError. `connect` (io/connect.ts) creates a client; this class uses no
- * socket.
+ * requests and reject with ZkError, or with a TypeError for a wrong argument, before anything is
+ * sent. `connect` (io/connect.ts) creates a client; this class uses no socket.
  */
 export class OkapiClient {
   readonly #driver: SessionDriver<Call>;
@@ -133,11 +147,13 @@ export class OkapiClient {
    * this.
    */
   onState(listener: StateListener): () => void {
+    FUNCTION(listener, 'onState: listener');
     return this.#stateListeners.add(listener);
   }
 
   /** Calls `listener` when an attempt to connect has failed. Returns a function that stops this. */
   onConnectFailure(listener: FailureListener): () => void {
+    FUNCTION(listener, 'onConnectFailure: listener');
     return this.#failureListeners.add(listener);
   }
 
@@ -146,6 +162,7 @@ export class OkapiClient {
    * Returns a function that stops this.
    */
   onWatch(listener: WatchListener): () => void {
+    FUNCTION(listener, 'onWatch: listener');
     return this.#watchListeners.add(listener);
   }
 
@@ -169,11 +186,10 @@ export class OkapiClient {
   // --- nodes
 
   /** Creates a node and resolves with its path, including the number of a sequential node. */
-  async create(
-    path: string,
-    data: Uint8Array | null = null,
-    options: CreateOptions = {},
-  ): Promise<string> {
+  async create(path: string, data: Data = null, options: CreateOptions = {}): Promise<string> {
+    STRING(path, 'create: path');
+    DATA(data, 'create: data');
+    CREATE_OPTIONS(options, 'create: options');
     const facts = createFacts(data, options);
     return this.#chroot.toClient(await this.#call(operations.create(this.#path(path), facts)));
   }
@@ -181,9 +197,12 @@ export class OkapiClient {
   /** Creates a node and resolves with its path and Stat. */
   async createWithStat(
     path: string,
-    data: Uint8Array | null = null,
+    data: Data = null,
     options: CreateOptions = {},
   ): Promise<operations.CreatedNode> {
+    STRING(path, 'createWithStat: path');
+    DATA(data, 'createWithStat: data');
+    CREATE_OPTIONS(options, 'createWithStat: options');
     const facts = createFacts(data, options);
     const node = await this.#call(operations.createWithStat(this.#path(path), facts));
     return { path: this.#chroot.toClient(node.path), stat: node.stat };
@@ -191,6 +210,8 @@ export class OkapiClient {
 
   /** Deletes a node without children, if its version is `version` or that is −1. */
   async delete(path: string, version: number = -1): Promise<void> {
+    STRING(path, 'delete: path');
+    INT32(version, 'delete: version');
     await this.#call(operations.deleteNode(this.#path(path), version));
   }
 
@@ -199,7 +220,13 @@ export class OkapiClient {
    * reports the creation in the latter.
    */
   async exists(path: string, options: WatchOptions = {}): Promise<NodeStat | null> {
-    const watch = this.#watch(path, { kind: 'data', kindIfMissing: 'exist', ...options });
+    STRING(path, 'exists: path');
+    WATCH_OPTIONS(options, 'exists: options');
+    const watch = this.#watch(path, {
+      kind: 'data',
+      kindIfMissing: 'exist',
+      watch: options?.watch,
+    });
     try {
       return await this.#call(operations.exists(this.#path(path), watch));
     } catch (error) {
@@ -209,28 +236,39 @@ export class OkapiClient {
   }
 
   async getData(path: string, options: WatchOptions = {}): Promise<operations.NodeData> {
-    const watch = this.#watch(path, { kind: 'data', ...options });
+    STRING(path, 'getData: path');
+    WATCH_OPTIONS(options, 'getData: options');
+    const watch = this.#watch(path, { kind: 'data', watch: options?.watch });
     return await this.#call(operations.getData(this.#path(path), watch));
   }
 
   /** Replaces a node's data, if its version is `version` or that is −1. */
-  async setData(path: string, data: Uint8Array | null, version: number = -1): Promise<NodeStat> {
-    return await this.#call(operations.setData(this.#path(path), { data, version }));
+  async setData(path: string, data: Data, version: number = -1): Promise<NodeStat> {
+    STRING(path, 'setData: path');
+    DATA(data, 'setData: data');
+    INT32(version, 'setData: version');
+    return await this.#call(operations.setData(this.#path(path), { data: bytesOf(data), version }));
   }
 
   /** Resolves with the ACL. Without the permission ADMIN, the hashes of digest ids are masked. */
   async getACL(path: string): Promise<operations.NodeAcl> {
+    STRING(path, 'getACL: path');
     return await this.#call(operations.getACL(this.#path(path)));
   }
 
   /** Replaces a node's ACL, if its aversion is `version` or that is −1. */
   async setACL(path: string, acl: readonly ACL[], version: number = -1): Promise<NodeStat> {
+    STRING(path, 'setACL: path');
+    ACL_LIST(acl, 'setACL: acl');
+    INT32(version, 'setACL: version');
     return await this.#call(operations.setACL(this.#path(path), { acl, version }));
   }
 
   /** Resolves with the names (not paths) of the children, in no order. */
   async getChildren(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
-    const watch = this.#watch(path, { kind: 'child', ...options });
+    STRING(path, 'getChildren: path');
+    WATCH_OPTIONS(options, 'getChildren: options');
+    const watch = this.#watch(path, { kind: 'child', watch: options?.watch });
     return await this.#call(operations.getChildren(this.#path(path), watch));
   }
 
@@ -238,12 +276,15 @@ export class OkapiClient {
     path: string,
     options: WatchOptions = {},
   ): Promise<operations.NodeChildren> {
-    const watch = this.#watch(path, { kind: 'child', ...options });
+    STRING(path, 'getChildrenWithStat: path');
+    WATCH_OPTIONS(options, 'getChildrenWithStat: options');
+    const watch = this.#watch(path, { kind: 'child', watch: options?.watch });
     return await this.#call(operations.getChildrenWithStat(this.#path(path), watch));
   }
 
   /** Resolves when the server has applied everything that was committed before. */
   async sync(path: string): Promise<void> {
+    STRING(path, 'sync: path');
     await this.#call(operations.sync(this.#path(path)));
   }
 
@@ -252,12 +293,14 @@ export class OkapiClient {
    * characters, not by names).
    */
   async getEphemerals(prefix: string = '/'): Promise<readonly string[]> {
+    STRING(prefix, 'getEphemerals: prefix');
     const paths = await this.#call(operations.getEphemerals(this.#path(prefix)));
     return paths.map((path) => this.#chroot.toClient(path));
   }
 
   /** Resolves with the number of descendants of a node. */
   async getAllChildrenNumber(path: string): Promise<number> {
+    STRING(path, 'getAllChildrenNumber: path');
     return await this.#call(operations.getAllChildrenNumber(this.#path(path)));
   }
 
@@ -265,6 +308,7 @@ export class OkapiClient {
 
   /** Executes all `ops` or none. Rejects with a MultiError that names the operation that failed. */
   async multi(ops: readonly MultiOp[]): Promise<readonly MultiResult[]> {
+    MULTI_OPS(ops, 'multi: ops');
     for (const op of ops) this.#path(op.path);
     const results = await this.#call(multi(ops, this.#chroot));
     if (results instanceof MultiError) throw results;
@@ -284,6 +328,7 @@ export class OkapiClient {
    * separately.
    */
   async multiRead(ops: readonly MultiReadOp[]): Promise<readonly MultiReadResult[]> {
+    MULTI_READ_OPS(ops, 'multiRead: ops');
     for (const op of ops) this.#path(op.path);
     return await this.#call(multiRead(ops, this.#chroot));
   }
@@ -300,7 +345,10 @@ export class OkapiClient {
     listener: WatchListener,
     options: { readonly recursive?: boolean } = {},
   ): Promise<void> {
-    const recursive = options.recursive === true;
+    STRING(path, 'addWatch: path');
+    FUNCTION(listener, 'addWatch: listener');
+    ADD_WATCH_OPTIONS(options, 'addWatch: options');
+    const recursive = options?.recursive === true;
     const watch = this.#watch(path, {
       kind: recursive ? 'recursive' : 'persistent',
       watch: listener,
@@ -319,13 +367,21 @@ export class OkapiClient {
     type: WatcherType = WatcherType.Any,
     options: { readonly listener?: WatchListener; readonly local?: boolean } = {},
   ): Promise<void> {
-    const { listener, local } = options;
+    STRING(path, 'removeWatches: path');
+    WATCHER_TYPE(type, 'removeWatches: type');
+    REMOVE_WATCHES_OPTIONS(options, 'removeWatches: options');
+    const listener = options?.listener ?? undefined;
     const to = this.#path(path);
     const { watches } = this.#driver.session;
     if (!watches.has(type, to.server, listener)) {
       throw new ZkError({ code: ErrorCode.NOWATCHER, path, operation: 'removeWatches' });
     }
-    const removal = { path: to.server, type, listener: listener ?? null, local: local === true };
+    const removal = {
+      path: to.server,
+      type,
+      listener: listener ?? null,
+      local: options?.local === true,
+    };
     const stillUsed = listener !== undefined && watches.hasOthers(type, to.server, listener);
     await this.#call(operations.removeWatches(to, { removal, stillUsed }));
   }
@@ -335,6 +391,8 @@ export class OkapiClient {
    * NOWATCHER.
    */
   async checkWatches(path: string, type: WatcherType): Promise<void> {
+    STRING(path, 'checkWatches: path');
+    WATCHER_TYPE(type, 'checkWatches: type');
     await this.#call(operations.checkWatches(this.#path(path), type));
   }
 
@@ -345,7 +403,11 @@ export class OkapiClient {
    * a server has accepted it. A rejection ends the session (`authFailed`).
    */
   async addAuth(scheme: string, credentials: string | Uint8Array): Promise<void> {
-    const bytes = typeof credentials === 'string' ? Buffer.from(credentials) : credentials;
+    STRING(scheme, 'addAuth: scheme');
+    // Schemes such as x509 need no credentials.
+    const given = credentials === null && scheme !== 'digest' ? '' : credentials;
+    STRING_OR_BYTES(given, 'addAuth: credentials');
+    const bytes = typeof given === 'string' ? Buffer.from(given) : given;
     await this.#submit('addAuth', operations.auth(scheme, bytes));
   }
 
@@ -359,11 +421,11 @@ export class OkapiClient {
    * chroot.
    */
   async getConfig(options: WatchOptions = {}): Promise<operations.NodeData> {
+    WATCH_OPTIONS(options, 'getConfig: options');
     const to = { client: CONFIG_PATH, server: CONFIG_PATH };
+    const listener = options?.watch ?? null;
     const watch: WatchRegistration | null =
-      options.watch === undefined
-        ? null
-        : { path: CONFIG_PATH, listener: options.watch, kind: 'data', kindIfMissing: null };
+      listener === null ? null : { path: CONFIG_PATH, listener, kind: 'data', kindIfMissing: null };
     return await this.#call(operations.getData(to, watch));
   }
 
@@ -374,6 +436,7 @@ export class OkapiClient {
     readonly newMembers?: string;
     readonly fromConfig?: Int64;
   }): Promise<operations.NodeData> {
+    RECONFIG_CHANGE(change, 'reconfig: change');
     const facts = {
       joining: change.joining ?? null,
       leaving: change.leaving ?? null,
@@ -473,10 +536,10 @@ export class OkapiClient {
     facts: {
       readonly kind: WatchKind;
       readonly kindIfMissing?: WatchKind;
-      readonly watch?: WatchListener;
+      readonly watch: WatchListener | null | undefined;
     },
   ): WatchRegistration | null {
-    if (facts.watch === undefined) return null;
+    if (facts.watch === undefined || facts.watch === null) return null;
     return {
       path: this.#chroot.toServer(path),
       listener: facts.watch,
@@ -492,11 +555,11 @@ function isFinal(state: SessionState): boolean {
   return state === 'closed' || state === 'expired' || state === 'authFailed';
 }
 
-function createFacts(data: Uint8Array | null, options: CreateOptions): operations.CreateFacts {
+function createFacts(data: Data, options: CreateOptions | null): operations.CreateFacts {
   return {
-    data,
-    acl: options.acl ?? OPEN_ACL_UNSAFE,
-    mode: options.mode ?? CreateMode.PERSISTENT,
-    ttlMs: options.ttlMs ?? 0,
+    data: bytesOf(data),
+    acl: options?.acl ?? OPEN_ACL_UNSAFE,
+    mode: options?.mode ?? CreateMode.PERSISTENT,
+    ttlMs: options?.ttlMs ?? 0,
   };
 }

@@ -1,8 +1,11 @@
 import type { CreateMode } from '../protocol/create-mode.ts';
 import type { ACL } from '../protocol/generated/data.ts';
+import { INT32, STRING } from './argument-checks.ts';
+import type { Data } from './data.ts';
 import type { MultiOp, MultiResult } from './multi.ts';
+import { CREATE_OPTIONS, DATA } from './request-checks.ts';
 
-/** Collects the operations of a multi. */
+/** Collects the operations of a multi. Each method throws a TypeError for a wrong argument. */
 export class Transaction {
   readonly #ops: MultiOp[] = [];
   readonly #commit: (ops: readonly MultiOp[]) => Promise<readonly MultiResult[]>;
@@ -13,7 +16,7 @@ export class Transaction {
 
   create(
     path: string,
-    data: Uint8Array | null = null,
+    data: Data = null,
     options: {
       readonly mode?: CreateMode;
       readonly acl?: readonly ACL[];
@@ -21,22 +24,32 @@ export class Transaction {
       readonly withStat?: boolean;
     } = {},
   ): this {
-    this.#ops.push({ kind: 'create', path, data, ...options });
+    STRING(path, 'create: path');
+    DATA(data, 'create: data');
+    CREATE_OPTIONS(options, 'create: options');
+    this.#ops.push({ ...options, kind: 'create', path, data });
     return this;
   }
 
   delete(path: string, version: number = -1): this {
+    STRING(path, 'delete: path');
+    INT32(version, 'delete: version');
     this.#ops.push({ kind: 'delete', path, version });
     return this;
   }
 
-  setData(path: string, data: Uint8Array | null, version: number = -1): this {
+  setData(path: string, data: Data, version: number = -1): this {
+    STRING(path, 'setData: path');
+    DATA(data, 'setData: data');
+    INT32(version, 'setData: version');
     this.#ops.push({ kind: 'setData', path, data, version });
     return this;
   }
 
   /** Requires that the node exists, with this version unless it is −1. */
   check(path: string, version: number = -1): this {
+    STRING(path, 'check: path');
+    INT32(version, 'check: version');
     this.#ops.push({ kind: 'check', path, version });
     return this;
   }

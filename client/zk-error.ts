@@ -1,4 +1,5 @@
 import { ErrorCode, errorCodeName } from '../protocol/error-code.ts';
+import { INT32 } from './argument-checks.ts';
 
 /**
  * Error of a request. `code` is one of `ErrorCode`: a reply of the server, or one of those that
@@ -29,6 +30,7 @@ export class ZkError extends Error {
 
 /** Returns whether `error` is a ZkError, and has this code if one is given. */
 export function isZkError(error: unknown, code?: number): error is ZkError {
+  if (code !== undefined) INT32(code, 'isZkError: code');
   return error instanceof ZkError && (code === undefined || error.code === code);
 }
 

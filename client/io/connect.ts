@@ -2,6 +2,7 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ClientOptions } from '../client-options.ts';
 import { parseConnectString } from '../connect-string.ts';
 import { OkapiClient } from '../okapi-client.ts';
+import { CONNECT_OPTIONS, MAX_TIMEOUT_MS } from '../option-checks.ts';
 import { ZkError } from '../zk-error.ts';
 import { nodePorts } from './node-ports.ts';
 import { socketsOf } from './tls-sockets.ts';
@@ -22,13 +23,14 @@ export type ConnectOptions = ClientOptions & {
  * Opens a session and resolves with a connected client.
  *
  * @param options the servers as `host:port,host:port/chroot`, or all options
- * @throws ConnectStringError; TlsOptionsError; ZkError with CONNECTIONLOSS (no server accepted the
- *   session: `cause` says why), SESSIONEXPIRED (a session to resume has expired)
+ * @throws TypeError; ConnectStringError; TlsOptionsError; ZkError with CONNECTIONLOSS (no server
+ *   accepted the session: `cause` says why), SESSIONEXPIRED (a session to resume has expired)
  */
 export async function connect(options: string | ConnectOptions): Promise<OkapiClient> {
   const given: ConnectOptions = typeof options === 'string' ? { servers: options } : options;
+  CONNECT_OPTIONS(given, 'connect: options');
   const client = openClient(given);
-  const timeoutMs = given.connectTimeoutMs ?? client.sessionTimeoutMs;
+  const timeoutMs = Math.min(given.connectTimeoutMs ?? client.sessionTimeoutMs, MAX_TIMEOUT_MS);
   const { length: serverCount } = parseConnectString(given.servers).endpoints;
   let attemptCount = 0;
   let lastPresentAttempt = 0;
@@ -64,9 +66,10 @@ export async function connect(options: string | ConnectOptions): Promise<OkapiCl
 /**
  * Opens a session without waiting for it: requests wait until there is a connection.
  *
- * @throws ConnectStringError; TlsOptionsError
+ * @throws TypeError; ConnectStringError; TlsOptionsError
  */
 export function openClient(options: ClientOptions): OkapiClient {
+  CONNECT_OPTIONS(options, 'openClient: options');
   const client = new OkapiClient(options, nodePorts(socketsOf(options.tls), options.sasl));
   client.start();
   return client;

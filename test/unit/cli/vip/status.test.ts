@@ -74,7 +74,7 @@ class Nodes {
       },
       multi: async (ops) => {
         const [op] = ops;
-        if (op?.kind === 'setData') this.onRequest(decodeRequest(op.data ?? new Uint8Array()));
+        if (op?.kind === 'setData') this.onRequest(decodeRequest(Buffer.from(op.data ?? '')));
         return [];
       },
     };

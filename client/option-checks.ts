@@ -1,0 +1,80 @@
+/** What `connect` and `openClient` accept as options. */
+import {
+  arrayOf,
+  BOOLEAN,
+  BYTES,
+  type Check,
+  expecting,
+  FUNCTION,
+  INT64,
+  isRecord,
+  NOT_NEGATIVE,
+  objectOf,
+  omissible,
+  optional,
+  optionsOf,
+  STRING,
+  STRING_OR_BYTES,
+} from './argument-checks.ts';
+
+/** The protocol and the timers of Node.js have 32 bits. */
+export const MAX_TIMEOUT_MS: number = 0x7fff_ffff;
+
+const PEMS: Check = (value, name) =>
+  (Array.isArray(value) ? arrayOf(STRING_OR_BYTES) : STRING_OR_BYTES)(value, name);
+
+const TLS_FIELDS: Check = optionsOf(
+  {
+    ca: omissible(PEMS),
+    allowPartialTrustChain: optional(BOOLEAN),
+    trustsAsJava: optional(BOOLEAN),
+    cert: omissible(PEMS),
+    // Node.js checks a list of keys.
+    key: optional((value, name) => {
+      if (!Array.isArray(value)) STRING_OR_BYTES(value, name);
+    }),
+    passphrase: optional(STRING),
+    pfx: omissible(BYTES),
+    minVersion: optional(STRING),
+    maxVersion: optional(STRING),
+    ciphers: optional(STRING),
+    servername: optional(STRING),
+    rejectUnauthorized: optional(BOOLEAN),
+    checkServerIdentity: omissible(FUNCTION),
+  },
+  new Map(['ca', 'cert', 'key'].map((name) => [`${name}File`, name])),
+);
+
+const TLS_TYPE: Check = expecting(
+  'true, false or an object',
+  (value) => typeof value === 'boolean' || isRecord(value),
+);
+
+const TLS: Check = (value, name) => {
+  TLS_TYPE(value, name);
+  if (isRecord(value)) TLS_FIELDS(value, name);
+};
+
+export const CONNECT_OPTIONS: Check = optionsOf(
+  {
+    servers: STRING,
+    tls: omissible(TLS),
+    sasl: omissible(objectOf({ username: STRING, password: STRING })),
+    sessionTimeoutMs: optional(
+      expecting(
+        `a number from 0 to ${MAX_TIMEOUT_MS}`,
+        (value) => typeof value === 'number' && value >= 0 && value <= MAX_TIMEOUT_MS,
+      ),
+    ),
+    requestTimeoutMs: optional(NOT_NEGATIVE),
+    reconnectMinMs: optional(NOT_NEGATIVE),
+    reconnectMaxMs: optional(NOT_NEGATIVE),
+    maxFrameBytes: optional(NOT_NEGATIVE),
+    maxPendingCount: optional(NOT_NEGATIVE),
+    readOnly: optional(BOOLEAN),
+    resume: optional(objectOf({ id: INT64, password: BYTES, lastZxidSeen: INT64 })),
+    connectTimeoutMs: optional(NOT_NEGATIVE),
+    retry: optional(BOOLEAN),
+  },
+  new Map([['ssl', 'tls']]),
+);

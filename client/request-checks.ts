@@ -1,0 +1,115 @@
+/** What the requests of a client accept as arguments. */
+import { isCreateMode } from '../protocol/create-mode.ts';
+import { isWatcherType } from '../protocol/watch-event.ts';
+import {
+  arrayOf,
+  BOOLEAN,
+  type Check,
+  expecting,
+  FUNCTION,
+  INT32,
+  INT64,
+  isBytes,
+  objectOf,
+  optional,
+  optionsOf,
+  STRING,
+} from './argument-checks.ts';
+
+const DATA_TYPE: Check = expecting(
+  'a string, Buffer, Uint8Array or null',
+  (value) => value === null || typeof value === 'string' || isBytes(value),
+);
+
+export const DATA: Check = (value, name) => {
+  DATA_TYPE(value, name);
+  if (typeof value === 'string' && /\p{Surrogate}/u.test(value)) {
+    throw new TypeError(`${name} has a lone surrogate, which UTF-8 cannot store; pass bytes`);
+  }
+};
+
+/** The id can be null for the scheme `auth`; the server rejects that for the other schemes. */
+export const ACL_LIST: Check = arrayOf(
+  objectOf({
+    perms: INT32,
+    id: objectOf({
+      scheme: STRING,
+      id: expecting('a string', (value) => value === null || typeof value === 'string'),
+    }),
+  }),
+);
+
+export const WATCHER_TYPE: Check = expecting('a value of WatcherType', (value) =>
+  isWatcherType(value as number),
+);
+
+const CREATE_FIELDS = {
+  mode: optional(expecting('a value of CreateMode', (value) => isCreateMode(value as number))),
+  acl: optional(ACL_LIST),
+  ttlMs: optional(expecting('a number', Number.isFinite)),
+  withStat: optional(BOOLEAN),
+} as const;
+
+/** Returns the check of the options of a create, which can have further `fields`. */
+function creation(fields: Readonly<Record<string, Check>>): Check {
+  const modes = ['ephemeral', 'sequential', 'sequence', 'container', 'flags', 'createMode'];
+  const checkOptions = optionsOf(
+    { ...fields, ...CREATE_FIELDS },
+    new Map(modes.map((name) => [name, 'mode'])),
+  );
+  return (value, name) => {
+    checkOptions(value, name);
+    const { mode, ttlMs } = value as { readonly mode?: number; readonly ttlMs?: number };
+    if ((mode ?? null) === null && (ttlMs ?? 0) > 0) {
+      throw new TypeError(`${name}.ttlMs has no effect; add mode: CreateMode.PERSISTENT_WITH_TTL`);
+    }
+  };
+}
+
+export const CREATE_OPTIONS: Check = optional(creation({}));
+export const WATCH_OPTIONS: Check = optional(optionsOf({ watch: optional(FUNCTION) }));
+export const ADD_WATCH_OPTIONS: Check = optional(optionsOf({ recursive: optional(BOOLEAN) }));
+export const REMOVE_WATCHES_OPTIONS: Check = optional(
+  optionsOf({ listener: optional(FUNCTION), local: optional(BOOLEAN) }),
+);
+
+export const RECONFIG_CHANGE: Check = optionsOf(
+  {
+    joining: optional(STRING),
+    leaving: optional(STRING),
+    newMembers: optional(STRING),
+    fromConfig: optional(INT64),
+  },
+  new Map([
+    ['joiningServers', 'joining'],
+    ['leavingServers', 'leaving'],
+    ['version', 'fromConfig'],
+  ]),
+);
+
+/** Returns the check of a list of operations, by the checks of their kinds. */
+function operations(byKind: Readonly<Record<string, Check>>): Check {
+  const kinds = Object.keys(byKind);
+  const checkKind = objectOf({
+    kind: expecting(`one of ${kinds.join(', ')}`, (value) => kinds.includes(value as string)),
+  });
+  return arrayOf((value, name) => {
+    checkKind(value, name);
+    byKind[(value as { readonly kind: string }).kind]?.(value, name);
+  });
+}
+
+const OP_FIELDS = { kind: STRING, path: STRING } as const;
+const VERSIONED_FIELDS = { ...OP_FIELDS, version: optional(INT32) } as const;
+
+export const MULTI_OPS: Check = operations({
+  create: creation({ ...OP_FIELDS, data: optional(DATA) }),
+  delete: optionsOf(VERSIONED_FIELDS),
+  setData: optionsOf({ ...VERSIONED_FIELDS, data: DATA }),
+  check: optionsOf(VERSIONED_FIELDS),
+});
+
+export const MULTI_READ_OPS: Check = operations({
+  getData: objectOf(OP_FIELDS),
+  getChildren: objectOf(OP_FIELDS),
+});

@@ -1,5 +1,6 @@
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidOfDataFile } from '../../storage/files/data-directories.ts';
+import { zxidOfLogFile } from '../../storage/files/log-file-name.ts';
 import { namesIn, newestZxidIn } from '../../storage/files/newest-data.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
@@ -23,7 +24,10 @@ export async function checkDataPlace(
   if (inLogDir.includes('initialize')) return [];
   const newest = await newestZxidIn(dataDir, disk);
   if (newest !== null) {
-    const isNew = compareInt64(newest, INT64_ZERO) <= 0;
+    const elsewhere = await logsNearby(subject, ports);
+    if (elsewhere !== null) return [elsewhere];
+    // Until the second snapshot, all writes are in the logs. The first start creates version-2.
+    const isNew = compareInt64(newest, INT64_ZERO) <= 0 && inLogDir.includes('version-2');
     return dataLogDir === dataDir || isNew ? [] : checkLogs(subject, ports);
   }
   if (dataLogDir !== dataDir && (await newestZxidIn(dataLogDir, disk)) !== null) return [];
@@ -58,6 +62,53 @@ async function checkLogs(
   if (kind !== 'directory') return [];
   const remedy = 'check that its disk is mounted; restored data has no logs';
   return [finding('warning', TOPIC, `${what} has no logs`, remedy)];
+}
+
+/**
+ * Finds the logs of snapshots that have none, in a directory inside or beside dataDir or
+ * dataLogDir: that key was forgotten or changed. The directory can belong to another server if it
+ * is near dataLogDir only, or if other snapshots lack their logs, too. Then the server starts.
+ */
+async function logsNearby(
+  { dataDir, dataLogDir }: StartSubject,
+  { disk }: StartCheckPorts,
+): Promise<Finding | null> {
+  const kindsIn = async (place: string): Promise<{ logs: boolean; snapshots: boolean }> => {
+    const names = await namesIn(`${place}/version-2`, disk);
+    const logs = names.some((name) => zxidOfLogFile(name) !== null);
+    return { logs, snapshots: names.some((name) => /^(snapshot\.|checkpoint$)/.test(name)) };
+  };
+  // Recovery refuses logs in dataDir if dataLogDir is another directory.
+  if ((await kindsIn(dataLogDir)).logs || (await kindsIn(dataDir)).logs) return null;
+  const own = [dataDir, dataLogDir].map((path) => path.replace(/\/+$/, ''));
+  const nearData = await placesNear(own[0]!, disk);
+  const places = new Set([...nearData, ...(await placesNear(own[1]!, disk))]);
+  const withLogs: string[] = [];
+  let isShared = false;
+  for (const place of places) {
+    if (own.some((path) => path === place || path === `./${place}`)) continue;
+    const { logs, snapshots } = await kindsIn(place);
+    if (logs && !snapshots) withLogs.push(place);
+    isShared ||= snapshots && !logs;
+  }
+  if (withLogs.length === 0) return null;
+  const what = `${dataDir} has snapshots, and ${dataLogDir} has no transaction logs, but ${withLogs.join(' and ')} has`;
+  const line = `write dataLogDir=${withLogs.length === 1 ? withLogs[0] : '<directory>'}`;
+  if (isShared || !withLogs.some((place) => nearData.includes(place)))
+    return finding('warning', TOPIC, what, `${line} if they are those of this server`);
+  const remedy = `${line}; or, if they are not those of this server, create the file ${dataLogDir}/initialize`;
+  return prevents(TOPIC, `${what}: the latest writes would be missing`, remedy);
+}
+
+/** Returns the parent of a directory, and what is in these two. */
+async function placesNear(path: string, disk: StartCheckPorts['disk']): Promise<readonly string[]> {
+  const places: string[] = [];
+  for (const folder of [path, parentOf(path) ?? '.']) {
+    const prefix = folder === '.' ? '' : folder.replace(/\/?$/, '/');
+    const names = (await namesIn(folder, disk)).slice(0, MAX_CHILDREN);
+    places.push(folder, ...names.map((name) => prefix + name));
+  }
+  return places;
 }
 
 /** Finds logs or snapshots that are not in `version-2` below dataDir. */

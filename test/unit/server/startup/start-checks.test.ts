@@ -178,6 +178,33 @@ const DATA_PLACES: readonly Case[] = [
     says: [/^warning data: .*data has snapshots, but dataLogDir=.*logs has no logs; check that/],
   },
   {
+    name: 'the first snapshot without the disk of the logs',
+    text: `${STANDALONE}dataLogDir=%/logs`,
+    files: ['data/version-2/snapshot.0'],
+    says: [/^note directories/, /^!error data: .*has snapshots, but dataLogDir=.* does not exist/],
+  },
+  {
+    name: 'a forgotten dataLogDir',
+    files: ['data/version-2/snapshot.0', 'logs/version-2/log.1'],
+    says: [/^!error data: .*data has no transaction logs, but .*logs has: .*; write dataLogDir=/],
+  },
+  {
+    name: 'a changed dataLogDir',
+    text: `${STANDALONE}dataLogDir=%/new`,
+    files: ['data/version-2/snapshot.7', 'data/logs/version-2/log.8', 'new/version-2/'],
+    says: [/^!error data: .*new has no transaction logs, but .*data\/logs has: /],
+  },
+  {
+    name: 'logs nearby that can belong to another server',
+    files: ['data/version-2/snapshot.0', 'data2/version-2/snapshot.0', 'logs2/version-2/log.1'],
+    says: [/^warning data: .*logs2 has; write dataLogDir=.* if they are those of this server$/],
+  },
+  {
+    name: 'nothing about another server with snapshots and logs in one directory',
+    files: ['data/version-2/snapshot.0', 'data2/version-2/snapshot.0', 'data2/version-2/log.1'],
+    says: [],
+  },
+  {
     name: 'a new server with a directory of logs',
     text: `${STANDALONE}dataLogDir=%/logs`,
     files: ['data/version-2/snapshot.0', 'logs/version-2/'],

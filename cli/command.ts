@@ -30,7 +30,12 @@ export type Command =
   | { readonly kind: 'tool'; readonly tool: Tool; readonly args: ToolArguments }
   | { readonly kind: 'client'; readonly tool: ClientTool; readonly args: ToolArguments }
   | { readonly kind: 'vip'; readonly tool: VipTool; readonly args: ToolArguments }
-  | { readonly kind: 'container'; readonly action: ContainerAction }
+  | {
+      readonly kind: 'container';
+      readonly action: ContainerAction;
+      /** Path or name of zoo.cfg; null for that of the image. */
+      readonly configFile: string | null;
+    }
   | { readonly kind: 'version' }
   | { readonly kind: 'help'; readonly text: string }
   /** An invalid command line; `message` contains the reason and the correct form. */
@@ -50,7 +55,7 @@ export type MembersCommand = {
 };
 
 /** What `okapi container-start` does: start the server, or tell about the container. */
-export type ContainerAction = 'start' | 'node-options' | 'status' | 'live';
+export type ContainerAction = 'start' | 'prepare' | 'node-options' | 'status' | 'live';
 
 /** Source of a server's configuration. */
 export type ConfigSource =

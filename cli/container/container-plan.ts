@@ -1,108 +1,255 @@
+import { LOG_LEVELS } from '../../server/admin/log-level.ts';
+import type { SystemProperties } from '../../server/config/config.ts';
+import { flagsOfVariable, flagVariablesOf } from '../../server/config/jvm-flags.ts';
+import { parseProperties } from '../../server/config/properties.ts';
+import { checkZooCfg, type ServerId } from './check-zoo-cfg.ts';
 import {
-  ConfigError,
-  type ConfigProblem,
-  parseConfig,
-  type SystemProperties,
-  withMyid,
-} from '../../server/config/config.ts';
-import { flagsOfVariable, JVM_FLAG_VARIABLES } from '../../server/config/jvm-flags.ts';
-import { EXTRA_LINES, KEY_PREFIX, type Variables } from './image-variables.ts';
-import type { JaasFile } from './sasl-users.ts';
-import type { ZooCfg } from './zoo-cfg.ts';
+  checkLayout,
+  chooseLayout,
+  type DataLayout,
+  surveyedDirectories,
+  type Volumes,
+} from './data-layout.ts';
+import { imageConfig } from './image-config.ts';
+import { isYes, VariableError, type Variables } from './image-variables.ts';
+import { type JaasFile, jaasFileOf } from './sasl-users.ts';
+import { type ActualConfig, checkVariables, isEnsemble } from './unused-variables.ts';
+import { type ImageKind, namesOf } from './variable-table.ts';
+import type { ZooCfgLine } from './zoo-cfg.ts';
 
-/** Where a container runs. */
-export type ContainerPlace = {
-  /** Directory that stands for `/`; empty for `/` itself. */
-  readonly root: string;
-  /** Name of the container. */
+/** What is known of a container before its server starts. */
+export type ContainerFacts = {
+  readonly variables: Variables;
+  readonly image: ImageKind;
   readonly hostname: string;
-  /** Whether `/bitnami` exists. */
-  readonly hasBitnamiVolume: boolean;
+  readonly volumes: Volumes;
+  readonly configFile: string;
+  /** Content of that file; null if it does not exist. */
+  readonly configText: string | null;
+  /** Whether the command names that file, as with `zkServer.sh --config`. */
+  readonly isNamed: boolean;
 };
 
 /** What has to exist before the server of a container starts. */
 export type ContainerPlan = {
-  /** Path of zoo.cfg. An existing file is used as it is. */
-  readonly configFile: string;
-  /** Returns the content for a new file. @throws VariableError */
-  readonly config: () => ZooCfg;
-  /** Path and content of a new file with the users of SASL; null if there are none. */
-  readonly jaas: {
-    readonly path: string;
-    /** @throws VariableError */
-    readonly file: () => JaasFile;
-  } | null;
-  /** Directories of data and logs, which belong to the server's user. */
-  readonly dataDirs: readonly [dataDir: string, ...others: string[]];
-  /** Number of this server, for a new `myid`, and the variable that sets it. */
-  readonly serverId: string;
-  readonly idVariable: string;
-  /** User and group of the server, if the container starts as root. */
-  readonly user: { readonly uid: number; readonly gid: number };
+  /** Content of a new zoo.cfg; null if the file exists. */
+  readonly config: string | null;
+  /** A new file with the users of SASL; null if there are none. */
+  readonly jaas: (JaasFile & { readonly path: string }) | null;
+  readonly systemProperties: SystemProperties;
+  /** Content of a new `myid` in the first of `dataDirs`; null if none is written. */
+  readonly newId: string | null;
+  /** Directories of data and logs, which are created and belong to the server's user. */
+  readonly dataDirs: readonly string[];
+  /** User and group of the server if the container starts as root; null if it stays root. */
+  readonly user: { readonly uid: number; readonly gid: number } | null;
+  /** Level of the log; null for the default. */
+  readonly logLevel: string | null;
+  /** Lines about variables that have no effect. */
+  readonly warnings: readonly string[];
 };
 
-/** Variables describe no server that could start. The message has one line for each problem. */
-export class VariableError extends Error {
-  override readonly name: string = 'VariableError';
+const ID_VARIABLES: Readonly<Record<ImageKind, string>> = {
+  official: 'ZOO_MY_ID',
+  bitnami: 'ZOO_SERVER_ID',
+  confluent: 'ZOOKEEPER_SERVER_ID',
+};
+
+/** Log levels of Log4j and Logback with those of Okapi. The others have the same name. */
+const JAVA_LOG_LEVELS: ReadonlyMap<string, string> = new Map([
+  ['all', 'trace'],
+  ['off', 'silent'],
+]);
+
+/** Returns the path of the configuration file in an image. */
+export function configFileOf(image: ImageKind, variables: Variables, root: string): string {
+  switch (image) {
+    case 'official':
+      return `${variables.get('ZOO_CONF_DIR') ?? `${root}/conf`}/zoo.cfg`;
+    case 'bitnami':
+      return `${root}/opt/bitnami/zookeeper/conf/zoo.cfg`;
+    case 'confluent':
+      return `${root}/etc/kafka/zookeeper.properties`;
+  }
+}
+
+/** Returns the directories that a zoo.cfg names; null if it has no dataDir. */
+export function layoutInFile(text: string): DataLayout | null {
+  const { properties } = parseProperties(text);
+  const [dataDir, dataLogDir] = ['dataDir', 'dataLogDir'].map((key) =>
+    properties.findLast((it) => it.key === key)?.value.replace(/(.)\/+$/, '$1'),
+  );
+  return dataDir ? { dataDir, dataLogDir: dataLogDir || dataDir } : null;
+}
+
+/**
+ * Decides how the server of a container starts. Writes nothing.
+ *
+ * @param readId returns the content of `myid` in a directory; null if there is no such file
+ * @throws VariableError if the server would start without its data, its ensemble or a protection
+ */
+export async function planContainer(
+  facts: ContainerFacts,
+  readId: (dataDir: string) => Promise<string | null>,
+): Promise<ContainerPlan> {
+  const { variables, image, volumes, configFile, configText, isNamed } = facts;
+  const usual = chooseLayout(image, variables, volumes);
+  const jaas = configText === null && image === 'bitnami' ? jaasOf(variables, configFile) : null;
+  const config =
+    configText === null ? imageConfig(image, variables, pathLines(usual, jaas?.path)) : null;
+  const text = config?.toString() ?? configText ?? '';
+  const layout = layoutInFile(text) ?? usual;
+  checkLayout(layout, volumes);
+
+  const systemProperties = systemPropertiesOf(variables, configFile);
+  const keys = keysOf(text, systemProperties);
+  const existingFile = config === null ? configFile : null;
+  const warnings = [...checkVariables(variables, { image, keys, existingFile })];
+  warnings.push(...directoryWarnings(variables, layout, configFile));
+
+  // Other directories than those of the images are the business of whoever wrote the file.
+  const known = surveyedDirectories(variables, volumes.root).map((it) => it.replace(/\/+$/, ''));
+  const isKnown = (path: string): boolean => config !== null || known.includes(path);
+  const { dataDir, dataLogDir } = isKnown(layout.dataDir) ? layout : usual;
+  const isPrepared = !isNamed || isKnown(layout.dataDir);
+  const logDirs = [isKnown(dataLogDir) ? dataLogDir : usual.dataLogDir];
+  const storedId = isPrepared ? ((await readId(dataDir))?.trim() ?? null) : null;
+  const id = isPrepared && storedId === null ? newIdOf(facts, keys) : null;
+  warnings.push(...checkId(facts, keys, { file: `${dataDir}/myid`, id: storedId ?? id?.value }));
+  if (config !== null) checkZooCfg(config, systemProperties, id);
+  const user = image === 'bitnami' ? { uid: 1001, gid: 0 } : { uid: 1000, gid: 1000 };
+  return {
+    config: config?.toString() ?? null,
+    jaas,
+    systemProperties,
+    newId: id?.value ?? null,
+    dataDirs: isPrepared ? [...new Set([dataDir, ...logDirs])] : [],
+    user: isPrepared ? user : null,
+    logLevel: logLevelOf(variables, warnings),
+    warnings,
+  };
 }
 
 /** Returns the `-D` flags of the variables for the JVM that are also keys of zoo.cfg. */
-export function systemPropertiesOf(variables: Variables): SystemProperties {
-  const flags = JVM_FLAG_VARIABLES.flatMap((name) =>
+export function systemPropertiesOf(variables: Variables, configFile: string): SystemProperties {
+  const flags = flagVariablesOf(configFile).flatMap((name) =>
     flagsOfVariable(name, variables.get(name) ?? ''),
   );
   return new Map(flags.map(({ name, value }) => [name, value]));
 }
 
+function pathLines({ dataDir, dataLogDir }: DataLayout, jaasPath?: string): readonly ZooCfgLine[] {
+  const lines: ZooCfgLine[] = [{ key: 'dataDir', value: dataDir, variable: 'ZOO_DATA_DIR' }];
+  if (dataLogDir !== dataDir) {
+    lines.push({ key: 'dataLogDir', value: dataLogDir, variable: 'ZOO_DATA_LOG_DIR' });
+  }
+  if (jaasPath !== undefined) {
+    lines.push({ key: 'java.security.auth.login.config', value: jaasPath, variable: null });
+  }
+  return lines;
+}
+
+function keysOf(text: string, systemProperties: SystemProperties): ActualConfig['keys'] {
+  const lines = parseProperties(text).properties.map(({ key, raw }) => [key, raw] as const);
+  return new Map(
+    [...systemProperties, ...lines].map(([key, it]) => [
+      key.replace(/^zookeeper\./, ''),
+      it.trim(),
+    ]),
+  );
+}
+
 /**
- * Checks a new zoo.cfg before it is written, so that the messages name variables.
+ * Returns the users of Bitnami's image; null if neither clients nor servers authenticate.
  *
- * @param id number of the server for a new `myid`; null if the volume has one
- * @throws VariableError
+ * @throws VariableError if nobody decided whether clients need a password
  */
-export function checkZooCfg(
-  config: ZooCfg,
-  systemProperties: SystemProperties,
-  id: Pick<ContainerPlan, 'serverId' | 'idVariable'> | null,
-): void {
-  // Its file has the server lines, and is read at the start.
-  if (config.lines.some(({ key }) => key === 'dynamicConfigFile')) return;
-  try {
-    const parsed = parseConfig(config.toString(), { file: 'zoo.cfg', systemProperties });
-    if (id !== null) withMyid(parsed.config, id.serverId);
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
+function jaasOf(variables: Variables, configFile: string): ContainerPlan['jaas'] {
+  const isOn = (...names: readonly string[]): boolean =>
+    names.some((name) => isYes(variables.get(name)));
+  if (!isOn('ZOO_ENABLE_AUTH', 'ALLOW_ANONYMOUS_LOGIN', 'ALLOW_EMPTY_PASSWORD')) {
     throw new VariableError(
-      error.problems.map((it) => describe(it, config, id?.idVariable ?? null)).join('\n'),
+      'ALLOW_ANONYMOUS_LOGIN is not set: clients can connect without a password; set ' +
+        'ALLOW_ANONYMOUS_LOGIN=yes to confirm that, or ZOO_ENABLE_AUTH=yes',
     );
   }
+  if (!isOn('ZOO_ENABLE_AUTH', 'ZOO_ENABLE_QUORUM_AUTH')) return null;
+  return { path: configFile.replace(/[^/]*$/, 'zoo_jaas.conf'), ...jaasFileOf(variables) };
 }
 
-function describe(
-  { key, line, source, message }: ConfigProblem,
-  config: ZooCfg,
-  idVariable: string | null,
-): string {
-  const ofLine = line === null ? null : (config.lines[line - 1]?.variable ?? null);
-  const variable = key === 'myid' ? idVariable : ofLine;
-  const text = message.replace(`${source}:${line === null ? '' : `${line}:`} `, '');
-  return variable === null ? message : `${variable}: ${text}`;
+function directoryWarnings(
+  variables: Variables,
+  { dataDir, dataLogDir }: DataLayout,
+  configFile: string,
+): readonly string[] {
+  const actual = {
+    ZOO_DATA_DIR: dataDir,
+    ZOO_DATA_LOG_DIR: dataLogDir,
+    ZOO_CONF_DIR: configFile.replace(/\/+[^/]*$/, ''),
+  };
+  return Object.entries(actual)
+    .filter(([name, path]) => (variables.get(name)?.replace(/\/+$/, '') ?? path) !== path)
+    .map(([name, path]) => `${name} has no effect: the directory is ${path}; remove ${name}`);
 }
 
-/** Sets the keys of variables such as ZOO_CFG_jute_maxbuffer. */
-export function setKeys(config: ZooCfg, variables: Variables): void {
-  for (const [name, value] of variables) {
-    if (!name.startsWith(KEY_PREFIX) || name === EXTRA_LINES) continue;
-    config.set(name.slice(KEY_PREFIX.length).replaceAll('_', '.'), value, name);
+/**
+ * Returns the number for a new `myid`. deviates: without the variable of its image, a member takes
+ * the number of the server line with its host name, as in a StatefulSet, or the variable of another
+ * image. The images write 1.
+ *
+ * @throws VariableError if Confluent's image would not start either
+ */
+function newIdOf(facts: ContainerFacts, keys: ActualConfig['keys']): ServerId {
+  const { variables, image, hostname } = facts;
+  const variable = ID_VARIABLES[image];
+  const own = variables.get(variable);
+  if (own !== undefined) return { value: own.trim(), variable };
+  for (const [key, line] of keys) {
+    const isOwn = line.startsWith(`${hostname}:`) || line.startsWith(`${hostname}.`);
+    if (isOwn && key.startsWith('server.')) return { value: key.slice('server.'.length), variable };
   }
+  if (!isEnsemble(keys)) return { value: '1', variable };
+  const other = namesOf('id').find((name) => variables.has(name));
+  if (other !== undefined) return { value: variables.get(other)!.trim(), variable: other };
+  if (image !== 'confluent') return { value: '1', variable };
+  throw new VariableError(
+    `${variable} is not set: the number of this server is unknown; set it to its position in ZOOKEEPER_SERVERS, from 1`,
+  );
 }
 
-/** Returns the words of a list in a variable. */
-export function wordsOf(text: string | undefined, separator: RegExp = /\s+/): readonly string[] {
-  return (text ?? '').split(separator).filter((word) => word !== '');
+/**
+ * Returns a line for each variable with another number than `myid`, which belongs to the data.
+ *
+ * @throws VariableError for a member with Confluent's image, which would overwrite the file
+ */
+function checkId(
+  { variables, image }: ContainerFacts,
+  keys: ActualConfig['keys'],
+  { file, id }: { readonly file: string; readonly id: string | undefined },
+): readonly string[] {
+  if (id === undefined) return [];
+  const others = namesOf('id').filter((name) => (variables.get(name)?.trim() ?? id) !== id);
+  return others.map((name) => {
+    const facts = `${file} is ${id}, and ${name}=${variables.get(name)}`;
+    if (image === 'confluent' && name === ID_VARIABLES.confluent && isEnsemble(keys)) {
+      throw new VariableError(
+        `${facts}: the volume is that of another server; mount the right one or an empty one, or correct ${name}`,
+      );
+    }
+    return `${facts} has no effect; mount the volume of that server, or correct ${name}`;
+  });
 }
 
-/** Whether a variable of Bitnami's image is switched on. */
-export function isYes(text: string | undefined): boolean {
-  return /^(yes|true|1)$/i.test(text ?? '');
+/** Returns the level that a variable names; adds a line to `warnings` if it names none. */
+function logLevelOf(variables: Variables, warnings: string[]): string | null {
+  let level: string | null = null;
+  for (const name of namesOf('log level')) {
+    // ZOO_LOG4J_PROP has destinations after the level.
+    const word = variables.get(name)?.split(',')[0]?.trim().toLowerCase();
+    if (word === undefined) continue;
+    const known = JAVA_LOG_LEVELS.get(word) ?? LOG_LEVELS.find((it) => it === word);
+    if (known !== undefined) level = known;
+    else warnings.push(`${name} has no effect: ${word} is not a log level; write INFO or DEBUG`);
+  }
+  return level;
 }

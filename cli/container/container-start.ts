@@ -5,11 +5,18 @@ export const containerStart: CommandText = {
   name: 'container-start',
   description:
     'Starts the server of a container from the environment variables of the official zookeeper ' +
-    'image or of Bitnami’s image. It writes zoo.cfg and myid unless they exist, and runs the ' +
-    'server as an unprivileged user. The image calls this command; docs/containers.md lists the ' +
-    'variables.',
-  words: [],
+    'image, of Bitnami’s or of Confluent’s. It writes zoo.cfg and myid unless they exist, and ' +
+    'runs the server as an unprivileged user. The image calls this command; docs/containers.md ' +
+    'lists the variables.',
+  words: [
+    {
+      name: 'zoo.cfg',
+      describe: 'path of the configuration file, or its name in $ZOOCFGDIR; default: the image’s',
+      required: false,
+    },
+  ],
   options: [
+    { name: 'prepare', value: null, describe: 'only check the variables, and write the files' },
     {
       name: 'node-options',
       value: null,
@@ -27,6 +34,6 @@ export const containerStart: CommandText = {
 
 /** Returns what the options ask for. */
 export function containerAction(options: ReadonlyMap<string, string | true>): ContainerAction {
-  const others = ['node-options', 'status', 'live'] as const;
+  const others = ['prepare', 'node-options', 'status', 'live'] as const;
   return others.find((name) => options.has(name)) ?? 'start';
 }

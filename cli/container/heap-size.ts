@@ -1,3 +1,4 @@
+import { JVM_FLAG_VARIABLES } from '../../server/config/jvm-flags.ts';
 import type { Variables } from './image-variables.ts';
 
 const MIB = 1 << 20;
@@ -39,7 +40,7 @@ const MIB_OF_UNIT: Readonly<Record<string, number>> = {
 
 /** Returns the heap of the JVM in MiB; null if no variable sets it. */
 function heapOfJvm(variables: Variables): number | null {
-  const flags = `${variables.get('SERVER_JVMFLAGS') ?? ''} ${variables.get('JVMFLAGS') ?? ''}`;
+  const flags = JVM_FLAG_VARIABLES.map((name) => variables.get(name) ?? '').join(' ');
   // The JVM uses the last one.
   const [, size, unit = ''] =
     [...flags.matchAll(/(?:^|\s)-Xmx(\d+)([kmgt]?)(?=\s|$)/gi)].at(-1) ?? [];

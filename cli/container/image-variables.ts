@@ -1,89 +1,16 @@
+import { type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
+
 /** Variables of a container by name, without empty ones. */
 export type Variables = ReadonlyMap<string, string>;
 
-/** Variables that the official image reads, and Bitnami's does not. */
-const OFFICIAL_VARIABLES: readonly string[] = [
-  'ZOO_MY_ID',
-  'ZOO_STANDALONE_ENABLED',
-  'ZOO_ADMINSERVER_ENABLED',
-  'ZOO_AUTOPURGE_PURGEINTERVAL',
-  'ZOO_AUTOPURGE_SNAPRETAINCOUNT',
-  'ZOO_CFG_EXTRA',
-  'ZOO_CONF_DIR',
-  'ZOO_DATA_DIR',
-];
-
-/** Variables that both images read. */
-const COMMON_VARIABLES: readonly string[] = [
-  'ZOO_SERVERS',
-  'ZOO_TICK_TIME',
-  'ZOO_INIT_LIMIT',
-  'ZOO_SYNC_LIMIT',
-  'ZOO_MAX_CLIENT_CNXNS',
-  'ZOO_4LW_COMMANDS_WHITELIST',
-  'ZOO_DATA_LOG_DIR',
-  'ZOO_LOG_DIR',
-  'JVMFLAGS',
-];
-
-/** Variables that Bitnami's image reads, and the official one does not. */
-const BITNAMI_VARIABLES: readonly string[] = [
-  'ALLOW_ANONYMOUS_LOGIN',
-  'ZOO_SERVER_ID',
-  'ZOO_PORT_NUMBER',
-  'ZOO_PEER_TYPE',
-  'ZOO_MAX_CNXNS',
-  'ZOO_AUTOPURGE_INTERVAL',
-  'ZOO_AUTOPURGE_RETAIN_COUNT',
-  'ZOO_MAX_SESSION_TIMEOUT',
-  'ZOO_PRE_ALLOC_SIZE',
-  'ZOO_SNAPCOUNT',
-  'ZOO_RECONFIG_ENABLED',
-  'ZOO_LISTEN_ALLIPS_ENABLED',
-  'ZOO_ENABLE_ADMIN_SERVER',
-  'ZOO_ADMIN_SERVER_PORT_NUMBER',
-  'ZOO_ENABLE_PROMETHEUS_METRICS',
-  'ZOO_PROMETHEUS_METRICS_PORT_NUMBER',
-  'ZOO_HEAP_SIZE',
-  'ZOO_LOG_LEVEL',
-  'ZOO_ENABLE_AUTH',
-  'ZOO_CLIENT_USER',
-  'ZOO_CLIENT_PASSWORD',
-  'ZOO_SERVER_USERS',
-  'ZOO_SERVER_PASSWORDS',
-  'ZOO_ENABLE_QUORUM_AUTH',
-  'ZOO_QUORUM_LEARNER_USER',
-  'ZOO_QUORUM_LEARNER_PASSWORD',
-  'ZOO_QUORUM_SERVER_USERS',
-  'ZOO_QUORUM_SERVER_PASSWORDS',
-  'ZOO_TLS_PORT_NUMBER',
-  ...['CLIENT', 'QUORUM'].flatMap((whom) =>
-    [
-      'ENABLE',
-      'AUTH',
-      'CLIENT_AUTH',
-      'KEYSTORE_FILE',
-      'KEYSTORE_PASSWORD',
-      'TRUSTSTORE_FILE',
-      'TRUSTSTORE_PASSWORD',
-    ].map((what) => `ZOO_TLS_${whom}_${what}`),
-  ),
-];
-
-/** Prefix of variables that become keys of zoo.cfg, in Bitnami's image and here. */
-export const KEY_PREFIX = 'ZOO_CFG_';
-/** Variable with whole lines, in the official image. */
-export const EXTRA_LINES = 'ZOO_CFG_EXTRA';
-
-const KNOWN: ReadonlySet<string> = new Set([
-  ...OFFICIAL_VARIABLES,
-  ...COMMON_VARIABLES,
-  ...BITNAMI_VARIABLES,
-]);
+/** Variables describe no server that could start. The message has one line for each problem. */
+export class VariableError extends Error {
+  override readonly name: string = 'VariableError';
+}
 
 /**
  * Returns the variables of a container. `<name>_FILE` names a file with the value of `<name>`, as
- * for secrets.
+ * for secrets. The addresses of other services are left out.
  *
  * @param readFile returns the text of a file; null if it does not exist
  * @throws Error if such a file cannot be read
@@ -95,7 +22,7 @@ export async function readVariables(
   const variables = new Map<string, string>();
   const files: [name: string, path: string][] = [];
   for (const [name, value = ''] of Object.entries(environment)) {
-    if (value === '') continue;
+    if (value === '' || isServiceLink(name, value)) continue;
     if (namesFile(name)) files.push([name, value]);
     else variables.set(name, value);
   }
@@ -116,24 +43,56 @@ const FILE_SUFFIX = '_FILE';
 
 /** Whether the variable names a file with the value of another one, as ZOO_SERVER_ID_FILE. */
 function namesFile(name: string): boolean {
-  if (!name.endsWith(FILE_SUFFIX) || KNOWN.has(name)) return false;
-  return name.startsWith(KEY_PREFIX) || KNOWN.has(name.slice(0, -FILE_SUFFIX.length));
+  if (!name.endsWith(FILE_SUFFIX) || VARIABLES.has(name)) return false;
+  return name.startsWith(KEY_PREFIX) || VARIABLES.has(name.slice(0, -FILE_SUFFIX.length));
 }
 
-/** The image whose variables a container uses. */
-export type ImageKind = 'official' | 'bitnami';
+/**
+ * Whether Kubernetes or a link of Docker has set the variable, for a service with a name such as
+ * `zoo` or `zookeeper-client`: `ZOOKEEPER_CLIENT_PORT=tcp://10.0.0.1:2181` is no setting.
+ */
+function isServiceLink(name: string, value: string): boolean {
+  if (name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(value)) return true;
+  return /_SERVICE_(HOST$|PORT(_|$))|_PORT_\d+_(TCP|UDP|SCTP)(_|$)|^ZOO\w*_ENV_/.test(name);
+}
 
 /**
- * Returns the image that a container was made for.
+ * Returns the image that a container was made for, which decides how its variables are read. Copied
+ * compose files often have variables of several images.
  *
- * @param hasBitnamiVolume whether `/bitnami` exists, which only a volume creates
+ * @param home the image whose directories have data, or else are a volume; null if there is none
  */
-export function imageOf(variables: Variables, hasBitnamiVolume: boolean): ImageKind {
-  if (hasBitnamiVolume) return 'bitnami';
+export function imageOf(variables: Variables, home: ImageKind | null): ImageKind {
+  const has = (...names: readonly string[]): boolean => names.some((name) => variables.has(name));
+  const rows = [...variables.keys()].flatMap((name) => VARIABLES.get(name) ?? []);
+  const hasSettingOf = (images: string): boolean =>
+    rows.some(
+      ({ name, images: own, effect }) =>
+        name !== 'ZOO_PORT' &&
+        own.join() === images &&
+        effect.kind !== 'harmless' &&
+        (effect.kind !== 'read' || (effect.topic !== 'users' && effect.topic !== 'log level')),
+    );
+  if (home === 'confluent' && has('ZOOKEEPER_SERVERS')) return 'confluent';
   const servers = variables.get('ZOO_SERVERS');
   if (servers !== undefined) return /(^|\s)server\.\d+\s*=/.test(servers) ? 'official' : 'bitnami';
-  const has = (name: string): boolean => variables.has(name);
-  if (OFFICIAL_VARIABLES.some(has)) return 'official';
+  if (home === 'bitnami') return 'bitnami';
+  if (variables.get('ZOOKEEPER_SERVERS')?.includes(';')) return 'confluent';
+  const isConfluent = hasSettingOf('confluent');
+  if (home === 'confluent' && isConfluent && !has('ZOO_DATA_DIR')) return 'confluent';
+  if (hasSettingOf('official')) return 'official';
   // Bitnami's image does not start without one of them.
-  return has('ALLOW_ANONYMOUS_LOGIN') || has('ZOO_ENABLE_AUTH') ? 'bitnami' : 'official';
+  const allowsClients = has('ALLOW_ANONYMOUS_LOGIN', 'ALLOW_EMPTY_PASSWORD', 'ZOO_ENABLE_AUTH');
+  if (allowsClients && (home !== 'official' || hasSettingOf('bitnami'))) return 'bitnami';
+  return isConfluent && !hasSettingOf('official,bitnami') ? 'confluent' : 'official';
+}
+
+/** Returns the words of a list in a variable. */
+export function wordsOf(text: string | undefined, separator: RegExp = /\s+/): readonly string[] {
+  return (text ?? '').split(separator).filter((word) => word !== '');
+}
+
+/** Whether a variable of Bitnami's image is switched on. */
+export function isYes(text: string | undefined): boolean {
+  return /^(yes|true|1)$/i.test(text ?? '');
 }

@@ -1,7 +1,6 @@
 import { quoted } from '../../lib/sasl/digest-directives.ts';
 import { DIGEST_MODULE } from '../../lib/sasl/jaas-file.ts';
-import { isYes, VariableError, wordsOf } from './container-plan.ts';
-import type { Variables } from './image-variables.ts';
+import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
 
 const SEPARATOR = /[;,\s]+/;
 

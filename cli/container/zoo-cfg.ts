@@ -29,7 +29,7 @@ export class ZooCfg {
  * Returns a value in the syntax of the file. Only what would end or continue the line is escaped,
  * because the images write everything else as it stands.
  */
-function onOneLine(value: string): string {
+export function onOneLine(value: string): string {
   const text = value.replaceAll('\n', '\\n').replaceAll('\r', '\\r');
   const isContinued = /\\*$/.exec(text)![0].length % 2 === 1;
   return isContinued ? `${text}\\` : text;

@@ -85,7 +85,7 @@ async function toCommand(
       return { kind: 'version' };
     case 'container': {
       const { containerAction } = await import('../container/container-start.ts');
-      return { kind: 'container', action: containerAction(options) };
+      return { kind: 'container', action: containerAction(options), configFile: words[0] ?? null };
     }
     case 'control':
     case 'bench':

@@ -26,8 +26,8 @@ export async function runCommand(args: readonly string[]): Promise<void> {
       break;
     }
     case 'container': {
-      const { runContainerAction } = await import('./container-process.ts');
-      await runContainerAction(command.action, (text, exitCode) =>
+      const { runContainerAction } = await import('../container/io/container-process.ts');
+      await runContainerAction(command, (text, exitCode) =>
         print('container-start', text, exitCode),
       );
       break;

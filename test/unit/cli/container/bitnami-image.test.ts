@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bitnamiPlan } from '../../../../cli/container/bitnami-image.ts';
-import { checkZooCfg } from '../../../../cli/container/container-plan.ts';
 import { parseJaasFile } from '../../../../lib/sasl/jaas-file.ts';
+import { linesWith, planOf as planIn, type Texts } from './planned-container.ts';
 
 /**
  * The settings of the file that bitnami/zookeeper:3.9 writes with ALLOW_ANONYMOUS_LOGIN=yes, except
@@ -28,24 +27,12 @@ tickTime=2000`;
 
 const PROMETHEUS = 'org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider';
 
-function planOf(variables: Readonly<Record<string, string>>) {
-  const all = new Map(Object.entries({ ALLOW_ANONYMOUS_LOGIN: 'yes', ...variables }));
-  return bitnamiPlan(all, { root: '', hostname: 'c0ffee', hasBitnamiVolume: true });
+function planOf(variables: Texts) {
+  return planIn({ ALLOW_ANONYMOUS_LOGIN: 'yes', ...variables }, ['bitnami/']);
 }
 
-/** Returns the lines in the order of their keys, which has no meaning. */
-function linesOf(variables: Readonly<Record<string, string>>): readonly string[] {
-  return planOf(variables).config().toString().trimEnd().split('\n').sort();
-}
-
-function defaultLinesWith(lines: readonly string[]): readonly string[] {
-  const keys = new Set(lines.map((line) => line.split('=')[0]));
-  const others = DEFAULT_FILE.split('\n').filter((line) => !keys.has(line.split('=')[0]));
-  return [...others, ...lines].sort();
-}
-
-test('each variable of Bitnami’s image has the effect on zoo.cfg that it has there', () => {
-  const cases: readonly [variables: Readonly<Record<string, string>>, ...lines: string[]][] = [
+test('each variable of Bitnami’s image has the effect on zoo.cfg that it has there', async () => {
+  const cases: readonly [variables: Texts, ...lines: string[]][] = [
     [{}],
     [{ ZOO_SERVER_ID: '3' }],
     [{ ZOO_PORT_NUMBER: '2182' }, 'clientPort=2182'],
@@ -60,7 +47,7 @@ test('each variable of Bitnami’s image has the effect on zoo.cfg that it has t
     [{ ZOO_AUTOPURGE_INTERVAL: '0' }, 'autopurge.purgeInterval=0'],
     [{ ZOO_AUTOPURGE_RETAIN_COUNT: '9' }, 'autopurge.snapRetainCount=9'],
     [{ ZOO_4LW_COMMANDS_WHITELIST: 'ruok' }, '4lw.commands.whitelist=ruok'],
-    [{ ZOO_DATA_LOG_DIR: '/datalog' }, 'dataLogDir=/datalog'],
+    [{ ZOO_DATA_LOG_DIR: '%/datalog' }, 'dataLogDir=/datalog'],
     [{ ZOO_RECONFIG_ENABLED: 'yes' }, 'reconfigEnabled=true'],
     [{ ZOO_LISTEN_ALLIPS_ENABLED: 'TRUE' }, 'quorumListenOnAllIPs=true'],
     [{ ZOO_ENABLE_ADMIN_SERVER: '1' }, 'admin.enableServer=true'],
@@ -74,7 +61,13 @@ test('each variable of Bitnami’s image has the effect on zoo.cfg that it has t
       'java.security.auth.login.config=/opt/bitnami/zookeeper/conf/zoo_jaas.conf',
     ],
     [
-      { ZOO_ENABLE_QUORUM_AUTH: 'yes' },
+      {
+        ZOO_ENABLE_QUORUM_AUTH: 'yes',
+        ZOO_QUORUM_SERVER_USERS: 'a',
+        ZOO_QUORUM_SERVER_PASSWORDS: 'b',
+        ZOO_QUORUM_LEARNER_USER: 'a',
+        ZOO_QUORUM_LEARNER_PASSWORD: 'b',
+      },
       'java.security.auth.login.config=/opt/bitnami/zookeeper/conf/zoo_jaas.conf',
       'quorum.auth.enableSasl=true',
       'quorum.auth.learnerRequireSasl=true',
@@ -85,6 +78,7 @@ test('each variable of Bitnami’s image has the effect on zoo.cfg that it has t
       {
         ZOO_SERVERS: 'zk1:2888:3888::4, zk2:2888:3888:participant::5, zk3:2888:3888:observer::7',
         ZOO_PORT_NUMBER: '2182',
+        ZOO_SERVER_ID: '4',
       },
       'clientPort=2182',
       'server.4=zk1:2888:3888;2182',
@@ -111,19 +105,18 @@ test('each variable of Bitnami’s image has the effect on zoo.cfg that it has t
   ];
   for (const [variables, ...lines] of cases) {
     const what = JSON.stringify(variables);
-    assert.deepEqual(linesOf(variables), defaultLinesWith(lines), what);
-    checkZooCfg(planOf(variables).config(), new Map(), null);
+    assert.deepEqual((await planOf(variables)).lines, linesWith(DEFAULT_FILE, lines), what);
   }
 });
 
-test('the JAAS file has the users of the variables', () => {
-  const { jaas } = planOf({
+test('the JAAS file has the users of the variables', async () => {
+  const { jaas } = await planOf({
     ...{ ZOO_ENABLE_AUTH: 'yes', ZOO_SERVER_USERS: 'a,b', ZOO_SERVER_PASSWORDS: 'x"\\y;//z' },
     ...{ ZOO_ENABLE_QUORUM_AUTH: 'yes', ZOO_QUORUM_SERVER_USERS: 'zk' },
     ...{ ZOO_QUORUM_SERVER_PASSWORDS: 'p', ZOO_QUORUM_LEARNER_USER: 'zk' },
     ZOO_QUORUM_LEARNER_PASSWORD: 'p',
   });
-  const { text, clients } = jaas!.file();
+  const { text, clients } = jaas!;
   assert.deepEqual(clients, ['a', 'b']);
   assert.deepEqual(
     [...parseJaasFile(text)].map(([name, [module]]) => [name, Object.fromEntries(module!.options)]),
@@ -133,19 +126,19 @@ test('the JAAS file has the users of the variables', () => {
       ['QuorumLearner', { username: 'zk', password: 'p' }],
     ],
   );
-  assert.equal(planOf({}).jaas, null);
+  assert.equal((await planOf({})).jaas, null);
 });
 
-test('data and number of a server are where Bitnami’s image has them', () => {
-  const plan = planOf({ ZOO_SERVER_ID: '3', ZOO_DATA_LOG_DIR: '/datalog' });
+test('data and number of a server are where Bitnami’s image has them', async () => {
+  const plan = await planOf({ ZOO_SERVER_ID: '3', ZOO_DATA_LOG_DIR: '%/datalog' });
   assert.equal(plan.configFile, '/opt/bitnami/zookeeper/conf/zoo.cfg');
   assert.deepEqual(plan.dataDirs, ['/bitnami/zookeeper/data', '/datalog']);
-  assert.equal(plan.serverId, '3');
+  assert.equal(plan.newId, '3');
 });
 
-test('a variable that would protect a server is an error that names it while that is impossible', () => {
+test('a variable that would protect a server is an error that names it while that is impossible', async () => {
   const secret = 'correct horse';
-  const cases: readonly [variables: Readonly<Record<string, string>>, message: RegExp][] = [
+  const cases: readonly [variables: Texts, message: RegExp][] = [
     [{ ZOO_ENABLE_AUTH: 'yes' }, /^ZOO_ENABLE_AUTH=yes: .* ZOO_SERVER_USERS is missing; set it/],
     [
       { ZOO_ENABLE_AUTH: 'yes', ZOO_SERVER_USERS: 'a', ZOO_SERVER_PASSWORDS: secret },
@@ -155,12 +148,7 @@ test('a variable that would protect a server is an error that names it while tha
     [{ ALLOW_ANONYMOUS_LOGIN: 'no' }, /^ALLOW_ANONYMOUS_LOGIN is not set: .*; set ALLOW_/],
   ];
   for (const [variables, expected] of cases) {
-    const check = () => {
-      const plan = planOf(variables);
-      checkZooCfg(plan.config(), new Map(), null);
-      plan.jaas?.file();
-    };
-    assert.throws(check, ({ name, message }: Error) => {
+    await assert.rejects(planOf(variables), ({ name, message }: Error) => {
       assert.equal(name, 'VariableError');
       assert.match(message, expected);
       assert.doesNotMatch(message, new RegExp(secret));
@@ -169,12 +157,12 @@ test('a variable that would protect a server is an error that names it while tha
   }
 });
 
-test('an invalid list of servers is reported with the correct form', () => {
+test('an invalid list of servers is reported with the correct form', async () => {
   const cases: readonly [servers: string, message: RegExp][] = [
     ['zk1 zk2', /^ZOO_SERVERS: zk1 is not accepted; write it as zk1:2888:3888$/],
     ['zk1:2888:3888::1,zk2:2888:3888', /^ZOO_SERVERS: zk2:2888:3888 is not accepted; .*::1$/],
   ];
   for (const [servers, message] of cases) {
-    assert.throws(() => planOf({ ZOO_SERVERS: servers }).config(), { message });
+    await assert.rejects(planOf({ ZOO_SERVERS: servers }), { message });
   }
 });

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdir, readFile, symlink } from 'node:fs/promises';
+import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { fourLetterWord } from '../../../support/four-letter-word.ts';
 import { freePort } from '../../../support/free-port.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { ContainerScripts, connectTo } from './container-process.ts';
@@ -98,6 +99,61 @@ test('a container with users lets only them change znodes, as Bitnami’s image 
   while (await isOpen());
   await assert.rejects(client.create('/app'), { code: ErrorCode.NOAUTH });
   assert.doesNotMatch(server.log, /b0b/);
+});
+
+test('a container of Confluent’s image serves from its volumes, with the flags of KAFKA_OPTS', async (t) => {
+  const root = await makeTempDir('container');
+  t.after(() => root.remove());
+  const volume = `${root.path}/var/lib/zookeeper`;
+  for (const name of ['data', 'log']) await mkdir(`${volume}/${name}`, { recursive: true });
+  for (const name of ['configure', 'run']) {
+    await symlink(`${CLONE}/cli/container/bin/zkServer.sh`, `${root.path}/${name}`);
+  }
+  const port = await freePort();
+  const variables = {
+    OKAPI_ROOT: root.path,
+    ZOOKEEPER_CLIENT_PORT: `${port}`,
+    ZOOKEEPER_CLIENT_PORT_ADDRESS: '127.0.0.1',
+    ZOOKEEPER_ADMIN_ENABLE_SERVER: 'false',
+    KAFKA_OPTS: '-Dzookeeper.4lw.commands.whitelist=ruok',
+  };
+  const ready = (seconds: number) => ['cub', 'zk-ready', `127.0.0.1:${port}`, `${seconds}`];
+  await assert.rejects(scripts.run(ready(0), variables), { code: 1 });
+  await scripts.run([`${root.path}/configure`], variables);
+  const server = scripts.start([`${root.path}/run`], variables);
+  t.after(() => server.end());
+  await scripts.run(ready(60), variables).catch((error) => assert.fail(`${error}${server.log}`));
+  const list = ['zookeeper-shell', `127.0.0.1:${port}`, 'ls', '/'];
+  assert.match(await scripts.run(list, variables), /zookeeper/);
+  assert.equal(await fourLetterWord(port, 'ruok'), 'imok');
+  assert.deepEqual(await readdir(`${volume}/log/version-2`), ['log.1']);
+  assert.doesNotMatch(server.log, /container-start:/);
+});
+
+test('zkServer.sh starts and asks the server of the directory that --config names', async (t) => {
+  const root = await makeTempDir('container');
+  t.after(() => root.remove());
+  const port = await freePort();
+  const text = `dataDir=${root.path}/zk\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`;
+  await writeFile(`${root.path}/zoo.cfg`, `${text}admin.enableServer=false\n`);
+  const variables = { OKAPI_ROOT: root.path };
+  const script = ['zkServer.sh', '--config', root.path];
+  await assert.rejects(scripts.run([...script, 'status'], variables), {
+    code: 1,
+    stdout: /^Error contacting service\. It is probably not running\.$/m,
+  });
+  const server = scripts.start([...script, 'start-foreground'], variables);
+  t.after(() => server.end());
+  const client = await connectTo(port).catch((error) => assert.fail(`${error}${server.log}`));
+  await client.close();
+  for (const command of [
+    [...script, 'status'],
+    ['zkServer.sh', 'status', `${root.path}/zoo.cfg`],
+  ]) {
+    assert.equal(await scripts.run(command, variables), 'Mode: standalone\n');
+  }
+  const misspelled = ['zkServer.sh', '--config', `${root.path}/none`, 'start-foreground'];
+  await assert.rejects(scripts.run(misspelled, variables), { code: 2, stderr: /none\/zoo\.cfg/ });
 });
 
 test('a container that cannot start says which variable is wrong, and any other command runs', async (t) => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { heapMib } from '../../../../cli/container/heap-size.ts';
 import { imageOf, readVariables } from '../../../../cli/container/image-variables.ts';
+import type { ImageKind } from '../../../../cli/container/variable-table.ts';
 import { ZooCfg } from '../../../../cli/container/zoo-cfg.ts';
 import { parseProperties } from '../../../../server/config/properties.ts';
 
@@ -38,7 +39,11 @@ test('a variable that ends in _FILE names the file with the value', async () => 
 });
 
 test('the variables show the image that a container was made for', () => {
-  const cases: readonly [variables: Readonly<Record<string, string>>, image: string][] = [
+  const cases: readonly [
+    variables: Readonly<Record<string, string>>,
+    image: string,
+    home?: ImageKind,
+  ][] = [
     [{}, 'official'],
     [{ JVMFLAGS: '-Xmx1g', ZOO_LOG_LEVEL: 'INFO' }, 'official'],
     [{ ALLOW_ANONYMOUS_LOGIN: 'yes' }, 'bitnami'],
@@ -47,11 +52,40 @@ test('the variables show the image that a container was made for', () => {
     [{ ALLOW_ANONYMOUS_LOGIN: 'yes', ZOO_MY_ID: '1' }, 'official'],
     [{ ALLOW_ANONYMOUS_LOGIN: 'yes', ZOO_SERVERS: 'server.1=a:2888:3888;2181' }, 'official'],
     [{ ZOO_MY_ID: '1', ZOO_SERVERS: 'a:2888:3888::1' }, 'bitnami'],
+    [{ ZOOKEEPER_CLIENT_PORT: '2181', JVMFLAGS: '-Xmx1g', ZOO_CFG_snapCount: '9' }, 'confluent'],
+    [{ ZOOKEEPER_CLIENT_PORT: '2181', ZOO_TICK_TIME: '500' }, 'official'],
+    [{ ZOOKEEPER_CLIENT_PORT: '2181', ALLOW_ANONYMOUS_LOGIN: 'yes' }, 'bitnami'],
+    [{ ZOOKEEPER_SERVERS: 'a:1:2;b:1:2', ALLOW_ANONYMOUS_LOGIN: 'yes' }, 'confluent'],
+    // The volumes decide between the variables of two images.
+    [{ ZOOKEEPER_CLIENT_PORT: '2181', ALLOW_ANONYMOUS_LOGIN: 'yes' }, 'confluent', 'confluent'],
+    [{ ZOOKEEPER_CLIENT_PORT: '2181', ZOO_MY_ID: '1' }, 'bitnami', 'bitnami'],
+    [{ ALLOW_ANONYMOUS_LOGIN: 'yes' }, 'official', 'official'],
+    [{ ZOO_ENABLE_AUTH: 'yes' }, 'bitnami', 'official'],
   ];
-  for (const [variables, image] of cases) {
+  for (const [variables, image, home = null] of cases) {
     const what = JSON.stringify(variables);
-    assert.equal(imageOf(new Map(Object.entries(variables)), false), image, what);
-    assert.equal(imageOf(new Map(Object.entries(variables)), true), 'bitnami', what);
+    assert.equal(imageOf(new Map(Object.entries(variables)), home), image, what);
+  }
+});
+
+test('the addresses of services that Kubernetes and Docker add are no variables of an image', async () => {
+  for (const service of [
+    'ZOO',
+    'ZOOKEEPER',
+    'ZOOKEEPER_CLIENT',
+    'ZOOKEEPER_ADMIN_SERVER',
+    'ZOO_CFG',
+  ]) {
+    const added = Object.entries({
+      PORT: 'tcp://10.0.0.1:2181',
+      PORT_2181_TCP: 'tcp://10.0.0.1:2181',
+      PORT_2181_TCP_PORT: '2181',
+      SERVICE_HOST: '10.0.0.1',
+      SERVICE_PORT: '2181',
+      SERVICE_PORT_CLIENT: '2181',
+      ENV_ZOO_MY_ID: '2',
+    }).map(([name, value]) => [`${service}_${name}`, value]);
+    assert.deepEqual(await read(Object.fromEntries(added)), {}, service);
   }
 });
 
@@ -83,6 +117,7 @@ test('the heap is a quarter of the memory, or what the variables for the JVM say
     [{ JVMFLAGS: '-Xms1g -Xmx1536M', ZOO_HEAP_SIZE: '512' }, 4096, 1536],
     [{ JVMFLAGS: '-Xmx1g', SERVER_JVMFLAGS: '-Xmx2g' }, 8192, 1024],
     [{ JVMFLAGS: '-Xmx536870912' }, 8192, 512],
+    [{ KAFKA_HEAP_OPTS: '-Xms512M -Xmx512M' }, 4096, 512],
     [{ ZOO_HEAP_SIZE: 'much' }, 1024, 256],
   ];
   for (const [variables, limitMib, heap] of cases) {

@@ -3,8 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { test } from 'node:test';
-import { checkZooCfg } from '../../../../cli/container/container-plan.ts';
-import { officialPlan } from '../../../../cli/container/official-image.ts';
+import { planOf } from './planned-container.ts';
 
 // Not imported: the build needs no package that only this test uses.
 const { parse, parseAllDocuments } = createRequire(import.meta.url)('yaml');
@@ -39,17 +38,16 @@ test('the manifest describes members that find each other', async () => {
   assert.equal(members.publishNotReadyAddresses, true);
   assert.equal(set.podManagementPolicy, 'Parallel');
 
-  const variables = new Map<string, string>(
+  const variables = Object.fromEntries<string>(
     container.env.map(({ name, value }: { name: string; value: string }) => [name, value]),
   );
   for (let at = 0; at < set.replicas; at += 1) {
     const hostname = `zookeeper-${at}`;
-    const plan = officialPlan(variables, { root: '', hostname, hasBitnamiVolume: false });
-    const config = plan.config();
-    checkZooCfg(config, new Map(), plan);
-    assert.equal(plan.serverId, `${at + 1}`);
-    const line = config.lines.find(({ key }) => key === `server.${plan.serverId}`);
-    assert.equal(line?.value, `${hostname}.${set.serviceName}:2888:3888;2181`);
+    const plan = await planOf(variables, [], hostname);
+    assert.deepEqual([plan.newId, plan.warnings], [`${at + 1}`, []]);
+    assert.ok(
+      plan.lines.includes(`server.${at + 1}=${hostname}.${set.serviceName}:2888:3888;2181`),
+    );
     // Everything else in the container is read-only.
     const mounts = container.volumeMounts.map((it: { mountPath: string }) => it.mountPath);
     const written = [...plan.dataDirs, path.dirname(plan.configFile)];

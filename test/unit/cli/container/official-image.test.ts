@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkZooCfg, systemPropertiesOf } from '../../../../cli/container/container-plan.ts';
-import { officialPlan } from '../../../../cli/container/official-image.ts';
+import { linesWith, planOf } from './planned-container.ts';
 
 /**
  * The file that the image zookeeper:3.9 writes without variables, except for purgeInterval, which
@@ -23,20 +22,7 @@ server.1=localhost:2888:3888;2181
 const THREE_SERVERS =
   'server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181';
 
-function planOf(variables: Readonly<Record<string, string>>, hostname = 'c0ffee') {
-  const place = { root: '', hostname, hasBitnamiVolume: false };
-  return officialPlan(new Map(Object.entries(variables)), place);
-}
-
-/** Returns the default file with other lines, which replace the line of their key. */
-function defaultFileWith(lines: readonly string[]): string {
-  const file = new Map(DEFAULT_FILE.split('\n').map((line) => [line.split('=')[0], line]));
-  file.delete('');
-  for (const line of lines) file.set(line.split('=')[0], line);
-  return `${[...file.values()].join('\n')}\n`;
-}
-
-test('each variable of the official image has the effect on zoo.cfg that it has there', () => {
+test('each variable of the official image has the effect on zoo.cfg that it has there', async () => {
   const cases: readonly [variable: string, value: string, ...lines: string[]][] = [
     ['ZOO_MY_ID', '1'],
     ['ZOO_TICK_TIME', '3000', 'tickTime=3000'],
@@ -48,8 +34,8 @@ test('each variable of the official image has the effect on zoo.cfg that it has 
     ['ZOO_AUTOPURGE_PURGEINTERVAL', '0', 'autopurge.purgeInterval=0'],
     ['ZOO_AUTOPURGE_SNAPRETAINCOUNT', '5', 'autopurge.snapRetainCount=5'],
     ['ZOO_4LW_COMMANDS_WHITELIST', 'srvr, mntr', '4lw.commands.whitelist=srvr, mntr'],
-    ['ZOO_DATA_DIR', '/srv/my data', 'dataDir=/srv/my data'],
-    ['ZOO_DATA_LOG_DIR', '/srv/log', 'dataLogDir=/srv/log'],
+    ['ZOO_DATA_DIR', '%/srv/my data', 'dataDir=/srv/my data'],
+    ['ZOO_DATA_LOG_DIR', '%/srv/log', 'dataLogDir=/srv/log'],
     ['ZOO_LOG_DIR', '/srv/messages'],
     ['JVMFLAGS', '-Xmx1g -Dzookeeper.snapCount=5'],
     ['ZOO_SERVERS', THREE_SERVERS, ...THREE_SERVERS.split(' ')],
@@ -63,58 +49,69 @@ test('each variable of the official image has the effect on zoo.cfg that it has 
       'DigestAuthenticationProvider.digestAlg=SHA-256',
     ],
   ];
-  assert.equal(planOf({}).config().toString(), DEFAULT_FILE);
+  assert.deepEqual((await planOf({})).lines, linesWith(DEFAULT_FILE, []));
   for (const [variable, value, ...lines] of cases) {
-    const config = planOf({ [variable]: value }).config();
-    assert.equal(config.toString(), defaultFileWith(lines), variable);
-    checkZooCfg(config, new Map(), null);
+    const plan = await planOf({ [variable]: value });
+    assert.deepEqual(plan.lines, linesWith(DEFAULT_FILE, lines), variable);
   }
 });
 
-test('the variables name the files of the container', () => {
-  const { configFile, dataDirs } = planOf({ ZOO_CONF_DIR: '/etc/zk', ZOO_DATA_DIR: '/srv' });
+test('the variables name the files of the container', async () => {
+  const { configFile, dataDirs } = await planOf({
+    ZOO_CONF_DIR: '%/etc/zk',
+    ZOO_DATA_DIR: '%/srv',
+  });
   assert.equal(configFile, '/etc/zk/zoo.cfg');
   assert.deepEqual(dataDirs, ['/srv', '/datalog']);
 });
 
-test('a server has the number of ZOO_MY_ID, otherwise of the server line with its host name', () => {
+test('a server has the number of ZOO_MY_ID, otherwise of the server line with its host name', async () => {
   const hosts = 'server.1=zk-0.zk:2888:3888;2181 server.2=zk-1.zk:2888:3888;2181';
-  assert.equal(planOf({ ZOO_MY_ID: '7', ZOO_SERVERS: hosts }, 'zk-1').serverId, '7');
-  assert.equal(planOf({ ZOO_SERVERS: hosts }, 'zk-1').serverId, '2');
-  assert.equal(planOf({ ZOO_SERVERS: hosts }, 'zk').serverId, '1');
-  assert.equal(planOf({}).serverId, '1');
+  assert.equal((await planOf({ ZOO_MY_ID: '1', ZOO_SERVERS: hosts }, [], 'zk-1')).newId, '1');
+  assert.equal((await planOf({ ZOO_SERVERS: hosts }, [], 'zk-1')).newId, '2');
+  assert.equal((await planOf({ ZOO_SERVERS: hosts }, [], 'zk')).newId, '1');
+  assert.equal((await planOf({})).newId, '1');
 });
 
-test('an invalid value is reported with its variable and a remedy', () => {
+test('an invalid value is reported with its variable and a remedy', async () => {
   const cases: readonly [variable: string, value: string, message: RegExp][] = [
     ['ZOO_TICK_TIME', '2s', /^ZOO_TICK_TIME: tickTime=2s is not accepted; write a whole/],
-    ['ZOO_SERVERS', 'zoo1', /^ZOO_SERVERS: word 1 is not key=value; write it as in server\.1=/],
+    [
+      'ZOO_SERVERS',
+      'zoo1 server.2=zoo2:2888:3888',
+      /^ZOO_SERVERS: word 1 is not key=value; write it as in server\.1=/,
+    ],
     ['ZOO_CFG_EXTRA', 'ssl.keyStore.password=my secret', /^ZOO_CFG_EXTRA: word 2 is not key=value/],
     [
       'ZOO_CFG_EXTRA',
       'testingonly.initialZxid=9',
       /^ZOO_CFG_EXTRA: testingonly\.initialZxid=9: .*; remove/,
     ],
-    ['ZOO_ENABLE_AUTH', 'yes', /^ZOO_ENABLE_AUTH protects nothing .*; remove it$/],
+    ['ZOO_ENABLE_AUTH', 'yes', /^ZOO_ENABLE_AUTH has no effect: .* the official image; /],
   ];
   for (const [variable, value, message] of cases) {
-    const plan = planOf({ [variable]: value });
-    const check = () => checkZooCfg(plan.config(), new Map(), plan);
-    assert.throws(check, { name: 'VariableError', message }, variable);
+    const plan = planOf({ ZOO_MY_ID: '1', [variable]: value });
+    await assert.rejects(plan, { name: 'VariableError', message }, variable);
   }
   const plan = planOf({ ZOO_MY_ID: '4', ZOO_SERVERS: THREE_SERVERS });
-  assert.throws(() => checkZooCfg(plan.config(), new Map(), plan), {
+  await assert.rejects(plan, {
     message: /^ZOO_MY_ID: there is no line server\.4; write which one/,
   });
 });
 
-test('JVMFLAGS sets the keys that Apache ZooKeeper reads from -D', () => {
+test('JVMFLAGS sets the keys that Apache ZooKeeper reads from -D', async () => {
   const flags = '-Xmx2g  -Djute.maxbuffer=4194304 -Dzookeeper.snapCount=9 -Dfile.encoding=UTF-8';
   assert.deepEqual(
-    [...systemPropertiesOf(new Map([['JVMFLAGS', flags]]))],
+    [...(await planOf({ JVMFLAGS: flags })).systemProperties],
     [
       ['jute.maxbuffer', '4194304'],
       ['zookeeper.snapCount', '9'],
     ],
   );
+});
+
+test('the variables of the image of release 3.4 describe a member', async () => {
+  const servers = 'server.1=zoo1:2888:3888 server.2=zoo2:2888:3888';
+  const plan = await planOf({ ZOO_MY_ID: '2', ZOO_PORT: '2182', ZOO_SERVERS: servers });
+  assert.deepEqual(plan.lines, linesWith(DEFAULT_FILE, ['clientPort=2182', ...servers.split(' ')]));
 });

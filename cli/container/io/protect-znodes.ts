@@ -1,6 +1,6 @@
-import { connect } from '../../client/io/connect.ts';
-import { Permission } from '../../protocol/permission.ts';
-import { printError } from './print-error.ts';
+import { connect } from '../../../client/io/connect.ts';
+import { Permission } from '../../../protocol/permission.ts';
+import { printError } from '../../io/print-error.ts';
 
 /** The longest time of a timer: an ensemble can need long for its first quorum. */
 const CONNECT_TIMEOUT_MS = 0x7fff_ffff;

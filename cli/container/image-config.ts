@@ -1,0 +1,111 @@
+import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
+import { EXTRA_LINES, type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
+import { ZooCfg, type ZooCfgLine } from './zoo-cfg.ts';
+
+const DEFAULT_SERVER = 'server.1=localhost:2888:3888;2181';
+
+/**
+ * Returns the zoo.cfg that an image writes for these variables.
+ *
+ * @param paths lines with the directories and files of the container
+ * @throws VariableError
+ */
+export function imageConfig(
+  image: ImageKind,
+  variables: Variables,
+  paths: readonly ZooCfgLine[],
+): ZooCfg {
+  const servers = serverLinesOf(image, variables);
+  const lines = [...paths, ...tableLinesOf(image, variables), ...servers];
+  const config = new ZooCfg();
+  // The official image has ignored ZOO_PORT since server lines have had a client port.
+  const hasPorts = image === 'official' && servers.some(({ value }) => value.includes(';'));
+  for (const { key, value, variable } of [...lines, ...freeLinesOf(variables)]) {
+    if (!hasPorts || variable !== 'ZOO_PORT') config.set(key, value, variable);
+  }
+  const hasPort = config.lines.some(({ key }) => /^(secureC|c)lientPort$/.test(key));
+  if (image !== 'bitnami' && !hasPorts && !hasPort) config.set('clientPort', '2181', null);
+  return config;
+}
+
+/** Returns the lines that the table of variables has for an image, with its defaults. */
+export function tableLinesOf(image: ImageKind, variables: Variables): readonly ZooCfgLine[] {
+  const lines: ZooCfgLine[] = [];
+  for (const { name, images, effect } of VARIABLES.values()) {
+    if (!images.includes(image)) continue;
+    const given = variables.get(name);
+    if (effect.kind === 'feature' && isYes(given)) {
+      for (const [key, value] of Object.entries(effect.keys)) {
+        lines.push({ key, value, variable: name });
+      }
+    }
+    if (effect.kind !== 'key') continue;
+    const { key, defaults, isSwitch, needs } = effect;
+    const value = given ?? defaults?.[image];
+    if (value === undefined || (needs !== undefined && !isYes(variables.get(needs)))) continue;
+    const variable = given === undefined ? (needs ?? name) : name;
+    lines.push({ key, value: isSwitch ? `${isYes(value)}` : value, variable });
+  }
+  return lines;
+}
+
+/**
+ * Returns the lines of ZOO_CFG_EXTRA and of variables such as ZOO_CFG_jute_maxbuffer, which count
+ * for every image.
+ *
+ * @throws VariableError
+ */
+export function freeLinesOf(variables: Variables): readonly ZooCfgLine[] {
+  const lines = [...linesOfWords(EXTRA_LINES, variables.get(EXTRA_LINES) ?? '')];
+  for (const [variable, value] of variables) {
+    if (!variable.startsWith(KEY_PREFIX) || variable === EXTRA_LINES) continue;
+    lines.push({ key: variable.slice(KEY_PREFIX.length).replaceAll('_', '.'), value, variable });
+  }
+  return lines;
+}
+
+function serverLinesOf(image: ImageKind, variables: Variables): readonly ZooCfgLine[] {
+  switch (image) {
+    case 'official':
+      return linesOfWords('ZOO_SERVERS', variables.get('ZOO_SERVERS') ?? DEFAULT_SERVER);
+    case 'bitnami':
+      return bitnamiServers(variables);
+    case 'confluent':
+      return ['server', 'group', 'weight'].flatMap((family) => {
+        const variable = `ZOOKEEPER_${family.toUpperCase()}S`;
+        const values = wordsOf(variables.get(variable)?.trim(), /\s*;\s*/);
+        return values.map((value, at) => ({ key: `${family}.${at + 1}`, value, variable }));
+      });
+  }
+}
+
+/** Reads `key=value` pairs, which white space separates. */
+function linesOfWords(variable: string, text: string): readonly ZooCfgLine[] {
+  return wordsOf(text).map((word, at) => {
+    const [, key, value] = /^([^=]+)=(.*)$/.exec(word) ?? [];
+    if (key !== undefined && value !== undefined) return { key, value, variable };
+    // The word can be a part of a password.
+    throw new VariableError(
+      `${variable}: word ${at + 1} is not key=value; write it as in ` +
+        `${variable === EXTRA_LINES ? 'snapCount=50000' : DEFAULT_SERVER}, without spaces`,
+    );
+  });
+}
+
+/** Returns the server lines. A single server is standalone, as in Bitnami's image. */
+function bitnamiServers(variables: Variables): readonly ZooCfgLine[] {
+  const variable = 'ZOO_SERVERS';
+  const servers = wordsOf(variables.get(variable), /[;,\s]+/);
+  const clientPort = variables.get('ZOO_PORT_NUMBER') ?? '2181';
+  const haveIds = servers.some((server) => server.includes('::'));
+  const lines = servers.map((server, at) => {
+    const [, address, id] =
+      /^(\S+:\d+:\d+(?::observer|:participant)?)(?:::(\d+))?$/.exec(server) ?? [];
+    if (address === undefined || haveIds !== (id !== undefined)) {
+      const example = haveIds ? 'zk1:2888:3888::1' : 'zk1:2888:3888';
+      throw new VariableError(`${variable}: ${server} is not accepted; write it as ${example}`);
+    }
+    return { key: `server.${id ?? at + 1}`, value: `${address};${clientPort}`, variable };
+  });
+  return lines.length < 2 ? [] : lines;
+}

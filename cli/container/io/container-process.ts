@@ -1,0 +1,145 @@
+import { mkdir } from 'node:fs/promises';
+import { statusReport } from '../../../server/admin/srvr-answer.ts';
+import { ProcessMemory } from '../../../server/io/process-memory.ts';
+import { readTextFile } from '../../../server/io/text-file.ts';
+import type { Command } from '../../command.ts';
+import { askServerAt } from '../../io/ask-place.ts';
+import { printError } from '../../io/print-error.ts';
+import { readServerConfig } from '../../io/server-config.ts';
+import { clientPlaceOf } from '../../tls/client-place.ts';
+import {
+  type ContainerFacts,
+  type ContainerPlan,
+  planContainer,
+  systemPropertiesOf,
+} from '../container-plan.ts';
+import { heapMib } from '../heap-size.ts';
+import { readVariables, VariableError, type Variables } from '../image-variables.ts';
+import { giveTo, writeNewFile } from './container-files.ts';
+import { findContainer } from './find-container.ts';
+import { protectZnodes } from './protect-znodes.ts';
+
+const STATUS_TIMEOUT_MS = 5000;
+/** Exit codes, as of `okapi server`. */
+const INVALID_INVOCATION = 2;
+const UNABLE_TO_START = 1;
+/** The line of zkServer.sh status that scripts search for. */
+const NOT_RUNNING = 'Error contacting service. It is probably not running.';
+
+/** Prints a text. Resolves with the exit code. */
+type Print = (text: string, exitCode?: number) => Promise<number>;
+
+/** Starts the server of this container, or tells about it. Errors are printed. */
+export async function runContainerAction(
+  { action, configFile: operand }: Extract<Command, { kind: 'container' }>,
+  print: Print,
+): Promise<void> {
+  try {
+    const variables = await readVariables(process.env, readText);
+    if (action === 'node-options') {
+      process.exitCode = await print(await nodeOptionsOf(variables));
+      return;
+    }
+    // For tests, which keep their user: the directory that stands for `/`.
+    const root = variables.get('OKAPI_ROOT') ?? '';
+    const facts = await findContainer(variables, { root, operand });
+    if (action === 'status' || action === 'live') {
+      process.exitCode = await printStatus(facts, action, print);
+      return;
+    }
+    const plan = await planContainer(facts, readId);
+    for (const line of plan.warnings) printError(`okapi container-start: ${line}`);
+    await writeFiles(facts.configFile, plan);
+    if (action === 'start') await startServer(facts.configFile, plan, root === '');
+  } catch (error) {
+    printError(`okapi container-start: ${(error as Error).message}`);
+    process.exitCode = error instanceof VariableError ? INVALID_INVOCATION : UNABLE_TO_START;
+  }
+}
+
+/** Creates the directories, and the files that do not exist. */
+async function writeFiles(configFile: string, plan: ContainerPlan): Promise<void> {
+  const { config, jaas, dataDirs, newId } = plan;
+  for (const directory of dataDirs) {
+    await mkdir(directory, { recursive: true }).catch((error: Error) => {
+      throw new Error(`cannot create ${directory}: ${error.message}; mount a volume there`);
+    });
+  }
+  if (jaas !== null) await writeNewFile(jaas.path, jaas.text);
+  if (config !== null) await writeNewFile(configFile, config);
+  if (newId !== null) await writeNewFile(`${dataDirs[0]}/myid`, `${newId}\n`);
+}
+
+/** Runs the server until a signal stops it. */
+async function startServer(
+  configFile: string,
+  plan: ContainerPlan,
+  canChangeUser: boolean,
+): Promise<void> {
+  // Health checks do without the server's modules. The other user may be unable to read them.
+  const { runServer } = await import('../../io/run-server.ts');
+  const { systemProperties, jaas, newId, logLevel } = plan;
+  if (canChangeUser && process.getuid?.() === 0) await becomeUser(configFile, plan);
+  if (logLevel !== null) process.env['OKAPI_LOG_LEVEL'] ??= logLevel;
+  const source = { kind: 'file', path: configFile } as const;
+  const running = runServer({ kind: 'server', source, systemProperties });
+  const clients = jaas?.clients ?? [];
+  if (newId === '1' && clients.length > 0) {
+    const place = clientPlaceOf((await readServerConfig(source, systemProperties)).config);
+    if (place !== null) void protectZnodes(`${place.host ?? 'localhost'}:${place.port}`, clients);
+  }
+  await running;
+}
+
+/** Returns the options of Node.js for the memory of this container; empty if the user sets them. */
+async function nodeOptionsOf(variables: Variables): Promise<string> {
+  if (/--max[-_]old[-_]space[-_]size/.test(variables.get('NODE_OPTIONS') ?? '')) return '';
+  const levels = await new ProcessMemory().levels();
+  // The heap alone has a mark of its own.
+  const limits = levels.filter(({ lowWaterBytes }) => lowWaterBytes === null);
+  const limitBytes = Math.min(...limits.map((level) => level.limitBytes));
+  return `--max-old-space-size=${heapMib(variables, limitBytes)}`;
+}
+
+/** Asks the server of this container, and no other member. Resolves with the exit code. */
+async function printStatus(
+  { configFile, variables }: ContainerFacts,
+  action: 'status' | 'live',
+  print: Print,
+): Promise<number> {
+  const source = { kind: 'file', path: configFile } as const;
+  const { config } = await readServerConfig(source, systemPropertiesOf(variables, configFile));
+  const place = clientPlaceOf(config);
+  if (place === null) throw new Error(`${configFile} names no port for clients; add clientPort`);
+  const answer = await askServerAt(place, STATUS_TIMEOUT_MS);
+  const { text, exitCode } = statusReport(answer, `${place.host ?? 'localhost'}:${place.port}`);
+  const isLive = ['serving', 'notServing', 'loading'].includes(answer.kind);
+  if (exitCode === 0 || (action === 'live' && isLive)) return print(text);
+  return print(`${text}\n${NOT_RUNNING}`, exitCode);
+}
+
+async function readId(dataDir: string): Promise<string | null> {
+  const file = `${dataDir}/myid`;
+  return readText(file).catch((error: Error) => {
+    const user = `user ${process.getuid?.()}`;
+    const remedy = `give the volume to ${user}, or start the container as root, which does that`;
+    throw new Error(`cannot read ${file}: ${error.message}; ${remedy}`);
+  });
+}
+
+/** Gives the files to the server's user, and continues as that user. */
+async function becomeUser(configFile: string, plan: ContainerPlan): Promise<void> {
+  const { jaas, dataDirs, user } = plan;
+  if (user === null) return;
+  // A mounted file can be read-only.
+  await giveTo(user.uid, configFile).catch(() => {});
+  if (jaas !== null) await giveTo(user.uid, jaas.path).catch(() => {});
+  for (const directory of dataDirs) await giveTo(user.uid, directory);
+  process.setgroups?.([user.gid]);
+  process.setgid?.(user.gid);
+  process.setuid?.(user.uid);
+}
+
+async function readText(path: string): Promise<string | null> {
+  return (await readTextFile(path))?.text ?? null;
+}

@@ -10,13 +10,14 @@ import { ConfigError, Findings } from './config-error.ts';
 import { nextFileOf } from './dynamic-config.ts';
 import type { EnvironmentPorts } from './environment-files.ts';
 import { findJvmFlags } from './jvm-flags.ts';
+import { readMembersFile } from './read-members-file.ts';
 import { settleDirectories } from './settle-directories.ts';
 
 export type ConfigPorts = EnvironmentPorts & { readonly disk: Pick<Disk, 'listDirectory'> };
 
 /**
- * Loads zoo.cfg with its related files: the file of the server lines, the JVM flags beside it, and
- * the directories on disk. `withMyid` adds `myid`.
+ * Loads zoo.cfg with its related files: the file of the server lines, the JVM flags beside it, the
+ * directories on disk, and the members that are stored there. `withMyid` adds `myid`.
  *
  * @param parse `parseConfig`, or `parseConfigOfData` for tools
  * @throws ConfigError
@@ -34,14 +35,25 @@ export async function loadConfig<T extends ParsedConfig>(
   const { text, asLatin1 } = content;
   const options = { file, systemProperties, asLatin1 };
   const findings = new Findings();
+  const jvmFlags = await findJvmFlags(file, ports, findings);
+  const membersFile = await readMembersFile(text, { ...options, jvmFlags }, ports);
+  // With stored members, the server does not depend on the files beside zoo.cfg.
+  const unlessStored = (error: unknown): null => {
+    if (membersFile === null) throw error;
+    return null;
+  };
   const dynamicFile = dynamicConfigFileOf(text, options);
-  const dynamicText = dynamicFile === null ? null : await readDynamicFile(dynamicFile, file, ports);
-  const proposed = await ports.readText(nextFileOf(file));
+  const dynamicText =
+    dynamicFile === null
+      ? null
+      : await readDynamicFile(dynamicFile, file, ports).catch(unlessStored);
+  const proposed = await ports.readText(nextFileOf(file)).catch(unlessStored);
   const parsed = parse(text, {
     ...options,
     dynamicText: dynamicText?.text ?? null,
     proposedText: proposed?.text ?? null,
-    jvmFlags: await findJvmFlags(file, ports, findings),
+    membersFile,
+    jvmFlags,
   });
   const settled = await settleDirectories(parsed, ports.disk);
   return { ...parsed, ...settled, warnings: [...findings.warnings, ...settled.warnings] };

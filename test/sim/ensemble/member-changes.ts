@@ -5,6 +5,7 @@ import type { Random } from '../../support/random.ts';
 import type { Ensemble } from './ensemble.ts';
 import type { EnsembleCheckers } from './ensemble-checkers.ts';
 import type { SimClient } from './sim-client.ts';
+import { MEMBERS_FILE } from './sim-config.ts';
 import { hostName, type SimMember } from './sim-member.ts';
 import type { World } from './world.ts';
 
@@ -131,8 +132,19 @@ export class MemberChanges {
     for (const member of ensemble.members) {
       if (member.peer?.mode !== 'leader' && !random.chance(percentage)) continue;
       member.stop('crash');
+      if (random.chance(50)) this.#restoreFirstFile(member);
       world.in(random.between(1, 2000), () => member.start());
     }
+  }
+
+  /** Writes the first zoo.cfg again, as a deployment tool does. */
+  #restoreFirstFile(member: SimMember): void {
+    const { ensemble, world } = this.#parts;
+    // Without a change, other lines in zoo.cfg are taken for the will of an operator.
+    const stored = String(member.disk.contentOf(MEMBERS_FILE));
+    if (!/"committed": \[[^\]]*version=\w+(?<!00000000)"/.test(stored)) return;
+    member.configure(ensemble.configOf([ensemble.initialMembers]));
+    world.count('first zoo.cfg written again');
   }
 
   /** Writes the zoo.cfg of a server that cannot start, because it was removed. */
@@ -141,6 +153,7 @@ export class MemberChanges {
     const members = this.#members;
     members.set(member.sid, { port: 2888, ...members.get(member.sid), role: 'observer' });
     member.configure(ensemble.configOf([...members].map(([sid, place]) => lineOf(sid, place))));
+    member.forgetMembers();
     world.tell(member.name, 'is configured to join again');
     world.count('removed server restarted');
     world.in(100, () => member.start());

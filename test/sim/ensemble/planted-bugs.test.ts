@@ -207,7 +207,8 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'start again with the old members': {
     sabotage: (_peer, { disk }) => {
       const rename = disk.rename.bind(disk);
-      disk.rename = (from, to) => (to === '/zoo.cfg' ? disk.remove(from) : rename(from, to));
+      const isLost = (to: string): boolean => to === '/zoo.cfg' || to.endsWith('/members');
+      disk.rename = (from, to) => (isLost(to) ? disk.remove(from) : rename(from, to));
     },
     properties: ['TotalOrder', 'PrimaryOrder', 'Integrity', 'Convergence'],
     profile: CHANGES,

@@ -5,6 +5,7 @@ import { loadConfig } from '../../../server/config/load-config.ts';
 import type { SimDisk } from '../disk.ts';
 
 export const CONFIG_FILE = '/zoo.cfg';
+export const MEMBERS_FILE = '/data/version-2/members';
 
 /** Reads the configuration from a simulated disk, as the command does at the start of a server. */
 export async function readSimConfig(disk: SimDisk): Promise<Config> {

@@ -10,7 +10,7 @@ import { Random } from '../../support/random.ts';
 import { SimCheckpointStore } from '../checkpoint-store.ts';
 import { diskError, SimDisk } from '../disk.ts';
 import type { SimPeerNetwork } from '../peer-network.ts';
-import { CONFIG_FILE, readSimConfig } from './sim-config.ts';
+import { CONFIG_FILE, MEMBERS_FILE, readSimConfig } from './sim-config.ts';
 import { SimProcess } from './sim-process.ts';
 import type { Actor, World } from './world.ts';
 
@@ -110,6 +110,13 @@ export class SimMember implements Actor {
   /** Replaces zoo.cfg, as an operator does. The server must not be running. */
   configure(text: string): void {
     this.#disk.putFile(CONFIG_FILE, Buffer.from(text));
+  }
+
+  /** Removes the members that are stored with the data. The server must not be running. */
+  forgetMembers(): void {
+    if (this.#disk.contentOf(MEMBERS_FILE) === undefined) return;
+    this.#disk.remove(MEMBERS_FILE).catch(() => {});
+    while (this.#disk.step());
   }
 
   get disk(): SimDisk {

@@ -15,6 +15,20 @@ export const NO_EPOCH_IDS: EpochIds = new Map();
 const MAX_OLDEST = 8;
 const MAX_IDS = 64;
 
+/**
+ * Number of epochs that `okapi recover` skips. All zxids of the new ensemble are therefore later
+ * than those that clients have seen, whatever the lost servers did before they were lost.
+ */
+export const RECOVERY_EPOCH_STEP = 200_000;
+
+/**
+ * Returns whether `okapi recover` has formed a new ensemble between two epochs. No member misses
+ * that many elections. Unlike ids, epochs are known of Apache's servers, too.
+ */
+export function isAcrossRecovery(a: number, b: number): boolean {
+  return Math.abs(a - b) >= RECOVERY_EPOCH_STEP / 2;
+}
+
 /** Returns the ids with that of a new, latest epoch. */
 export function withEpochId(ids: EpochIds, epoch: number, id: string): EpochIds {
   const entries = [...ids].filter(([earlier]) => earlier < epoch);

@@ -1,18 +1,27 @@
+import { randomBytes, randomInt } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, statfs } from 'node:fs/promises';
 import { tmpdir, totalmem } from 'node:os';
 import path from 'node:path';
+import { TcpNetwork } from '../../election/io/tcp-network.ts';
+import { SaslNetwork } from '../../election/sasl/sasl-network.ts';
 import type { SrvrAnswer } from '../../server/admin/srvr-answer.ts';
+import type { EnsembleConfig } from '../../server/config/config-type.ts';
+import { openPeerNetwork } from '../../server/io/open-peer-network.ts';
+import { SystemClock } from '../../server/io/system-clock.ts';
 import { SystemMachine } from '../../server/io/system-machine.ts';
 import { CheckpointsUnavailableError } from '../../storage/checkpoints-unavailable-error.ts';
 import { isLocalFileSystem } from '../../storage/io/block-size.ts';
 import { probePlace } from '../../storage/io/lmdb-probe.ts';
+import type { Log } from '../../storage/ports.ts';
 import type { ClientPlace } from '../tls/client-place.ts';
-import type { ToolMachine } from '../tool/tool-ports.ts';
+import { type ElectionNetworks, ToolError, type ToolMachine } from '../tool/tool-ports.ts';
 import { askServerAt, askWordAt } from './ask-place.ts';
 
 /** A running server replies at once. */
 const ANSWER_TIMEOUT_MS = 2000;
+/** Length of a nonce of SASL before its encoding. */
+const NONCE_BYTES = 30;
 
 /** This machine, and the permissions of this process on it. */
 export class NodeMachine extends SystemMachine implements ToolMachine {
@@ -24,6 +33,19 @@ export class NodeMachine extends SystemMachine implements ToolMachine {
 
   askServer(place: ClientPlace): Promise<SrvrAnswer> {
     return askServerAt(place, ANSWER_TIMEOUT_MS);
+  }
+
+  async electionNetworks(ensemble: EnsembleConfig, log: Log): Promise<ElectionNetworks> {
+    const { tls, sasl } = ensemble;
+    const plain = new TcpNetwork();
+    const once = { ...ensemble, tls: tls && { ...tls, reloadsFiles: false } };
+    const opened = await openPeerNetwork(once, log).catch((error: Error) => {
+      throw new ToolError(error.message);
+    });
+    const ports = { network: opened ?? plain, clock: new SystemClock(), log };
+    const peers = sasl && { ...sasl, newNonce: () => randomBytes(NONCE_BYTES).toString('base64') };
+    const secured = peers === null ? ports.network : new SaslNetwork(peers, 'election', ports);
+    return { secured, plain, newNonce: () => randomInt(0x1_0000_0000) };
   }
 
   absolutePath(name: string): string {

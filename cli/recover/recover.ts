@@ -1,17 +1,29 @@
-import type { QuorumConfig } from '../../election/quorum-config.ts';
+import { QuorumConfig } from '../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../election/server-id.ts';
-import { formatServerLine, type ServerLine } from '../../election/server-line.ts';
-import { equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { formatServerLine } from '../../election/server-line.ts';
+import { formatEndpoint } from '../../protocol/election-handshake.ts';
 import { ConfigError, withMyid } from '../../server/config/config.ts';
+import { isWitness } from '../../server/config/read-witnesses.ts';
+import { withSaslUsers } from '../../server/config/sasl-users.ts';
 import { lagOf } from '../status/members-text.ts';
 import { clientPlaceOf } from '../tls/client-place.ts';
 import { type DataSource, findDataSource } from '../tool/data-source.ts';
 import { dataDirectoriesOf } from '../tool/load-data.ts';
+import { shellWord } from '../tool/shell-word.ts';
 import { textTable, toCountText } from '../tool/text-table.ts';
 import type { Tool, ToolArguments } from '../tool/tool.ts';
-import { ToolError, ToolExit, type ToolPorts } from '../tool/tool-ports.ts';
+import { InvocationError, ToolError, ToolExit, type ToolPorts } from '../tool/tool-ports.ts';
 import { hexText } from '../tool/value-text.ts';
-import { formEnsemble } from './new-ensemble.ts';
+import { askMembers, type Question } from './ask-members.ts';
+import { type Loss, lossOf, serversText } from './loss.ts';
+import {
+  CHANGEABLE,
+  completeRecovery,
+  type KeptFiles,
+  pendingRecovery,
+  prepareRecovery,
+  type Recovery,
+} from './new-ensemble.ts';
 import { type Survey, type Survivor, survey } from './survivors.ts';
 
 export const recover: Tool = {
@@ -19,10 +31,11 @@ export const recover: Tool = {
   description:
     'Forms a new ensemble when the quorum is lost for good: so many servers have lost their data ' +
     'that the others cannot elect a leader. Start all servers first that still have theirs.\n\n' +
-    'Run the command on the machine of a stopped survivor. It asks the other members, shows who ' +
-    'has the newest data and what is lost, and asks for confirmation. Then this server is the ' +
-    'only member of a new ensemble, to which okapi member add adds others. All previous files ' +
-    'stay in folders before-recovery-<time>.',
+    'Run the command on the machine of a stopped survivor. It asks the other members at their ' +
+    'election ports, and refuses if one has a leader. It shows who has the newest data and what ' +
+    'may be lost, and asks for confirmation. Then this server is the only member of a new ' +
+    'ensemble, to which okapi member add adds others. All previous files stay in folders ' +
+    'before-recovery-<time>. An interrupted command can be repeated.',
   words: [
     { name: 'zoo.cfg', describe: 'the configuration of the survivor on this machine' },
     {
@@ -33,7 +46,15 @@ export const recover: Tool = {
       isRepeated: true,
     },
   ],
-  options: [{ name: 'yes', value: null, describe: 'do not ask for confirmation' }],
+  options: [
+    { name: 'yes', value: null, describe: 'do not ask for confirmation' },
+    {
+      name: 'lost',
+      value: 'ids',
+      isRepeatable: true,
+      describe: 'do not ask these servers: they are gone, and another program has their address',
+    },
+  ],
   examples: [
     ['recover /etc/zookeeper/conf/zoo.cfg', 'ask the other members, and compare'],
     ['recover zoo.cfg /mnt/zk3/data', 'also consider the disk of a broken machine'],
@@ -42,89 +63,132 @@ export const recover: Tool = {
 };
 
 /** The server that begins the new ensemble. */
-type FirstMember = {
+type FirstMember = Omit<Question, 'configs'> & {
   readonly place: string;
   readonly source: DataSource;
-  readonly id: ServerId;
-  readonly line: ServerLine;
-  readonly quorum: QuorumConfig;
 };
 
 async function run(args: ToolArguments, ports: ToolPorts): Promise<ToolExit> {
-  const [place = '', ...others] = args.words;
-  const own = await firstMember(place, args, ports);
-  const found = await survey(own, own.quorum, others, ports);
-  const loss = lossOf(own.quorum, found);
-  if (args.flag('json')) ports.out.json(jsonOf(found, loss, ports));
-  else for (const line of textOf(found, loss, ports)) ports.out.line(line);
-  ports.out.flush();
-  const [newest] = found.survivors;
-  const source = newest?.source ?? null;
-  if (newest === undefined || source === null) {
-    throw new ToolError(
-      `${newest?.place} has newer data than this machine; stop that server, and run okapi recover on its machine`,
-    );
-  }
-  await checkIsStopped(own, ports);
-  const question = 'Form a new ensemble from the newest data?';
-  if (!args.flag('yes') && !(await ports.confirm(question))) {
+  const first = await firstMember(args, ports);
+  const pending = await pendingRecovery(first.source.dataDir, ports);
+  const recovery = await (pending === null
+    ? prepare(first, args, ports)
+    : resume(pending, first, args, ports));
+  if (recovery === null) {
     ports.out.error('nothing was changed; to form the new ensemble, add --yes');
     return ToolExit.FOUND_PROBLEM;
   }
-  const configFile = ports.machine.absolutePath(place);
-  const epoch = Math.max(...found.survivors.map(({ acceptedEpoch }) => acceptedEpoch));
-  const ensemble = { configFile, target: own.source, own: own.line, source, epoch };
-  const kept = await formEnsemble(ensemble, ports);
-  if (args.flag('json')) ports.out.json({ formed: true, firstMember: own.id, kept });
-  else
-    for (const line of nextSteps(own, [kept.configFile, ...kept.directories])) ports.out.line(line);
+  const places = { target: first.source, configFile: ports.machine.absolutePath(first.place) };
+  const { kept, configProblem } = await completeRecovery(recovery, places, ports).catch(
+    (error: Error) => {
+      throw new ToolError(
+        `the recovery is not complete: ${error.message}; remove the cause, and run the command again`,
+      );
+    },
+  );
+  if (configProblem !== null) {
+    ports.out.error(
+      `warning: cannot change ${first.place}: ${configProblem}; Okapi takes the new members from its data; before you add servers, write ${CHANGEABLE.join(' and ')} into the file`,
+    );
+  }
+  const { expiresSessions: sessionsExpired } = recovery;
+  if (args.flag('json'))
+    ports.out.json({ formed: true, firstMember: first.own.id, kept, sessionsExpired });
+  else for (const line of nextSteps(first, recovery, kept)) ports.out.line(line);
   return ToolExit.FINE;
 }
 
-/** @throws ToolError if the server is no member of an ensemble, or has no data; ConfigError */
-async function firstMember(
-  place: string,
+/** Shows the survivors, and prepares the new ensemble. Returns null if that is not confirmed. */
+async function prepare(
+  first: FirstMember,
   args: ToolArguments,
   ports: ToolPorts,
-): Promise<FirstMember> {
+): Promise<Recovery | null> {
+  const found = await survey(first, args.words.slice(1), ports);
+  const loss = lossOf(found, { hasOracle: first.ensemble.oraclePath !== null });
+  if (args.flag('json')) ports.out.json(jsonOf(found, loss, ports));
+  else for (const line of textOf(found, loss, ports)) ports.out.line(line);
+  ports.out.flush();
+  const { source, place } = found.survivors[0]!;
+  if (source === null) {
+    throw new ToolError(
+      `${place} has newer data than this machine; stop that server, and run okapi recover on its machine`,
+    );
+  }
+  await checkIsStopped(first, ports);
+  const question = 'Form a new ensemble from the newest data?';
+  if (!args.flag('yes') && !(await ports.confirm(question))) return null;
+  const ensemble = {
+    target: first.source,
+    own: first.own,
+    source,
+    epoch: found.highestEpoch,
+    previous: loss.members,
+    expiresSessions: loss.isPossible,
+  };
+  // Servers can have been started while the question was open, or the data was written.
+  const check = async (): Promise<void> => {
+    await askMembers({ ...first, configs: [...found.committed, ...found.proposed] }, ports);
+    await checkIsStopped(first, ports);
+  };
+  return prepareRecovery(ensemble, check, ports);
+}
+
+/** Returns an interrupted recovery if it may be completed; null if that is not confirmed. */
+async function resume(
+  pending: Recovery,
+  first: FirstMember,
+  args: ToolArguments,
+  ports: ToolPorts,
+): Promise<Recovery | null> {
+  const { dataDir } = first.source;
+  await askMembers({ ...first, configs: [QuorumConfig.parse(pending.previous)] }, ports).catch(
+    (error: Error) => {
+      if (!(error instanceof ToolError)) throw error;
+      throw new ToolError(
+        `${error.message}\nA recovery of this server was interrupted. To return to the previous ensemble instead, give the server a new dataDir with only myid, and keep ${dataDir}.`,
+      );
+    },
+  );
+  await checkIsStopped(first, ports);
+  const question = 'A recovery was interrupted. Complete it?';
+  return args.flag('yes') || (await ports.confirm(question)) ? pending : null;
+}
+
+/** @throws ToolError if the server is no member of an ensemble, or a witness; ConfigError */
+async function firstMember(args: ToolArguments, ports: ToolPorts): Promise<FirstMember> {
+  const place = args.word(0);
+  const lost = lostOf(args);
   const source = await findDataSource(place, args, ports);
   if (source.startProblems.length > 0) throw new ConfigError(source.startProblems);
-  const quorum = source.config?.ensemble?.quorum;
-  if (source.config === null || quorum === undefined) {
+  if (source.config === null || source.config.ensemble === null) {
     throw new ToolError(`${place} is not the zoo.cfg of a member of an ensemble; name that first`);
   }
   const myid = (await ports.readText(`${source.dataDir}/myid`))?.text ?? null;
-  const config = withMyid(source.config, myid);
+  const parsed = { config: withMyid(source.config, myid), warnings: [] };
+  const { config } = await withSaslUsers(parsed, ports.readText);
   const id = toServerId(config.serverId ?? 0);
-  return { place, source: { ...source, config }, id, line: quorum.servers.get(id)!, quorum };
-}
-
-/** What the ensemble may have acknowledged and no survivor has. */
-type Loss = {
-  /** Voters without data. */
-  readonly lost: readonly ServerId[];
-  /** Whether they can have acknowledged transactions without a survivor. */
-  readonly isPossible: boolean;
-};
-
-/** @throws ToolError if the survivors are a quorum, or have no data */
-function lossOf({ verifier }: QuorumConfig, { survivors }: Survey): Loss {
-  const ids = new Set(survivors.flatMap(({ id }) => (id === null ? [] : [id])));
-  if (verifier.containsQuorum(ids)) {
+  if (isWitness(config)) {
     throw new ToolError(
-      `the ensemble needs no recovery: a quorum still has its data; start ${serversText([...ids].sort((a, b) => a - b))}`,
+      `server ${id} is a witness, and cannot lead; run the command on a server with data`,
     );
   }
-  if (survivors.every(({ zxid }) => equalInt64(zxid, INT64_ZERO))) {
-    throw new ToolError('no survivor has data; restore a backup with okapi restore');
-  }
-  const lost = [...verifier.voters].filter((id) => !ids.has(id));
-  return { lost, isPossible: verifier.containsQuorum(new Set(lost)) };
+  const ensemble = config.ensemble!;
+  const own = (ensemble.quorum.servers.get(id) ?? ensemble.proposed?.servers.get(id))!;
+  return { place, source: { ...source, config }, own, ensemble, lost };
+}
+
+/** @throws InvocationError */
+function lostOf(args: ToolArguments): ReadonlySet<ServerId> {
+  const text = args.text('lost');
+  const ids = text?.split(',').map((it) => it.trim()) ?? [];
+  if (ids.every((it) => /^\d{1,15}$/.test(it))) return new Set(ids.map(Number).map(toServerId));
+  throw new InvocationError(`--lost ${text}: write the ids of servers, as in --lost 2,3`);
 }
 
 function textOf(
   { survivors, missing }: Survey,
-  { lost, isPossible }: Loss,
+  { lost, isPossible, hasLaterHistory }: Loss,
   { time }: ToolPorts,
 ): readonly string[] {
   const newest = survivors[0]!;
@@ -139,6 +203,10 @@ function textOf(
   const heading = ['id', 'survivor', 'epoch', 'last txn', 'time', 'missing txns'];
   const when = newest.ms === null ? '' : ` of ${time.format(newest.ms)}`;
   const servers = serversText(lost);
+  const why = hasLaterHistory
+    ? 'a later history than theirs is known to have existed'
+    : `${servers} could acknowledge writes without these survivors`;
+  const isUnasked = missing.some(({ why }) => why === 'does not answer');
   return [
     ...textTable([heading, ...rows], { right: [0, 2] }),
     ...missing.map(
@@ -146,14 +214,15 @@ function textOf(
     ),
     '',
     isPossible
-      ? `All writes after the newest txn${when} are lost, if there were any: ${servers} could acknowledge writes without these survivors.`
-      : `No acknowledged write is lost: ${servers} could not acknowledge any without these survivors.`,
+      ? `All writes after the newest txn${when} are lost, if there were any: ${why}.`
+      : `No acknowledged write is lost, unless the data of a survivor is an older copy: ${servers} could not acknowledge any without these survivors.`,
+    ...(isUnasked
+      ? [
+          'A server that does not answer may only be cut off from this machine, and still serve. Make sure that it is stopped.',
+        ]
+      : []),
     '',
   ];
-}
-
-function serversText(ids: readonly ServerId[]): string {
-  return ids.length === 1 ? `server ${ids[0]}` : `servers ${ids.join(', ')}`;
 }
 
 function behindText(survivor: Survivor, newest: Survivor): string {
@@ -181,32 +250,40 @@ function jsonOf(
 }
 
 /** @throws ToolError if the server runs whose files will be changed */
-async function checkIsStopped({ source, id }: FirstMember, ports: ToolPorts): Promise<void> {
+async function checkIsStopped({ source, own }: FirstMember, ports: ToolPorts): Promise<void> {
   const user = await ports.directoryUser(dataDirectoriesOf(source).logDir);
   const place = source.config === null ? null : clientPlaceOf(source.config);
   // Apache's server does not lock its directory.
   const isFree = place === null || (await ports.machine.askServer(place)).kind === 'refused';
   if (user === null && isFree) return;
-  throw new ToolError(`server ${id} is still running; stop it, and run the command again`);
+  throw new ToolError(`server ${own.id} is still running; stop it, and run the command again`);
 }
 
 function nextSteps(
-  { place, line, quorum }: FirstMember,
-  kept: readonly string[],
+  { place, source, own }: FirstMember,
+  { previous, expiresSessions }: Recovery,
+  kept: KeptFiles,
 ): readonly string[] {
-  const others = [...quorum.servers.values()].filter(({ id }) => id !== line.id);
-  const port = line.client?.port ?? 2181;
-  const server = `${line.addresses[0]?.host}:${port}`;
+  const others = [...QuorumConfig.parse(previous).servers.values()].filter(
+    ({ id }) => id !== own.id,
+  );
+  const client = source.config && clientPlaceOf(source.config);
+  const host = client?.host ?? own.addresses[0]!.host;
+  const server = client === null ? 'HOST:PORT' : formatEndpoint({ host, port: client.port });
+  const files = [...(kept.configFile === null ? [] : [kept.configFile]), ...kept.directories];
   return [
-    `Server ${line.id} is the only member of a new ensemble. The previous files are in ${kept.join(' and ')}.`,
+    `Server ${own.id} is the only member of a new ensemble. The previous files are in ${files.join(' and ')}.`,
     '',
     'Start it, and add the others, one by one, each with an empty dataDir:',
-    `  okapi start ${place}`,
+    `  okapi start ${shellWord(place)}`,
     ...others.map(
       (it) =>
-        `  okapi member add 'server.${it.id}=${formatServerLine(it)}' --server ${server} --auth digest:super:<password>`,
+        `  okapi member add 'server.${it.id}=${formatServerLine(it)}' --server ${shellWord(server)} --auth digest:super:PASSWORD`,
     ),
     '',
-    'Never start one of them with its previous data and zoo.cfg: together they could form the old ensemble again.',
+    expiresSessions
+      ? 'Clients can connect, also if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves.'
+      : 'Clients can connect, also if they have seen a later zxid, and continue their sessions.',
+    'The new ensemble ignores servers with their previous data. Never start them so: together they could form the old ensemble again.',
   ];
 }

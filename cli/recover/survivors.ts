@@ -1,143 +1,220 @@
-import type { Int64 } from 'jute-ts';
+import {
+  conflictingEpoch,
+  epochIdsUpTo,
+  type HistoryOrigin,
+  isAcrossRecovery,
+  NO_EPOCH_IDS,
+  parseEpochIds,
+} from '../../election/history-origin.ts';
 import type { QuorumConfig } from '../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../election/server-id.ts';
-import { outranks } from '../../election/vote/vote.ts';
-import { compareInt64, int64FromHex, int64FromNumber } from '../../protocol/int64.ts';
-import { POSITION } from '../../server/admin/four-letter-word.ts';
-import { readEpochs, startEpochs } from '../../storage/recovery/epoch-files.ts';
+import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { configIn } from '../../server/role/membership.ts';
+import { readEpochIds, readEpochs, startEpochs } from '../../storage/recovery/epoch-files.ts';
 import { loggedFacts } from '../backup/restore-point.ts';
-import { memberOfLine } from '../status/find-members.ts';
-import { type Address, addressText } from '../status/member.ts';
-import { type ClientPlace, clientPlaceOf } from '../tls/client-place.ts';
+import { clientPlaceOf } from '../tls/client-place.ts';
 import { type DataSource, findDataSource } from '../tool/data-source.ts';
 import { dataDirectoriesOf, loadData } from '../tool/load-data.ts';
-import { ToolError, type ToolPorts } from '../tool/tool-ports.ts';
+import type { ToolPorts } from '../tool/tool-ports.ts';
+import {
+  type Answer,
+  askClientPort,
+  askMembers,
+  type Position,
+  type Question,
+} from './ask-members.ts';
 
 /** A server of an ensemble without a quorum whose data still exists. */
-export type Survivor = {
+export type Survivor = Position & {
   /** Null if neither its configuration nor its `myid` tells it. */
   readonly id: ServerId | null;
-  /** Path of its data or zoo.cfg, or its address for clients. */
+  /** Path of its data or zoo.cfg, or its address. */
   readonly place: string;
-  readonly epoch: number;
-  /** Highest epoch that it has promised to follow; that of its history if it does not tell. */
-  readonly acceptedEpoch: number;
-  readonly zxid: Int64;
   /** Time of its last transaction in ms since 1970; null if it is not known. */
   readonly ms: number | null;
   /** Null if the data is on another machine. */
   readonly source: DataSource | null;
+  /** Whether its history is known to contain all that it has acknowledged. */
+  readonly isComplete: boolean;
+  readonly origin: HistoryOrigin | null;
 };
 
-/** A member of which nothing is known, and the reason. */
+/** A member that contributes no data, and the reason. */
 export type Missing = Pick<Survivor, 'id' | 'place'> & { readonly why: string };
 
 export type Survey = {
   /** The newest first, in the order in which an election prefers them. */
   readonly survivors: readonly Survivor[];
   readonly missing: readonly Missing[];
+  /** Running witnesses, with what they have acknowledged. */
+  readonly witnesses: readonly (Position & { readonly id: ServerId })[];
+  /** Servers that run, may have data, and do not tell how new it is. */
+  readonly untold: readonly ServerId[];
+  /** The members that are committed for any of the servers. */
+  readonly committed: readonly QuorumConfig[];
+  /** Changes of the members that any of them knows, and that may be committed. */
+  readonly proposed: readonly QuorumConfig[];
+  /** Histories of the candidates that running servers vote for. */
+  readonly votes: readonly Position[];
+  /** Highest epoch that any of the servers has accepted or told of. */
+  readonly highestEpoch: number;
+};
+
+/** A data directory on this machine. */
+type Local = Survivor & {
+  readonly acceptedEpoch: number;
+  readonly committed: readonly QuorumConfig[];
+  readonly proposed: readonly QuorumConfig[];
 };
 
 /**
  * Finds out how far the data of the survivors reaches.
  *
- * @param own the server that will begin the new ensemble
- * @param others further data directories, or addresses of running servers
- * @throws ToolError if the ensemble has a quorum; RecoveryError, ConfigError, the disk's errors
+ * @param first the server that will begin the new ensemble
+ * @param others further data directories, or client addresses of running servers
+ * @throws ToolError if the ensemble may have a leader; RecoveryError, ConfigError, the disk's errors
  */
 export async function survey(
-  own: { readonly place: string; readonly source: DataSource; readonly id: ServerId },
-  quorum: QuorumConfig,
+  first: Omit<Question, 'configs'> & { readonly place: string; readonly source: DataSource },
   others: readonly string[],
   ports: ToolPorts,
 ): Promise<Survey> {
-  const survivors: Survivor[] = [await survivorIn(own.source, own, ports)];
-  const missing: Missing[] = [];
-  const addresses = new Map<string, ServerId | null>();
-  const { port: ownPort = 0, tls = null } =
-    (own.source.config === null ? null : clientPlaceOf(own.source.config)) ?? {};
-  for (const [id, line] of quorum.servers) {
-    const port = line.client?.port ?? ownPort;
-    if (id !== own.id && port > 0) {
-      addresses.set(addressText(memberOfLine(line, port).addresses[0]), id);
-    }
-  }
-  for (const place of others) {
-    const isAddress = /^[^/]+:\d{1,5}$/.test(place);
-    if (isAddress) {
-      addresses.set(place, addresses.get(place) ?? null);
-      continue;
-    }
-    const options = { systemProperties: new Map<string, string>() };
-    const source = await findDataSource(place, options, ports);
+  const { ensemble } = first;
+  const withChanges = first.source.config?.reconfigEnabled === true;
+  const locals = [
+    await localIn(
+      first.source,
+      { place: first.place, id: toServerId(first.own.id), withChanges },
+      ports,
+    ),
+  ];
+  const addresses = others.filter((place) => /^[^/]+:\d{1,5}$/.test(place));
+  for (const place of others.filter((it) => !addresses.includes(it))) {
+    const source = await findDataSource(place, { systemProperties: new Map() }, ports);
     const myid = (await ports.readText(`${source.dataDir}/myid`))?.text.trim() ?? '';
     const id = /^\d{1,15}$/.test(myid) ? toServerId(Number(myid)) : null;
-    survivors.push(await survivorIn(source, { place, id }, ports));
+    locals.push(await localIn(source, { place, id, withChanges }, ports));
   }
-  const known = new Set(survivors.map(({ id }) => id));
-  for (const [place, id] of addresses) {
-    if (id !== null && known.has(id)) continue;
-    if (id !== null && own.source.config?.ensemble?.witnesses.has(id) === true) {
-      missing.push({ id, place, why: 'is a witness, and has no data' });
-      continue;
-    }
-    const found = await askSurvivor({ place, id, tls }, ports);
-    if ('why' in found) missing.push(found);
-    else survivors.push(found);
+  const configs = locals.flatMap(({ committed, proposed }) => [...committed, ...proposed]);
+  const answers = [...(await askMembers({ ...first, configs }, ports))];
+  const tls = (first.source.config && clientPlaceOf(first.source.config))?.tls ?? null;
+  for (const place of addresses) {
+    if (answers.some((it) => it.place === place && it.position !== null)) continue;
+    answers.push(await askClientPort({ ...addressOf(place), tls }, ports));
   }
-  return { survivors: survivors.sort(byAge), missing };
+  return sorted(locals, answers, ensemble.witnesses);
 }
 
-async function survivorIn(
-  source: DataSource,
-  { place, id }: Pick<Survivor, 'place' | 'id'>,
-  ports: ToolPorts,
-): Promise<Survivor> {
-  const { database } = await loadData(source, ports, { placesHold: false, withoutDigest: true });
-  const zxid = database.lastProcessedZxid;
-  const epochs = startEpochs(await readEpochs(dataDirectoriesOf(source).snapDir, ports.disk), zxid);
-  const ms = (await loggedFacts(zxid, { source, ports }))?.ms ?? null;
-  const { current: epoch, accepted: acceptedEpoch } = epochs;
-  return { id, place, epoch, acceptedEpoch, zxid, ms, source };
-}
-
-/** Asks a running server. @throws ToolError if it serves, because there is a quorum then */
-async function askSurvivor(
-  { place, id, tls }: Pick<Survivor, 'place' | 'id'> & Pick<ClientPlace, 'tls'>,
-  { machine }: ToolPorts,
-): Promise<Survivor | Missing> {
-  const address = { ...addressOf(place), tls };
-  const answer = await machine.askServer(address);
-  if (answer.kind === 'serving' && !answer.readOnly && answer.mode !== 'standalone') {
-    throw new ToolError(
-      `${place} serves as ${answer.mode}: the ensemble has a quorum, and needs no recovery; start the other servers, or use okapi member replace`,
-    );
-  }
-  if (answer.kind !== 'notServing' && answer.kind !== 'serving') {
-    return { id, place, why: answer.kind === 'loading' ? 'loads its data' : 'does not answer' };
-  }
-  const position = (await machine.askWord(address, POSITION)) ?? '';
-  const [, epoch, hex = ''] = /^epoch=(\d+)\nzxid=0x([0-9a-f]+)$/m.exec(position) ?? [];
-  const zxid = int64FromHex(hex);
-  if (epoch === undefined || zxid === undefined) {
-    return {
-      id,
-      place,
-      why: 'runs, but does not tell how new its data is; name a copy of its dataDir',
-    };
-  }
+/** Separates the servers that have data of the ensemble from the others. */
+function sorted(
+  locals: readonly Local[],
+  answers: readonly Answer[],
+  witnessIds: ReadonlySet<ServerId>,
+): Survey {
+  const isWitness = (id: ServerId | null): id is ServerId => id !== null && witnessIds.has(id);
+  const told = answers.flatMap(({ id, place, position, isExact, origin }): Survivor[] =>
+    position === null
+      ? []
+      : [{ id, place, ...position, ms: null, source: null, isComplete: isExact, origin }],
+  );
+  const all = [...locals, ...told];
+  const withData = all.filter((it) => !isWitness(it.id) && compareInt64(it.zxid, INT64_ZERO) > 0);
+  const reference = withData.find(({ origin }) => origin?.hasZnodes !== false) ?? withData[0];
+  const foreign = all.filter((it) => reference !== undefined && isForeign(it, reference));
+  const isOfEnsemble = ({ place }: { readonly place: string }): boolean =>
+    !foreign.some((it) => it.place === place);
+  const survivors = withData.filter(isOfEnsemble).sort(byAge);
+  const whyUseless = (it: Survivor): string => {
+    if (isWitness(it.id)) return 'is a witness, and has no data';
+    return isOfEnsemble(it) ? 'has no data' : 'has the data of another ensemble';
+  };
+  const unknown = answers.filter(
+    ({ id, position }) => position === null && (id === null || !all.some((it) => it.id === id)),
+  );
+  const whyUnknown = ({ id, absence, origin }: Answer): string => {
+    if (isWitness(id)) return 'is a witness, and has no data';
+    if (absence !== null) return absence;
+    return isEmpty(origin) ? 'has no data' : UNTOLD;
+  };
+  const missing = [
+    ...all.filter((it) => !survivors.includes(it)).map((it) => ({ ...it, why: whyUseless(it) })),
+    ...unknown.map((it) => ({ ...it, why: whyUnknown(it) })),
+  ].map(({ id, place, why }) => ({ id, place, why }));
+  const [ownLocals, ownAnswers] = [locals.filter(isOfEnsemble), answers.filter(isOfEnsemble)];
+  const committed = [
+    ...(locals[0]?.committed ?? []),
+    ...ownLocals.flatMap((it) => it.committed),
+    ...ownAnswers.flatMap(({ members }) => members ?? []),
+  ];
+  const proposed = ownLocals.flatMap((it) => it.proposed);
   return {
-    id,
-    place,
-    epoch: Number(epoch),
-    acceptedEpoch: Math.max(Number(epoch), zxid.hi),
-    zxid,
-    ms: null,
-    source: null,
+    survivors,
+    missing,
+    witnesses: told
+      .filter((it) => it.isComplete && it.origin?.hasZnodes === true && isOfEnsemble(it))
+      .flatMap(({ id, epoch, zxid }) => (isWitness(id) ? [{ id, epoch, zxid }] : [])),
+    untold: missing.flatMap(({ id, why }) => (id !== null && why === UNTOLD ? [id] : [])),
+    committed,
+    proposed,
+    votes: ownAnswers.flatMap(({ vote }) => vote ?? []),
+    highestEpoch: Math.max(
+      ...locals.map(({ acceptedEpoch }) => acceptedEpoch),
+      ...[...told, ...answers.flatMap(({ vote }) => vote ?? [])].map(lastEpochOf),
+      ...[...committed, ...proposed].map(({ version }) => version.hi),
+    ),
   };
 }
 
-function addressOf(place: string): Address {
+const UNTOLD = 'runs, but does not tell how new its data is; name a copy of its dataDir';
+
+function isEmpty(origin: HistoryOrigin | null): boolean {
+  return origin !== null && !origin.hasZnodes;
+}
+
+function isForeign(server: Survivor, reference: Survivor): boolean {
+  const epoch = lastEpochOf(server);
+  if (epoch > 0 && isAcrossRecovery(epoch, lastEpochOf(reference))) return true;
+  if (server.origin === null || reference.origin === null) return false;
+  return conflictingEpoch(server.origin, reference.origin) !== null;
+}
+
+function lastEpochOf({ epoch, zxid }: Position): number {
+  return Math.max(epoch, zxid.hi);
+}
+
+/** @param withChanges whether the ensemble can have been changed by reconfig */
+async function localIn(
+  source: DataSource,
+  { place, id, withChanges }: Pick<Survivor, 'place' | 'id'> & { readonly withChanges: boolean },
+  ports: ToolPorts,
+): Promise<Local> {
+  const { database, files } = await loadData(source, ports, {
+    placesHold: false,
+    withoutDigest: true,
+  });
+  const { lastProcessedZxid: zxid, hasZnodes } = database;
+  const { snapDir } = dataDirectoriesOf(source);
+  const { current, accepted } = startEpochs(await readEpochs(snapDir, ports.disk), zxid);
+  const ids = parseEpochIds(await readEpochIds(snapDir, ports.disk)) ?? NO_EPOCH_IDS;
+  const ensemble = source.config?.ensemble ?? null;
+  const logged = withChanges ? configIn(database.tree) : null;
+  return {
+    id,
+    place,
+    epoch: current,
+    acceptedEpoch: accepted,
+    zxid,
+    ms: (await loggedFacts(zxid, { source, ports }))?.ms ?? null,
+    source,
+    // Without logs, it may be a backup, or the logs are in a directory that was not named.
+    isComplete: files.logs.length > 0 && source.config?.forceSync !== false,
+    origin: { hasZnodes, epochIds: epochIdsUpTo(ids, current) },
+    committed: ensemble === null ? [] : [ensemble.quorum],
+    proposed: [ensemble?.proposed, logged].flatMap((it) => (it && it.version.hi > 0 ? [it] : [])),
+  };
+}
+
+function addressOf(place: string): { readonly host: string; readonly port: number } {
   const colon = place.lastIndexOf(':');
   return {
     host: place.slice(0, colon).replace(/^\[(.*)\]$/, '$1'),
@@ -145,13 +222,12 @@ function addressOf(place: string): Address {
   };
 }
 
-/** Orders survivors like an election. Of equal ones, those come first whose data is here. */
-function byAge(a: Survivor, b: Survivor): number {
-  const isEqual = a.epoch === b.epoch && compareInt64(a.zxid, b.zxid) === 0;
-  if (isEqual) return Number(a.source === null) - Number(b.source === null);
-  return outranks(candidateOf(a), candidateOf(b)) ? -1 : 1;
+/** Compares two histories as an election does: the later epoch, then the larger zxid. */
+export function comparePositions(a: Position, b: Position): number {
+  return a.epoch - b.epoch || compareInt64(a.zxid, b.zxid);
 }
 
-function candidateOf({ epoch, zxid }: Survivor): Parameters<typeof outranks>[0] {
-  return { leader: toServerId(0), zxid, peerEpoch: int64FromNumber(epoch) };
+/** Orders survivors, the newest first. Of equal ones, those come first whose data is here. */
+function byAge(a: Survivor, b: Survivor): number {
+  return comparePositions(b, a) || Number(a.source === null) - Number(b.source === null);
 }

@@ -48,7 +48,7 @@ export async function writeDataDirectory(
   try {
     // Writes the snapshot last, because servers ignore the directory without it.
     const copied = await copySmallFiles(source, target, ports);
-    const file = await writeSnapshot(database, { ...options, dir }, ports);
+    const file = await writeSnapshotOf(database, { ...options, dir }, ports);
     return { file, copied };
   } catch (error) {
     ports.out.error(`${target} is incomplete; remove it before you try again`);
@@ -56,7 +56,12 @@ export async function writeDataDirectory(
   }
 }
 
-async function writeSnapshot(
+/**
+ * Writes a snapshot file, and reads it again as a server would.
+ *
+ * @throws ToolError if it cannot be read again; the disk's errors
+ */
+export async function writeSnapshotOf(
   database: Database,
   options: { readonly dir: string; readonly compression: SnapshotCompression },
   ports: ToolPorts,

@@ -1,5 +1,7 @@
+import type { Network } from '../../election/ports.ts';
 import type { DecodedText } from '../../lib/decode-text.ts';
 import type { SrvrAnswer } from '../../server/admin/srvr-answer.ts';
+import type { EnsembleConfig } from '../../server/config/config-type.ts';
 import type { StartMachine } from '../../server/startup/start-machine.ts';
 import type { CheckpointsUnavailableError } from '../../storage/checkpoints-unavailable-error.ts';
 import type { CheckpointStore, Disk, Log, LogClock, Progress } from '../../storage/ports.ts';
@@ -79,6 +81,12 @@ export interface ToolMachine extends StartMachine {
   readonly memoryBytes: number;
   /** Sends `srvr` to a server; never rejects. */
   askServer(place: ClientPlace): Promise<SrvrAnswer>;
+  /**
+   * Returns the networks with which a member of this ensemble dials election ports.
+   *
+   * @throws ToolError if the files of TLS cannot be used
+   */
+  electionNetworks(ensemble: EnsembleConfig, log: Log): Promise<ElectionNetworks>;
   /** Returns a path that does not depend on the current directory. */
   absolutePath(path: string): string;
   /** Sends a four-letter word to a server. Resolves with null if there is no reply. */
@@ -90,6 +98,15 @@ export interface ToolMachine extends StartMachine {
    */
   checkpointRefusal(dir: string): Promise<CheckpointsUnavailableError | null>;
 }
+
+/** Connections to election ports. */
+export type ElectionNetworks = {
+  /** With TLS and SASL, as configured. */
+  readonly secured: Network;
+  readonly plain: Network;
+  /** Returns a random integer below 2^32. */
+  readonly newNonce: () => number;
+};
 
 /** Wall clock and calendar. */
 export interface ToolTime {

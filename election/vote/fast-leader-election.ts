@@ -25,11 +25,13 @@ import type {
   ElectionOutput,
   LookInput,
 } from './election-events.ts';
+import { FIRST_PROBE_ID } from './election-probe.ts';
 import type { ElectionState, Settled } from './election-state.ts';
 import { NewerConfigs } from './newer-configs.ts';
 import { OtherHistories } from './other-histories.ts';
 import { OtherLists } from './other-lists.ts';
 import { type Outcome, Poll } from './poll.ts';
+import { RecoveryFence } from './recovery-fence.ts';
 import { RunningElection } from './running-election.ts';
 import { type Candidate, type CastVote, compareHistories, type Vote } from './vote.ts';
 import { notificationFacts, voteFacts } from './vote-facts.ts';
@@ -77,6 +79,7 @@ export class FastLeaderElection {
   readonly #settledVoters = new Set<ServerId>();
   #lists: OtherLists;
   readonly #configs: NewerConfigs;
+  readonly #fence: RecoveryFence;
   /** Leaders that this witness has reported because it cannot follow them. */
   readonly #unsupported = new Set<ServerId>();
   /** Time of the present step. */
@@ -91,6 +94,7 @@ export class FastLeaderElection {
     this.#view = new QuorumView(options.committed, options.lastSeen);
     this.#lists = new OtherLists(options.committed, options.reconfigEnabled);
     this.#configs = new NewerConfigs(options, this.#histories, trace);
+    this.#fence = new RecoveryFence(trace);
   }
 
   /** Time at which the driver must step `timeout` next; undefined if nothing is pending. */
@@ -223,6 +227,11 @@ export class FastLeaderElection {
   // -- notifications ------------------------------------------------------------------------------
 
   #onNotification(from: ServerId, body: Notification): void {
+    if (from >= FIRST_PROBE_ID) {
+      this.#onProbe(from);
+      return;
+    }
+    if (this.#fence.blocks(from, body, [this.#own, this.vote])) return;
     if (this.#state.kind === 'idle') {
       this.#onMissed(from, body);
       return;
@@ -258,6 +267,17 @@ export class FastLeaderElection {
     if (this.#configs.mustTell(this.#now, from, body, committed)) this.#answer(from, this.#round);
     else this.#answerVoter(from, state.vote.electionEpoch);
     if (state.role === 'LEADING') this.#out.push({ kind: 'voterLooks', from });
+  }
+
+  /** This server with the history that it had when it last looked for a leader; null before. */
+  get #own(): Candidate | null {
+    const look = this.#look;
+    return look && { leader: this.#options.myId, zxid: look.zxid, peerEpoch: look.currentEpoch };
+  }
+
+  /** Tells `okapi recover` the leader of this server or, during an election, its own history. */
+  #onProbe(to: ServerId): void {
+    this.#send(to, this.#state.kind === 'looking' ? this.#own : this.vote, this.#round);
   }
 
   /** Handles a notification of a voter during the election. */

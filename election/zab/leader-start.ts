@@ -1,5 +1,5 @@
 import { compareInt64 } from '../../protocol/int64.ts';
-import { type EpochIds, withEpochId } from '../history-origin.ts';
+import { type EpochIds, isAcrossRecovery, withEpochId } from '../history-origin.ts';
 import type { QuorumVerifier } from '../quorum-verifier.ts';
 import { type ServerId, toServerId } from '../server-id.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
@@ -113,6 +113,11 @@ export class LeaderStart {
     const { sid, configVersion } = options;
     if (compareInt64(greeting.configVersion, configVersion) > 0) {
       learners.refuse(learner, 'it has seen a later configuration of the ensemble');
+      return;
+    }
+    const epochs = [greeting.acceptedEpoch, options.currentEpoch] as const;
+    if (Math.min(...epochs) > 0 && isAcrossRecovery(...epochs)) {
+      learners.refuse(learner, 'okapi recover has separated its ensemble from this one');
       return;
     }
     if (greeting.sid === sid) {

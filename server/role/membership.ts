@@ -231,7 +231,7 @@ function isLater({ version }: QuorumConfig, zxid: Zxid): boolean {
 /**
  * Returns the configuration in the last transaction that has changed it; null if it is unreadable.
  */
-function configIn(tree: Pick<DataTree, 'find' | 'data'>): QuorumConfig | null {
+export function configIn(tree: Pick<DataTree, 'find' | 'data'>): QuorumConfig | null {
   const node = tree.find(CONFIG_PATH);
   const text = node < 0 ? null : tree.data(node);
   try {

@@ -49,7 +49,7 @@ export function shakeHands(
         seen: zxidToString(request.lastZxidSeen),
         ours: zxidToString(database.lastProcessedZxid),
       },
-      'rejected a client that has seen a later zxid than this server; it must try another server',
+      'rejected a client that has seen a later zxid than this server; it must try another server; if all servers reject it, the ensemble has older data than before, as after a restore, and the client must be restarted',
     );
     connection.closeAfterReplies();
     return null;

@@ -4,6 +4,7 @@ import { checkDataPlace } from './check-data-place.ts';
 import { checkDirectories } from './check-directories.ts';
 import { checkOpenFiles } from './check-open-files.ts';
 import { checkPorts } from './check-ports.ts';
+import { checkRecovery } from './check-recovery.ts';
 import { checkTls } from './check-tls.ts';
 import { checkWitness } from './check-witness.ts';
 import type { Finding } from './finding.ts';
@@ -21,6 +22,7 @@ const START_CHECKS: readonly StartCheck[] = [
   checkTls,
   checkWitness,
   checkConfigFile,
+  checkRecovery,
 ];
 
 /** Runs all checks. Returns the findings in the order of the list. */

@@ -1,13 +1,17 @@
 /** `okapi recover` forms a new ensemble from the survivors of one that has lost its quorum. */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { it } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
+import { CreateMode } from '../../protocol/create-mode.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, type EnsembleMember } from '../support/ensemble.ts';
+import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
+import { Ensemble, type EnsembleMember, epochsOf, until } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
 import { type ProgramResult, runProgram } from './program.ts';
 
 function okapi(...args: readonly string[]): Promise<ProgramResult> {
@@ -98,27 +102,131 @@ it('okapi recover takes the newest data of two of five servers, and others can j
   assert.deepEqual(await children(five.address), ['early', 'late', 'zookeeper']);
 });
 
+const CHANGEABLE = { reconfigEnabled: 'true', skipACL: 'yes' };
+
+/** Writes the zoo.cfg of a member with server lines that have no client addresses. */
+async function writePlainConfig(ensemble: Ensemble, member: EnsembleMember): Promise<string> {
+  const { sid, dataDir, ports } = member;
+  const settings = { dataDir, clientPort: ports.client, ...ensemble.configOf(sid) };
+  const file = path.join(dataDir, 'zoo.cfg');
+  const lines = Object.entries(settings).map(([key, value]) => `${key}=${value}\n`);
+  await writeFile(file, `# kept\n${lines.join('')}`);
+  return file;
+}
+
 for (const kind of ['okapi', 'apache'] as const) {
   const skip = kind === 'okapi' ? false : skipWithoutApache();
-  it(`a server of ${kind} continues alone after okapi recover, and a survivor joins it`, {
+
+  it(`okapi recover refuses beside a quorum of ${kind} with TLS and SASL, and causes no election`, {
+    skip: skip || skipWithoutCertificates(),
+  }, async (t) => {
+    const temp = await makeTempDir('recover');
+    const { server, ca } = await makeCertificates(temp.path, { formats: 'pem' });
+    const jaas = `${temp.path}/jaas.conf`;
+    const module = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
+    const users = (password: string): string =>
+      `QuorumServer { ${module} user_zk="${password}"; };
+       QuorumLearner { ${module} username="zk" password="${password}"; };`;
+    await writeFile(jaas, users('secret'));
+    const config = {
+      sslQuorum: 'true',
+      'fips-mode': 'false',
+      'ssl.quorum.keyStore.location': server.pem,
+      'ssl.quorum.trustStore.location': ca.pem,
+      'quorum.auth.enableSasl': 'true',
+      'quorum.auth.learnerRequireSasl': 'true',
+      'quorum.auth.serverRequireSasl': 'true',
+    };
+    const properties = { 'java.security.auth.login.config': jaas };
+    const plans = { 1: { kind }, 2: { kind }, 3: { kind } };
+    const ensemble = await Ensemble.make(plans, { config, properties });
+    t.after(() => ensemble.remove().then(() => temp.remove()));
+    await ensemble.startAll([2, 3]);
+    const epochs = await epochsOf(ensemble.member(3));
+    const file = await writePlainConfig(ensemble, ensemble.member(1));
+    const recover = async (): Promise<string> =>
+      (await okapi('recover', file, '--yes', `-Djava.security.auth.login.config=${jaas}`)).stderr;
+    assert.match(await recover(), /server 2, .* the ensemble has a quorum/);
+    await writeFile(jaas, users('guess'));
+    assert.match(await recover(), /cannot tell whether server 2 has a leader/);
+    await write(ensemble.member(2).address, '/after');
+    assert.deepEqual(await epochsOf(ensemble.member(3)), epochs);
+  });
+
+  it(`old members of ${kind} with later writes stay apart from a recovered ensemble`, {
     skip,
   }, async (t) => {
-    const plan = { kind };
-    const config = { reconfigEnabled: 'true', skipACL: 'yes' };
-    const plans = { 1: plan, 2: plan, 3: plan, 4: plan, 5: plan };
-    const ensemble = await Ensemble.make(plans, { config });
+    const plans = { 1: { kind }, 2: { kind }, 3: { kind } };
+    const ensemble = await Ensemble.make(plans, { config: CHANGEABLE });
+    t.after(() => ensemble.remove());
+    const [one, two] = [ensemble.member(1), ensemble.member(2)];
+    await ensemble.startAll([2, 3]);
+    await ensemble.start(1);
+    const owner = await connect({ servers: one.address, sessionTimeoutMs: 300_000 });
+    t.after(() => owner.close());
+    await owner.create('/lock', null, { mode: CreateMode.EPHEMERAL });
+    await owner.create('/early');
+    await one.end('SIGTERM');
+    // The others begin an epoch that server 1 does not know.
+    await ensemble.member(3).end('SIGKILL');
+    await ensemble.start(3);
+    await write(two.address, '/later');
+    const other = await connect(two.address);
+    await other.exists('/later');
+    const seen = other.lastZxidSeen;
+    await other.close();
+    await ensemble.endAll('SIGKILL');
+
+    const file = await writePlainConfig(ensemble, one);
+    const done = await okapi('recover', file, '--yes');
+    assert.equal(done.exitCode, 0, done.stderr);
+    assert.match(done.stdout, /^All writes after .* are lost.*sessions have expired/ms);
+    one.kind = 'okapi';
+    await startWith(one, file);
+    await until(
+      () => owner.state === 'expired',
+      () => `the session is ${owner.state}`,
+    );
+    const client = await connect(one.address);
+    await client.sync('/');
+    assert.equal(await client.exists('/lock'), null);
+    assert(compareInt64(client.lastZxidSeen, seen) > 0, 'no client has seen a later zxid');
+    await client.close();
+
+    await ensemble.start(2, { ready: 'answering' });
+    await one.untilLogged(/ignoring a server: okapi recover has formed a new ensemble/);
+    await ensemble.start(3);
+    assert.deepEqual(await children(ensemble.member(3).address), [
+      'early',
+      'later',
+      'lock',
+      'zookeeper',
+    ]);
+    assert.deepEqual(await children(one.address), ['early', 'zookeeper']);
+  });
+
+  it(`a server of ${kind} continues alone after okapi recover, and an emptied one joins it`, {
+    skip,
+  }, async (t) => {
+    const plans = { 1: { kind }, 2: { kind }, 3: { kind } };
+    const ensemble = await Ensemble.make(plans, { config: CHANGEABLE });
     t.after(() => ensemble.remove());
     const [one, two] = [ensemble.member(1), ensemble.member(2)];
     const configOfAll = { ...ensemble.configOf(1), ...linesOf(ensemble) };
-    await Promise.all([1, 2, 3].map((sid) => ensemble.member(sid).start(configOfAll)));
+    await Promise.all([1, 2].map((sid) => ensemble.member(sid).start(configOfAll)));
     await write(one.address, '/kept');
-    await ensemble.member(3).end('SIGKILL');
-    await one.end('SIGTERM');
+    await ensemble.endAll('SIGKILL');
+    await rm(path.join(two.dataDir, 'version-2'), { recursive: true });
+    await two.start(configOfAll, 'answering');
+    await two.untilLogged(/new election/i);
     const file = await writeConfig(ensemble, one);
     const done = await okapi('recover', file, '--yes');
     assert.equal(done.exitCode, 0, done.stderr);
+    assert.match(done.stdout, /^server 2, .*: has no data$.*servers 2, 3 could acknowledge/ms);
+    await two.end('SIGKILL');
     await startWith(one, file);
     assert.deepEqual(await children(one.address), ['kept', 'zookeeper']);
+    await two.start(configOfAll);
     const line = linesOf(ensemble)['server.2'];
     const added = await okapi('member', 'add', `server.2=${line}`, '--server', one.address);
     assert.equal(added.exitCode, 0, added.stdout + added.stderr);

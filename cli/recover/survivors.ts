@@ -72,7 +72,7 @@ type Local = Survivor & {
  *
  * @param first the server that will begin the new ensemble
  * @param others further data directories, or client addresses of running servers
- * @throws ToolError if the ensemble may have a leader; RecoveryError, ConfigError, the disk's errors
+ * @throws ToolError if there may be a leader; RecoveryError, ConfigError, the disk's errors
  */
 export async function survey(
   first: Omit<Question, 'configs'> & { readonly place: string; readonly source: DataSource },

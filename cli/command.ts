@@ -44,8 +44,10 @@ export type Command =
 /** `okapi status` for several servers, or with options. */
 export type MembersCommand = {
   readonly kind: 'members';
-  /** Addresses, or the path of a configuration file. */
-  readonly servers: readonly Address[] | string;
+  /** Addresses, or the path of a configuration file; null for the server of this machine. */
+  readonly servers: readonly Address[] | string | null;
+  /** Whether a single server stands for its ensemble. */
+  readonly showsAll: boolean;
   readonly systemProperties: SystemProperties;
   /** File that says how to connect; absent if the option is not given. */
   readonly clientConfiguration?: string;

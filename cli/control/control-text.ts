@@ -46,10 +46,10 @@ export const restart: CommandText = {
   name: 'restart',
   description:
     'Stops the server, if it runs, and starts it again. See okapi start.\n\n' +
-    'With --rolling, it restarts the members of an ensemble one at a time, the leader last. The ' +
-    'operand is then a list of servers, as in zk1,zk2:2182, or a zoo.cfg with all members. Each ' +
-    'must serve again before the next one is restarted. If one does not, the others are left as ' +
-    'they are.\n\n' +
+    'With --rolling, it restarts members of an ensemble one at a time, the leader last. The ' +
+    'operand names them: a list of servers, as in zk1,zk2:2182, or a zoo.cfg. Each must prove its ' +
+    'id, and is restarted only if the others remain a quorum. It must follow the leader again ' +
+    'before the next one is restarted. If it does not, the others are left as they are.\n\n' +
     'The command of --with restarts one member. It runs in a shell on this machine, with the ' +
     'member’s values in the place of {host}, {port} and {id}.',
   usage: [
@@ -59,7 +59,8 @@ export const restart: CommandText = {
   words: [CONFIG_WORD],
   options: [
     KEY_OPTION,
-    { name: 'rolling', value: null, describe: 'restart all members of an ensemble' },
+    { name: 'rolling', value: null, describe: 'restart members of an ensemble' },
+    { name: 'all', value: null, describe: 'with --rolling: also the members that are not named' },
     { name: 'with', value: 'command', describe: 'command that restarts one member' },
     {
       name: 'timeout',

@@ -11,6 +11,7 @@ import { Diagnosis } from './diagnosis.ts';
 import { examineCheckpoints } from './doctor-checkpoints.ts';
 import { type ExaminedConfig, examineConfig } from './doctor-config.ts';
 import { examineFiles, examineRunning } from './doctor-directories.ts';
+import { examineMembers } from './doctor-members.ts';
 import { spaceAt } from './doctor-needs.ts';
 import { examineReplaced } from './doctor-replaced.ts';
 import { type ExaminedState, examineState } from './doctor-state.ts';
@@ -21,7 +22,8 @@ export const doctor: Tool = {
     'Checks whether a server can start with a configuration and its data. Prints what the server ' +
     'would load, skip, truncate or delete, and how much memory and disk space it needs. The data ' +
     'can be that of Okapi or of Apache ZooKeeper 3.4 to 3.9, and its server can be running. The ' +
-    'command does not change the data.\n\n' +
+    'command does not change the data. For a member of an ensemble, it also compares the settings ' +
+    'that must be equal with those of the members that run.\n\n' +
     'Run it as the user of the server. The exit code is 1 if the start would fail, or if there is ' +
     'an error to fix first.',
   words: [{ name: 'data', describe: DATA_SOURCE_WORD }],
@@ -43,6 +45,7 @@ async function run(args: ToolArguments, ports: ToolPorts): Promise<ToolExit> {
     await examineFiles(config.source, ports, diagnosis);
     await examineReplaced(config.source, ports, diagnosis);
     await examineCheckpoints(config.source, ports, diagnosis);
+    await examineMembers(config.source.config, ports.machine, diagnosis);
     state = await examineState(config.source, ports, diagnosis);
   }
   const { out } = ports;

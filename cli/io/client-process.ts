@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -8,6 +9,8 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import type { SaslUser } from '../../client/sasl-dialer.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { readTextFile } from '../../server/io/text-file.ts';
+import { systemEnsemblePorts } from '../ensemble/io/system-ensemble-ports.ts';
 import type { ClientTool, ClientToolPorts } from '../node/client-tool.ts';
 import { explainSystemError } from '../system-error.ts';
 import type { ToolArguments } from '../tool/tool.ts';
@@ -18,19 +21,16 @@ import {
   ToolExit,
   type ToolOutput,
 } from '../tool/tool-ports.ts';
-import { askMember } from './ask-member.ts';
 import { authOf } from './auth-option.ts';
 import { findServerAccess } from './find-server-access.ts';
 import { printing } from './printing.ts';
 import type { ServerAccess } from './server-access.ts';
-import { ask } from './status-client.ts';
 import { SYSTEM_TIME } from './system-time.ts';
 
 const DEFAULT_SERVER = 'localhost:2181';
 /** Limit for opening a session, after which the command fails. */
 const CONNECT_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
-const WORD_TIMEOUT_MS = 3000;
 const INVALID_INVOCATION = 2;
 
 /** Runs a command that is a client of a server. Resolves with the exit code; errors are printed. */
@@ -113,15 +113,9 @@ function portsOf(
       const { askOverHttp } = await import('./http-client.ts');
       return askOverHttp(server, { method, path, args, access });
     },
-    usesTls: access.tls !== false,
-    askMember: (member) => askMember(member, { access }),
-    askWord: async (address, word) => {
-      const reply = await ask(address, word, {
-        timeoutMs: WORD_TIMEOUT_MS,
-        sockets: access.sockets,
-      });
-      return typeof reply === 'string' ? reply : null;
-    },
+    servers: systemEnsemblePorts(access),
+    readText: async (file) => (await readTextFile(file))?.text ?? null,
+    exists: existsSync,
     pause: (ms) => pause(ms),
     writeNewFile: async (file, text) => {
       await mkdir(path.dirname(file), { recursive: true });

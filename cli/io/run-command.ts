@@ -6,8 +6,6 @@ import { printError } from './print-error.ts';
 
 /** Exit code of a command line that cannot be executed. */
 const INVALID_INVOCATION = 2;
-/** Time that `okapi status` waits for a server. */
-const STATUS_TIMEOUT_MS = 5000;
 
 /** Runs the command of these arguments. Each command loads only the modules that it needs. */
 export async function runCommand(args: readonly string[]): Promise<void> {
@@ -111,15 +109,12 @@ async function printStatus({
   port,
   clientConfiguration,
 }: Extract<Command, { readonly kind: 'status' }>): Promise<number> {
-  const { askServer, reportOn } = await import('./status-client.ts');
+  const { printMode } = await import('./status-client.ts');
   const { printing } = await import('./printing.ts');
   return printing('status', async (out) => {
     try {
       const { sockets } = await findServerAccess(clientConfiguration);
-      const answer = await askServer({ host, port }, { timeoutMs: STATUS_TIMEOUT_MS, sockets });
-      const { text, exitCode } = reportOn(answer, `${host}:${port}`, sockets);
-      out.line(text);
-      return exitCode;
+      return await printMode({ host, port }, sockets, out);
     } catch (error) {
       const { reportFailure } = await import('../tool/run-tool.ts');
       return reportFailure('status', error, out);

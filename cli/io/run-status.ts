@@ -1,24 +1,21 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
-import { readTextFile } from '../../server/io/text-file.ts';
-import { FileDisk } from '../../storage/io/file-disk.ts';
 import type { MembersCommand } from '../command.ts';
-import { findConfigFile } from '../control/io/config-file.ts';
-import { findMembers, membersOfAddresses } from '../status/find-members.ts';
-import type { AskedMember, MemberList } from '../status/member.ts';
+import { findHints, findOwnAddress } from '../ensemble/io/find-hints.ts';
+import { systemEnsemblePorts } from '../ensemble/io/system-ensemble-ports.ts';
+import type { EnsembleHints } from '../ensemble/learned-ensemble.ts';
 import {
+  askStatus,
   reportJson,
   reportLines,
-  reportOf,
   reportText,
   type StatusReport,
 } from '../status/status-report.ts';
 import { reportFailure } from '../tool/run-tool.ts';
-import { askMember } from './ask-member.ts';
 import type { ConsoleOutput } from './console-output.ts';
 import { findServerAccess } from './find-server-access.ts';
 import { printing } from './printing.ts';
-import type { ServerAccess } from './server-access.ts';
+import { printMode } from './status-client.ts';
 
 const CURSOR_HOME = '\u001b[H';
 const CLEAR_SCREEN = '\u001b[2J';
@@ -30,47 +27,33 @@ export function runStatus(command: MembersCommand): Promise<number> {
   return printing('status', async (out) => {
     try {
       const access = await findServerAccess(command.clientConfiguration);
-      const list = await listOf(command, access);
-      const ask = (): Promise<StatusReport> => askAll(list, access);
-      return command.watchMs === null
-        ? await printOnce(list, { ...command, ask }, out)
-        : await printRepeatedly(list, { ...command, ask, watchMs: command.watchMs }, out);
+      const { servers, showsAll, isJson, watchMs } = command;
+      let hints: EnsembleHints;
+      if (servers === null) {
+        const own = await findOwnAddress(command, access, out);
+        if (!showsAll && !isJson && watchMs === null)
+          return await printMode(own, access.sockets, out);
+        hints = { named: [own] };
+      } else {
+        hints = await findHints({ ...command, servers }, access);
+      }
+      const ports = systemEnsemblePorts(access);
+      const ask = (): Promise<StatusReport> => askStatus(hints, { showsAll }, ports);
+      return watchMs === null
+        ? await printOnce({ ...command, ask }, out)
+        : await printRepeatedly({ ...command, ask, watchMs }, out);
     } catch (error) {
       return reportFailure('status', error, out);
     }
   });
 }
 
-/**
- * Returns the servers that a command line names. @throws ToolError, InvocationError, ConfigError
- */
-export async function listOf(
-  { servers, systemProperties }: Pick<MembersCommand, 'servers' | 'systemProperties'>,
-  { tls }: ServerAccess,
-): Promise<MemberList> {
-  if (typeof servers !== 'string') return membersOfAddresses(servers);
-  const file = await findConfigFile(servers);
-  return findMembers(
-    file,
-    { systemProperties, usesTls: tls !== false },
-    {
-      disk: new FileDisk(),
-      readText: readTextFile,
-      environmentVariable: (name) => process.env[name],
-    },
-  );
-}
-
 type Asking = MembersCommand & { readonly ask: () => Promise<StatusReport> };
 
-async function printOnce(
-  list: MemberList,
-  { isJson, ask }: Asking,
-  out: ConsoleOutput,
-): Promise<number> {
+async function printOnce({ isJson, ask }: Asking, out: ConsoleOutput): Promise<number> {
   const report = await ask();
   if (isJson) for (const object of reportJson(report)) out.json(object);
-  else for (const line of reportText(report, list)) out.line(line);
+  else for (const line of reportText(report)) out.line(line);
   return report.verdict.exitCode;
 }
 
@@ -78,7 +61,6 @@ async function printOnce(
  * Redraws the screen of a terminal, and appends lines elsewhere, until a signal or a closed pipe.
  */
 async function printRepeatedly(
-  list: MemberList,
   { isJson, ask, watchMs }: Asking & { readonly watchMs: number },
   out: ConsoleOutput,
 ): Promise<never> {
@@ -88,7 +70,7 @@ async function printRepeatedly(
     const startMs = performance.now();
     const report = await ask();
     const time = new Date().toISOString();
-    if (isScreen) drawScreen([time, '', ...reportText(report, list)]);
+    if (isScreen) drawScreen([time, '', ...reportText(report)]);
     else if (isJson) for (const object of reportJson(report)) out.json({ time, ...object });
     else for (const line of reportLines(report, time)) out.line(line);
     out.flush();
@@ -101,15 +83,4 @@ async function printRepeatedly(
 function drawScreen(lines: readonly string[]): void {
   const text = lines.map((line) => `${line}${CLEAR_LINE_END}\n`).join('');
   process.stdout.write(CURSOR_HOME + text + CLEAR_BELOW);
-}
-
-async function askAll(list: MemberList, access: ServerAccess): Promise<StatusReport> {
-  const needsQuorumSize = list.verifier === null && list.members.length > 1;
-  const asked = list.members.map(
-    async (member): Promise<AskedMember> => ({
-      ...member,
-      answer: await askMember(member, { access, needsQuorumSize }),
-    }),
-  );
-  return reportOf(await Promise.all(asked), list);
 }

@@ -15,8 +15,10 @@ export type AskOptions = {
   readonly sockets?: Sockets;
 };
 
-/** Limit of a reply to `srvr`; only another kind of server sends more. */
-const MAX_ANSWER_BYTES = 64 * 1024;
+/** Time that `okapi status` waits for a single server. */
+const STATUS_TIMEOUT_MS = 5000;
+/** Limit of a reply; the report of a leader with 1,000 learners is below it. */
+const MAX_ANSWER_BYTES = 1024 * 1024;
 
 /** Sends `srvr` to a server. Never rejects: errors are part of the result. */
 export async function askServer(address: Address, options: AskOptions): Promise<SrvrAnswer> {
@@ -28,6 +30,18 @@ export async function askServer(address: Address, options: AskOptions): Promise<
     if (typeof loading === 'string' && loading !== '') return { kind: 'loading', what: loading };
   }
   return parseSrvrAnswer(answer);
+}
+
+/** Prints the mode of one server, like `zkServer.sh status`. Resolves with the exit code. */
+export async function printMode(
+  { host, port }: Address,
+  sockets: Sockets,
+  out: { line(text: string): void },
+): Promise<number> {
+  const answer = await askServer({ host, port }, { timeoutMs: STATUS_TIMEOUT_MS, sockets });
+  const { text, exitCode } = reportOn(answer, `${host}:${port}`, sockets);
+  out.line(text);
+  return exitCode;
 }
 
 /** Returns the output of `okapi status` for an answer through these sockets, and its exit code. */

@@ -1,16 +1,22 @@
-import { parseConnectString } from '../../client/connect-string.ts';
-import { toServerId } from '../../election/server-id.ts';
+import { learnEnsemble } from '../ensemble/learn-ensemble.ts';
+import type { KnownServer } from '../ensemble/learned-ensemble.ts';
 import type { ClientTool, ClientToolPorts } from '../node/client-tool.ts';
-import type { MemberFacts } from '../status/member-answer.ts';
+import { type Address, addressText } from '../status/member.ts';
+import { examineMember, type MemberFacts } from '../status/member-answer.ts';
+import { factsOf } from '../status/members-text.ts';
 import { toCountText } from '../tool/text-table.ts';
 import type { ToolArguments } from '../tool/tool.ts';
 import { ToolError, ToolExit } from '../tool/tool-ports.ts';
-import { NEEDS_AUTHORIZATION, runOnServer, SERVER_OPTIONS } from './server-command.ts';
+import {
+  addressedServer,
+  NEEDS_AUTHORIZATION,
+  runOnServer,
+  SERVER_OPTIONS,
+} from './server-command.ts';
 
 const LOOK_INTERVAL_MS = 500;
 /** Time after the last slice in which the last requests get their replies. */
 const PATIENCE_MS = 10_000;
-const DEFAULT_SERVER = 'localhost:2181';
 
 export const drain: ClientTool = {
   name: 'drain',
@@ -42,13 +48,17 @@ async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExi
     return ToolExit.FINE;
   }
   const seconds = args.count('seconds');
+  const address = addressedServer(args);
+  await warnIfLast(address, ports);
   const reply = await runOnServer(ports, seconds === null ? 'drain' : `drain?seconds=${seconds}`);
   const count = Number(reply['clients']);
   if (!isJson) ports.out.line(`${toCountText(count)} clients move to other servers.`);
   ports.out.flush();
-  const left = await waitUntilEmpty(args, ports, 1000 * Number(reply['seconds']) + PATIENCE_MS);
+  const left = await waitUntilEmpty(address, ports, 1000 * Number(reply['seconds']) + PATIENCE_MS);
   if (left.clientCount !== 0) {
-    throw new ToolError(`${left.clientCount} clients are still connected; okapi status shows them`);
+    throw new ToolError(
+      `${left.clientCount ?? 'some'} clients are still connected; okapi status shows them`,
+    );
   }
   const isLeader = left.role === 'leader';
   if (isJson) {
@@ -60,20 +70,26 @@ async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExi
   return ToolExit.FINE;
 }
 
+/** Warns if the clients of a member may find no other one. */
+async function warnIfLast(address: Address, { servers, out }: ClientToolPorts): Promise<void> {
+  const { members } = await learnEnsemble({ named: [address] }, servers);
+  const accepts = (it: KnownServer): boolean =>
+    it.state === 'serves' && it.role !== 'witness' && factsOf(it.sighting)?.isDraining !== true;
+  const others = members.filter((it) => it.sighting?.address !== address);
+  if (members.length === 0 || others.some(accepts)) return;
+  out.error(`warning: no member besides ${addressText(address)} is known to accept clients`);
+}
+
 /** Resolves when the server has no clients, or after `limitMs`. */
 async function waitUntilEmpty(
-  args: ToolArguments,
-  { askMember, pause }: ClientToolPorts,
+  address: Address,
+  { servers, pause }: ClientToolPorts,
   limitMs: number,
 ): Promise<Pick<MemberFacts, 'clientCount' | 'role'>> {
-  const [endpoint] = parseConnectString(args.text('server') ?? DEFAULT_SERVER).endpoints;
-  const member = { id: toServerId(1), addresses: [endpoint!] as const };
   for (let waitedMs = 0; ; waitedMs += LOOK_INTERVAL_MS) {
-    const answer = await askMember(member);
+    const answer = await examineMember((word) => servers.askWord(address, word));
     if (answer.kind !== 'serves') throw new ToolError(`the server ${answer.why}`);
-    const { facts } = answer;
-    if (facts.clientCount === null || facts.clientCount === 0) return { ...facts, clientCount: 0 };
-    if (waitedMs >= limitMs) return facts;
+    if (answer.facts.clientCount === 0 || waitedMs >= limitMs) return answer.facts;
     await pause(LOOK_INTERVAL_MS);
   }
 }

@@ -24,7 +24,7 @@ export const handover: ClientTool = {
 async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExit> {
   const to = args.count('to');
   const command = to === null ? 'handover' : `handover?to=${to}`;
-  const { leader_id: leader, ms } = await runOnLeader(ports, command);
+  const { leader_id: leader, ms } = await runOnLeader(args, ports, command);
   if (args.flag('json')) ports.out.json({ leader, ms });
   else ports.out.line(`Server ${leader} leads after ${ms} ms.`);
   return ToolExit.FINE;

@@ -20,7 +20,7 @@ export const rebalance: ClientTool = {
 type Place = { readonly id: number; readonly clients: number };
 
 async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExit> {
-  const { servers, target, moving } = await runOnLeader(ports, 'rebalance');
+  const { servers, target, moving } = await runOnLeader(args, ports, 'rebalance');
   if (args.flag('json')) {
     ports.out.json({ servers, target, moving });
     return ToolExit.FINE;

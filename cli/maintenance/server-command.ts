@@ -1,6 +1,11 @@
+import { parseConnectString } from '../../client/connect-string.ts';
+import { learnEnsemble } from '../ensemble/learn-ensemble.ts';
 import { CLIENT_OPTIONS, type ClientToolPorts } from '../node/client-tool.ts';
-import type { ToolOption } from '../tool/tool.ts';
+import { type Address, addressText } from '../status/member.ts';
+import type { ToolArguments, ToolOption } from '../tool/tool.ts';
 import { ToolError } from '../tool/tool-ports.ts';
+
+const DEFAULT_SERVER = 'localhost:2181';
 
 /** Options of commands that change what a server does. */
 export const SERVER_OPTIONS: readonly ToolOption[] = [
@@ -42,20 +47,34 @@ export async function runOnServer(
   throw new CommandRefusedError(String(error ?? (text.trim() || `HTTP status ${status}`)), fields);
 }
 
-/** As `runOnServer`, but asks the leader if the server names it. */
+/** Returns the server that receives a command: the first of `--server`. */
+export function addressedServer(args: ToolArguments): Address {
+  const [endpoint] = parseConnectString(args.text('server') ?? DEFAULT_SERVER).endpoints;
+  return { host: endpoint!.host, port: endpoint!.port };
+}
+
+/**
+ * Makes the leader of the addressed server execute a command. The credentials are sent only to an
+ * address at which the leader has proven its id and its ensemble.
+ *
+ * @throws CommandRefusedError, ToolError
+ */
 export async function runOnLeader(
-  ports: Pick<ClientToolPorts, 'http'>,
+  args: ToolArguments,
+  ports: Pick<ClientToolPorts, 'http' | 'servers'>,
   command: string,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const refusal = await runOnServer(ports, command).catch((error: unknown) => error);
-  if (!(refusal instanceof Error)) return refusal as Readonly<Record<string, unknown>>;
-  const { leader_address: address, leader_id: id } =
-    refusal instanceof CommandRefusedError ? refusal.fields : {};
-  if (typeof address !== 'string') throw refusal;
-  return runOnServer(ports, command, address).catch(() => {
-    // Without an address in its server line, it is only guessed.
-    throw new ToolError(`${refusal.message}; name server ${id}, which does, with --server`);
-  });
+  try {
+    return await runOnServer(ports, command);
+  } catch (error) {
+    if (!(error instanceof CommandRefusedError) || error.fields['leader_id'] === undefined)
+      throw error;
+    const { leader } = await learnEnsemble({ named: [addressedServer(args)] }, ports.servers);
+    if (leader !== null) return await runOnServer(ports, command, addressText(leader.address));
+    throw new ToolError(
+      `${error.message}; name server ${error.fields['leader_id']}, which does, with --server`,
+    );
+  }
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {

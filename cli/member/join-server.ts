@@ -3,16 +3,25 @@ import type { QuorumConfig } from '../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../election/server-id.ts';
 import type { ServerLine } from '../../election/server-line.ts';
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { isCriticalSetting } from '../../server/config/shared-settings.ts';
+import { differenceText } from '../ensemble/difference-text.ts';
+import {
+  type KnownServer,
+  type LearnedEnsemble,
+  nameOf,
+  serverOf,
+} from '../ensemble/learned-ensemble.ts';
+import { roleOf } from '../ensemble/sighting.ts';
 import type { ClientToolPorts } from '../node/client-tool.ts';
-import { addressText, type Member } from '../status/member.ts';
-import { lagOf, leaderZxidOf } from '../status/members-text.ts';
+import { factsOf, lagOf } from '../status/members-text.ts';
 import { toPlural } from '../tool/text-table.ts';
 import type { ToolArguments, ToolOption } from '../tool/tool.ts';
 import { InvocationError, ToolError, ToolExit } from '../tool/tool-ports.ts';
 import { hexText } from '../tool/value-text.ts';
-import { failures, judgeChange } from './judge-change.ts';
-import { isWitness, serverIdIn, servingVotersOf } from './member-addresses.ts';
-import { type NewServerFiles, newServerFiles, scriptOf } from './new-server-files.ts';
+import { judgeChange, statesOf, summaryOf } from './judge-change.ts';
+import { checkPortsAreFree } from './new-member.ts';
+import { scriptOf } from './new-server-files.ts';
+import { prepareFiles, writeFiles } from './prepare-server.ts';
 import { changed, type RunningEnsemble } from './running-ensemble.ts';
 import type { Steps } from './steps.ts';
 
@@ -27,9 +36,18 @@ export const WAIT_OPTION: ToolOption = {
   describe: `how long to wait for the server; default ${DEFAULT_WAIT_SECONDS}`,
 };
 
+export const FORCE_OPTION: ToolOption = {
+  name: 'force',
+  value: null,
+  describe: 'also if the server differs from the leader in a setting that must be equal',
+};
+
 /** Printed before the wait, because the error would follow only after it. */
 const NO_AUTH =
   'unless the ensemble has skipACL=yes, the last step needs --auth digest:super:<password>';
+
+const NOT_COMPARED =
+  'the new server or the leader does not tell all its settings; compare their zoo.cfg by hand';
 
 /** Options of commands that add a server. */
 export const JOIN_OPTIONS: readonly ToolOption[] = [
@@ -43,9 +61,11 @@ export const JOIN_OPTIONS: readonly ToolOption[] = [
   {
     name: 'data-dir',
     value: 'directory',
-    describe: 'dataDir of the new server; default: that of the other members, if they tell it',
+    describe:
+      'dataDir of the new server; default: that of the other members, or one beside it on the host of a member',
   },
   WAIT_OPTION,
+  FORCE_OPTION,
 ];
 
 export type Joining = {
@@ -75,135 +95,180 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
   const change = { joining: [own], leaving };
   const after = changed(config, change);
   const id = toServerId(own.id);
-  const asked = await ensemble.askWhenSettled(config);
-  const serving = servingVotersOf(config, asked);
-  const { refusal, remarks } = judgeChange(config, after, new Set([...serving, id]));
-  if (refusal !== null) throw new ToolError(refusal);
+  checkPortsAreFree(own, config);
+  const learned = await ensemble.learnSettled(config, own);
+  const server = serverOf(learned, id)!;
+  checkIdentity(server, learned);
+  judge(joining, learned);
   // A leader counts no observer when it looks for a quorum of the new members.
-  const role = after.verifier.containsQuorum(serving) ? 'observer' : own.role;
-  const witnesses = asked.filter(({ answer }) => isWitness(answer)).map((it) => it.id);
-  const files = await filesOf(joining, { own: { ...own, role }, witnesses }, context);
+  const role = after.verifier.containsQuorum(statesOf(learned).serving) ? 'observer' : own.role;
   const target = args.text('write');
-  if (target !== null) {
-    await ports.writeNewFile(`${files.dataDir}/myid`, files.myid);
-    await ports.writeNewFile(target, files.zooCfg);
-    const text = `wrote ${target} and ${files.dataDir}/myid. Start the server (okapi start ${target}), and run this command again without --write`;
-    steps.show('written', { zooCfg: target, myid: `${files.dataDir}/myid` }, text);
-    return ToolExit.FINE;
-  }
-  const server = ensemble.memberOf(own);
-  const isNew = !config.servers.has(id);
-  if (isNew && (await ports.askMember(server)).kind !== 'serves') {
-    showFiles(own, files, steps);
+  if (target !== null || (server.sighting === null && !runsAt(server))) {
+    const files = await prepareFiles(
+      { ensemble, learned, config, own: { ...own, role } },
+      { args, ports },
+    );
+    if (target !== null) {
+      await writeFiles(files, target, { ports, steps });
+      return ToolExit.FINE;
+    }
+    const intro = `Server ${id} does not run yet. Run this on ${own.addresses[0]?.host}:`;
+    steps.show('files', { id, ...files }, intro, '', ...scriptOf(files), '');
+    steps.remarks(files.remarks);
     if (args.text('auth') === null && !(await ensemble.permitsAll())) steps.remarks([NO_AUTH]);
   }
-  const zxid = await untilUpToDate({ ensemble, config, server }, context);
-  await checkId(own, server, ports);
+  const { zxid, current } = await untilUpToDate(joining, context);
+  checkSettings(id, current, context);
+  // The wait can have been long, and the server may have turned out to be a witness.
+  const remarks = judge(joining, current);
   steps.show('upToDate', { id, zxid: hexText(zxid) }, `server ${id} is up to date`);
-  await ensemble.change(config, change);
-  await untilItHasItsRole(own, server, context);
+  if (after.text !== config.text) await ensemble.change(config, change);
+  await untilItHasItsRole({ ...joining, config: after }, context);
   const gone = leaving.length === 0 ? '' : `, and server ${leaving.join()} is none any more`;
   const what = own.role === 'participant' ? 'a voter' : 'an observer';
-  steps.show('added', { id, ...summaryOf(after) }, `server ${id} is ${what}${gone}`);
+  steps.show(
+    'added',
+    { id, ...summaryOf(after, statesOf(current)) },
+    `server ${id} is ${what}${gone}`,
+  );
   steps.remarks(remarks);
   return ToolExit.FINE;
 }
 
-/** Returns the size of an ensemble, for programs. */
-export function summaryOf({ verifier, voters }: QuorumConfig): object {
-  return { voters: [...voters], toleratedFailures: verifier.toleratedFailureCount(voters) };
+/** Returns the remarks about a change. @throws ToolError if it must not be made */
+function judge({ config, own, leaving }: Joining, learned: LearnedEnsemble): readonly string[] {
+  const after = changed(config, { joining: [own], leaving });
+  const { refusal, remarks } = judgeChange(config, after, statesOf(learned, toServerId(own.id)));
+  if (refusal !== null) throw new ToolError(refusal);
+  return remarks;
 }
 
-/** Returns the size of an ensemble as a sentence. */
-export function summaryText({ verifier, voters }: QuorumConfig): string {
-  const tolerated = failures(verifier.toleratedFailureCount(voters));
-  return `The ensemble has ${toPlural(voters.size, 'voter')}, and tolerates ${tolerated}.`;
+/** Returns whether a server that has proven nothing runs at the address of this one. */
+function runsAt({ instead }: KnownServer): boolean {
+  return (
+    instead !== null && (instead.answer.kind === 'serves' || instead.answer.isStarting === true)
+  );
 }
 
-async function filesOf(
-  { ensemble, config }: Joining,
-  facts: { readonly own: ServerLine; readonly witnesses: readonly ServerId[] },
-  { args, ports }: JoiningPorts,
-): Promise<NewServerFiles> {
-  let conf: string | null = null;
-  for (const line of config.servers.values()) {
-    conf = await ports.askWord(ensemble.memberOf(line).addresses[0], 'conf');
-    // Apache's server permits only srvr by default.
-    if (conf?.includes('tickTime=') === true) break;
+/** Returns whether some server follows with this id, while none answers at the new address. */
+function isOtherFollower({ isAttested, sighting }: KnownServer): boolean {
+  return isAttested && sighting === null;
+}
+
+/** @throws ToolError, InvocationError if another server serves at the address of the new one */
+function checkIdentity(server: KnownServer, { members, answers }: LearnedEnsemble): void {
+  const { id, instead, problem } = server;
+  if (instead?.answer.kind !== 'serves') return;
+  const name = nameOf(server);
+  if (roleOf(instead) === 'standalone') {
+    throw new ToolError(
+      `${name} is a standalone server; stop it, and start it with the zoo.cfg that this command writes`,
+    );
   }
-  return newServerFiles(config, { ...facts, conf, dataDir: args.text('data-dir') });
-}
-
-function showFiles(own: ServerLine, files: NewServerFiles, steps: Steps): void {
-  const { id, addresses } = own;
-  const host = addresses[0]?.host;
-  const intro = `Server ${id} does not run yet. Run this on ${host}:`;
-  steps.show('files', { id, ...files }, intro, '', ...scriptOf(files), '');
-}
-
-/** Resolves with the zxid of the server when it has what the leader had a moment before. */
-export async function untilUpToDate(
-  { ensemble, config, server }: Pick<Joining, 'ensemble' | 'config'> & { readonly server: Member },
-  { args, ports, steps }: JoiningPorts,
-): Promise<Int64> {
-  const { time } = ports;
-  const name = addressText(server.addresses[0]);
-  const startMs = time.nowMs();
-  const waitMs = (args.count('wait') ?? DEFAULT_WAIT_SECONDS) * 1000;
-  let problem = '';
-  while (time.nowMs() - startMs <= waitMs) {
-    const wanted = leaderZxidOf(await ensemble.ask(config));
-    const sinceMs = time.nowMs();
-    do {
-      const answer = await ports.askMember(server);
-      if (answer.kind === 'unavailable') {
-        problem = answer.why;
-      } else if (isWitness(answer)) {
-        return answer.facts.zxid ?? INT64_ZERO;
-      } else if (answer.facts.role === 'standalone') {
-        throw new ToolError(
-          `${name} is a standalone server; stop it, and start it with the zoo.cfg that this command writes`,
-        );
-      } else if (wanted === null || answer.facts.zxid === null) {
-        problem = 'no leader tells how far it is';
-      } else if (compareInt64(answer.facts.zxid, wanted) >= 0) {
-        return answer.facts.zxid;
-      } else {
-        problem = `is ${toPlural(lagOf(answer.facts.zxid, wanted), 'transaction')} behind the leader`;
-      }
-      steps.show('waiting', { server: name, problem }, `waiting for ${name}: ${problem}`);
-      await ports.pause(POLL_MS);
-    } while (time.nowMs() - sinceMs < MAX_LAG_MS);
+  if (instead.config === null || instead.id === null) return;
+  const isMember = members.some((it) => it.id === instead.id);
+  if (answers.includes(instead) && !isMember) {
+    throw new InvocationError(
+      `${name} has myid ${instead.id}, not ${id}; add --id ${instead.id}, or correct its myid and restart it`,
+    );
   }
   throw new ToolError(
-    `${name} is not up to date after ${waitMs / 1000} s: ${problem}; nothing was changed. Run the command again when it serves`,
+    `cannot add ${name} as server ${id}: ${problem}; correct the address. Nothing was changed`,
   );
 }
 
-/** @throws ToolError if the server has another id, with which it would never vote */
-async function checkId(own: ServerLine, server: Member, ports: ClientToolPorts): Promise<void> {
-  const id = serverIdIn(await ports.askWord(server.addresses[0], 'conf'));
-  if (id === null || id === own.id) return;
-  throw new InvocationError(
-    `${addressText(server.addresses[0])} has myid ${id}, not ${own.id}; add --id ${id}, or correct its myid and restart it`,
+/** @throws ToolError if the server differs in a critical setting */
+function checkSettings(
+  id: ServerId,
+  learned: LearnedEnsemble,
+  { args, steps }: JoiningPorts,
+): void {
+  const differences = learned.differences.filter((it) => it.id === id);
+  const critical = differences.filter(({ key }) => isCriticalSetting(key));
+  if (critical.length > 0 && !args.flag('force')) {
+    throw new ToolError(
+      `cannot add server ${id}: ${critical.map(differenceText).join('; ')}. Correct its zoo.cfg, restart it, and run the command again; --force adds it nevertheless`,
+    );
+  }
+  steps.remarks(
+    differences.map((it) => `${differenceText(it)}; it should be equal on all members`),
   );
+  const isCompared = learned.leader?.report?.learners.some(
+    (it) => it.id === id && it.instance !== null,
+  );
+  if (isCompared !== true) steps.remarks([NOT_COMPARED]);
+}
+
+/** Resolves when the server follows the leader, and has what the leader had a moment before. */
+async function untilUpToDate(
+  { ensemble, config, own }: Joining,
+  { args, ports, steps }: JoiningPorts,
+): Promise<{ readonly zxid: Int64; readonly current: LearnedEnsemble }> {
+  const { time } = ports;
+  const startMs = time.nowMs();
+  const waitMs = (args.count('wait') ?? DEFAULT_WAIT_SECONDS) * 1000;
+  let wanted: { readonly zxid: Int64 | null; readonly sinceMs: number } | null = null;
+  for (;;) {
+    const current = await ensemble.learn(config, own);
+    const server = serverOf(current, own.id)!;
+    checkIdentity(server, current);
+    const leaderZxid = factsOf(current.leader)?.zxid ?? null;
+    const problem = whyNotUpToDate(server, current, wanted?.zxid ?? leaderZxid);
+    if (problem === null) return { zxid: factsOf(server.sighting)?.zxid ?? INT64_ZERO, current };
+    const name = nameOf(server);
+    if (time.nowMs() - startMs > waitMs) {
+      throw new ToolError(
+        `${name} is not up to date after ${waitMs / 1000} s: ${problem}; nothing was changed. Run the command again when it serves`,
+      );
+    }
+    if (wanted === null || time.nowMs() - wanted.sinceMs >= MAX_LAG_MS - POLL_MS) {
+      wanted = { zxid: leaderZxid, sinceMs: time.nowMs() };
+    }
+    steps.show('waiting', { server: name, problem }, `waiting for ${name}: ${problem}`);
+    await ports.pause(POLL_MS);
+  }
+}
+
+/** Returns what keeps a server from getting its role; null if nothing does. */
+function whyNotUpToDate(
+  server: KnownServer,
+  { leader, config }: LearnedEnsemble,
+  wanted: Int64 | null,
+): string | null {
+  const { id, state, role, sighting, problem } = server;
+  if (isOtherFollower(server) && !runsAt(server)) {
+    return `a server ${id} follows the leader, but does not answer at this address; if it is an old one, stop it`;
+  }
+  if (state !== 'serves' || sighting === null) return problem;
+  if (leader === null) return 'the leader does not answer; name its address in --server';
+  const listed = leader.report?.learners.find((it) => it.id === id);
+  // The leader asks for the settings when the server begins to serve.
+  if (sighting.report !== null && listed?.instance === null) return 'has not told its settings yet';
+  // Without the word of the leader, the server proves that it follows by having the leader's lines.
+  if (listed === undefined && config !== null && sighting.config?.hasSameMembers(config) !== true) {
+    return 'has other members than the leader; check that it has reconfigEnabled=true';
+  }
+  const zxid = factsOf(sighting)?.zxid ?? null;
+  // A leader without clients tells no zxid, but lists only learners that have its history.
+  if (role === 'witness' || (wanted === null && listed !== undefined)) return null;
+  if (wanted === null || zxid === null) return 'no leader tells how far it is';
+  if (compareInt64(zxid, wanted) >= 0) return null;
+  return `is ${toPlural(lagOf(zxid, wanted), 'transaction')} behind the leader`;
 }
 
 /** Waits until the server has begun the role that the ensemble gives it. */
 async function untilItHasItsRole(
-  own: ServerLine,
-  server: Member,
+  { ensemble, config, own }: Joining,
   { args, ports }: JoiningPorts,
 ): Promise<void> {
   const voting = ['follower', 'leader', 'witness'];
   const roles = own.role === 'participant' ? voting : ['observer'];
   const startMs = ports.time.nowMs();
   const waitMs = (args.count('wait') ?? DEFAULT_WAIT_SECONDS) * 1000;
-  while (ports.time.nowMs() - startMs <= waitMs) {
-    const answer = await ports.askMember(server);
-    if (answer.kind === 'serves' && roles.includes(answer.facts.role ?? '')) return;
+  do {
+    if (roles.includes(serverOf(await ensemble.learn(config), own.id)?.role ?? '')) return;
     await ports.pause(POLL_MS);
-  }
+  } while (ports.time.nowMs() - startMs <= waitMs);
   throw new ToolError(
     `server ${own.id} is ${own.role === 'participant' ? 'a voter' : 'an observer'} now, but does not serve as such; check its log, and that its myid is ${own.id} and reconfigEnabled=true`,
   );

@@ -3,7 +3,7 @@ import { CLIENT_OPTIONS, type ClientTool, type ClientToolPorts } from '../node/c
 import type { ToolArguments } from '../tool/tool.ts';
 import { ToolError, ToolExit } from '../tool/tool-ports.ts';
 import { JOIN_OPTIONS, joinServer } from './join-server.ts';
-import { ADDRESS_WORD, isSameServer, newMember } from './new-member.ts';
+import { ADDRESS_WORD, memberAt, newMember } from './new-member.ts';
 import { RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
@@ -12,7 +12,8 @@ export const memberAdd: ClientTool = {
   description:
     'Adds a server to a running ensemble of Okapi or Apache ZooKeeper. If the server does not run ' +
     'yet, the command prints what to run on its machine, and waits. The server joins without a ' +
-    'vote, and gets it when it has all data.\n\n' +
+    'vote, and gets it when the leader confirms that it follows, and it has all data. It is ' +
+    'refused if it differs from the leader in a setting that must be equal.\n\n' +
     'The ensemble needs reconfigEnabled=true. If the command is interrupted, run it again.',
   words: [ADDRESS_WORD],
   options: [
@@ -34,9 +35,7 @@ async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExi
   const named = newMember(args.word(0), { id: args.count('id'), config });
   const own = args.flag('observer') ? { ...named, role: 'observer' as const } : named;
   const steps = new Steps(args, ports.out);
-  const present = [...config.servers.values()].find((line) =>
-    isSameServer({ ...line, id: own.id }, own),
-  );
+  const present = memberAt(own, config);
   if (present !== undefined) {
     const { id, role } = present;
     if (role !== own.role && role === 'observer') {

@@ -1,5 +1,5 @@
 import type { QuorumConfig } from '../../election/quorum-config.ts';
-import { toServerId } from '../../election/server-id.ts';
+import { type ServerId, toServerId } from '../../election/server-id.ts';
 import type { ServerLine } from '../../election/server-line.ts';
 import type { ToolWord } from '../tool/tool.ts';
 import { InvocationError, ToolError } from '../tool/tool-ports.ts';
@@ -9,12 +9,15 @@ export const ID_WORD: ToolWord = {
   describe: 'id of the member, as okapi member list shows it',
 };
 
+/** Returns the id in an operand. @throws InvocationError */
+export function idIn(operand: string): ServerId {
+  if (/^\d{1,15}$/.test(operand)) return toServerId(Number(operand));
+  throw new InvocationError(`${operand} is not the id of a member; okapi member list shows them`);
+}
+
 /** Returns the line of the member that an operand names. @throws InvocationError, ToolError */
 export function memberWithId(operand: string, { servers }: QuorumConfig): ServerLine {
-  if (!/^\d{1,15}$/.test(operand)) {
-    throw new InvocationError(`${operand} is not the id of a member; okapi member list shows them`);
-  }
-  const line = servers.get(toServerId(Number(operand)));
+  const line = servers.get(idIn(operand));
   if (line !== undefined) return line;
   throw new ToolError(
     `there is no server ${operand}; the members are ${[...servers.keys()].join()}`,

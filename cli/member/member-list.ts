@@ -1,14 +1,14 @@
-import type { QuorumConfig } from '../../election/quorum-config.ts';
 import { formatServerLine, type ServerLine } from '../../election/server-line.ts';
+import type { KnownServer, LearnedEnsemble } from '../ensemble/learned-ensemble.ts';
 import { CLIENT_OPTIONS, type ClientTool, type ClientToolPorts } from '../node/client-tool.ts';
 import { judgeEnsemble } from '../status/ensemble-verdict.ts';
-import { type AskedMember, addressText } from '../status/member.ts';
-import { lagOf, leaderZxidOf } from '../status/members-text.ts';
+import { addressText } from '../status/member.ts';
+import { rowOfServer } from '../status/members-text.ts';
+import { differenceLines } from '../status/status-report.ts';
 import { textTable, toCountText } from '../tool/text-table.ts';
 import type { ToolArguments } from '../tool/tool.ts';
 import { ToolExit } from '../tool/tool-ports.ts';
 import { hexText } from '../tool/value-text.ts';
-import { isWitness } from './member-addresses.ts';
 import { RunningEnsemble } from './running-ensemble.ts';
 
 export const memberList: ClientTool = {
@@ -26,14 +26,17 @@ export const memberList: ClientTool = {
 async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExit> {
   const ensemble = await RunningEnsemble.connect(args, ports);
   const config = await ensemble.config();
-  const asked = await ensemble.ask(config);
-  const { text, toleratedFailureCount } = judgeEnsemble(asked, config.verifier);
-  const members = asked.map((member) => factsOf(config, member, asked));
+  const learned = await ensemble.learn(config);
+  // A connect string can have the addresses of servers that were removed, or do not run yet.
+  const others = learned.others.filter(({ kind }) => kind === 'foreign');
+  const { text, toleratedFailureCount } = judgeEnsemble({ ...learned, guests: [], others });
+  const members = learned.members.map((member) => factsOf(member, learned));
   if (args.flag('json')) {
     for (const member of members) ports.out.json(member);
     ports.out.json({
       version: hexText(config.version),
       toleratedFailures: toleratedFailureCount,
+      differences: learned.differences,
       summary: text,
     });
     return ToolExit.FINE;
@@ -49,24 +52,23 @@ async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExi
   const heading = ['id', 'address', 'clients', 'role', 'state', 'lag'];
   for (const line of textTable([heading, ...rows], { right: [0, 5] })) ports.out.line(line);
   ports.out.line('');
-  ports.out.line(text);
+  for (const line of [...differenceLines(learned), text]) ports.out.line(line);
   return ToolExit.FINE;
 }
 
-function factsOf({ servers }: QuorumConfig, member: AskedMember, all: readonly AskedMember[]) {
-  const { id, answer, addresses } = member;
-  const line = servers.get(id)!;
-  const zxid = answer.kind === 'serves' ? answer.facts.zxid : null;
-  const leaderZxid = leaderZxidOf(all);
+function factsOf(member: KnownServer, learned: LearnedEnsemble) {
+  const { id, address, role, problem } = member;
+  const line = member.line!;
+  const { facts, lag } = rowOfServer(member, learned);
+  const zxid = facts?.zxid ?? null;
   return {
     id,
     address: placeOf(line),
-    clients: addressText(addresses[0]),
+    clients: address === null ? 'unknown' : addressText(address),
     role: line.role === 'participant' ? 'voter' : 'observer',
-    state: answer.kind === 'serves' ? (answer.facts.role ?? 'serves') : answer.why,
+    state: role ?? problem ?? 'unknown',
     zxid: zxid === null ? null : hexText(zxid),
-    lagTxns:
-      zxid === null || leaderZxid === null || isWitness(answer) ? null : lagOf(zxid, leaderZxid),
+    lagTxns: lag,
   };
 }
 

@@ -1,7 +1,7 @@
 import { CLIENT_OPTIONS, type ClientTool, type ClientToolPorts } from '../node/client-tool.ts';
 import type { ToolArguments } from '../tool/tool.ts';
 import { ToolExit } from '../tool/tool-ports.ts';
-import { joinServer, WAIT_OPTION } from './join-server.ts';
+import { FORCE_OPTION, joinServer, WAIT_OPTION } from './join-server.ts';
 import { ID_WORD, memberWithId } from './member-id.ts';
 import { RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
@@ -10,7 +10,7 @@ export const memberPromote: ClientTool = {
   name: 'member promote',
   description: 'Gives an observer a vote, as soon as it has all data.',
   words: [ID_WORD],
-  options: [WAIT_OPTION, ...CLIENT_OPTIONS],
+  options: [WAIT_OPTION, FORCE_OPTION, ...CLIENT_OPTIONS],
   examples: [['member promote 4 --server zk1 --auth digest:super:secret', 'server 4 votes']],
   run,
 };

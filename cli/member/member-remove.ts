@@ -2,9 +2,8 @@ import { toServerId } from '../../election/server-id.ts';
 import { CLIENT_OPTIONS, type ClientTool, type ClientToolPorts } from '../node/client-tool.ts';
 import type { ToolArguments } from '../tool/tool.ts';
 import { ToolError, ToolExit } from '../tool/tool-ports.ts';
-import { summaryOf, summaryText } from './join-server.ts';
-import { judgeChange } from './judge-change.ts';
-import { ID_WORD, memberWithId } from './member-id.ts';
+import { judgeChange, statesOf, summaryOf, summaryText } from './judge-change.ts';
+import { ID_WORD, idIn, memberWithId } from './member-id.ts';
 import { changed, RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
@@ -13,7 +12,8 @@ export const memberRemove: ClientTool = {
   description:
     'Removes members from a running ensemble, several in one step. The command is rejected if ' +
     'the remaining voters would have no quorum, or would no longer tolerate a failure.\n\n' +
-    'A removed server still follows, without a vote, until you stop it.',
+    'A removed server still follows, without a vote, until you stop it. If the command is ' +
+    'interrupted, run it again.',
   words: [{ ...ID_WORD, isRepeated: true }],
   options: [
     { name: 'force', value: null, describe: 'also if the others then tolerate no failure' },
@@ -28,20 +28,32 @@ export const memberRemove: ClientTool = {
 async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExit> {
   const ensemble = await RunningEnsemble.connect(args, ports);
   const config = await ensemble.config();
+  const steps = new Steps(args, ports.out);
+  const ids = args.words.map(idIn);
+  // One change removes all of them, so an interrupted command has removed all or none.
+  if (!ids.some((id) => config.servers.has(id))) {
+    const text = `server ${ids.join(' and ')}: not a member, so nothing is changed; the members are ${[...config.servers.keys()].join()}`;
+    steps.show('absent', { ids }, text);
+    return ToolExit.FINE;
+  }
   const lines = args.words.map((word) => memberWithId(word, config));
   const leaving = lines.map(({ id }) => toServerId(id));
   await ensemble.checkIsChangeable(config);
   const after = changed(config, { leaving });
-  const serving = await ensemble.servingVoters(config);
-  const { refusal, canBeForced, remarks } = judgeChange(config, after, serving);
+  const states = statesOf(await ensemble.learnSettled(config));
+  const { refusal, canBeForced, remarks } = judgeChange(config, after, states);
   if (refusal !== null && !(canBeForced && args.flag('force'))) {
     throw new ToolError(canBeForced ? `${refusal}; --force removes it nevertheless` : refusal);
   }
   await ensemble.change(config, { leaving });
-  const steps = new Steps(args, ports.out);
   const names = lines.map(({ id, addresses }) => `server ${id} on ${addresses[0]?.host}`);
   const text = `${names.join(', ')}: removed. Stop ${lines.length === 1 ? 'it' : 'them'} now.`;
-  steps.show('removed', { ids: leaving, ...summaryOf(after) }, text, summaryText(after));
+  steps.show(
+    'removed',
+    { ids: leaving, ...summaryOf(after, states) },
+    text,
+    summaryText(after, states),
+  );
   steps.remarks(remarks);
   return ToolExit.FINE;
 }

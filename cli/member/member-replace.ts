@@ -1,15 +1,17 @@
 import type { QuorumConfig } from '../../election/quorum-config.ts';
-import { toServerId } from '../../election/server-id.ts';
+import { type ServerId, toServerId } from '../../election/server-id.ts';
 import type { ServerLine } from '../../election/server-line.ts';
+import { serverOf } from '../ensemble/learned-ensemble.ts';
 import { CLIENT_OPTIONS, type ClientTool, type ClientToolPorts } from '../node/client-tool.ts';
 import { addressText } from '../status/member.ts';
+import { shellWord } from '../tool/shell-word.ts';
 import type { ToolArguments } from '../tool/tool.ts';
-import { InvocationError, ToolError, type ToolExit } from '../tool/tool-ports.ts';
+import { InvocationError, ToolError, ToolExit } from '../tool/tool-ports.ts';
 import { JOIN_OPTIONS, type JoiningPorts, joinServer } from './join-server.ts';
-import { judgeChange } from './judge-change.ts';
+import { judgeChange, statesOf } from './judge-change.ts';
 import { checkIsFree } from './member-add.ts';
-import { ID_WORD, memberWithId } from './member-id.ts';
-import { ADDRESS_WORD, isSameServer, newMember } from './new-member.ts';
+import { ID_WORD, idIn, memberWithId } from './member-id.ts';
+import { ADDRESS_WORD, checkPortsAreFree, memberAt, newMember } from './new-member.ts';
 import { changed, RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
@@ -23,7 +25,8 @@ export const memberReplace: ClientTool = {
     'run.\n\n' +
     'With --id and the id of the old server, the new one takes over its id. The old server is ' +
     'then removed first, and the command waits until you have stopped it. Until the new one ' +
-    'votes, the ensemble has one voter less.',
+    'votes, the ensemble has one voter less.\n\n' +
+    'If the command is interrupted, run it again.',
   words: [ID_WORD, ADDRESS_WORD],
   options: [...JOIN_OPTIONS, ...CLIENT_OPTIONS],
   examples: [
@@ -36,66 +39,119 @@ export const memberReplace: ClientTool = {
 async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExit> {
   const ensemble = await RunningEnsemble.connect(args, ports);
   const config = await ensemble.config();
-  const old = memberWithId(args.word(0), config);
-  const own = { ...newMember(args.word(1), { id: args.count('id'), config }), role: old.role };
+  const oldId = idIn(args.word(0));
+  const named = newMember(args.word(1), { id: args.count('id'), config });
   const steps = new Steps(args, ports.out);
-  await ensemble.checkIsChangeable(config);
   const context = { args, ports, steps };
-  if (own.id !== old.id) {
-    checkIsFree(toServerId(own.id), new Set(config.servers.keys()));
-    const status = await joinServer(
-      { ensemble, config, own, leaving: [toServerId(old.id)] },
-      context,
-    );
-    if (args.text('write') === null) {
-      const text = `Stop server ${old.id} on ${old.addresses[0]?.host} now, if it runs.`;
-      steps.show('stopOld', { id: old.id }, text);
+  const present = memberAt(named, config);
+  const keepsId =
+    named.id === oldId && (args.count('id') !== null || args.word(1).startsWith('server.'));
+  if (present !== undefined && (keepsId ? present.id === oldId : !config.servers.has(oldId))) {
+    // An interrupted command has made the change.
+    if (keepsId && present.role === 'observer') {
+      return await joinServer({ ensemble, config, own: present, leaving: [] }, context);
     }
-    return status;
-  }
-  if (isSameServer(old, own)) throw new ToolError(`server ${old.id} has this address already`);
-  const again = `okapi member add '${args.word(1)}' --id ${old.id}`;
-  if (args.text('write') !== null) {
-    throw new InvocationError(
-      `a server that takes over an id may be prepared only after the old one is removed: run okapi member remove ${old.id} --force, stop it, and use ${again} --write`,
+    steps.show(
+      'present',
+      { id: present.id, role: present.role },
+      `server ${present.id} has this address already`,
     );
+    if (!keepsId) steps.show('stopOld', { id: oldId }, `Stop server ${oldId} now, if it runs.`);
+    return ToolExit.FINE;
   }
-  await removeOld({ ensemble, config, old, again }, context);
-  const others = await ensemble.config();
-  return await joinServer({ ensemble, config: others, own, leaving: [] }, context);
+  await ensemble.checkIsChangeable(config);
+  if (keepsId) return await takeOverId({ ensemble, config, named }, context);
+  const old = memberWithId(args.word(0), config);
+  const own = { ...named, role: old.role };
+  checkIsFree(toServerId(own.id), new Set(config.servers.keys()));
+  const status = await joinServer({ ensemble, config, own, leaving: [oldId] }, context);
+  if (args.text('write') === null) {
+    const text = `Stop server ${old.id} on ${old.addresses[0]?.host} now, if it runs.`;
+    steps.show('stopOld', { id: old.id }, text);
+  }
+  return status;
 }
 
+type TakeOver = {
+  readonly ensemble: RunningEnsemble;
+  readonly config: QuorumConfig;
+  /** The new server, which has the id of the old one. */
+  readonly named: ServerLine;
+};
+
 /**
- * Removes the member whose id a new server takes over, and waits until it is stopped. The new
- * server may not run before: without data, it would vote in its name.
+ * Gives the id of a member to a new server. That may not run while the old one is a voter: without
+ * data, it would vote in its name. An observer only gets the new address, so an id that is no
+ * member is that of a voter which an interrupted command has removed.
  */
-async function removeOld(
-  {
-    ensemble,
-    config,
-    old,
-    again,
-  }: {
-    readonly ensemble: RunningEnsemble;
-    readonly config: QuorumConfig;
-    readonly old: ServerLine;
-    /** Command that continues if this one is interrupted. */
-    readonly again: string;
-  },
-  { ports, steps }: JoiningPorts,
+async function takeOverId(
+  { ensemble, config, named }: TakeOver,
+  context: JoiningPorts,
+): Promise<ToolExit> {
+  const { args, steps } = context;
+  const id = toServerId(named.id);
+  const old = config.servers.get(id);
+  const own = { ...named, role: old?.role ?? named.role };
+  const again = `okapi member add ${shellWord(args.word(1))} --id ${id}${own.role === 'observer' ? ' --observer' : ''}`;
+  if (old !== undefined && args.text('write') !== null) {
+    throw new InvocationError(
+      `a server that takes over an id may be prepared only after the old one is removed: run okapi member remove ${id} --force, stop it, and use ${again} --write <zoo.cfg>`,
+    );
+  }
+  checkPortsAreFree(own, config);
+  if (old?.role === 'observer') {
+    await untilStopped({ ensemble, config, old }, context);
+    await ensemble.change(config, { joining: [own] });
+  } else if (old !== undefined) {
+    await removeVoter({ ensemble, config, own }, id);
+    steps.show(
+      'removed',
+      { id, continue: again },
+      `server ${id} is removed. If this command is interrupted, run it again`,
+    );
+    await untilStopped({ ensemble, config: await ensemble.config(), old }, context);
+  }
+  return await joinServer({ ensemble, config: await ensemble.config(), own, leaving: [] }, context);
+}
+
+/** @throws ToolError if the others would have no quorum, or the new address is in use */
+async function removeVoter(
+  { ensemble, config, own }: Omit<TakeOver, 'named'> & { readonly own: ServerLine },
+  id: ServerId,
 ): Promise<void> {
-  const id = toServerId(old.id);
   const change = { leaving: [id] };
-  const serving = await ensemble.servingVoters(config);
-  const judgement = judgeChange(config, changed(config, change), serving);
+  const others = changed(config, change);
+  const learned = await ensemble.learnSettled(config);
+  const old = serverOf(learned, id);
+  if (old?.state === 'unknown') {
+    throw new ToolError(
+      `cannot tell when server ${id} is stopped: ${old.problem}. Nothing was changed`,
+    );
+  }
+  const { instead = null, problem = null } = serverOf(await ensemble.learn(others, own), id) ?? {};
+  if (instead?.answer.kind === 'serves') {
+    throw new ToolError(
+      `cannot replace server ${id} by ${addressText(instead.address)}: ${problem}; correct the address. Nothing was changed`,
+    );
+  }
+  const judgement = judgeChange(config, others, statesOf(learned));
   if (judgement.refusal !== null && !judgement.canBeForced) throw new ToolError(judgement.refusal);
   await ensemble.change(config, change);
-  const text = `server ${id} is removed. If this command is interrupted, continue with ${again}`;
-  steps.show('removed', { id, continue: again }, text);
-  const [address] = ensemble.memberOf(old).addresses;
-  const request = `stop server ${id} at ${addressText(address)}; this command waits for that`;
-  while ((await ports.askWord(address, 'srvr')) !== null) {
-    steps.show('stopOld', { id }, request);
+}
+
+/** Waits until the old server neither answers nor follows the leader. */
+async function untilStopped(
+  { ensemble, config, old }: Omit<TakeOver, 'named'> & { readonly old: ServerLine },
+  { ports, steps }: JoiningPorts,
+): Promise<void> {
+  for (;;) {
+    const { isAttested, sighting, instead } = serverOf(await ensemble.learn(config, old), old.id)!;
+    const isAnonymous = instead !== null && instead.id === null;
+    const runs =
+      isAnonymous && (instead.answer.kind === 'serves' || instead.answer.isStarting === true);
+    if (!isAttested && sighting === null && !runs) return;
+    const request = `stop server ${old.id} on ${old.addresses[0]?.host}; this command waits for that`;
+    steps.show('stopOld', { id: old.id }, request);
     await ports.pause(POLL_MS);
   }
 }

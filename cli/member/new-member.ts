@@ -1,5 +1,6 @@
 import type { QuorumConfig } from '../../election/quorum-config.ts';
 import { parseServerLine, type ServerLine } from '../../election/server-line.ts';
+import { isSameHost } from '../ensemble/same-ensemble.ts';
 import { InvocationError } from '../tool/tool-ports.ts';
 
 const DEFAULT_PORTS = { port: 2888, electionPort: 3888, clientPort: 2181 } as const;
@@ -50,9 +51,30 @@ function nextId({ servers }: QuorumConfig): number {
   return free;
 }
 
-/** Returns whether two lines name the same server: all its addresses are equal. */
-export function isSameServer(a: ServerLine, b: ServerLine): boolean {
-  return a.id === b.id && placesOf(a) === placesOf(b);
+/** Returns the member that has the addresses of a line, with any id; undefined if there is none. */
+export function memberAt(own: ServerLine, { servers }: QuorumConfig): ServerLine | undefined {
+  return [...servers.values()].find((line) => placesOf(line) === placesOf(own));
+}
+
+/** Returns whether two servers are known to be on one machine. */
+export function isOnSameHost(a: ServerLine, b: ServerLine): boolean {
+  return a.addresses.some(({ host }) => b.addresses.some((other) => isSameHost(host, other.host)));
+}
+
+/** @throws InvocationError if another member has a port of a new server on the same host */
+export function checkPortsAreFree(own: ServerLine, { servers }: QuorumConfig): void {
+  const portsOf = ({ addresses, client }: ServerLine): readonly string[] =>
+    addresses.flatMap(({ host, port, electionPort }) => [
+      ...[port, electionPort].map((it) => `${host.toLowerCase()}:${it}`),
+      ...(client === null ? [] : [`${(client.host ?? host).toLowerCase()}:${client.port}`]),
+    ]);
+  for (const line of servers.values()) {
+    const taken = portsOf(line).find((place) => portsOf(own).includes(place));
+    if (line.id === own.id || taken === undefined) continue;
+    throw new InvocationError(
+      `cannot add server ${own.id}: server ${line.id} has the port ${taken}; name other ports, as in 'zk4:2889:3889;2182'`,
+    );
+  }
 }
 
 function placesOf({ addresses, client }: ServerLine): string {

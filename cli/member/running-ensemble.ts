@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { DEFAULT_PORT, parseConnectString } from '../../client/connect-string.ts';
+import { parseConnectString } from '../../client/connect-string.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { QuorumConfig, QuorumConfigError } from '../../election/quorum-config.ts';
@@ -8,11 +8,13 @@ import { formatServerLine, type ServerLine } from '../../election/server-line.ts
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { CONFIG_PATH } from '../../storage/tree/path.ts';
+import { learnEnsemble } from '../ensemble/learn-ensemble.ts';
+import type { KnownServer, LearnedEnsemble } from '../ensemble/learned-ensemble.ts';
+import { roleOf } from '../ensemble/sighting.ts';
 import type { ClientToolPorts } from '../node/client-tool.ts';
-import type { AskedMember, Member } from '../status/member.ts';
+import { type Address, addressText } from '../status/member.ts';
 import type { ToolArguments } from '../tool/tool.ts';
 import { ToolError } from '../tool/tool-ports.ts';
-import { MemberAddresses, servingVotersOf } from './member-addresses.ts';
 
 /** A change of members: servers to add or to change, and ids to remove. */
 export type MemberChange = {
@@ -31,21 +33,22 @@ const POLL_MS = 200;
 /** Members of a running ensemble of any ZooKeeper server, as a client reads and changes them. */
 export class RunningEnsemble {
   readonly #client: OkapiClient;
-  readonly #addresses: MemberAddresses;
-  readonly #ports: Pick<ClientToolPorts, 'pause' | 'time'>;
+  /** The server of the first connection, then those of `--server`. */
+  readonly #named: readonly Address[];
+  readonly #ports: Pick<ClientToolPorts, 'pause' | 'time' | 'servers'>;
 
-  private constructor(client: OkapiClient, addresses: MemberAddresses, ports: ClientToolPorts) {
+  private constructor(client: OkapiClient, named: readonly Address[], ports: ClientToolPorts) {
     this.#client = client;
-    this.#addresses = addresses;
+    this.#named = named;
     this.#ports = ports;
   }
 
   static async connect(args: ToolArguments, ports: ClientToolPorts): Promise<RunningEnsemble> {
     const client = await ports.connect();
     const servers = args.text('server');
-    const named = servers === null ? [] : parseConnectString(servers).endpoints;
-    const portInUse = (): number => client.endpoint?.port ?? DEFAULT_PORT;
-    return new RunningEnsemble(client, new MemberAddresses({ named, portInUse }, ports), ports);
+    const given = servers === null ? [] : parseConnectString(servers).endpoints;
+    const named = [client.endpoint ?? [], given].flat().map(({ host, port }) => ({ host, port }));
+    return new RunningEnsemble(client, named, ports);
   }
 
   /** Returns the committed members. @throws ToolError if the server is standalone */
@@ -66,9 +69,7 @@ export class RunningEnsemble {
     await this.#client.sync('/');
     const { data } = await this.#client.getConfig();
     try {
-      const config = QuorumConfig.parse(String(data ?? ''));
-      await this.#addresses.find(config);
-      return config;
+      return QuorumConfig.parse(String(data ?? ''));
     } catch (error) {
       if (!(error instanceof QuorumConfigError)) throw error;
       throw new ToolError(
@@ -77,31 +78,45 @@ export class RunningEnsemble {
     }
   }
 
-  /** Returns the addresses for clients of a member. */
-  memberOf(line: ServerLine): Member {
-    return this.#addresses.of(line);
+  /**
+   * Asks the members what they do.
+   *
+   * @param guest a server that is to join, or has been removed
+   */
+  learn(config: QuorumConfig, guest?: ServerLine): Promise<LearnedEnsemble> {
+    const hints = { named: this.#named, config, isCommitted: true, ...(guest && { guest }) };
+    return learnEnsemble(hints, this.#ports.servers);
   }
 
-  /** Asks all members at once. */
-  ask(config: QuorumConfig): Promise<readonly AskedMember[]> {
-    return this.#addresses.ask(config);
-  }
-
-  /** Asks all members, and again while one of them starts to serve. */
-  async askWhenSettled(config: QuorumConfig): Promise<readonly AskedMember[]> {
+  /**
+   * Learns the ensemble for a change: again while a member starts to serve.
+   *
+   * @throws ToolError if `--server` names several ensembles, of which the session has any
+   */
+  async learnSettled(config: QuorumConfig, guest?: ServerLine): Promise<LearnedEnsemble> {
     const { time, pause } = this.#ports;
     const endMs = time.nowMs() + SETTLING_MS;
     for (;;) {
-      const asked = await this.ask(config);
-      const isSettled = asked.every(({ answer }) => answer.kind === 'serves' || !answer.isStarting);
-      if (isSettled || time.nowMs() >= endMs) return asked;
+      const learned = await this.learn(config, guest);
+      const foreign = foreignAddress(learned, this.#named);
+      if (foreign !== null) {
+        throw new ToolError(
+          `cannot change the members: ${addressText(foreign)} and ${addressText(this.#named[0]!)} are not in one ensemble; correct --server`,
+        );
+      }
+      if (!learned.members.some(isStarting) || time.nowMs() >= endMs) return learned;
       await pause(POLL_MS);
     }
   }
 
-  /** Returns the voters that serve. */
-  async servingVoters(config: QuorumConfig): Promise<ReadonlySet<ServerId>> {
-    return servingVotersOf(config, await this.askWhenSettled(config));
+  /** Returns whether this session is that of the user in `superDigest`. */
+  async isSuperuser(): Promise<boolean> {
+    try {
+      return (await this.#client.whoAmI()).some(({ authScheme }) => authScheme === 'super');
+    } catch (error) {
+      if (isZkError(error)) return false;
+      throw error;
+    }
   }
 
   /** @throws ToolError if the members can only be changed in the files of the servers */
@@ -157,6 +172,28 @@ export class RunningEnsemble {
       }
     }
   }
+}
+
+function isStarting({ state, sighting, instead }: KnownServer): boolean {
+  const answer = (sighting ?? instead)?.answer;
+  if (state === 'serves' || answer === undefined) return false;
+  // A server that has just joined can be missing in the earlier answer of the leader.
+  return answer.kind === 'serves' ? sighting !== null : answer.isStarting === true;
+}
+
+/** Returns a named address at which a server of another ensemble serves; null if there is none. */
+function foreignAddress(
+  { members, others, answers }: LearnedEnsemble,
+  named: readonly Address[],
+): Address | null {
+  const found = [
+    ...others.map(({ sighting }) => sighting),
+    ...members.flatMap(({ instead }) => instead ?? []),
+  ]
+    .filter((seen) => seen.answer.kind === 'serves' && !answers.includes(seen))
+    .filter((seen) => seen.config !== null || roleOf(seen) === 'standalone')
+    .map(({ address }) => addressText(address));
+  return named.find((address) => found.includes(addressText(address))) ?? null;
 }
 
 /** Returns the members after a change. @throws ToolError if no voter remains */

@@ -1,6 +1,5 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
-import type { Address, Member } from '../status/member.ts';
-import type { MemberAnswer } from '../status/member-answer.ts';
+import type { EnsemblePorts } from '../ensemble/ensemble-ports.ts';
 import { CLIENT_CONFIGURATION } from '../tls/client-configuration-option.ts';
 import type { CommandText, ToolArguments, ToolOption, ToolWord } from '../tool/tool.ts';
 import {
@@ -31,16 +30,16 @@ export type ClientToolPorts = {
     path: string,
     server?: string,
   ): Promise<{ readonly status: number; readonly text: string }>;
-  /** Whether this command connects to servers with TLS, so to other ports than in plain text. */
-  readonly usesTls: boolean;
-  /** Asks a server what it does. Never rejects. */
-  askMember(member: Pick<Member, 'addresses'>): Promise<MemberAnswer>;
-  /** Sends a four-letter word to a server. Resolves with null if there is no reply. */
-  askWord(address: Address, word: string): Promise<string | null>;
+  /** Asks servers about themselves, without credentials. */
+  readonly servers: EnsemblePorts;
   /** Resolves after a time. */
   pause(ms: number): Promise<void>;
   /** Writes a new file, and creates its directory. @throws EEXIST if the file exists */
   writeNewFile(path: string, text: string): Promise<void>;
+  /** Returns the text of a small file; null if it does not exist. */
+  readText(path: string): Promise<string | null>;
+  /** Returns whether a file or directory exists. */
+  exists(path: string): boolean;
   readonly out: ToolOutput;
   readonly time: ToolTime;
   /**

@@ -1,7 +1,13 @@
-import { MajorityVerifier, type QuorumVerifier } from '../../election/quorum-verifier.ts';
-import { type ServerId, toServerId } from '../../election/server-id.ts';
+import { toleratedFailureCount } from '../ensemble/fault-tolerance.ts';
+import {
+  type KnownServer,
+  type LearnedEnsemble,
+  nameOf,
+  servingIdsOf,
+} from '../ensemble/learned-ensemble.ts';
+import { roleOf, type Sighting } from '../ensemble/sighting.ts';
 import { toPlural } from '../tool/text-table.ts';
-import { type AskedMember, addressText } from './member.ts';
+import { addressText } from './member.ts';
 
 /** Exit codes of `okapi status`. */
 export const StatusExit = {
@@ -14,72 +20,119 @@ export const StatusExit = {
 
 export type Verdict = {
   readonly exitCode: number;
-  /** Number of further failures that leave a quorum, whichever they are; null if it is unknown. */
+  /** Number of further failures that the ensemble survives, whichever; null if it is unknown. */
   readonly toleratedFailureCount: number | null;
-  /** Members that do not serve. */
-  readonly missing: readonly AskedMember[];
+  /** Names of the servers that are not known to serve. */
+  readonly missing: readonly string[];
+  /** Those of them about which nothing is proven. */
+  readonly unknown: readonly string[];
   /** The result as a sentence. */
   readonly text: string;
 };
 
-/**
- * Judges an ensemble by the answers of its members.
- *
- * @param verifier of its configuration; null if only addresses are known. Then every server is a
- *   voter that does not say that it is an observer.
- */
-export function judgeEnsemble(
-  members: readonly AskedMember[],
-  verifier: QuorumVerifier | null,
-): Verdict {
-  const serving = members.filter(isInQuorum);
-  const missing = members.filter((member) => !isInQuorum(member));
-  const exitCode = exitCodeOf(serving.length, members.length);
-  const isStandalone = serving.some((member) => roleOf(member) === 'standalone');
-  if (members.length === 1 || isStandalone) {
-    const text = isStandalone ? standaloneText(members) : singleText(members[0]!);
-    return { exitCode, toleratedFailureCount: isStandalone ? 0 : null, missing, text };
-  }
-  const asked = votersOf(members);
-  const voterCount = Math.max(asked.length, ...serving.map(quorumSizeOf));
-  const tolerated = (verifier ?? majorityOf(asked, voterCount)).toleratedFailureCount(
-    new Set(serving.map(({ id }) => id)),
-  );
-  const toleratedFailureCount = serving.length === 0 || tolerated < 0 ? null : tolerated;
-  const parts = [
-    stateText(serving.length, toleratedFailureCount),
-    missingText(missing, members.length),
+/** Judges a whole ensemble, whichever of its members were named. */
+export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
+  const { config, members, guests, others, witnesses } = ensemble;
+  if (config === null) return judgeServers(others.map(({ sighting }) => sighting));
+  const serving = servingIdsOf(ensemble);
+  const unlocated = unlocatedMembers(ensemble);
+  const dead = others
+    .filter(({ kind }) => kind === 'unavailable')
+    .map(({ sighting }) => nameAt(sighting));
+  const listed = members.filter((it) => !unlocated.includes(it));
+  const named = (state: KnownServer['state']): string[] =>
+    listed.filter((it) => it.state === state).map(nameOf);
+  const absent = [...named('missing'), ...(unlocated.length > 0 ? dead : [])];
+  const unknown = named('unknown');
+  const least = toleratedFailureCount(config, serving, witnesses);
+  const possible = listed.filter(({ state }) => state !== 'missing').map(({ id }) => id);
+  const isCertain =
+    least >= 0 && least === toleratedFailureCount(config, new Set(possible), witnesses);
+  const strangers = others.filter(({ kind }) => kind === 'foreign' || kind === 'unproven');
+  const outside = [
+    ...(unlocated.length > 0 ? [] : dead),
+    ...guests.filter(({ state }) => state !== 'serves').map(nameOf),
+    ...strangers.map(({ sighting }) => nameAt(sighting)),
   ];
-  const unaskedCount = voterCount - asked.length;
-  if (verifier === null && unaskedCount > 0) {
-    parts.push(
-      `${unaskedCount} of its ${voterCount} voters ${isOrAre(unaskedCount)} not in the list`,
-    );
+  const copies = [...serving].filter((id) => config.voters.has(id) && !witnesses.has(id)).length;
+  const parts = [
+    stateText({ hasQuorum: serving.size > 0, least, isCertain }),
+    ...(witnesses.size > 0 && serving.size > 0
+      ? [`the data is on ${toPlural(copies, 'serving voter')}`]
+      : []),
+    ...(absent.length + unknown.length === 0 ? ['no member is missing'] : []),
+    ...(absent.length > 0
+      ? [
+          `${absent.length} of ${toPlural(members.length, 'member')} ${isOrAre(absent)} missing: ${absent.join(', ')}`,
+        ]
+      : []),
+    ...(unknown.length > 0 ? [`the state of ${unknown.join(', ')} is unknown`] : []),
+    ...(outside.length > 0
+      ? [`${outside.join(', ')} ${isOrAre(outside)} not known to be in this ensemble`]
+      : []),
+  ];
+  const missing = [...absent, ...unknown, ...outside];
+  return {
+    exitCode: exitCodeOf(serving.size, serving.size + missing.length),
+    toleratedFailureCount: isCertain ? least : null,
+    missing,
+    unknown,
+    text: `${parts.join('; ')}.`,
+  };
+}
+
+/**
+ * Returns the members without an address, if as many named addresses do not answer. Those addresses
+ * are then shown instead; which of them is which member remains unknown.
+ */
+export function unlocatedMembers({ members, others }: LearnedEnsemble): readonly KnownServer[] {
+  const unlocated = members.filter(({ state, address }) => state !== 'serves' && address === null);
+  const deadCount = others.filter(({ kind }) => kind === 'unavailable').length;
+  return unlocated.length === deadCount ? unlocated : [];
+}
+
+/** Returns whether a server says that it serves clients that write, or votes for those that do. */
+export function saysItServes(seen: Sighting): boolean {
+  return seen.answer.kind === 'serves' && roleOf(seen) !== 'read-only';
+}
+
+/** Judges servers of which no ensemble is known. */
+function judgeServers(servers: readonly Sighting[]): Verdict {
+  const missing = servers.filter((it) => !saysItServes(it)).map(nameAt);
+  const standalone = servers.filter((it) => roleOf(it) === 'standalone').map(nameAt);
+  return {
+    exitCode: exitCodeOf(servers.length - missing.length, servers.length),
+    toleratedFailureCount: standalone.length > 0 ? 0 : null,
+    missing,
+    unknown: [],
+    text:
+      servers.length === 1
+        ? singleText(servers[0]!)
+        : severalText(servers.length, { missing, standalone }),
+  };
+}
+
+function severalText(
+  count: number,
+  {
+    missing,
+    standalone,
+  }: { readonly missing: readonly string[]; readonly standalone: readonly string[] },
+): string {
+  if (standalone.length > 0) {
+    return `These servers are not one ensemble: ${standalone.join(', ')} ${isOrAre(standalone)} standalone.`;
   }
-  return { exitCode, toleratedFailureCount, missing, text: `${parts.join('; ')}.` };
+  const absent = `${missing.length} of ${toPlural(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
+  if (missing.length === count) return `${NO_QUORUM}; ${absent}.`;
+  const unknown =
+    'It is unknown how many failures the ensemble tolerates, because no server tells its members';
+  return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
 }
 
-/** Whether a member serves clients that write, or votes for those that do. */
-export function isInQuorum({ answer }: AskedMember): boolean {
-  return answer.kind === 'serves' && answer.facts.role !== 'read-only';
-}
-
-function roleOf({ answer }: AskedMember): string | null {
-  return answer.kind === 'serves' ? answer.facts.role : null;
-}
-
-function quorumSizeOf({ answer }: AskedMember): number {
-  return answer.kind === 'serves' ? (answer.facts.quorumSize ?? 0) : 0;
-}
-
-function votersOf(members: readonly AskedMember[]): readonly ServerId[] {
-  return members.filter((member) => roleOf(member) !== 'observer').map(({ id }) => id);
-}
-
-/** Returns the rule of an ensemble with more voters than were asked. The others do not count. */
-function majorityOf(asked: readonly ServerId[], voterCount: number): QuorumVerifier {
-  const unasked = Array.from({ length: voterCount - asked.length }, (_, at) => toServerId(-1 - at));
-  return new MajorityVerifier([...asked, ...unasked]);
+function singleText(seen: Sighting): string {
+  if (roleOf(seen) === 'standalone') return 'The server is standalone: it tolerates no failure.';
+  if (roleOf(seen) === 'witness') return 'The server is a witness: it votes, and has no clients.';
+  return saysItServes(seen) ? 'The server serves clients.' : 'The server does not serve clients.';
 }
 
 function exitCodeOf(servingCount: number, count: number): number {
@@ -88,37 +141,27 @@ function exitCodeOf(servingCount: number, count: number): number {
   return servingCount === 0 ? StatusExit.NO_QUORUM : StatusExit.SOME_DO_NOT_SERVE;
 }
 
-function standaloneText(members: readonly AskedMember[]): string {
-  if (members.length === 1) return 'The server is standalone: it tolerates no failure.';
-  const names = members.filter((it) => roleOf(it) === 'standalone').map(nameOf);
-  return `These servers are not one ensemble: ${names.join(', ')} ${isOrAre(names.length)} standalone.`;
-}
-
-function singleText(member: AskedMember): string {
-  if (roleOf(member) === 'witness') return 'The server is a witness: it votes, and has no clients.';
-  return isInQuorum(member) ? 'The server serves clients.' : 'The server does not serve clients.';
-}
+const NO_QUORUM = 'The ensemble has no quorum, as far as this machine can reach it';
 
 /** A server that serves proves that there is a quorum, even if few members can be reached. */
-function stateText(servingCount: number, toleratedFailureCount: number | null): string {
-  if (servingCount === 0) return 'The ensemble has no quorum, as far as this machine can reach it';
-  if (toleratedFailureCount === null) {
+function stateText(facts: {
+  readonly hasQuorum: boolean;
+  readonly least: number;
+  readonly isCertain: boolean;
+}): string {
+  const { hasQuorum, least, isCertain } = facts;
+  if (!hasQuorum) return NO_QUORUM;
+  if (least < 0 || (least === 0 && !isCertain)) {
     return 'The ensemble serves clients, but too few of its voters answer here to tell how many failures it tolerates';
   }
-  const count = toleratedFailureCount === 0 ? 'no' : String(toleratedFailureCount);
-  return `The ensemble tolerates ${count} more ${toleratedFailureCount === 1 ? 'failure' : 'failures'}`;
+  const count = least === 0 ? 'no' : `${isCertain ? '' : 'at least '}${least}`;
+  return `The ensemble tolerates ${count} more ${least === 1 ? 'failure' : 'failures'}`;
 }
 
-function missingText(missing: readonly AskedMember[], count: number): string {
-  if (missing.length === 0) return 'no member is missing';
-  const names = missing.map(nameOf).join(', ');
-  return `${missing.length} of ${toPlural(count, 'member')} ${isOrAre(missing.length)} missing: ${names}`;
+function nameAt({ address }: Sighting): string {
+  return addressText(address);
 }
 
-function nameOf({ addresses }: AskedMember): string {
-  return addressText(addresses[0]);
-}
-
-function isOrAre(count: number): string {
-  return count === 1 ? 'is' : 'are';
+function isOrAre({ length }: readonly string[]): string {
+  return length === 1 ? 'is' : 'are';
 }

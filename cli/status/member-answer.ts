@@ -15,8 +15,8 @@ export type MemberFacts = {
   readonly version: string | null;
   /** Whether `okapi drain` has moved its clients to other servers. */
   readonly isDraining: boolean;
-  /** Number of voters of its ensemble. */
-  readonly quorumSize: number | null;
+  /** Number of packets that it has received since it took its role, or since `srst`. */
+  readonly receivedCount: number | null;
   /** False if `srvr` is not in its `4lw.commands.whitelist`; then all other fields are null. */
   readonly permitsSrvr: boolean;
 };
@@ -29,41 +29,39 @@ export type MemberAnswer =
       readonly why: string;
       /** Whether the server runs, and will serve when it has a leader and its data. */
       readonly isStarting?: true;
+      /** Whether this machine cannot resolve its name, which says nothing about the server. */
+      readonly isUnknownHost?: true;
     };
 
 /** Sends a four-letter word to a server. Never rejects. */
 export type Ask = (word: string) => Promise<string | NoReply>;
 
-const NO_FACTS: MemberFacts = {
+/** The facts of a server that tells nothing. */
+export const NO_FACTS: MemberFacts = {
   role: null,
   zxid: null,
   clientCount: null,
   latencyMs: null,
   version: null,
   isDraining: false,
-  quorumSize: null,
+  receivedCount: null,
   permitsSrvr: true,
 };
 
-/**
- * Finds out what a member does. `srvr` tells almost everything, and both servers always permit it.
- *
- * @param needsQuorumSize whether to ask for the number of voters, which only `mntr` tells
- */
-export async function examineMember(ask: Ask, needsQuorumSize: boolean): Promise<MemberAnswer> {
+/** Finds out what a server does, from `srvr`, which both servers always permit. */
+export async function examineMember(ask: Ask): Promise<MemberAnswer> {
   // A server that loses its quorum closes the connections of that moment, this one too.
   const srvr = (await ask('srvr')) || (await ask('srvr'));
-  if (typeof srvr !== 'string') return unavailable(reasonOf(srvr));
+  if (typeof srvr !== 'string') {
+    const why = reasonOf(srvr);
+    return srvr.kind === 'unknownHost'
+      ? { kind: 'unavailable', why, isUnknownHost: true }
+      : unavailable(why);
+  }
   if (srvr.trim() === NOT_SERVING) {
     return { kind: 'unavailable', why: await whyNotServing(ask), isStarting: true };
   }
-  if (/^Mode: /m.test(srvr)) {
-    const facts = factsOfSrvr(srvr);
-    if (!needsQuorumSize || facts.role === 'standalone') return { kind: 'serves', facts };
-    const mntr = await ask('mntr');
-    const size = typeof mntr === 'string' ? /^zk_quorum_size\t(\d+)$/m.exec(mntr)?.[1] : undefined;
-    return { kind: 'serves', facts: { ...facts, quorumSize: numberOf(size) } };
-  }
+  if (/^Mode: /m.test(srvr)) return { kind: 'serves', facts: factsOfSrvr(srvr) };
   // Other servers that speak the protocol can forbid srvr, which does not mean that they fail.
   if (isRefused(srvr)) return { kind: 'serves', facts: { ...NO_FACTS, permitsSrvr: false } };
   return unavailable(
@@ -114,6 +112,7 @@ function factsOfSrvr(text: string): MemberFacts {
     // Both servers count the connection that asks.
     clientCount: connectionCount === null ? null : Math.max(0, connectionCount - 1),
     latencyMs: avg === undefined ? null : { min: min!, avg, max: max! },
+    receivedCount: numberOf(line('Received')),
     isDraining: line('Draining') !== undefined,
     version: versionOf(line('Zookeeper version')),
   };

@@ -29,12 +29,22 @@ export function statusCommand(words: readonly string[], args: ToolArguments): Co
   if (watch !== null && !(Number(watch) > 0 && Number(watch) <= MAX_WATCH_SECONDS)) {
     return invalid(`--watch ${watch}: expected seconds, as in --watch 5`, 'status');
   }
-  if (typeof servers !== 'string' && servers.length === 1 && !isJson && watch === null) {
+  const showsAll = args.flag('all');
+  const isPlain = words.length > 0 && !showsAll && !isJson && watch === null;
+  if (typeof servers !== 'string' && servers.length === 1 && isPlain) {
     return { kind: 'status', ...servers[0]!, ...access };
   }
   const watchMs = watch === null ? null : Number(watch) * 1000;
   const { systemProperties } = args;
-  return { kind: 'members', servers, systemProperties, ...access, isJson, watchMs };
+  return {
+    kind: 'members',
+    servers: words.length === 0 ? null : servers,
+    systemProperties,
+    ...access,
+    showsAll,
+    isJson,
+    watchMs,
+  };
 }
 
 class InvalidAddress {

@@ -1,46 +1,90 @@
+import { conclude } from '../ensemble/conclude.ts';
+import { differenceText } from '../ensemble/difference-text.ts';
+import type { EnsemblePorts } from '../ensemble/ensemble-ports.ts';
+import { Evidence } from '../ensemble/evidence.ts';
+import { learnEnsemble } from '../ensemble/learn-ensemble.ts';
+import {
+  type EnsembleHints,
+  type LearnedEnsemble,
+  serverOf,
+} from '../ensemble/learned-ensemble.ts';
+import { anonymousSighting } from '../ensemble/sighting.ts';
 import { judgeEnsemble, type Verdict } from './ensemble-verdict.ts';
-import { type AskedMember, addressText, type MemberList } from './member.ts';
-import { membersJson, membersTable } from './members-text.ts';
+import { addressText } from './member.ts';
+import { examineMember } from './member-answer.ts';
+import { membersTable, rowJson, rowsOf, type StatusRow } from './members-text.ts';
 
 /** One round of questions to all members. */
-export type StatusReport = { readonly members: readonly AskedMember[]; readonly verdict: Verdict };
+export type StatusReport = {
+  readonly hints: EnsembleHints;
+  readonly ensemble: LearnedEnsemble;
+  readonly rows: readonly StatusRow[];
+  readonly verdict: Verdict;
+};
 
 /** The message of zkServer.sh, for scripts that search for it. */
 const NOT_RUNNING = 'Error contacting service. It is probably not running.';
 
-export function reportOf(members: readonly AskedMember[], { verifier }: MemberList): StatusReport {
-  return { members, verdict: judgeEnsemble(members, verifier) };
+/**
+ * Asks the servers. A single address stands for that server alone, as probes expect, unless
+ * `showsAll` asks for its ensemble.
+ */
+export async function askStatus(
+  hints: EnsembleHints,
+  { showsAll }: { readonly showsAll: boolean },
+  ports: EnsemblePorts,
+): Promise<StatusReport> {
+  const [address, ...more] = hints.named;
+  let ensemble: LearnedEnsemble;
+  if (address === undefined || more.length > 0 || showsAll) {
+    ensemble = await learnEnsemble(hints, ports);
+  } else {
+    const answer = await examineMember((word) => ports.askWord(address, word));
+    ensemble = conclude(new Evidence(hints, [anonymousSighting(address, answer)], ports));
+  }
+  return { hints, ensemble, rows: rowsOf(ensemble, hints.named), verdict: judgeEnsemble(ensemble) };
 }
 
 /** Returns what people read: the mode of the own server, the table, and the result. */
-export function reportText(
-  { members, verdict }: StatusReport,
-  { ownId }: MemberList,
-): readonly string[] {
-  const own = members.find(({ id }) => id === ownId);
-  const lines = own === undefined ? [] : modeLines(own);
-  if (own !== undefined && members.length === 1) return lines;
-  if (lines.length > 0) lines.push('');
-  lines.push(...membersTable(members, { hasHeading: true }), '');
-  return [...lines, verdict.text];
+export function reportText(report: StatusReport): readonly string[] {
+  const lines = modeLines(report);
+  if (lines.length > 0 && report.rows.length === 1) return lines;
+  const table = membersTable(report.rows, { hasHeading: true });
+  return [...lines, ...(lines.length > 0 ? [''] : []), ...table, '', ...resultLines(report)];
 }
 
 /** Returns the lines that are appended at each repetition. */
-export function reportLines({ members, verdict }: StatusReport, time: string): readonly string[] {
-  const lines = [...membersTable(members, { hasHeading: false }), verdict.text];
+export function reportLines(report: StatusReport, time: string): readonly string[] {
+  const lines = [...membersTable(report.rows, { hasHeading: false }), ...resultLines(report)];
   return lines.map((line) => `${time}  ${line}`);
 }
 
-/** Returns the objects of `--json`. */
-export function reportJson({ members, verdict }: StatusReport): readonly object[] {
-  return membersJson(members, verdict);
+/** Returns the objects of `--json`: one for each server, and the result. */
+export function reportJson({ rows, verdict, ensemble }: StatusReport): readonly object[] {
+  const { toleratedFailureCount: toleratedFailures, missing, unknown, text: summary } = verdict;
+  const { differences } = ensemble;
+  return [...rows.map(rowJson), { toleratedFailures, missing, unknown, differences, summary }];
+}
+
+/** Returns a warning for each setting that differs between the members. */
+export function differenceLines({ differences }: LearnedEnsemble): readonly string[] {
+  return differences.map(
+    (it) => `warning: ${differenceText(it)}; it must be equal on all members.`,
+  );
+}
+
+function resultLines({ ensemble, verdict }: StatusReport): readonly string[] {
+  return [...differenceLines(ensemble), verdict.text];
 }
 
 /** Returns what zkServer.sh prints of its server, and the reason if that does not serve. */
-function modeLines({ answer, addresses }: AskedMember): string[] {
-  if (answer.kind === 'unavailable') {
-    return [NOT_RUNNING, `${addressText(addresses[0])}: ${answer.why}`];
-  }
-  const { role } = answer.facts;
-  return [role === null ? 'Mode: unknown' : `Mode: ${role}`];
+function modeLines({ hints: { own }, ensemble }: StatusReport): readonly string[] {
+  if (own === undefined) return [];
+  const server = serverOf(ensemble, own.id);
+  const seen =
+    server === undefined ? ensemble.others[0]?.sighting : (server.sighting ?? server.instead);
+  if (seen === undefined || seen === null) return [];
+  const { answer, address } = seen;
+  if (answer.kind === 'unavailable') return [NOT_RUNNING, `${addressText(address)}: ${answer.why}`];
+  return [`Mode: ${answer.facts.role ?? 'unknown'}`];
 }

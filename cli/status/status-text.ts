@@ -5,23 +5,26 @@ export const status: CommandText = {
   name: 'status',
   description:
     'Shows whether servers serve clients, of Okapi and of Apache ZooKeeper. For one server it ' +
-    'prints the mode, like zkServer.sh status. For several it prints a table, and how many more ' +
-    'failures the ensemble tolerates. They are asked at once; one that is down costs 3 seconds ' +
-    'at most.\n\n' +
+    'prints the mode, like zkServer.sh status. For several, for a zoo.cfg, and with --all, it ' +
+    'prints a table of all members of their ensemble, the settings in which they differ, and how ' +
+    'many more failures the ensemble tolerates. An answer counts only for the server id and the ' +
+    'ensemble that it proves; a member about which nothing is proven is shown as unknown.\n\n' +
     'The column lag is the number of transactions that a server is behind its leader; latency is ' +
     'the average since its start.\n\n' +
     'The exit code is 0 if all servers serve clients, 1 if the only one does not, 3 if some of ' +
-    'several do not, and 4 if none does, as without a quorum.',
+    'several do not or are unknown, and 4 if none does, as without a quorum.',
   words: [
     {
       name: 'servers',
       describe:
         'host:port, several separated by commas, or a zoo.cfg, whose server lines are asked; ' +
-        'default localhost:2181. An IPv6 address is in brackets, as in [::1]:2181',
+        'default: the server whose zoo.cfg okapi start finds, or localhost:2181. An IPv6 address ' +
+        'is in brackets, as in [::1]:2181',
       required: false,
     },
   ],
   options: [
+    { name: 'all', value: null, describe: 'show the whole ensemble of a single server' },
     {
       name: 'watch',
       value: 'seconds',
@@ -33,6 +36,7 @@ export const status: CommandText = {
   ],
   examples: [
     ['status', 'the server on this machine'],
+    ['status zk1 --all', 'all members of the ensemble of zk1'],
     ['status zk1,zk2:2182,zk3', 'several servers'],
     ['status /etc/zookeeper/conf/zoo.cfg', 'all members of an ensemble'],
     ['status zoo.cfg --watch', 'follow a rolling restart'],

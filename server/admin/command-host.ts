@@ -63,8 +63,8 @@ export class ServerCommands implements CommandHost {
   }
 
   get maintenance(): Maintenance | null {
-    const { member, clients } = this.#parts;
-    return member === null ? null : new MemberMaintenance(member, clients);
+    const { member, clients, memberReport } = this.#parts;
+    return member === null ? null : new MemberMaintenance(member, clients, memberReport);
   }
 
   resetStats(): void {

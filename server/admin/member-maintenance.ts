@@ -2,13 +2,16 @@ import { toServerId } from '../../election/server-id.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Maintenance } from '../http/commands/maintenance-commands.ts';
 import type { Member } from '../role/member.ts';
+import type { ListeningPort, MemberReport } from './member-report.ts';
 
 /** Moves the leadership and the clients of a member of an ensemble to other members. */
 export class MemberMaintenance implements Maintenance {
   readonly #member: Member;
   readonly #clients: ClientService;
+  readonly #report: () => MemberReport | null;
 
-  constructor(member: Member, clients: ClientService) {
+  constructor(member: Member, clients: ClientService, report: () => MemberReport | null) {
+    this.#report = report;
     this.#member = member;
     this.#clients = clients;
   }
@@ -26,6 +29,10 @@ export class MemberMaintenance implements Maintenance {
 
   rebalance(): ReturnType<Maintenance['rebalance']> {
     return this.#member.balanceClients();
+  }
+
+  clientPortOf(id: number): ListeningPort | null {
+    return this.#report()?.addresses.find((it) => it.id === id)?.plain ?? null;
   }
 
   endDrain(): void {

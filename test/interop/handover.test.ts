@@ -64,8 +64,9 @@ test('clients of all members stay connected, and lose no write and no watch', as
       writeCount += 1;
     }
   });
-  const elsewhere = await run('handover', '--server', ensemble.member(1).address);
-  assert.match(elsewhere.stderr, /this server does not lead; name server 3, which does/);
+  // The follower knows the client port of its leader, although the server line has none.
+  const elsewhere = await run('handover', '--server', ensemble.member(1).address, '--to', '2');
+  assert.match(elsewhere.stdout, /^Server 2 leads/, elsewhere.stderr);
   for (const to of [1, 2, 3]) {
     const server = (await ensemble.leader()).address;
     const { stdout, stderr } = await run('handover', '--server', server, '--to', `${to}`);

@@ -49,7 +49,9 @@ for (const kind of ['okapi', 'apache'] as const) {
       assert.match(all.stdout, row(three, 'leader'));
       assert.match(all.stdout, /^The ensemble tolerates 1 more failure; no member is missing\.$/m);
       const some = await runStatus(`${two},${three}`);
-      assert.match(some.stdout, /no member is missing; 1 of its 3 voters is not in the list\.$/m);
+      assert.match(some.stdout, /^The ensemble tolerates 1 more failure; no member is missing\.$/m);
+      // The server lines name no client ports, which only Okapi's members tell each other.
+      assert.match(some.stdout, kind === 'okapi' ? row(one, 'follower') : /^server\.1 +follower /m);
 
       await ensemble.member(1).end('SIGTERM');
       const withoutOne = await runStatus(ensemble.connectString);

@@ -40,7 +40,7 @@ export function askMember(
   { sockets }: ServerAccess,
 ): Promise<MemberAnswer> {
   const options = { timeoutMs: ASK_TIMEOUT_MS, sockets };
-  return examineMember((word) => ask(endpoint, word, options), false);
+  return examineMember((word) => ask(endpoint, word, options));
 }
 
 /** A server with the znodes of this run. */

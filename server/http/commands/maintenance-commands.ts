@@ -1,4 +1,5 @@
-import type { QuorumStatus, ServerStatus } from '../../admin/server-status.ts';
+import type { ListeningPort } from '../../admin/member-report.ts';
+import type { ServerStatus } from '../../admin/server-status.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { AdminCommand, CommandHost } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';
@@ -15,6 +16,8 @@ export interface Maintenance {
   ): Promise<{ readonly leader: number; readonly ms: number } | { readonly refusal: string }>;
   /** Moves all clients to other servers within about `overMs`. Returns their number. */
   drain(overMs: number): number;
+  /** Returns the client port that a member has told; null if it has told none. */
+  clientPortOf(id: number): ListeningPort | null;
   /** Accepts clients again. */
   endDrain(): void;
   /** Distributes the clients evenly over the members. Null if this server does not lead. */
@@ -40,7 +43,12 @@ export const MAINTENANCE_COMMANDS: readonly AdminCommand[] = [
     const result = await maintenance.handOver(to);
     if ('refusal' in result) {
       const leads = status.serving && status.mode === 'leader';
-      return refuse('handover', result.refusal, CONFLICT, leads ? {} : leaderOf(status));
+      return refuse(
+        'handover',
+        result.refusal,
+        CONFLICT,
+        leads ? {} : leaderOf(status, maintenance),
+      );
     }
     return commandReply('handover', { fields: { leader_id: result.leader, ms: result.ms } });
   }),
@@ -59,7 +67,12 @@ export const MAINTENANCE_COMMANDS: readonly AdminCommand[] = [
   changing('rebalance', async (_request, maintenance, status) => {
     const result = await maintenance.rebalance();
     if (result === null) {
-      return refuse('rebalance', 'this server does not lead', CONFLICT, leaderOf(status));
+      return refuse(
+        'rebalance',
+        'this server does not lead',
+        CONFLICT,
+        leaderOf(status, maintenance),
+      );
     }
     const { servers, target, moving } = result;
     return commandReply('rebalance', { fields: { servers, target, moving } });
@@ -91,21 +104,16 @@ function refuse(name: string, error: string, status: number, fields: JsonObject 
   return commandReply(name, { fields, error, status });
 }
 
-/** Returns who leads, so that the caller can ask that server. */
-function leaderOf(status: ServerStatus): JsonObject {
+/** Returns who leads, so that the caller can ask that server. Its address is null if unknown. */
+function leaderOf(status: ServerStatus, maintenance: Maintenance): JsonObject {
   if (!status.serving || status.quorum === null) return {};
-  const { quorum, conf } = status;
-  return { leader_id: quorum.leaderId, leader_address: clientAddressOf(quorum, conf.clientPort) };
-}
-
-/**
- * Returns where the leader serves clients. Without an address in its server line, this is a guess.
- */
-function clientAddressOf({ leaderId, servers }: QuorumStatus, ownPort: number): string | null {
+  const { leaderId, servers } = status.quorum;
   const line = servers.find(({ id }) => id === leaderId);
-  const host = line?.client?.host ?? line?.addresses[0]?.host;
-  if (host === undefined) return null;
-  return `${host.includes(':') ? `[${host}]` : host}:${line?.client?.port ?? ownPort}`;
+  const client = line?.client ?? maintenance.clientPortOf(leaderId);
+  const host = client?.host ?? line?.addresses[0]?.host;
+  if (client === null || host === undefined) return { leader_id: leaderId, leader_address: null };
+  const address = `${host.includes(':') ? `[${host}]` : host}:${client.port}`;
+  return { leader_id: leaderId, leader_address: address };
 }
 
 /** Returns a parameter; null if it is absent. */

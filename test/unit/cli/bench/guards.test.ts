@@ -40,7 +40,7 @@ const CASES: readonly {
 
 test('findOtherUse names what the load could disturb', async () => {
   for (const { reply, names, active = [], reasons } of CASES) {
-    const member = await examineMember(async () => reply, false);
+    const member = await examineMember(async () => reply);
     const found = findOtherUse(member, { active, others: names });
     assert.equal(found.length, reasons.length, found.join('; '));
     for (const [i, reason] of reasons.entries()) assert.match(found[i]!, reason);

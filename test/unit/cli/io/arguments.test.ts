@@ -33,7 +33,6 @@ test('parseArguments reads each command line', async () => {
     ['container-start --live', { kind: 'container', action: 'live', configFile: null }],
     ['--version', { kind: 'version' }],
     ['status --version', { kind: 'version' }],
-    ['status', { kind: 'status', host: 'localhost', port: 2181 }],
     ['status 2182', { kind: 'status', host: 'localhost', port: 2182 }],
     ['status :2182', { kind: 'status', host: 'localhost', port: 2182 }],
     ['status zk2', { kind: 'status', host: 'zk2', port: 2181 }],
@@ -139,17 +138,18 @@ test('parseArguments returns the reason and the matching help when a command lin
 });
 
 test('parseArguments reads the servers and options of okapi status', async () => {
-  const local = { host: 'localhost', port: 2181 };
   const a = { host: 'a', port: 2181 };
-  const once = { systemProperties: new Map(), isJson: false, watchMs: null };
+  const once = { systemProperties: new Map(), showsAll: false, isJson: false, watchMs: null };
   const cases: readonly [line: string, command: Partial<Command>][] = [
     [
       'status a,b:2182,[::1]',
       { servers: [a, { host: 'b', port: 2182 }, { host: '::1', port: 2181 }] },
     ],
     ['status a,b:1/chroot', { servers: [a, { host: 'b', port: 1 }] }],
-    ['status --json', { servers: [local], isJson: true }],
-    ['status --watch', { servers: [local], watchMs: 2000 }],
+    ['status --json', { servers: null, isJson: true }],
+    ['status', { servers: null }],
+    ['status a --all', { servers: [a], showsAll: true }],
+    ['status --watch', { servers: null, watchMs: 2000 }],
     ['status --watch 0.5 a', { servers: [a], watchMs: 500 }],
     ['status --watch a', { servers: [a], watchMs: 2000 }],
     ['status --watch=5 a', { servers: [a], watchMs: 5000 }],

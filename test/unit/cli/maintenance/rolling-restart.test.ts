@@ -1,132 +1,136 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { problemIn, rollingRestart } from '../../../../cli/maintenance/rolling-restart.ts';
+import { KeptOutput } from '../../../support/tool-run.ts';
 import {
-  problemIn,
-  type RollingRestartPorts,
-  rollingRestart,
-} from '../../../../cli/maintenance/rolling-restart.ts';
-import type { Member } from '../../../../cli/status/member.ts';
-import type { MemberAnswer } from '../../../../cli/status/member-answer.ts';
-import { toServerId } from '../../../../election/server-id.ts';
+  addressesOf,
+  linesOf,
+  MODEL_KINDS,
+  type ModelEnsemble,
+  type ModelKind,
+  ModelNetwork,
+} from '../ensemble/model-network.ts';
 
-type SimServer = { role: string; readyAtMs: number; roleSinceMs: number; returns: boolean };
+/** An ensemble whose servers are restarted by their ids. A restart takes three seconds. */
+class Site {
+  readonly network: ModelNetwork = new ModelNetwork();
+  readonly out: KeptOutput = new KeptOutput();
+  readonly ensemble: ModelEnsemble;
+  readonly restarted: number[] = [];
+  /** What the command does from this call on, counted from 0. */
+  fault: { readonly at: number; readonly kind: 'fails' | 'stays down' | 'does nothing' } | null =
+    null;
 
-/** Three servers of which the third leads. A restart takes three seconds. */
-class SimEnsemble implements RollingRestartPorts {
-  readonly servers: SimServer[] = ['follower', 'follower', 'leader'].map((role) => ({
-    role,
-    readyAtMs: 0,
-    roleSinceMs: -60_000,
-    returns: true,
-  }));
-  readonly lines: string[] = [];
-  exitCode = 0;
-  #nowMs = 0;
-
-  readonly out = {
-    line: (text: string): void => {
-      this.lines.push(text);
-    },
-    json: (): void => {},
-    error: (): void => {},
-    flush: (): void => {},
-  } as unknown as RollingRestartPorts['out'];
-
-  server(port: number): SimServer {
-    return this.servers[port - 1]!;
+  constructor(kind: ModelKind, ids: readonly number[]) {
+    this.ensemble = this.network.add(kind, linesOf(...ids));
   }
 
-  async askMember({ addresses }: Pick<Member, 'addresses'>): Promise<MemberAnswer> {
-    const { role, readyAtMs } = this.server(addresses[0].port);
-    if (readyAtMs > this.#nowMs) return { kind: 'unavailable', why: 'does not answer' };
-    return { kind: 'serves', facts: { role } as never };
-  }
-
-  async whyNotReady({ port }: { readonly port: number }): Promise<string | null> {
-    return this.server(port).readyAtMs > this.#nowMs ? 'no leader yet' : null;
-  }
-
-  async uptimeMs({ port }: { readonly port: number }): Promise<number> {
-    return this.#nowMs - this.server(port).roleSinceMs;
-  }
-
-  async runShell(command: string): Promise<number> {
-    this.lines.push(`$ ${command}`);
-    const server = this.server(Number.parseInt(command.split(':')[1]!, 10));
-    const startedMs = this.#nowMs;
-    // The command returns before the process has ended.
-    this.#after(1000, () => {
-      server.readyAtMs = server.returns ? startedMs + 3000 : Number.POSITIVE_INFINITY;
-      server.roleSinceMs = startedMs + 2900;
-    });
-    return this.exitCode;
-  }
-
-  readonly #timers: { readonly atMs: number; readonly run: () => void }[] = [];
-
-  #after(ms: number, run: () => void): void {
-    this.#timers.push({ atMs: this.#nowMs + ms, run });
-  }
-
-  async pause(ms: number): Promise<void> {
-    this.#nowMs += ms;
-    for (const { run } of this.#timers.filter(({ atMs }) => atMs <= this.#nowMs)) run();
-    this.#timers.splice(
-      0,
-      this.#timers.length,
-      ...this.#timers.filter((it) => it.atMs > this.#nowMs),
+  run(servers: string, restartsAll = false): Promise<void> {
+    const { network, out } = this;
+    return rollingRestart(
+      {
+        hints: { named: addressesOf(servers) },
+        restartsAll,
+        command: '{id} {host}:{port} {x}',
+        limitMs: 10_000,
+      },
+      {
+        servers: network,
+        out,
+        pause: network.pause,
+        nowMs: () => network.nowMs,
+        runShell: async (it) => this.#restart(it),
+      },
     );
   }
 
-  nowMs(): number {
-    return this.#nowMs;
+  #restart(command: string): number {
+    const { network, fault } = this;
+    const server = this.ensemble.server(Number.parseInt(command, 10));
+    assert.equal(command, `${server.id} zk${server.id}:2181 {x}`);
+    const kind = fault?.at === this.restarted.length ? fault.kind : null;
+    if (kind === 'fails') return 255;
+    if (kind === 'does nothing') return 0;
+    this.restarted.push(server.id);
+    const startedMs = network.nowMs;
+    // The command returns before the process has ended.
+    network.onTime = () => {
+      if (network.nowMs >= startedMs + 1000) server.state = 'down';
+      if (network.nowMs < startedMs + 3000 || kind === 'stays down') return;
+      Object.assign(server, { state: 'up', startedMs: network.nowMs, receivedCount: 0 });
+      network.onTime = () => {};
+    };
+    return 0;
   }
 }
 
-const MEMBERS: readonly Member[] = [3, 1, 2].map((id) => ({
-  id: toServerId(id),
-  addresses: [{ host: `zk${id}`, port: id }],
-}));
-const OPTIONS = { members: MEMBERS, command: 'restart {host}:{port} #{id} {x}', limitMs: 10_000 };
-
-test('members are restarted one after the other, the leader last', async () => {
-  const ensemble = new SimEnsemble();
-  await rollingRestart(OPTIONS, ensemble);
-  assert.deepEqual(ensemble.lines, [
-    'zk1:1: restarting',
-    '$ restart zk1:1 #1 {x}',
-    'zk1:1: serves after 3.0 s',
-    'zk2:2: restarting',
-    '$ restart zk2:2 #2 {x}',
-    'zk2:2: serves after 3.0 s',
-    'zk3:3: restarting',
-    '$ restart zk3:3 #3 {x}',
-    'zk3:3: serves after 3.0 s',
-    'All members are restarted.',
-  ]);
-});
-
-test('no other member is restarted when one does not return, or its command fails', async () => {
-  const silent = new SimEnsemble();
-  silent.servers[0]!.returns = false;
-  await assert.rejects(rollingRestart(OPTIONS, silent), {
-    message:
-      "zk1:1: it does not serve after 10 s: no leader yet. The other members were not restarted, and serve. See the log of zk1:1, and start it; then continue with: okapi restart --rolling zk3:3,zk2:2 --with 'restart {host}:{port} #{id} {x}'",
+for (const kind of MODEL_KINDS) {
+  test(`${kind}: each server is restarted by its own id, the leader last`, async () => {
+    const site = new Site(kind, [1, 2, 4]);
+    await site.run('zk4,zk1,zk2');
+    assert.deepEqual(site.out.lines, [
+      ...[4, 2, 1].flatMap((id) => [
+        `zk${id}:2181: restarting`,
+        `zk${id}:2181: serves after 3.0 s`,
+      ]),
+      'All members are restarted.',
+    ]);
   });
-  assert.equal(silent.lines.length, 2);
-  const failing = new SimEnsemble();
-  failing.exitCode = 255;
-  await assert.rejects(rollingRestart(OPTIONS, failing), /the command ended with exit code 255/);
+
+  test(`${kind}: after a fault at any step, the printed command restarts the others`, async () => {
+    for (const at of [0, 1]) {
+      for (const fault of ['fails', 'stays down', 'does nothing'] as const) {
+        const site = new Site(kind, [1, 2, 4]);
+        site.fault = { at, kind: fault };
+        const { message } = await site.run('zk1,zk2,zk4').then(
+          () => assert.fail(fault),
+          (error: Error) => error,
+        );
+        const [, rest = ''] =
+          /continue with: okapi restart --rolling (\S+) .*--with '/.exec(message) ?? [];
+        const failed = [2, 4][at]!;
+        site.fault = null;
+        site.network.onTime = () => {};
+        if (fault === 'stays down')
+          await assert.rejects(site.run(rest), /not known to be a quorum/);
+        site.ensemble.server(failed).state = 'up';
+        await site.run(rest);
+        assert.deepEqual(
+          site.restarted,
+          [2, 4, 1].filter((id) => id !== failed || fault === 'stays down'),
+        );
+      }
+    }
+  });
+
+  test(`${kind}: nothing is restarted beside a dead or foreign server that is needed`, async () => {
+    const site = new Site(kind, [1, 2, 3]);
+    site.ensemble.server(3).state = 'down';
+    await assert.rejects(
+      site.run('zk1,zk2,zk3'),
+      /zk3:2181: nothing listens .* bring it back first/,
+    );
+    await assert.rejects(site.run('zk1,zk2'), /cannot restart zk2:2181: the others are not known/);
+    site.network.add(kind, ['server.3=zk3:1:2;2181']);
+    await assert.rejects(site.run('zk1,zk2,zk3'), /is server 3 of another ensemble/);
+    assert.deepEqual(site.restarted, []);
+  });
+}
+
+test('a part of the members is restarted if the others are a quorum, or all with --all', async () => {
+  const site = new Site('okapi', [1, 2, 3, 4, 5]);
+  await site.run('zk3', true);
+  assert.deepEqual(site.restarted, [2, 3, 4, 5, 1]);
+  site.ensemble.server(5).state = 'down';
+  await site.run('zk1,zk2,zk3,zk4');
+  assert.match(site.out.lines.at(-1) ?? '', /Not named, and not restarted: zk5:2181\.$/);
 });
 
-test('nothing is restarted while a member is missing', async () => {
-  const ensemble = new SimEnsemble();
-  ensemble.servers[1]!.readyAtMs = Number.POSITIVE_INFINITY;
-  await assert.rejects(
-    rollingRestart(OPTIONS, ensemble),
-    /^ToolError: zk2:2 does not answer; bring/,
-  );
-  assert.deepEqual(ensemble.lines, []);
+test('the last server with data is not restarted beside witnesses', async () => {
+  const site = new Site('okapi', [1, 2, 3, 4, 5]);
+  for (const id of [3, 4, 5]) site.ensemble.server(id).isWitness = true;
+  site.ensemble.server(2).state = 'down';
+  await assert.rejects(site.run('zk1'), /not known to be a quorum with the data/);
 });
 
 test('problemIn accepts members that never have clients', () => {

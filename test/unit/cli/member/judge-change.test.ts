@@ -37,7 +37,11 @@ test('judgeChange refuses changes without a quorum, and remarks on weak ensemble
   for (const [before, after, serving, refusal, canBeForced, remarks] of cases) {
     const name = `${before} to ${after}, serving ${serving}`;
     const ids = new Set(serving.map(toServerId));
-    const judgement = judgeChange(ensemble(...before), ensemble(...after), ids);
+    const judgement = judgeChange(ensemble(...before), ensemble(...after), {
+      serving: ids,
+      unknown: new Set(),
+      witnesses: new Set(),
+    });
     if (refusal === null) assert.equal(judgement.refusal, null, name);
     else assert.match(judgement.refusal ?? '', refusal, name);
     assert.equal(judgement.canBeForced, canBeForced, name);

@@ -12,7 +12,6 @@ Zxid: 0x10000000f
 Mode: follower
 Node count: 5
 `;
-const MNTR = 'zk_server_state\tfollower\nzk_quorum_size\t3\n';
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
 
 /** A server that replies to these words, and permits no others. */
@@ -29,24 +28,18 @@ test('examineMember reads the facts of a serving member from srvr alone', async 
     latencyMs: { min: 0, avg: 0.4211, max: 17 },
     version: 'okapi 0.1.0',
     isDraining: false,
-    quorumSize: null,
+    receivedCount: 1,
     permitsSrvr: true,
   };
   const onlySrvr = server({ srvr: SRVR });
-  assert.deepEqual(await examineMember(onlySrvr, false), { kind: 'serves', facts });
-  // A word that is not permitted is no failure.
-  assert.deepEqual(await examineMember(onlySrvr, true), { kind: 'serves', facts });
-  assert.deepEqual(await examineMember(server({ srvr: SRVR, mntr: MNTR }), true), {
-    kind: 'serves',
-    facts: { ...facts, quorumSize: 3 },
-  });
+  assert.deepEqual(await examineMember(onlySrvr), { kind: 'serves', facts });
   const drained = server({ srvr: `${SRVR}Draining: clients are moved to other servers\n` });
-  const answer = await examineMember(drained, false);
+  const answer = await examineMember(drained);
   assert.deepEqual(answer, { kind: 'serves', facts: { ...facts, isDraining: true } });
 });
 
 test('examineMember reports no failure when a member does not permit srvr', async () => {
-  const answer = await examineMember(server({}), false);
+  const answer = await examineMember(server({}));
   assert.equal(answer.kind === 'serves' && answer.facts.permitsSrvr, false);
   assert.equal(answer.kind, 'serves');
 });
@@ -54,7 +47,7 @@ test('examineMember reports no failure when a member does not permit srvr', asyn
 test('examineMember asks again when a member has closed the connection', async () => {
   const answers = ['', NOT_SERVING];
   const ask: Ask = async (word) => (word === 'srvr' ? (answers.shift() ?? '') : '');
-  const answer = await examineMember(ask, false);
+  const answer = await examineMember(ask);
   assert.equal(answer.kind === 'unavailable' && answer.why, 'runs, but has no leader yet');
 });
 
@@ -78,6 +71,12 @@ test('examineMember returns the reason when a member does not serve', async () =
   ];
   for (const [ask, why] of cases) {
     const isStarting = /^(runs|loads)/.test(why) ? { isStarting: true } : {};
-    assert.deepEqual(await examineMember(ask, false), { kind: 'unavailable', why, ...isStarting });
+    const isUnknownHost = why.includes('host name') ? { isUnknownHost: true } : {};
+    assert.deepEqual(await examineMember(ask), {
+      kind: 'unavailable',
+      why,
+      ...isStarting,
+      ...isUnknownHost,
+    });
   }
 });

@@ -1,176 +1,63 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AskedMember, MemberList } from '../../../../cli/status/member.ts';
-import type { MemberFacts } from '../../../../cli/status/member-answer.ts';
+import type { EnsembleHints } from '../../../../cli/ensemble/learned-ensemble.ts';
 import {
+  askStatus,
   reportJson,
   reportLines,
-  reportOf,
   reportText,
+  type StatusReport,
 } from '../../../../cli/status/status-report.ts';
-import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../election/server-id.ts';
+import { Random } from '../../../support/random.ts';
+import {
+  addressesOf,
+  linesOf,
+  localLinesOf,
+  MODEL_KINDS,
+  ModelNetwork,
+} from '../ensemble/model-network.ts';
 
-const UNNAMED: MemberList = { members: [], verifier: null, ownId: null };
-
-function serving(id: number, role: string | null, facts: Partial<MemberFacts> = {}): AskedMember {
-  const all: MemberFacts = {
-    role,
-    zxid: { hi: 2, lo: 100 },
-    clientCount: 1200,
-    latencyMs: { min: 0, avg: 0.44, max: 9 },
-    version: '3.9.5',
-    isDraining: false,
-    quorumSize: null,
-    permitsSrvr: true,
-    ...facts,
-  };
-  return { ...addressed(id), answer: { kind: 'serves', facts: all } };
+function status(
+  network: ModelNetwork,
+  servers: string | EnsembleHints,
+  showsAll = true,
+): Promise<StatusReport> {
+  const hints = typeof servers === 'string' ? { named: addressesOf(servers) } : servers;
+  return askStatus(hints, { showsAll }, network);
 }
 
-function down(id: number): AskedMember {
-  return { ...addressed(id), answer: { kind: 'unavailable', why: 'nothing listens on this port' } };
+function resultOf({ verdict }: StatusReport): readonly [number, string] {
+  return [verdict.exitCode, verdict.text];
 }
 
-function addressed(id: number): Pick<AskedMember, 'id' | 'addresses'> {
-  return { id: toServerId(id), addresses: [{ host: `zk${id}`, port: 2181 }] };
-}
+const FINE = [0, 'The ensemble tolerates 1 more failure; no member is missing.'];
 
-/** The configuration of an ensemble with these additional lines. */
-function listOf(count: number, lines: readonly string[] = [], ownId: number | null = null) {
-  const servers = Array.from(
-    { length: count },
-    (_, at) => `server.${at + 1}=zk${at + 1}:2888:3888`,
-  );
-  const { verifier } = QuorumConfig.parse([...servers, ...lines].join('\n'));
-  return { members: [], verifier, ownId: ownId === null ? null : toServerId(ownId) };
-}
-
-test('reportText shows a row for each member and the result in a sentence', () => {
-  const members = [
-    serving(1, 'leader'),
-    serving(2, 'follower', { zxid: { hi: 2, lo: 93 }, clientCount: 0 }),
-    down(3),
-    // It has received no transaction since the last election.
-    serving(4, 'observer', { zxid: { hi: 1, lo: 500 }, clientCount: 0 }),
-  ];
-  assert.deepEqual(reportText(reportOf(members, UNNAMED), UNNAMED), [
-    'server    role      lag  clients  latency  version  problem',
-    'zk1:2181  leader      0    1,200   0.4 ms  3.9.5',
-    'zk2:2181  follower    7        0   0.4 ms  3.9.5',
-    'zk3:2181  -           -        -        -  -        nothing listens on this port',
-    'zk4:2181  observer  100        0   0.4 ms  3.9.5',
+test('the table has a row for each member, also for those that are not named', async () => {
+  const network = new ModelNetwork();
+  const ensemble = network.add('okapi', [
+    ...linesOf(1, 2, 3),
+    'server.4=zk4:2888:3888:observer;2181',
+  ]);
+  ensemble.server(3).state = 'down';
+  ensemble.server(4).settings = { ...ensemble.server(4).settings, extendedTypesEnabled: 'false' };
+  const report = await status(network, 'zk2,zk1');
+  assert.deepEqual(reportText(report), [
+    'server    role      lag  clients  latency  version      problem',
+    'zk2:2181  follower    0    1,200   0.4 ms  okapi 0.1.0',
+    'zk1:2181  leader      0    1,200   0.4 ms  okapi 0.1.0',
+    'zk3:2181  -           -        -        -  -            nothing listens on this port',
+    'zk4:2181  observer    0    1,200   0.4 ms  okapi 0.1.0',
     '',
+    'warning: extendedTypesEnabled is false on server 4, but true on server 1; it must be equal on all members.',
     'The ensemble tolerates no more failures; 1 of 4 members is missing: zk3:2181.',
   ]);
-});
-
-test('reportText says in each cell that a member does not permit srvr', () => {
-  const unknown = { zxid: null, clientCount: null, latencyMs: null, version: null };
-  const refused = serving(2, null, { ...unknown, permitsSrvr: false });
-  const report = reportOf([serving(1, 'leader'), refused], UNNAMED);
-  assert.equal(report.verdict.exitCode, 0);
-  assert.deepEqual(reportText(report, UNNAMED), [
-    'server    role         lag  clients  latency  version',
-    'zk1:2181  leader         0    1,200   0.4 ms  3.9.5',
-    'zk2:2181  no srvr  no srvr  no srvr  no srvr  no srvr',
-    '',
-    'The ensemble tolerates no more failures; no member is missing.',
-  ]);
-});
-
-test('reportOf returns exit code and tolerated failures of each ensemble', () => {
-  const leader = serving(1, 'leader');
-  const follower = (id: number): AskedMember => serving(id, 'follower');
-  const ofFive = { quorumSize: 5 };
-  const groups = ['group.1=1:2:3', 'group.2=4:5:6', 'group.3=7:8:9'];
-  const nine = [leader, ...[2, 3, 4, 5, 6, 7, 8, 9].map(follower)];
-  const cases: readonly [AskedMember[], MemberList, code: number, text: string][] = [
-    [
-      [leader, follower(2), follower(3)],
-      UNNAMED,
-      0,
-      'The ensemble tolerates 1 more failure; no member is missing.',
-    ],
-    [
-      [leader, follower(2), follower(3), serving(4, 'observer')],
-      UNNAMED,
-      0,
-      'The ensemble tolerates 1 more failure; no member is missing.',
-    ],
-    [
-      [serving(1, 'read-only'), down(2), down(3)],
-      listOf(3),
-      4,
-      'The ensemble has no quorum, as far as this machine can reach it; 3 of 3 members are missing: zk1:2181, zk2:2181, zk3:2181.',
-    ],
-    [
-      // The others may be unreachable from this machine only.
-      [follower(1), down(2), down(3)],
-      listOf(3),
-      3,
-      'The ensemble serves clients, but too few of its voters answer here to tell how many failures it tolerates; 2 of 3 members are missing: zk2:2181, zk3:2181.',
-    ],
-    [
-      [
-        serving(1, 'leader', ofFive),
-        serving(2, 'follower', ofFive),
-        serving(3, 'follower', ofFive),
-      ],
-      UNNAMED,
-      0,
-      'The ensemble tolerates no more failures; no member is missing; 2 of its 5 voters are not in the list.',
-    ],
-    [
-      [leader, follower(2), follower(3)],
-      listOf(3, ['group.1=1:2:3', 'weight.1=3']),
-      0,
-      'The ensemble tolerates no more failures; no member is missing.',
-    ],
-    [nine, listOf(9, groups), 0, 'The ensemble tolerates 3 more failures; no member is missing.'],
-    [
-      [serving(1, 'standalone'), serving(2, 'standalone')],
-      UNNAMED,
-      0,
-      'These servers are not one ensemble: zk1:2181, zk2:2181 are standalone.',
-    ],
-    [[down(1)], UNNAMED, 1, 'The server does not serve clients.'],
-    [[leader], UNNAMED, 0, 'The server serves clients.'],
-  ];
-  for (const [members, list, exitCode, text] of cases) {
-    const { verdict } = reportOf(members, list);
-    assert.deepEqual({ exitCode: verdict.exitCode, text: verdict.text }, { exitCode, text });
-  }
-});
-
-test('reportText begins with the mode of the own server, as zkServer.sh prints it', () => {
-  const own = listOf(3, [], 2);
-  const members = [serving(1, 'leader'), serving(2, 'follower'), serving(3, 'follower')];
-  assert.equal(reportText(reportOf(members, own), own)[0], 'Mode: follower');
-  const alone = { members: [], verifier: null, ownId: toServerId(1) };
-  assert.deepEqual(reportText(reportOf([serving(1, 'standalone')], alone), alone), [
-    'Mode: standalone',
-  ]);
-  assert.deepEqual(reportText(reportOf([down(1)], alone), alone), [
-    'Error contacting service. It is probably not running.',
-    'zk1:2181: nothing listens on this port',
-  ]);
-});
-
-test('reportLines puts the time before each line', () => {
-  const report = reportOf([serving(1, 'leader'), serving(2, 'follower')], UNNAMED);
-  assert.deepEqual(reportLines(report, '12:00'), [
-    '12:00  zk1:2181  leader    0  1,200  0.4 ms  3.9.5',
-    '12:00  zk2:2181  follower  0  1,200  0.4 ms  3.9.5',
-    '12:00  The ensemble tolerates no more failures; no member is missing.',
-  ]);
-});
-
-test('reportJson returns an object for each member, and the result', () => {
-  const report = reportOf([serving(1, 'leader'), down(2)], UNNAMED);
-  assert.deepEqual(reportJson(report), [
+  assert.ok(reportLines(report, '12:00').every((line) => line.startsWith('12:00  ')));
+  assert.deepEqual(reportJson(report).slice(1, 3), [
     {
       server: 'zk1:2181',
+      id: 1,
+      state: 'serves',
       serves: true,
       role: 'leader',
       zxid: '0x200000064',
@@ -178,14 +65,172 @@ test('reportJson returns an object for each member, and the result', () => {
       clients: 1200,
       isDrained: false,
       latencyMs: { min: 0, avg: 0.44, max: 9 },
-      version: '3.9.5',
+      version: 'okapi 0.1.0',
     },
-    { server: 'zk2:2181', serves: false, problem: 'nothing listens on this port' },
     {
-      toleratedFailures: null,
-      missing: ['zk2:2181'],
-      summary:
-        'The ensemble serves clients, but too few of its voters answer here to tell how many failures it tolerates; 1 of 2 members is missing: zk2:2181.',
+      server: 'zk3:2181',
+      id: 3,
+      state: 'missing',
+      serves: false,
+      problem: 'nothing listens on this port',
     },
   ]);
+});
+
+test('a single address stands for its server alone, and with --all for its ensemble', async () => {
+  const network = new ModelNetwork();
+  const ensemble = network.add('okapi', localLinesOf(1, 2, 3));
+  const all = await status(network, 'localhost:2182');
+  assert.deepEqual(
+    all.rows.map(({ name }) => name),
+    ['localhost:2182', 'localhost:2181', 'localhost:2183'],
+  );
+  assert.deepEqual(resultOf(all), FINE);
+  ensemble.server(3).state = 'down';
+  assert.deepEqual(resultOf(await status(network, 'localhost:2182', false)), [
+    0,
+    'The server serves clients.',
+  ]);
+  assert.deepEqual(resultOf(await status(network, 'localhost:2183', false)), [
+    1,
+    'The server does not serve clients.',
+  ]);
+});
+
+for (const kind of MODEL_KINDS) {
+  test(`${kind}: the port of one zoo.cfg does not make one server count three times`, async () => {
+    const network = new ModelNetwork();
+    const ensemble = network.add(kind, localLinesOf(1, 2, 3));
+    ensemble.server(3).state = 'down';
+    const own = { id: toServerId(1), address: ensemble.server(1).address };
+    const report = await status(network, {
+      named: [],
+      config: ensemble.config,
+      own,
+      usualPort: 2181,
+    });
+    assert.equal(reportText(report)[0], 'Mode: leader');
+    assert.equal(report.verdict.exitCode, 3);
+    const states =
+      kind === 'okapi' ? ['serves', 'serves', 'missing'] : ['serves', 'unknown', 'unknown'];
+    assert.deepEqual(
+      report.rows.map(({ state }) => state),
+      states,
+    );
+    if (kind !== 'okapi')
+      assert.match(report.rows[2]?.problem ?? '', /name its address, or add ;<clientPort>/);
+  });
+
+  test(`${kind}: a server that is named twice counts once`, async () => {
+    const network = new ModelNetwork();
+    const ensemble = network.add(kind, linesOf(1, 2, 3));
+    assert.deepEqual(resultOf(await status(network, 'zk1,zk1')), FINE);
+    ensemble.server(3).state = 'down';
+    const { verdict } = await status(network, 'zk1,zk2,zk2');
+    assert.deepEqual([verdict.exitCode, verdict.toleratedFailureCount], [3, 0]);
+  });
+
+  test(`${kind}: a foreign or renumbered server at the address of a member is not that member`, async () => {
+    for (const isForeign of [true, false]) {
+      const network = new ModelNetwork();
+      const ensemble = network.add(kind, linesOf(1, 2, 3));
+      const { address } = ensemble.server(3);
+      ensemble.server(3).state = 'down';
+      if (isForeign) network.add(kind, ['server.3=zk3:2999:3999;2181']);
+      else ensemble.add(7, address);
+      const report = await status(network, 'zk3,zk1,zk2');
+      assert.match(
+        report.verdict.text,
+        /^The ensemble tolerates no more failures; 1 of 3 members is missing: zk3:2181/,
+      );
+      const problem = isForeign ? /is server 3 of another ensemble$/ : /is server 7$/;
+      assert.match(report.rows.find(({ id }) => id === 3)?.problem ?? '', problem);
+    }
+  });
+
+  test(`${kind}: without a quorum the exit code is 4`, async () => {
+    const network = new ModelNetwork();
+    const ensemble = network.add(kind, linesOf(1, 2, 3));
+    for (const id of [2, 3]) ensemble.server(id).state = 'down';
+    assert.deepEqual(resultOf(await status(network, 'zk1,zk2,zk3')), [
+      4,
+      'The ensemble has no quorum, as far as this machine can reach it; 3 of 3 members are missing: zk1:2181, zk2:2181, zk3:2181.',
+    ]);
+  });
+}
+
+test('two ensembles with the same server lines are told apart by the ids of their epochs', async () => {
+  const network = new ModelNetwork();
+  const ours = network.add('okapi', linesOf(1, 2, 3));
+  ours.server(3).state = 'down';
+  const theirs = network.add('okapi', linesOf(1, 2, 3));
+  assert.equal(theirs.roleOf(theirs.server(3)), 'follower');
+  const { verdict, rows } = await status(network, 'zk3,zk2,zk1');
+  assert.deepEqual([verdict.toleratedFailureCount, rows[0]?.state], [0, 'missing']);
+});
+
+test('a server that proves nothing is unknown, with the remedy', async () => {
+  const network = new ModelNetwork();
+  network.add('apache, srvr', linesOf(1, 2, 3));
+  network.askSession = async () => null;
+  const { verdict, rows } = await status(network, 'zk1,zk2,zk3');
+  assert.equal(verdict.toleratedFailureCount, null);
+  assert.match(verdict.text, /^It is unknown how many failures/);
+  assert.match(rows[0]?.problem ?? '', /add conf to its 4lw.commands.whitelist/);
+});
+
+test('the verdict is about weights, groups, observers and the copies of the data', async () => {
+  const nine = [
+    ...linesOf(1, 2, 3, 4, 5, 6, 7, 8, 9),
+    'group.1=1:2:3',
+    'group.2=4:5:6',
+    'group.3=7:8:9',
+  ];
+  const cases: readonly [lines: readonly string[], witnesses: readonly number[], count: number][] =
+    [
+      [linesOf(1, 2, 3, 4, 5), [], 2],
+      [[...linesOf(1, 2), 'server.3=zk3:2888:3888:observer;2181'], [], 0],
+      [[...linesOf(1, 2, 3), 'group.1=1:2:3', 'weight.1=3'], [], 0],
+      [nine, [], 3],
+      [linesOf(1, 2, 3), [3], 1],
+      [linesOf(1, 2, 3), [2, 3], 0],
+      [linesOf(1, 2, 3, 4, 5), [3, 4, 5], 1],
+    ];
+  for (const [lines, witnesses, count] of cases) {
+    const network = new ModelNetwork();
+    const ensemble = network.add('okapi', lines);
+    for (const id of witnesses) ensemble.server(id).isWitness = true;
+    const { verdict } = await status(network, 'zk1,zk2');
+    assert.deepEqual(
+      [verdict.exitCode, verdict.toleratedFailureCount],
+      [0, count],
+      `${lines} ${witnesses}`,
+    );
+  }
+});
+
+test('no list of addresses makes a server count that does not follow the leader', async () => {
+  for (let seed = 1; seed <= 300; seed++) {
+    const random = new Random(seed);
+    const network = new ModelNetwork();
+    const ids = [1, 2, 3, 4, 5];
+    const kind = random.pick(MODEL_KINDS);
+    const ensemble = network.add(kind, random.pick([linesOf, localLinesOf])(...ids));
+    for (const server of ensemble.servers.slice()) {
+      const fate = random.pick(['up', 'up', 'up', 'down', 'looking', 'foreign', 'renumbered']);
+      if (fate !== 'up') server.state = fate === 'looking' ? 'looking' : 'down';
+      if (fate === 'renumbered') ensemble.add(server.id + 10, server.address);
+      const { host, port } = server.address;
+      if (fate === 'foreign') network.add(kind, [`server.${server.id}=${host}:1:2;${port}`]);
+    }
+    const named = ids.filter(() => random.below(2) === 0).map((id) => ensemble.server(id).address);
+    const report = await status(network, { named, config: ensemble.config, usualPort: 2181 });
+    const serving = ids.filter((id) => ensemble.roleOf(ensemble.server(id)) !== null);
+    for (const { id, state } of report.ensemble.members) {
+      if (state !== 'unknown')
+        assert.equal(state === 'serves', serving.includes(id), `seed ${seed}, server ${id}`);
+    }
+    const count = report.verdict.toleratedFailureCount;
+    if (count !== null) assert.equal(count, serving.length - 3, `seed ${seed}`);
+  }
 });

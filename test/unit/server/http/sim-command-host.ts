@@ -46,6 +46,7 @@ export class SimCommandHost implements CommandHost {
       return 5;
     },
     rebalance: async () => ({ servers: [{ id: 1, clients: 4 }], target: 2, moving: 2 }),
+    clientPortOf: () => null,
     endDrain: () => {
       this.done.push('accept clients');
     },

@@ -1,0 +1,14 @@
+import { HIDDEN } from '../../server/config/given-settings.ts';
+import type { ServerDifference } from './learned-ensemble.ts';
+
+/** Describes a setting that differs between two servers, without a full stop. */
+export function differenceText({ id, reference, key, value, expected }: ServerDifference): string {
+  if (value === expected) return `${key} differs between server ${id} and server ${reference}`;
+  return `${key} is ${valueText(value)} on server ${id}, but ${valueText(expected)} on server ${reference}`;
+}
+
+/** Describes the value of a shared setting. */
+export function valueText(value: string): string {
+  if (value === HIDDEN) return 'set';
+  return value === '' ? 'not set' : value;
+}

@@ -1,0 +1,63 @@
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { connect } from '../../../client/io/connect.ts';
+import type { ServerAccess } from '../../io/server-access.ts';
+import { ask } from '../../io/status-client.ts';
+import { type Address, addressText } from '../../status/member.ts';
+import type { EnsemblePorts, SessionFacts } from '../ensemble-ports.ts';
+
+/** Limit for one question to a server. */
+const TIMEOUT_MS = 3000;
+
+/** Returns the ports that ask real servers. */
+export function systemEnsemblePorts(access: ServerAccess): EnsemblePorts {
+  const { sockets, tls } = access;
+  return {
+    usesTls: tls !== false,
+    askWord: (address, word) => ask(address, word, { timeoutMs: TIMEOUT_MS, sockets }),
+    askSession: (address) => askSession(address, access),
+    askHttp: (address, path) => askHttp(address, path, access),
+  };
+}
+
+async function askSession(address: Address, { tls }: ServerAccess): Promise<SessionFacts | null> {
+  const client = await connect({
+    servers: addressText(address),
+    tls,
+    retry: false,
+    connectTimeoutMs: TIMEOUT_MS,
+    requestTimeoutMs: TIMEOUT_MS,
+  }).catch(() => null);
+  if (client === null) return null;
+  const id = client.session?.id;
+  const config = await client.getConfig().catch(() => null);
+  await client.close();
+  if (id === undefined) return null;
+  return { idByte: id.hi >>> 24, members: config === null ? null : String(config.data ?? '') };
+}
+
+function askHttp(
+  address: Address,
+  path: string,
+  { sockets }: ServerAccess,
+): ReturnType<EnsemblePorts['askHttp']> {
+  return new Promise((resolve) => {
+    const sent = request(
+      {
+        ...address,
+        path,
+        signal: AbortSignal.timeout(TIMEOUT_MS),
+        headers: { host: 'localhost' },
+        createConnection: () => sockets.open(address),
+      },
+      (message) => {
+        text(message).then(
+          (body) => resolve({ status: message.statusCode ?? 0, text: body }),
+          () => resolve(null),
+        );
+      },
+    );
+    sent.on('error', () => resolve(null));
+    sent.end();
+  });
+}

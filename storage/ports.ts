@@ -316,3 +316,13 @@ export interface Progress {
 
 /** Ignores the progress. */
 export const SILENT_PROGRESS: Progress = { begin() {}, advance() {}, end() {} };
+
+/** The garbage collector of the calling thread. */
+export interface Garbage {
+  /**
+   * Collects garbage, which blocks the thread.
+   *
+   * @param when 'if quick' skips a collection that would delay clients
+   */
+  collectGarbage(when: 'always' | 'if quick'): void;
+}

@@ -3,7 +3,13 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
 import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
 import { findDataFiles } from '../../storage/files/data-directories.ts';
-import { type CheckpointStore, type Disk, type Log, SILENT_PROGRESS } from '../../storage/ports.ts';
+import {
+  type CheckpointStore,
+  type Disk,
+  type Garbage,
+  type Log,
+  SILENT_PROGRESS,
+} from '../../storage/ports.ts';
 import {
   continuesFrom,
   type HistoryTrace,
@@ -29,6 +35,7 @@ export type HistoryFilesPorts = {
   readonly checkpoints: CheckpointStore | null;
   readonly gzip: GzipCodec;
   readonly log: Log;
+  readonly memory?: Garbage | null;
   /** Called when the disk is full. The operation is retried until there is free space. */
   readonly onDiskFull: (error: Error) => void;
 };
@@ -84,6 +91,8 @@ export class HistoryFiles {
    * @throws RecoveryError; the disk's errors
    */
   load(): Promise<LoadedDatabase> {
+    // A leader may have sent most of a snapshot.
+    this.#ports.memory?.collectGarbage('always');
     const ports = { ...this.#ports, progress: SILENT_PROGRESS };
     return loadDatabase({ ...this.#loadOptions, upTo: null }, ports);
   }

@@ -25,7 +25,7 @@ export type HistoryPorts = {
   /** Uniform in [0, 1). */
   readonly random: () => number;
   /** Default: there is as much as is wanted. */
-  readonly memory?: Pick<MemorySource, 'totalBytes'> | null;
+  readonly memory?: Pick<MemorySource, 'totalBytes' | 'collectGarbage'> | null;
   /**
    * Calls `run` when other events have had their turn, between the steps of a long multi. Default:
    * at the end of the turn.

@@ -9,6 +9,7 @@ import { encodePacket } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { Database } from '../../storage/database.ts';
 import { type DataDirectories, dataDirectories } from '../../storage/files/data-directories.ts';
+import { GarbageBudget } from '../../storage/garbage-budget.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import { type HistoryTrace, keepTrace } from '../../storage/recovery/continues-from.ts';
 import type { LoadedDatabase } from '../../storage/recovery/load-database.ts';
@@ -70,6 +71,8 @@ export class History {
   #mustReceiveSnapshot = false;
   /** Facts about the database while its memory is released; null if it is in memory. */
   #released: HistoryTrace | null = null;
+  /** Whether the database is empty until a truncation or a replacement is complete. */
+  #isReloading = false;
   #changed: Promise<void> = Promise.resolve();
   #onDurable: (zxid: Zxid) => void = NOBODY;
   #onBehind: () => void = NOBODY;
@@ -119,7 +122,12 @@ export class History {
    * transactions that are not committed.
    */
   get hasZnodes(): boolean {
-    return this.#released !== null || this.live.hasZnodes;
+    return !this.hasDatabase || this.live.hasZnodes;
+  }
+
+  /** False while `database` is an empty placeholder, because the real one was released. */
+  get hasDatabase(): boolean {
+    return this.#released === null && !this.#isReloading;
   }
 
   /** Whether transactions are logged; an observer can run without a log. */
@@ -254,6 +262,7 @@ export class History {
   replace(database: Database, epochs: LeaderEpochs): Promise<void> {
     const released = this.#released;
     this.#released = null;
+    this.#isReloading = released !== null;
     const before = this.#changed;
     return this.#change(async () => {
       if (released !== null) await before;
@@ -305,8 +314,7 @@ export class History {
     const given = this.#change(async () => {
       await this.#log.pause();
       await this.#storage.abort();
-      this.live.replace(new Database(this.#tree));
-      this.#storage = this.#keepStorage(withoutCheckpoint(this.database));
+      this.#dropDatabase();
       collectGarbage();
     });
     given.catch((error: Error) => this.#ports.onFatal(error));
@@ -360,6 +368,10 @@ export class History {
     await this.#log.pause();
     if (this.live.isAfter(zxid)) {
       await this.#storage.abort();
+      // There may be no memory for two trees.
+      this.#isReloading = true;
+      this.#dropDatabase();
+      this.#ports.memory?.collectGarbage('always');
       const loaded = await this.#files.truncate(zxid, lastZxid);
       this.#log.resume(zxid);
       this.#begin(startOf(loaded));
@@ -368,6 +380,12 @@ export class History {
       await this.#files.truncateLog(zxid, lastZxid, checkpoint);
       this.#log.resume(zxid);
     }
+  }
+
+  /** Replaces the database by an empty one, after its storage has stopped. */
+  #dropDatabase(): void {
+    this.live.replace(new Database(this.#tree));
+    this.#storage = this.#keepStorage(withoutCheckpoint(this.database));
   }
 
   async #replace(
@@ -398,6 +416,7 @@ export class History {
 
   #begin(start: HistoryStart): void {
     this.live.replace(start.database);
+    this.#isReloading = false;
     this.#storage = this.#keepStorage(start);
     this.#isKept = false;
     this.#mustReceiveSnapshot = false;
@@ -423,6 +442,11 @@ export class History {
   // -- log and storage ----------------------------------------------------------------------------
 
   #openLog(): HistoryLog {
+    const { memory } = this.#ports;
+    const garbage = new GarbageBudget(
+      () => memory?.collectGarbage('if quick'),
+      bufferLimit(memory, Infinity),
+    );
     return new HistoryLog(
       {
         config: this.#config,
@@ -438,6 +462,8 @@ export class History {
             this.#ports.stats.syncTimes.add(zxid, this.#ports.clock.monotonicMs());
             this.#onDurable(zxid);
             this.#storage.onLogged(txnCount, byteCount);
+            // Each logged byte has passed through buffers, and may have replaced one of the tree.
+            garbage.add(byteCount);
           },
           onBehind: () => this.#onBehind(),
           onFailed: (error) => this.#ports.onFatal(error),

@@ -37,8 +37,8 @@ export class ProcessMemory implements MemorySource {
     return [heap, await readMachine(), ...cgroups.filter((level) => level !== null)];
   }
 
-  collectGarbage(): void {
-    if (getHeapStatistics().used_heap_size > MAX_COLLECTED_BYTES) return;
+  collectGarbage(when: 'always' | 'if quick'): void {
+    if (when === 'if quick' && getHeapStatistics().used_heap_size > MAX_COLLECTED_BYTES) return;
     this.#collector.collect();
   }
 }

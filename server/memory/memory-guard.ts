@@ -1,6 +1,8 @@
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../storage/ports.ts';
+import { MAX_SLABS } from '../../storage/tree/arena.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
+import { LARGEST_CLASS_UNITS, UNIT_BYTES } from '../../storage/tree/size-class.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { GrowthLimit } from '../request/prepare-context.ts';
@@ -35,11 +37,8 @@ export type MarkedLevel = MemoryLevel & { readonly lowWaterBytes: number };
 /** Largest number of readings that pass before a leader receives the state of this server. */
 const REPORT_READINGS = 3;
 
-/**
- * Memory that must be available for a second tree, as a multiple of the first one. The second one
- * can be larger, and is written to disk at the same time.
- */
-const SECOND_TREE_FACTOR = 3;
+/** Part of the spare memory that a tree may use while another one is received. */
+const KEPT_TREE_PART = 1 / 8;
 
 /** Evaluation of the available memory. */
 type Reading = {
@@ -57,6 +56,10 @@ const COLLECT_MS = 10_000;
  * that the state does not change every second.
  */
 const RESUME_PART = 1 / 32;
+/** Part of the low-water mark that first changes of nodes may use up. */
+const FIRST_CHANGES_PART = 1 / 4;
+/** Growth of the tree that first changes may cause however little memory is available. */
+const FIRST_CHANGES_BYTES = 2 << 20;
 
 /**
  * Keeps the tree within the memory of this process. Below the low-water mark, clients cannot add
@@ -73,11 +76,13 @@ export class MemoryGuard implements GrowthLimit {
   #isLow = false;
   /** Size that the tree may reach before memory is read again. */
   #treeLimitBytes: number = Infinity;
+  /** Size of the tree above which `isExhausted` is true while memory is low. */
+  #exhaustedBytes: number = Infinity;
   /**
-   * Size of the gaps between the nodes of the tree when memory became low; null if it is not low
-   * and was not a moment ago.
+   * Size of the tree, and of the gaps between its nodes, when memory became low; null if it is not
+   * low and was not a moment ago.
    */
-  #gapBytesWhenLow: number | null = null;
+  #whenLow: { readonly treeBytes: number; readonly gapBytes: number } | null = null;
   /** Size of the tree at the last reading, and its growth since the reading before. */
   #lastTreeBytes: number = Infinity;
   #grownBytes = 0;
@@ -105,6 +110,11 @@ export class MemoryGuard implements GrowthLimit {
     return this.#isLow || this.#ports.tree().reservedBytes > this.#treeLimitBytes;
   }
 
+  /** Whether first changes of nodes have used up their part of the low-water mark. */
+  get isExhausted(): boolean {
+    return this.#isLow && this.#ports.tree().reservedBytes > this.#exhaustedBytes;
+  }
+
   /**
    * Whether nothing may be added soon if the tree continues to grow at the same rate. A follower
    * reports this to its leader early, because it cannot reject what a quorum has committed, and the
@@ -115,10 +125,18 @@ export class MemoryGuard implements GrowthLimit {
     return this.isLow || reservedBytes + this.#grownBytes * REPORT_READINGS > this.#treeLimitBytes;
   }
 
-  /** Whether there is probably enough memory for a leader's tree beside this one. */
+  /**
+   * Whether there is enough memory for a leader's tree beside this one. The size of the leader's
+   * tree is unknown, and can be all that a guard admits. So this tree must fit into a part of the
+   * low-water mark.
+   */
   get hasSpaceForSecondTree(): boolean {
     const availableBytes = this.#tightest?.availableBytes ?? Infinity;
-    return availableBytes > this.#ports.tree().reservedBytes * SECOND_TREE_FACTOR;
+    const { reservedBytes } = this.#ports.tree();
+    const lowWaterBytes =
+      this.#options.lowWaterBytes ??
+      defaultLowWaterBytes(this.#ports.source.totalBytes, reservedBytes);
+    return reservedBytes < Math.min(availableBytes, lowWaterBytes) * KEPT_TREE_PART;
   }
 
   /** See `bufferLimit`. */
@@ -126,8 +144,9 @@ export class MemoryGuard implements GrowthLimit {
     return bufferLimit(this.#ports.source, maxBytes);
   }
 
+  /** Collects garbage, however long that takes. */
   collectGarbage(): void {
-    this.#ports.source.collectGarbage();
+    this.#ports.source.collectGarbage('always');
   }
 
   /** Called when a write was rejected because memory is low. */
@@ -156,7 +175,7 @@ export class MemoryGuard implements GrowthLimit {
       const nowMs = clock.monotonicMs();
       if (reading?.isLow === true && nowMs - this.#collectedMs >= COLLECT_MS) {
         this.#collectedMs = nowMs;
-        source.collectGarbage();
+        source.collectGarbage('if quick');
         reading = this.#judge(await source.levels());
       }
       this.#isUnreadable = false;
@@ -175,7 +194,8 @@ export class MemoryGuard implements GrowthLimit {
   /** Evaluates the level that is closest to its low-water mark; null if there is no mark. */
   #judge(levels: readonly MemoryLevel[]): Reading | null {
     if (this.#options.lowWaterBytes === 0) return null;
-    const readings = levels.map((level) => this.#judgeLevel(level));
+    const all = [...levels, ...arenaLevels(this.#ports.tree())];
+    const readings = all.map((level) => this.#judgeLevel(level));
     return readings.sort((a, b) => a.growthBytes - b.growthBytes)[0] ?? null;
   }
 
@@ -188,7 +208,7 @@ export class MemoryGuard implements GrowthLimit {
     const marked = { ...level, lowWaterBytes };
     // The heap has its own mark, and does not contain the tree.
     const isOfTree = level.lowWaterBytes === null;
-    const growthBytes = headroomOf(marked) + (isOfTree ? this.#reusableBytes(marked) : 0);
+    const growthBytes = isOfTree ? this.#growthBytes(marked) : headroomOf(marked);
     const neededBytes = this.#isLow ? lowWaterBytes * RESUME_PART : 0;
     const isLow = growthBytes + (isOfTree ? memory.arenaSpareBytes : 0) < neededBytes;
     return { level: marked, growthBytes, isLow };
@@ -202,18 +222,28 @@ export class MemoryGuard implements GrowthLimit {
     this.#treeLimitBytes = tree.reservedBytes + Math.max(0, growthBytes);
     this.#setLow(isLow);
     tree.keepsMemory = isLow;
-    if (headroomOf(level) >= level.lowWaterBytes * RESUME_PART) this.#gapBytesWhenLow = null;
+    if (headroomOf(level) >= level.lowWaterBytes * RESUME_PART) this.#whenLow = null;
+    this.#exhaustedBytes = Math.max(
+      tree.reservedBytes + headroomOf(level) + level.lowWaterBytes * FIRST_CHANGES_PART,
+      (this.#whenLow?.treeBytes ?? 0) + FIRST_CHANGES_BYTES,
+    );
   }
 
   /**
-   * Returns the size of the gaps that deleted nodes have left since memory became low. The system
-   * does not get this memory back. Only nodes of the same size fit there, while others need new
-   * memory, so the result is limited.
+   * Returns by how much the tree may grow. Memory of nodes that were deleted since memory became low
+   * counts although the system may not have got it back: gaps in slabs, and buffers that the
+   * allocator keeps. New nodes may not fit there, so it counts for a part of the mark only.
    */
-  #reusableBytes({ lowWaterBytes }: MarkedLevel): number {
-    const { memory } = this.#ports.tree();
-    const gainedBytes = gapBytesOf(memory) - (this.#gapBytesWhenLow ?? Infinity);
-    return Math.min(Math.max(0, gainedBytes), lowWaterBytes / 2);
+  #growthBytes(level: MarkedLevel): number {
+    const headroomBytes = headroomOf(level);
+    if (this.#whenLow === null) return headroomBytes;
+    const { reservedBytes, memory } = this.#ports.tree();
+    const gapBytes = Math.max(0, gapBytesOf(memory) - this.#whenLow.gapBytes);
+    const freedBytes = this.#whenLow.treeBytes - reservedBytes;
+    const { lowWaterBytes } = level;
+    const withGaps = headroomBytes + Math.min(gapBytes, lowWaterBytes / 2);
+    if (freedBytes <= 0) return withGaps;
+    return Math.max(withGaps, Math.min(freedBytes, headroomBytes + (lowWaterBytes * 3) / 4));
   }
 
   #setLow(isLow: boolean): void {
@@ -221,7 +251,7 @@ export class MemoryGuard implements GrowthLimit {
     this.#isLow = isLow;
     const { log, tree } = this.#ports;
     if (isLow) {
-      this.#gapBytesWhenLow ??= gapBytesOf(tree().memory);
+      this.#whenLow ??= { treeBytes: tree().reservedBytes, gapBytes: gapBytesOf(tree().memory) };
       log.error(
         { ...this.#tightest },
         'memory is almost full: clients cannot add data (they get SYSTEMERROR) until there is enough again; reads, deletes and sessions continue; delete znodes, or give the server more memory',
@@ -247,6 +277,26 @@ export function defaultLowWaterBytes(limitBytes: number, treeBytes: number): num
 const LOW_WATER_BYTES = 112 << 20;
 const LOW_WATER_PER_TREE_BYTE = 0.1;
 const MAX_LOW_WATER_PART = 0.4;
+
+/** Size of the smallest buffer of the arena. */
+const MIN_BUFFER_BYTES = LARGEST_CLASS_UNITS * UNIT_BYTES;
+
+/**
+ * Returns a level for the buffers of the tree, once half of them are in use. Each large node takes
+ * one, so that they can run out with 8 GiB of data. An eighth is kept for writes in flight.
+ */
+function arenaLevels({ reservedBytes, memory }: TreeMemory): readonly MemoryLevel[] {
+  if (memory.arenaSlabCount < MAX_SLABS / 2) return [];
+  const availableBytes = (MAX_SLABS - memory.arenaSlabCount) * MIN_BUFFER_BYTES;
+  return [
+    {
+      limitedBy: `${MAX_SLABS} buffers of the tree, one for each znode above 128 KiB`,
+      limitBytes: reservedBytes + availableBytes,
+      availableBytes,
+      lowWaterBytes: (MAX_SLABS / 8) * MIN_BUFFER_BYTES,
+    },
+  ];
+}
 
 /** Returns the size of the gaps between nodes. */
 function gapBytesOf(memory: TreeMemory['memory']): number {

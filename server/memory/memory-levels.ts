@@ -1,3 +1,5 @@
+import type { Garbage } from '../../storage/ports.ts';
+
 /** A memory limit, and how much memory is available below it. */
 export type MemoryLevel = {
   /** Source of the limit as the log shows it: a cgroup, the machine, or the heap. */
@@ -10,15 +12,13 @@ export type MemoryLevel = {
 };
 
 /** Provides the memory limits of this process. */
-export interface MemorySource {
+export interface MemorySource extends Garbage {
   /** Memory of the machine or the container. */
   readonly totalBytes: number;
   /**
    * Returns all limits, because any of them can be reached first. Rejects if they cannot be read.
    */
   levels(): Promise<readonly MemoryLevel[]>;
-  /** Collects garbage, unless that would take long. */
-  collectGarbage(): void;
 }
 
 /** Contents of the memory files of a cgroup, by name; undefined if there is no such file. */

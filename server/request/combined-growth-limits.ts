@@ -15,6 +15,11 @@ export class CombinedGrowthLimits implements GrowthLimit {
     return false;
   }
 
+  get isExhausted(): boolean {
+    for (const limit of this.#limits) if (limit.isExhausted === true) return true;
+    return false;
+  }
+
   onRefused(): void {
     this.#limits.find((limit) => limit.isLow)?.onRefused();
   }

@@ -38,6 +38,8 @@ export type PrepareOptions = {
 export interface GrowthLimit {
   /** Whether there is too little of it, so that nothing may be added. */
   readonly isLow: boolean;
+  /** Whether there is not even enough for the first change of a node. Default false. */
+  readonly isExhausted?: boolean;
   /** Called when a write was rejected for this reason. */
   onRefused(): void;
 }

@@ -12,7 +12,7 @@ import {
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
-import { refusesGrowth } from './write-limits.ts';
+import { refusesFirstChange, refusesGrowth } from './write-limits.ts';
 
 /**
  * Prepares setACL. `version` is compared with the node's aversion. Neither mtime nor mzxid changes,
@@ -33,6 +33,8 @@ export function prepareSetACL(
   if (!permits(context, node, Permission.ADMIN, origin)) return ErrorCode.NOAUTH;
   if (!versionMatches(request.version, node.aversion)) return ErrorCode.BADVERSION;
   if (refusesGrowth(context, aclBytes(acl) > aclBytes(node.acl))) return ErrorCode.SYSTEMERROR;
+  const isFirst = node.version === 0 && node.aversion === 0;
+  if (refusesFirstChange(context, isFirst)) return ErrorCode.SYSTEMERROR;
   const aversion = (node.aversion + 1) | 0;
   const op = context.txn.setACL(request, acl, aversion);
   op.known = node;

@@ -10,7 +10,7 @@ import {
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
-import { exceedsQuota, refusesGrowth } from './write-limits.ts';
+import { exceedsQuota, refusesFirstChange, refusesGrowth } from './write-limits.ts';
 
 export function prepareSetData(
   context: PrepareContext,
@@ -28,6 +28,7 @@ export function prepareSetData(
   }
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;
   if (refusesGrowth(context, dataBytes > node.dataBytes)) return ErrorCode.SYSTEMERROR;
+  if (refusesFirstChange(context, node.version === 0)) return ErrorCode.SYSTEMERROR;
   const version = (node.version + 1) | 0;
   const op = context.txn.setData(request, version);
   context.pending.change(node, origin.zxid);

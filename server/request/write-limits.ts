@@ -43,6 +43,16 @@ export function refusesGrowth({ growthLimit }: PrepareContext, grows: boolean): 
 }
 
 /**
+ * Whether there is too little memory for the first change of a node, which makes it larger by a whole
+ * Stat; see ZnodeBlocks. For many small nodes, that is more than the low-water mark covers.
+ */
+export function refusesFirstChange({ growthLimit }: PrepareContext, isFirst: boolean): boolean {
+  if (!isFirst || growthLimit.isExhausted !== true) return false;
+  growthLimit.onRefused();
+  return true;
+}
+
+/**
  * Whether the list of the parent's children would exceed `maxChildrenReplyBytes`. Without that
  * limit there is only a warning (`LongNodeLog`), because Apache's server accepts the node, and
  * clients other than Apache's Java client may be able to read the list.

@@ -40,7 +40,8 @@ export type MembershipParts = {
  * remains as it was at the start.
  */
 export class Membership {
-  readonly #parts: MembershipParts;
+  /** Without the tree, whose memory must be freed when a leader replaces it. */
+  readonly #parts: Omit<MembershipParts, 'tree'>;
   #committed: QuorumConfig;
   /** The last proposed configuration; `#committed` if no change is pending. */
   #proposed: QuorumConfig;
@@ -50,7 +51,7 @@ export class Membership {
   /** The last configuration in the recovered log; null if there is none. */
   #logged: QuorumConfig | null = null;
 
-  constructor(parts: MembershipParts) {
+  constructor({ tree, ...parts }: MembershipParts) {
     this.#parts = parts;
     const { ensemble, isChangeable } = parts;
     this.#committed = ensemble.quorum;
@@ -63,7 +64,7 @@ export class Membership {
       this.#proposed = this.#committed;
       parts.files?.removeProposed();
     }
-    this.#logged = configIn(parts.tree);
+    this.#logged = configIn(tree);
     // Without a version, an operator has written the server lines, and they replace those in the
     // log, which can be from a backup of another ensemble.
     if (equalInt64(this.#committed.version, INT64_ZERO)) {

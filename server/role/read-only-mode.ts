@@ -1,6 +1,7 @@
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../storage/ports.ts';
 import type { Config } from '../config/config-type.ts';
+import type { History } from '../history/history.ts';
 import type { Clock } from '../ports.ts';
 import { readOnlyService } from './read-only-service.ts';
 import type { Service } from './service.ts';
@@ -12,6 +13,7 @@ const MIN_DELAY_MS = 2000;
 export type ReadOnlyModeParts = {
   readonly config: Pick<Config, 'tickTimeMs'>;
   readonly isEnabled: boolean;
+  readonly history: Pick<History, 'hasDatabase'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly services: Pick<ServiceRunner, 'serviceParts' | 'pause'>;
@@ -51,8 +53,13 @@ export class ReadOnlyMode {
   }
 
   #serve(): void {
-    const { log, services, serve } = this.#parts;
+    const { history, log, services, serve } = this.#parts;
     this.#timer = null;
+    if (!history.hasDatabase) {
+      // Clients would read an empty tree.
+      this.expect();
+      return;
+    }
     this.#isServing = true;
     log.warn({}, 'no leader: serving read-only clients');
     serve(readOnlyService(services.serviceParts()));

@@ -1,5 +1,12 @@
 import type { CheckpointTable } from '../ports.ts';
-import { BLOCK_KEYS, BLOCK_SHIFT, type BlockRecords, readChanges } from './checkpoint-block.ts';
+import {
+  BLOCK_KEYS,
+  BLOCK_SHIFT,
+  type BlockRecords,
+  deferredPlace,
+  MAX_HELD_BYTES,
+  readChanges,
+} from './checkpoint-block.ts';
 
 /** What lists of changes say of some blocks of a table, by name: the last word on each record. */
 export type ChangedBlocks = Map<string, BlockRecords>;
@@ -90,7 +97,7 @@ function readWindow(
     if (range.last < from || (end !== null && range.first >= end)) continue;
     const found = changedBlocks([read()], table, isBetween(from, end));
     bytes += sizeOf(found);
-    takeOver(found, blocks);
+    takeOver(found, blocks, read);
     while (bytes > limitBytes && blocks.size > 1) {
       // The second half has to wait for the next window.
       const names = [...blocks.keys()].sort();
@@ -104,7 +111,7 @@ function readWindow(
 }
 
 /** A key in two signed halves, which are compared as unsigned. */
-type Key = { readonly hi: number; readonly lo: number };
+export type Key = { readonly hi: number; readonly lo: number };
 
 function isBelow(hi: number, lo: number, key: Key): boolean {
   return hi >>> 0 < key.hi >>> 0 || (hi === key.hi && lo >>> 0 < key.lo >>> 0);
@@ -121,22 +128,27 @@ function isBetween(from: string, end: string | null): (hi: number, lo: number) =
     (first === null || !isBelow(hi, lo, first)) && (after === null || isBelow(hi, lo, after));
 }
 
-function firstKeyOf(name: string): Key {
+/** Returns the first key of the block with this name. */
+export function firstKeyOf(name: string): Key {
   const half = (start: number): number => Number.parseInt(name.slice(start, start + 8), 16) | 0;
   return { hi: half(0), lo: half(8) };
 }
 
 /**
- * Adds newer changes to `blocks`. They are copied: a list stays in memory as a whole while one of
- * its records is needed.
+ * Adds the changes of a list to `blocks`. Small records are copied, because the whole list would stay
+ * in memory for them. Large ones are read again with `read`, so that one block fits any window.
  */
-function takeOver(newer: ChangedBlocks, blocks: ChangedBlocks): void {
+function takeOver(newer: ChangedBlocks, blocks: ChangedBlocks, read: () => Buffer): void {
   const copy = Buffer.allocUnsafeSlow(recordBytesOf(newer));
   let at = 0;
   for (const [name, records] of newer) {
     const known = recordsOf(blocks, name);
     records.forEach((place, key) => {
       if (place === undefined) return;
+      if (place !== null && place.end - place.start > MAX_HELD_BYTES) {
+        known[key] = deferredPlace(read, place.start, place.end);
+        return;
+      }
       const start = at;
       if (place !== null) at += place.bytes.copy(copy, at, place.start, place.end);
       known[key] = place === null ? null : { bytes: copy, start, end: at };
@@ -153,11 +165,13 @@ function recordsOf(blocks: ChangedBlocks, name: string): BlockRecords {
   return records;
 }
 
-/** Bytes of all records. */
+/** Bytes of the records that a window keeps in memory. */
 function recordBytesOf(blocks: ChangedBlocks): number {
   let bytes = 0;
   for (const records of blocks.values()) {
-    for (const place of records) if (place) bytes += place.end - place.start;
+    for (const place of records) {
+      if (place && place.end - place.start <= MAX_HELD_BYTES) bytes += place.end - place.start;
+    }
   }
   return bytes;
 }

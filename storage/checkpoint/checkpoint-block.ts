@@ -149,6 +149,20 @@ function scan(
 /** Position of a record in a buffer. */
 export type Place = { readonly bytes: Buffer; readonly start: number; readonly end: number };
 
+/** Size above which a reader does not keep a record in memory, but reads it when it is needed. */
+export const MAX_HELD_BYTES: number = 128 << 10;
+
+/** Returns a place that calls `read` at each access to its bytes. */
+export function deferredPlace(read: () => Buffer, start: number, end: number): Place {
+  return {
+    get bytes(): Buffer {
+      return read();
+    },
+    start,
+    end,
+  };
+}
+
 /** Records of a block by the last four bits of their keys; null marks a record to remove. */
 export type BlockRecords = (Place | null | undefined)[];
 

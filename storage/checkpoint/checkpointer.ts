@@ -134,6 +134,8 @@ export class Checkpointer {
   #run: Run | null = null;
   #timer: { cancel(): void } | null = null;
   #stopping = false;
+  /** Whether the database is being replaced, so that no checkpoint of it is needed. */
+  #isDiscarded = false;
 
   constructor(options: CheckpointerOptions, ports: CheckpointerPorts, start: CheckpointerStart) {
     this.#options = options;
@@ -208,6 +210,7 @@ export class Checkpointer {
    */
   async stop(database: { readonly isDiscarded: boolean } = { isDiscarded: false }): Promise<void> {
     this.#stopping = true;
+    this.#isDiscarded = database.isDiscarded;
     this.#timer?.cancel();
     this.#timer = null;
     await this.#availability.stop();
@@ -272,6 +275,12 @@ export class Checkpointer {
     const run = this.#run;
     if (run === null) return;
     const { writer, slices } = run;
+    if (this.#isDiscarded) {
+      // Its memory may be needed for the next database, which is already arriving.
+      const end = (): void => this.#end(run);
+      writer.abort().then(end, end);
+      return;
+    }
     if (writer.queuedBytes > this.#maxBacklogBytes) {
       void this.#abandon(run, this.#slowDiskError());
       return;

@@ -14,9 +14,13 @@ export class ListMemory {
 
   /** Returns memory of at least `bytes` bytes for the current list. */
   next(bytes: number): Buffer {
-    if (bytes > LIST_BYTES) return sharedBuffer(bytes);
     const at = this.#listCount % (LISTS_AHEAD + 1);
-    const buffer = this.#buffers[at] ?? sharedBuffer(LIST_BYTES);
+    const old = this.#buffers[at];
+    if (old !== undefined && old.length >= bytes) return old;
+    // Doubled, so that growing records leave little garbage.
+    let size = LIST_BYTES;
+    while (size < bytes) size *= 2;
+    const buffer = Buffer.from(new SharedArrayBuffer(size));
     this.#buffers[at] = buffer;
     return buffer;
   }
@@ -30,8 +34,4 @@ export class ListMemory {
   forgetNext(): void {
     this.#buffers[this.#listCount % (LISTS_AHEAD + 1)] = undefined;
   }
-}
-
-function sharedBuffer(bytes: number): Buffer {
-  return Buffer.from(new SharedArrayBuffer(bytes));
 }

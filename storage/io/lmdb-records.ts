@@ -8,10 +8,13 @@ import {
   changedBlocks,
   changedRange,
   changeWindows,
+  firstKeyOf,
 } from '../checkpoint/change-overlay.ts';
 import {
   BLOCK_KEYS,
   type BlockRecords,
+  deferredPlace,
+  MAX_HELD_BYTES,
   type Place,
   packBlock,
   putBytes,
@@ -48,8 +51,6 @@ const FOLD_BLOCKS = 2000;
 const MIN_FOLD_BYTES = 16 << 20;
 /** Maximum size of the lists that are folded together, because they are in memory meanwhile. */
 const FOLDED_BYTES = 64 << 20;
-/** Size above which a list of records ends. The rest of its memory is for the last record. */
-const READ_BYTES: number = LIST_BYTES - (LIST_BYTES >> 3);
 /** Free disk space required in addition to twice the expected size of a transaction. */
 const SPARE_BYTES = 2 << 20;
 /** Estimated size of the unchanged records of a block, with its share of the pages above it. */
@@ -70,7 +71,7 @@ export type LmdbRecordsOptions = {
    * of the file, because reading takes longer. Default: no limit.
    */
   readonly maxListBytes?: number;
-  /** Called after lists of `bytes` bytes were read and are no longer needed. */
+  /** Called after values of `bytes` bytes were read and are no longer needed. */
   readonly onRead?: (bytes: number) => void;
   /**
    * Whether the file is only read. All reads then show the state at the time of opening, whatever
@@ -152,6 +153,7 @@ export class LmdbRecords {
     for (const { key, value } of this.#lists()) {
       this.#writtenList = numberOf(key);
       if (this.#writtenList <= this.#lastList) this.#listBytes += value.length;
+      this.#onRead(value.length);
     }
   }
 
@@ -206,44 +208,23 @@ export class LmdbRecords {
   }
 
   /**
-   * Returns the records of a table in order, as lists of puts and blocks of about one megabyte.
-   * Each list is created when it is requested, in memory that is reused later; see ListMemory.
+   * Returns the records of a table in order, as lists of puts and blocks. A list has at most
+   * `LIST_BYTES`, or a single record. It is created when it is requested, in memory that is reused
+   * later; see ListMemory.
    */
   *read(table: CheckpointTable, memory: ListMemory = new ListMemory()): Generator<Buffer> {
     const output = new RecordList(table, memory);
-    const emit = (name: string, records: BlockRecords): void => {
-      const [hi, lo] = [Number.parseInt(name.slice(0, 8), 16), Number.parseInt(name.slice(8), 16)];
+    for (const { hi, lo, content } of this.#merged(table)) {
+      if (Buffer.isBuffer(content)) {
+        if (!output.hasSpaceFor(content.length)) yield output.take();
+        output.putBlock(hi, lo, content);
+        continue;
+      }
       for (let key = 0; key < BLOCK_KEYS; key++) {
-        const place = records[key];
-        if (place !== null && place !== undefined) output.put(hi | 0, lo | key | 0, place);
-      }
-    };
-    const blocks = this.#stored(table);
-    let next = blocks.next();
-    for (const { blocks: changes, end } of this.#changes(table)) {
-      const changed = [...changes.keys()].sort();
-      let nextChanged = 0;
-      for (; next.done !== true && (end === null || next.value.name < end); next = blocks.next()) {
-        const stored = next.value;
-        const { name, block, large } = stored;
-        while (nextChanged < changed.length && changed[nextChanged]! < name) {
-          const before = changed[nextChanged++]!;
-          emit(before, changes.get(before) ?? []);
-        }
-        const isChanged = changed[nextChanged] === name;
-        const over = isChanged ? changes.get(changed[nextChanged++]!) : undefined;
-        // Most blocks are passed on unchanged. If this thread unpacked every record, it would be
-        // the slower one of the two.
-        if (over === undefined && large.length === 0 && block !== null) {
-          output.putBlock(stored.hi, stored.lo, block);
-        } else {
-          emit(name, recordsOf(stored, over));
-        }
-        if (output.bytes >= READ_BYTES) yield output.take();
-      }
-      for (const name of changed.slice(nextChanged)) {
-        emit(name, changes.get(name) ?? []);
-        if (output.bytes >= READ_BYTES) yield output.take();
+        const place = content[key];
+        if (place === null || place === undefined) continue;
+        if (!output.hasSpaceFor(place.end - place.start)) yield output.take();
+        output.put(hi, lo | key, place);
       }
     }
     if (output.bytes > 0) yield output.take();
@@ -260,6 +241,34 @@ export class LmdbRecords {
     return this.#view === null ? undefined : { transaction: this.#view };
   }
 
+  /** Returns the stored blocks, merged with the committed lists, in ascending order. */
+  *#merged(table: CheckpointTable): Generator<MergedBlock> {
+    const blocks = this.#stored(table);
+    let next = blocks.next();
+    for (const { blocks: changes, end } of this.#changes(table)) {
+      const changed = [...changes.keys()].sort();
+      const onlyChanged = (name: string): MergedBlock => ({
+        ...firstKeyOf(name),
+        content: changes.get(name) ?? [],
+      });
+      let nextChanged = 0;
+      for (; next.done !== true && (end === null || next.value.name < end); next = blocks.next()) {
+        const stored = next.value;
+        const { name, hi, lo, block, large } = stored;
+        while (nextChanged < changed.length && changed[nextChanged]! < name) {
+          yield onlyChanged(changed[nextChanged++]!);
+        }
+        const isChanged = changed[nextChanged] === name;
+        const over = isChanged ? changes.get(changed[nextChanged++]!) : undefined;
+        // Most blocks are passed on unchanged. If this thread unpacked every record, it would be
+        // the slower one of the two.
+        const isPacked = over === undefined && large.length === 0 && block !== null;
+        yield { hi, lo, content: isPacked ? block : recordsOf(stored, over) };
+      }
+      for (const name of changed.slice(nextChanged)) yield onlyChanged(name);
+    }
+  }
+
   /** Returns the blocks with their large records, in ascending order. */
   *#stored(table: CheckpointTable): Generator<StoredBlock> {
     let stored: StoredBlock | null = null;
@@ -273,8 +282,11 @@ export class LmdbRecords {
         stored = { name: blockName(hi, lo), hi, lo, block: null, large: [] };
       }
       if (key.length === LARGE_KEY_BYTES) {
-        const place = { bytes: value, start: 0, end: value.length };
-        stored.large[key[KEY_BYTES - 1]! & (BLOCK_KEYS - 1)] = place;
+        stored.large[key[KEY_BYTES - 1]! & (BLOCK_KEYS - 1)] =
+          value.length > MAX_HELD_BYTES
+            ? deferredPlace(this.#reader(key), 0, value.length)
+            : { bytes: value, start: 0, end: value.length };
+        this.#onRead(value.length);
       } else {
         stored.block = value;
       }
@@ -287,23 +299,26 @@ export class LmdbRecords {
     const lists: ChangeList[] = [];
     const fitsIntoMemory = this.#listBytes <= this.#maxListBytes;
     for (const { key, value } of this.#lists()) {
-      const number = numberOf(key);
-      if (number > this.#lastList) break;
+      if (numberOf(key) > this.#lastList) break;
       const range = changedRange(value, table);
-      if (range === null) continue;
-      lists.push({ range, read: fitsIntoMemory ? always(value) : this.#reader(number) });
       if (!fitsIntoMemory) this.#onRead(value.length);
+      if (range === null) continue;
+      lists.push({ range, read: fitsIntoMemory ? always(value) : this.#reader(key) });
     }
     return changeWindows(lists, table, this.#maxListBytes);
   }
 
-  /** A separate method, so that the closure does not keep the caller's list in memory. */
-  #reader(number: number): () => Buffer {
+  /**
+   * Returns a function that reads the value of a key again. A separate method, so that the closure
+   * does not keep the caller's value in memory.
+   */
+  #reader(key: Buffer): () => Buffer {
+    const own = Buffer.from(key);
     return () => {
-      const list = this.#db.get(this.#numberKey(number), this.#inView() ?? {});
-      if (list === undefined) throw new DamagedFileError(`list ${number} is missing`);
-      this.#onRead(list.length);
-      return list;
+      const value = this.#db.get(own, this.#inView() ?? {});
+      if (value === undefined) throw new DamagedFileError(`key ${own.toString('hex')} is missing`);
+      this.#onRead(value.length);
+      return value;
     };
   }
 
@@ -384,8 +399,7 @@ export class LmdbRecords {
   }
 
   #changeBlock(table: CheckpointTable, name: string, records: BlockRecords): void {
-    const hi = Number.parseInt(name.slice(0, 8), 16) | 0;
-    const lo = Number.parseInt(name.slice(8), 16) | 0;
+    const { hi, lo } = firstKeyOf(name);
     records.forEach((place, key) => {
       if (place === undefined) return;
       const large = this.#largeKeyOf(table, hi, lo | key);
@@ -436,6 +450,14 @@ type StoredBlock = {
   readonly large: BlockRecords;
 };
 
+/** The current records for the keys of one block: packed, or one by one. */
+type MergedBlock = {
+  readonly hi: number;
+  /** Lower half of the first key. */
+  readonly lo: number;
+  readonly content: Buffer | BlockRecords;
+};
+
 /** Returns the records of a block, merged with later changes. */
 function recordsOf({ block, large }: StoredBlock, over: BlockRecords | undefined): BlockRecords {
   const records = [...large];
@@ -481,6 +503,11 @@ class RecordList {
     this.#memory = memory;
   }
 
+  /** Whether a record or block of `bytes` bytes may be added. An empty list takes any size. */
+  hasSpaceFor(bytes: number): boolean {
+    return this.bytes === 0 || this.bytes + putBytes(bytes) <= LIST_BYTES;
+  }
+
   put(hi: number, lo: number, { bytes, start, end }: Place): void {
     this.#reserve(putBytes(end - start));
     this.bytes = writePut(this.#list, this.bytes, this.#table, hi, lo, bytes, start, end);
@@ -501,11 +528,7 @@ class RecordList {
   }
 
   #reserve(bytes: number): void {
-    const needed = this.bytes + bytes;
-    if (needed <= this.#list.length) return;
-    const grown = this.#memory.next(needed);
-    this.#list.copy(grown, 0, 0, this.bytes);
-    this.#list = grown;
+    if (this.bytes === 0) this.#list = this.#memory.next(bytes);
   }
 }
 

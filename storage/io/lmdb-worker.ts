@@ -11,6 +11,7 @@ import { asBuffer } from '../../lib/as-buffer.ts';
 import { DamagedPackError } from '../checkpoint/checkpoint-block.ts';
 import { isListIntact } from '../checkpoint/record-checksum.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
+import { GarbageBudget } from '../garbage-budget.ts';
 import type { CheckpointTable } from '../ports.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { ListMemory } from './list-memory.ts';
@@ -31,10 +32,6 @@ import { memoryBytes } from './memory-size.ts';
 const WRITE_BYTES = 4 << 20;
 /** Maximum part of the memory for changes that are not in the blocks yet. */
 const LIST_MEMORY_PART = 1 / 32;
-/**
- * Number of bytes processed by this thread, mostly in buffers, after which garbage is collected.
- */
-const COLLECT_BYTES = 8 << 20;
 /** Approximate number of bytes that one step of folding reads and writes. */
 const FOLD_STEP_BYTES = 8 << 20;
 /**
@@ -78,11 +75,10 @@ class LmdbWorker {
   #folding: Iterator<void> | null = null;
   readonly #listOptions: LmdbRecordsOptions = {
     maxListBytes: memoryBytes() * LIST_MEMORY_PART,
-    onRead: (bytes) => this.#passed(bytes),
+    onRead: (bytes) => this.#garbage.add(bytes),
   };
   readonly #collector: GarbageCollector = new GarbageCollector();
-  /** Number of bytes processed since the last collection. */
-  #passedBytes = 0;
+  readonly #garbage: GarbageBudget = new GarbageBudget(() => this.#collector.collect());
   /**
    * Resolves after the last request was handled. Requests are handled one after the other, even if
    * one has to wait.
@@ -284,7 +280,7 @@ class LmdbWorker {
       this.#failure = toError(error);
     }
     this.#post({ kind: 'written', bytes });
-    this.#passed(bytes);
+    this.#garbage.add(bytes);
   }
 
   async #commit(meta: Buffer): Promise<void> {
@@ -324,7 +320,7 @@ class LmdbWorker {
     try {
       do {
         if (this.#guarded(() => folding.next()).done !== true) {
-          this.#passed(FOLD_STEP_BYTES);
+          this.#garbage.add(FOLD_STEP_BYTES);
           continue;
         }
         this.#folding = null;
@@ -337,13 +333,6 @@ class LmdbWorker {
       // again.
       this.#folding = null;
     }
-  }
-
-  #passed(bytes: number): void {
-    this.#passedBytes += bytes;
-    if (this.#passedBytes < COLLECT_BYTES) return;
-    this.#passedBytes = 0;
-    this.#collector.collect();
   }
 
   #takeLists(): [Buffer[], number] {

@@ -4,8 +4,9 @@ import { zxidToString } from '../../protocol/zxid.ts';
 import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts';
 import type { Database } from '../database.ts';
 import { type DataDirectories, type DataFiles, findDataFiles } from '../files/data-directories.ts';
+import { GarbageBudget } from '../garbage-budget.ts';
 import { LogReplay, type LogReplayOptions } from '../log/log-replay.ts';
-import type { Disk } from '../ports.ts';
+import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { findUnresolvedAcl } from '../snapshot/snapshot-loader.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
@@ -24,6 +25,9 @@ import {
   unavailableCheckpoint,
 } from './starting-point.ts';
 
+/** Memory that the replay may free before it is collected, in bytes. */
+const GARBAGE_BYTES = 16 << 20;
+
 export type LoadOptions = {
   readonly directories: DataDirectories;
   readonly tree: DataTreeOptions;
@@ -38,7 +42,11 @@ export type LoadOptions = {
   readonly upTo: Int64 | null;
 };
 
-export type LoadPorts = StartPorts & { readonly disk: Disk };
+export type LoadPorts = StartPorts & {
+  readonly disk: Disk;
+  /** Collects what loading leaves behind. By default that is left to V8. */
+  readonly memory?: Garbage | null;
+};
 
 export type LoadedDatabase = {
   readonly database: Database;
@@ -78,6 +86,8 @@ export async function loadDatabase(
     ({ zxid }) => upTo === null || compareInt64(zxid, upTo) <= 0,
   );
   for (const start of candidates) {
+    // An earlier attempt may have left most of a tree.
+    if (skipped.length > 0) ports.memory?.collectGarbage('always');
     try {
       const loaded = await loadFrom(start, { ...options, files, skipped }, ports);
       warn(skipped, start, ports);
@@ -117,7 +127,12 @@ async function loadFrom(
   const { database } = state;
   const replayer = new DatabaseReplayer(database, state.expectation, ports.log);
   if (state.snapshot?.digest.kind === 'different') replayer.onDifferentSnapshot(start.zxid);
-  const replay = new LogReplay(replayOptions(start, context), ports, (txn) => replayer.apply(txn));
+  const garbage = new GarbageBudget(() => ports.memory?.collectGarbage('always'), GARBAGE_BYTES);
+  const replay = new LogReplay(replayOptions(start, context), ports, (txn) => {
+    const { freedBytes } = database.tree;
+    replayer.apply(txn);
+    garbage.add(database.tree.freedBytes - freedBytes);
+  });
   await replay.run();
   replayer.end();
   if (start.kind === 'checkpoint') {

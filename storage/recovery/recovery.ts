@@ -14,6 +14,7 @@ import type { TornTail } from '../log/log-replay.ts';
 import {
   type CheckpointStore,
   type Disk,
+  type Garbage,
   type Log,
   type LogClock,
   type Progress,
@@ -49,6 +50,8 @@ export type RecoveryPorts = CompressionPorts & {
   readonly checkpoints: CheckpointStore | null;
   /** Receives the progress of loading. By default it is not reported. */
   readonly progress?: Progress;
+  /** Collects what loading leaves behind. By default that is left to V8. */
+  readonly memory?: Garbage | null;
 };
 
 /** The state that recovery began with. */

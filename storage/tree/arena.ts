@@ -6,7 +6,7 @@ import { MemoryKind, TreeMemory } from './tree-memory.ts';
 export const SLAB_BYTES: number = 1 << 20;
 const SLAB_UNITS = SLAB_BYTES / UNIT_BYTES;
 /** Address of a block: `slab << 16 | unit`, in 32 bits. */
-const MAX_SLABS = 1 << 16;
+export const MAX_SLABS: number = 1 << 16;
 /**
  * Number of empty slabs kept for reuse before they are returned to the operating system; see
  * `keepsSlabs`.

@@ -344,6 +344,11 @@ export class DataTree {
     return this.#digest.isEnabled;
   }
 
+  /** Memory that the tree has left to the garbage collector since it was created, in bytes. */
+  get freedBytes(): number {
+    return this.#store.sharedMemory.freedBytes;
+  }
+
   /** Memory allocated from the system for nodes, in bytes. */
   get reservedBytes(): number {
     return this.#store.reservedBytes;

@@ -32,6 +32,8 @@ export class TreeMemory {
   #onChange: ((part: MemoryPart) => void) | null = null;
   /** Number of parts that were ever added or freed. */
   version = 0;
+  /** Size of all parts that were ever freed, in bytes. */
+  freedBytes = 0;
 
   /** Adds a part and returns it. */
   add(kind: MemoryKind, index: number, memory: SharedArrayBuffer): SharedArrayBuffer {
@@ -40,6 +42,7 @@ export class TreeMemory {
   }
 
   free(kind: MemoryKind, index: number): void {
+    this.freedBytes += this.#parts[kind]![index]?.byteLength ?? 0;
     this.#set(kind, index, null);
   }
 

@@ -24,6 +24,8 @@ const SLASH = 0x2f;
 
 /** Memory of the tree by use, in bytes. */
 export type ZnodeMemory = {
+  /** Number of buffers of the arena, at most `MAX_SLABS`. */
+  readonly arenaSlabCount: number;
   readonly arenaReservedBytes: number;
   readonly arenaUsedBytes: number;
   readonly arenaSpareBytes: number;
@@ -77,8 +79,9 @@ export class ZnodeStore {
   }
 
   get memory(): ZnodeMemory {
-    const { reservedBytes, usedBytes, spareBytes } = this.#arena.stats;
+    const { slabs, reservedBytes, usedBytes, spareBytes } = this.#arena.stats;
     return {
+      arenaSlabCount: slabs,
       arenaReservedBytes: reservedBytes,
       arenaUsedBytes: usedBytes,
       arenaSpareBytes: spareBytes,

@@ -1,5 +1,5 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -17,6 +17,7 @@ import { OkapiRun } from './okapi-run.ts';
 const MEMORY_MIB = 300;
 const SMALL_MEMORY_MIB = 200;
 const DATA = Buffer.alloc(100, 'x');
+const LARGE_DATA = Buffer.alloc(1_000_000, 'x');
 /** Number of nodes in one multi, and below one parent. */
 const MULTI_NODES = 200;
 const PARENT_NODES = 10_000;
@@ -75,8 +76,9 @@ type Member = { readonly run: OkapiRun; readonly port: number };
 async function startTwo(
   t: TestContext,
   places: readonly [Place, Place],
+  keys: Readonly<Record<string, string>> = {},
 ): Promise<[Member, Member]> {
-  const config: Record<string, string> = { ...WORDS, initLimit: '10', syncLimit: '5' };
+  const config: Record<string, string> = { ...WORDS, ...keys, initLimit: '30', syncLimit: '5' };
   for (const id of [1, 2]) {
     config[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
   }
@@ -102,9 +104,9 @@ async function empty(client: OkapiClient, parent: string): Promise<void> {
 }
 
 /** Returns whether a node can be created now. */
-async function takesData(client: OkapiClient): Promise<boolean> {
+async function takesData(client: OkapiClient, node = '/more', data = DATA): Promise<boolean> {
   try {
-    await client.create('/more', DATA);
+    await client.create(node, data);
     return true;
   } catch (error) {
     ok(isZkError(error, ErrorCode.SYSTEMERROR), String(error));
@@ -183,4 +185,61 @@ test('a follower with less memory than its leader keeps running while clients of
   deepEqual((await reader.getData('/w0-0/n0000001')).data, DATA);
   for (const member of [leader, follower]) await end(member.run, 'SIGTERM');
   equal(cgroup.killedCount, 0);
+});
+
+test('a server that is full of large znodes starts from each state, and takes a snapshot in place of its tree', {
+  skip: skipWithoutOkapi() || MemoryCgroup.skip,
+}, async (t) => {
+  const temp = await makeTempDir('memory');
+  t.after(() => temp.remove());
+  const placeOf = async (name: string) => ({
+    dataDir: path.join(temp.path, name),
+    port: await freePort(),
+    config: WORDS,
+    cgroup: MemoryCgroup.make(t, `large-${name}`, MEMORY_MIB),
+  });
+  const [first, second] = [await placeOf('1'), await placeOf('2')];
+  let run = await OkapiRun.start(t, first);
+  await run.whenServing();
+  const writer = openTo(t, first.port);
+  let count = 0;
+  while (await takesData(writer, `/n${count}`, LARGE_DATA)) count++;
+  ok(count > 50, `${count} znodes`);
+  await writer.close();
+  const restart = async (signal: NodeJS.Signals, between = async () => {}): Promise<void> => {
+    const znodeCount = await metric(first.port, 'zk_znode_count');
+    await end(run, signal);
+    await between();
+    run = await OkapiRun.start(t, first);
+    await run.whenServing();
+    equal(await metric(first.port, 'zk_znode_count'), znodeCount);
+  };
+  await restart('SIGTERM');
+  match(run.output, /loaded the checkpoint/);
+  // Each of these changes replaces the buffer of a znode, also in the replay.
+  const client = openTo(t, first.port);
+  for (let i = 0; i < count; i++) await client.setData(`/n${i}`, LARGE_DATA);
+  await client.close();
+  await restart('SIGKILL');
+  // The changes are now in the checkpoint's lists.
+  await restart('SIGTERM');
+  const checkpoint = path.join(first.dataDir, 'version-2/checkpoint');
+  await restart('SIGTERM', () => rm(checkpoint, { recursive: true }));
+  match(run.output, /loaded a snapshot/);
+  await end(run, 'SIGTERM');
+
+  // The follower has loaded an older copy of the tree when the snapshot arrives.
+  await cp(first.dataDir, second.dataDir, { recursive: true });
+  run = await OkapiRun.start(t, first);
+  await run.whenServing();
+  const last = openTo(t, first.port);
+  await last.delete('/n0');
+  await last.close();
+  await end(run, 'SIGTERM');
+  const config = { snapshotSizeFactor: '-1' };
+  const members = await startTwo(t, [first, second], config);
+  match(members[1].run.output, /receiving a snapshot from the leader/);
+  equal(await openTo(t, second.port).exists('/n0'), null);
+  for (const member of members) await end(member.run, 'SIGTERM');
+  deepEqual([first.cgroup.killedCount, second.cgroup.killedCount], [0, 0]);
 });

@@ -1,3 +1,4 @@
+import { GarbageBudget } from '../../../storage/garbage-budget.ts';
 import { GarbageCollector } from '../../../storage/io/garbage-collector.ts';
 import { SLAB_BYTES } from '../../../storage/tree/arena.ts';
 import type { MemoryPart } from '../../../storage/tree/tree-memory.ts';
@@ -24,9 +25,9 @@ export class ThreadReads {
   readonly #link: ThreadLink;
   readonly #executor = new ReadExecutor();
   readonly #collector = new GarbageCollector();
+  readonly #garbage = new GarbageBudget(() => this.#collector.collect(), COLLECT_BYTES);
   /** Null if the main thread does not share its tree. */
   #view: TreeView | null = null;
-  #freedBytes = 0;
   /** Clients with reads that the main thread does not know yet. */
   readonly #unreported = new Set<ClientReads>();
 
@@ -46,12 +47,8 @@ export class ThreadReads {
 
   showPart(part: MemoryPart): void {
     this.#view?.show(part);
-    if (part.memory !== null) return;
     // Only blocks are freed, most of them a slab.
-    this.#freedBytes += SLAB_BYTES;
-    if (this.#freedBytes < COLLECT_BYTES) return;
-    this.#freedBytes = 0;
-    this.#collector.collect();
+    if (part.memory === null) this.#garbage.add(SLAB_BYTES);
   }
 
   get isReadable(): boolean {

@@ -62,6 +62,7 @@ class Kept {
     settings = '',
     sid = 1,
     checkpoints: SimCheckpointStore | null = null,
+    collectGarbage: () => void = () => {},
   ): Promise<Kept> {
     const parsed = parseConfig(ZOO_CFG + settings, {
       file: 'zoo.cfg',
@@ -81,6 +82,7 @@ class Kept {
       { database, checkpoint, replayedTxnCount },
       {
         ...ports,
+        memory: { totalBytes: 2 ** 32, collectGarbage },
         random: () => 0.5,
         metrics,
         stats: new ServerStats(metrics),
@@ -188,6 +190,19 @@ test('truncate removes the changes of applied txns', async () => {
   assert.equal(kept.nodes, '1');
   assert.deepEqual(kept.history.live.window.maxZxid, int64FromNumber(1));
   assert.equal((await Kept.start(disk.crash())).nodes, '1');
+});
+
+test('truncate frees the database before it loads another one', async () => {
+  const seen: unknown[] = [];
+  const kept: Kept = await Kept.start(newDisk(), '', 1, null, () => {
+    seen.push([kept.nodes, kept.history.hasDatabase, kept.history.hasZnodes]);
+  });
+  for (const zxid of [1, 2, 3]) kept.receive(zxid);
+  kept.commit(3);
+  await kept.wait(kept.history.settled());
+  await kept.wait(kept.history.truncate(int64FromNumber(1)));
+  assert.deepEqual(seen, [['', false, true]]);
+  assert.deepEqual([kept.nodes, kept.history.hasDatabase], ['1', true]);
 });
 
 test('TRUNC to the start of an epoch leaves the last txn before it', async () => {

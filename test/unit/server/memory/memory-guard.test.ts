@@ -168,3 +168,55 @@ test('the default low-water mark is less than half of a small container, and gro
   equal(mark(24_000, 10), 113);
   equal(mark(24_000, 10_000), 1112);
 });
+
+test('first changes of nodes, which make them larger, use only a part of the low-water mark', async () => {
+  const memory = new Memory(16 * MIB);
+  const server = await memory.start(4 * MIB);
+  await pass(server, 1000);
+  const client = server.session({ timeOutMs: 40_000 });
+  const small = 'x'.repeat(980);
+  let count = 0;
+  while (client.request(create(`/n${count}`, { data: small })).err === 0) count++;
+  await pass(server, 1000);
+  // Every other node stays, so that no slab becomes free.
+  let at = 0;
+  while (at < count && client.request(setData(`/n${at}`, small)).err === 0) at += 2;
+  ok(at > 1000 && at < count, `${at} of ${count}`);
+  ok(server.peer.history.database.tree.memory.arenaReservedBytes <= 16 * MIB);
+  equal(client.request(setData('/n0', small)).err, 0);
+  equal(client.request(remove(`/n${at}`)).err, 0);
+});
+
+test('deleted large nodes make room although the allocator keeps their memory', async () => {
+  const memory = new Memory(32 * MIB);
+  const server = await memory.start(8 * MIB);
+  await pass(server, 1000);
+  const client = server.session({ timeOutMs: 40_000 });
+  const data = DATA + DATA;
+  let count = 0;
+  while (client.request(create(`/n${count}`, { data })).err === 0) count++;
+  await pass(server, 1000);
+  for (let id = 0; id < 50; id++) client.request(remove(`/n${id}`));
+  memory.othersBytes = 50 * data.length + 2 * MIB;
+  await pass(server, 1000);
+  equal(client.request(create('/again', { data })).err, 0);
+});
+
+test('a guard refuses growth before the tree has used all of its buffers', async () => {
+  const memory = new Memory(2 ** 38);
+  const server = await memory.start(null);
+  const { tree } = server.peer.history.database;
+  const client = server.session({ timeOutMs: 40_000 });
+  const usual = tree.memory;
+  for (const [arenaSlabCount, err] of [
+    [50_000, 0],
+    [60_000, REFUSED],
+  ]) {
+    Object.defineProperty(tree, 'memory', {
+      value: { ...usual, arenaSlabCount },
+      configurable: true,
+    });
+    await pass(server, 1000);
+    equal(client.request(create(`/n${arenaSlabCount}`)).err, err);
+  }
+});

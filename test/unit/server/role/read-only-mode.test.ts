@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ReadOnlyMode } from '../../../../server/role/read-only-mode.ts';
+import { SimClock } from '../../../sim/clock.ts';
+import { SimLog } from '../../../sim/in-process-server.ts';
+
+test('read-only clients are not served while the database is being loaded again', () => {
+  const clock = new SimClock();
+  const history = { hasDatabase: false };
+  const services = {
+    serviceParts: () => assert.fail('a service is created'),
+    pause: () => {},
+  };
+  const parts = { config: { tickTimeMs: 2000 }, isEnabled: true, log: new SimLog() };
+  new ReadOnlyMode({ ...parts, clock, history, services, serve: () => {} }).expect();
+  clock.pass(10_000);
+  assert(clock.fireTimers());
+  history.hasDatabase = true;
+  clock.pass(2000);
+  assert.throws(() => clock.fireTimers(), /a service is created/);
+});

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { putBytes, readPuts, writePut } from '../../../../storage/checkpoint/checkpoint-block.ts';
+import { LIST_BYTES } from '../../../../storage/io/list-memory.ts';
+import { LISTS_AHEAD } from '../../../../storage/io/lmdb-messages.ts';
+import { LmdbRecords } from '../../../../storage/io/lmdb-records.ts';
+import { CheckpointTable } from '../../../../storage/ports.ts';
+import { Random } from '../../../support/random.ts';
+import { makeTempDir } from '../../../support/temp-dir.ts';
+
+const SIZES = [10, 2000, 120_000, 140_000, 500_000, LIST_BYTES - 13, LIST_BYTES + 100];
+
+for (const maxListBytes of [Infinity, 300_000]) {
+  test(`records of any size are read in a few reused lists, with windows of ${maxListBytes} bytes`, async (t) => {
+    const temp = await makeTempDir('large-records');
+    const records = new LmdbRecords(temp.path, { maxListBytes });
+    t.after(() => records.close().then(temp.remove));
+    const random = new Random(1);
+    const expected: Buffer[] = [];
+    // The first commit writes blocks. The second one adds lists, which change some and add others.
+    for (const keys of [Array.from({ length: 32 }, (_, i) => i), [3, 4, 20, 32, 33, 34, 50, 4]]) {
+      const lists = keys.map((key) => {
+        const record = Buffer.alloc(random.pick(SIZES), random.below(256));
+        expected[key] = record;
+        const list = Buffer.alloc(putBytes(record.length));
+        writePut(list, 0, CheckpointTable.NODES, 0, key, record, 0, record.length);
+        return list;
+      });
+      records.begin();
+      records.commit(lists, Buffer.from('meta'));
+    }
+    const memories = new Set<ArrayBufferLike>();
+    const found: number[] = [];
+    for (const list of records.read(CheckpointTable.NODES)) {
+      memories.add(list.buffer);
+      const before = found.length;
+      readPuts(list, (_hi, key, bytes, start, end) => {
+        assert(expected[key]?.equals(bytes.subarray(start, end)), `record ${key}`);
+        found.push(key);
+      });
+      assert(list.length <= LIST_BYTES || found.length === before + 1, `${list.length} bytes`);
+    }
+    assert.deepEqual(found, Object.keys(expected).map(Number));
+    // Each list may have grown once.
+    assert(memories.size <= 2 * (LISTS_AHEAD + 1), `${memories.size} buffers`);
+  });
+}

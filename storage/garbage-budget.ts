@@ -2,8 +2,8 @@
 const BUDGET_BYTES = 8 << 20;
 
 /**
- * Collects garbage after a number of bytes. V8 does not count shared memory, and lets 64 MB of other
- * buffers become garbage, which is more than a full server can spare.
+ * Collects garbage after a number of bytes. V8 does not count shared memory, and lets 64 MB of
+ * other buffers become garbage, which is more than a full server can spare.
  */
 export class GarbageBudget {
   readonly #collect: () => void;

@@ -230,8 +230,8 @@ export class MemoryGuard implements GrowthLimit {
   }
 
   /**
-   * Returns by how much the tree may grow. Memory of nodes that were deleted since memory became low
-   * counts although the system may not have got it back: gaps in slabs, and buffers that the
+   * Returns by how much the tree may grow. Memory of nodes that were deleted since memory became
+   * low counts although the system may not have got it back: gaps in slabs, and buffers that the
    * allocator keeps. New nodes may not fit there, so it counts for a part of the mark only.
    */
   #growthBytes(level: MarkedLevel): number {

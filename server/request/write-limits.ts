@@ -43,8 +43,8 @@ export function refusesGrowth({ growthLimit }: PrepareContext, grows: boolean): 
 }
 
 /**
- * Whether there is too little memory for the first change of a node, which makes it larger by a whole
- * Stat; see ZnodeBlocks. For many small nodes, that is more than the low-water mark covers.
+ * Whether there is too little memory for the first change of a node, which makes it larger by a
+ * whole Stat; see ZnodeBlocks. For many small nodes, that is more than the low-water mark covers.
  */
 export function refusesFirstChange({ growthLimit }: PrepareContext, isFirst: boolean): boolean {
   if (!isFirst || growthLimit.isExhausted !== true) return false;

@@ -135,8 +135,8 @@ export function firstKeyOf(name: string): Key {
 }
 
 /**
- * Adds the changes of a list to `blocks`. Small records are copied, because the whole list would stay
- * in memory for them. Large ones are read again with `read`, so that one block fits any window.
+ * Adds the changes of a list to `blocks`. Small records are copied, because the whole list would
+ * stay in memory for them. Large ones are read again with `read`, so that a block fits any window.
  */
 function takeOver(newer: ChangedBlocks, blocks: ChangedBlocks, read: () => Buffer): void {
   const copy = Buffer.allocUnsafeSlow(recordBytesOf(newer));

@@ -75,7 +75,8 @@ export function chooseMembers(
   const learned = `the members that this server has last learned (${summaryOf(committed)})`;
   if (byVersion === 0 || ![committed, stored.proposed].some(isResultOfChange)) {
     const text = `the server lines differ from ${learned}, and replace them; make them equal on all servers`;
-    findings.warn('STORED_MEMBERS', place, 'server.N', text);
+    // Without reconfigEnabled, the stored members are not updated, and the warning would remain.
+    if (isChangeable) findings.warn('STORED_MEMBERS', place, 'server.N', text);
     return inFile(byVersion === 0 ? stored : { ...stored, committed: null });
   }
   const remedy = `to use the server lines instead, stop all members, and remove ${path} on each`;

@@ -62,7 +62,8 @@ function serverOfLine(line: ServerLine, evidence: Evidence): KnownServer {
   const failure = instead?.answer.kind === 'unavailable' ? instead.answer : null;
   // A leader notices only after some time that a learner has ended or hangs.
   if (failure !== null && (role === null || failure.isUnknownHost !== true)) {
-    return { ...base, state: 'missing', problem: failure.why };
+    const problem = instead === null ? failure.why : whoIsAt(instead, evidence);
+    return { ...base, state: 'missing', problem };
   }
   if (role !== null) {
     const why =
@@ -139,13 +140,15 @@ function isKnownAbsent(line: ServerLine, evidence: Evidence): boolean {
 
 /** Describes an answer that is not the one of the expected server. */
 function whoIsAt(seen: Sighting, { own }: Evidence): string {
-  if (seen.answer.kind === 'unavailable') return seen.answer.why;
+  const { answer } = seen;
+  if (answer.kind === 'unavailable' && (seen.id === null || own.length === 0)) return answer.why;
   if (roleOf(seen) === 'standalone') return 'the server at this address is standalone';
   if (roleOf(seen) === 'read-only' && seen.config === null)
     return 'has no leader, and serves only reads';
   if (seen.config === null || seen.id === null) return `the server at this address ${UNPROVEN}`;
   const whose = own.includes(seen) ? '' : ' of another ensemble';
-  return `the server at this address is server ${seen.id}${whose}`;
+  const state = answer.kind === 'unavailable' ? `; it ${answer.why}` : '';
+  return `the server at this address is server ${seen.id}${whose}${state}`;
 }
 
 function otherAddresses(

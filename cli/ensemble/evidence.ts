@@ -31,6 +31,8 @@ export class Evidence {
   readonly config: QuorumConfig | null;
   readonly #byAddress: ReadonlyMap<string, Sighting>;
   readonly #usesTls: boolean;
+  /** The server that stands for the ensemble; null if no answer proves one. */
+  readonly #anchor: Sighting | null;
 
   constructor(
     hints: EnsembleHints,
@@ -42,10 +44,9 @@ export class Evidence {
     this.#byAddress = new Map(sightings.map((it) => [addressText(it.address), it]));
     const anchor = this.#findAnchor(sightings);
     this.own = anchor === null ? [] : sightings.filter((it) => isSameEnsemble(anchor, it));
-    // A leader that has been replaced, and does not know it yet, has an earlier epoch.
-    const leaders = this.own.filter((it) => roleOf(it) === 'leader' && it.id !== null);
-    const followed = leaders.find((it) => anchor !== null && haveSameLeader(anchor, it));
-    this.leader = followed ?? leaders.toSorted((a, b) => epochOf(b) - epochOf(a))[0] ?? null;
+    this.#anchor = anchor;
+    this.leader = anchor === null ? null : leaderOf(anchor, this.own);
+    // Of a leader without clients, earlier releases tell only the voters.
     const hasWholeList =
       this.leader !== null && (this.leader.report !== null || epochOf(this.leader) >= 0);
     const told = hasWholeList ? this.leader : this.own.find((it) => isFollowing(it));
@@ -93,7 +94,8 @@ export class Evidence {
     if (roleOf(seen) === 'leader')
       return seen.id === leader?.id && haveSameLeader(seen, leader) !== false;
     if (!isFollowing(seen)) return false;
-    if (leader === null) return true;
+    if (leader === null)
+      return this.#anchor === null || haveSameLeader(seen, this.#anchor) !== false;
     if (haveSameLeader(seen, leader) === false) return false;
     if (epochOf(leader) >= 0 && epochOf(seen) > epochOf(leader)) return false;
     if (leader.report === null) return true;
@@ -177,20 +179,55 @@ export class Evidence {
     const isNamed = (it: Sighting): boolean => named.some((address) => this.at(address) === it);
     const fitting = sightings.filter((it) => {
       if (it.config === null) return false;
-      return config === undefined ? isNamed(it) : haveCommonServers(config, it.config);
+      if (config === undefined) return isNamed(it);
+      return haveCommonServers(config, it.config) || isAtHostsOf(config, it, sightings);
     });
     // The server of the session has told the members that are in force.
     if (isCommitted === true && fitting[0] !== undefined && isNamed(fitting[0])) return fitting[0];
     const rankOf = (it: Sighting): number => {
-      const agreeing = fitting.filter(
-        (other) => isSameEnsemble(it, other) && haveSameLeader(it, other) !== false,
-      );
+      const agreeing = fitting.filter((other) => agree(it, other));
       const isServing = isFollowing(it) || roleOf(it) === 'leader';
       return new Set(agreeing.map(({ id }) => id)).size + (isServing ? sightings.length : 0);
     };
     const ranks = fitting.map(rankOf);
     return fitting[ranks.indexOf(Math.max(...ranks))] ?? null;
   }
+}
+
+/** Returns the leader of a server among the answers of its ensemble; null if there is none. */
+function leaderOf(anchor: Sighting, answers: readonly Sighting[]): Sighting | null {
+  const leaders = answers
+    .filter((it) => roleOf(it) === 'leader' && it.id !== null)
+    .filter((it) => !isFollowing(anchor) || haveSameLeader(anchor, it) !== false)
+    // A leader that has been replaced, and does not know it yet, has an earlier epoch.
+    .sort((a, b) => epochOf(b) - epochOf(a));
+  return leaders.find((it) => agree(anchor, it)) ?? leaders[0] ?? null;
+}
+
+/** Returns whether two servers have the same leader or, if that is unknown, the same members. */
+function agree(a: Sighting, b: Sighting): boolean {
+  if (!isSameEnsemble(a, b)) return false;
+  return haveSameLeader(a, b) ?? a.config?.members === b.config?.members;
+}
+
+/**
+ * Returns whether most servers of a file have answered at its hosts, with its ids, for the ensemble
+ * of `seen`. The file then only has other names for the hosts than the servers have.
+ */
+function isAtHostsOf(
+  config: QuorumConfig,
+  seen: Sighting,
+  sightings: readonly Sighting[],
+): boolean {
+  const found = [...config.servers.values()].filter(({ id, addresses }) =>
+    sightings.some(
+      (it) =>
+        it.id === id &&
+        isSameEnsemble(seen, it) &&
+        addresses.some(({ host }) => host === it.address.host),
+    ),
+  );
+  return found.length * 2 > config.servers.size;
 }
 
 /** Returns whether a server says that it follows some leader. */

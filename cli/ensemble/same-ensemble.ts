@@ -27,14 +27,22 @@ export function haveSameLeader(a: Sighting, b: Sighting): boolean | null {
 
 /**
  * Returns whether two lists of members name the same servers, at least in part: they differ while
- * the members are changed. In containers, each server writes 0.0.0.0 in its own line.
+ * the members are changed. In containers, each server writes 0.0.0.0 or localhost in its own
+ * line, which names no machine.
  */
 export function haveCommonServers(a: QuorumConfig, b: QuorumConfig): boolean {
+  const isLocal = [a, b].every(({ servers }) =>
+    [...servers.values()].every(({ addresses }) =>
+      addresses.some(({ host }) => isLoopback(listenHost(host) ?? 'localhost')),
+    ),
+  );
   const results = [...a.servers].flatMap(([id, line]) => {
     const other = b.servers.get(id);
-    return other === undefined ? [] : [compareLines(line, other)];
+    return other === undefined ? [] : [compareLines(line, other, isLocal)];
   });
-  return results.includes('equal') || (results.length > 0 && !results.includes('different'));
+  if (results.includes('equal')) return true;
+  const count = Math.max(a.servers.size, b.servers.size);
+  return results.length === count && !results.includes('different');
 }
 
 /** Returns whether two host names are known to be one machine, without resolving them. */
@@ -46,11 +54,18 @@ export function isLoopback(host: string): boolean {
   return /^(localhost|127\.[\d.]+|::1|(0:){7}1)$/i.test(host);
 }
 
-function compareLines(a: ServerLine, b: ServerLine): 'equal' | 'wildcard' | 'different' {
+/** @param isLocal whether all servers are on one machine */
+function compareLines(
+  a: ServerLine,
+  b: ServerLine,
+  isLocal: boolean,
+): 'equal' | 'wildcard' | 'different' {
+  const machineOf = (host: string): string | null =>
+    isLoopback(host) && !isLocal ? null : listenHost(host);
   const pairs = a.addresses.flatMap((own) =>
     b.addresses
       .filter(({ port, electionPort }) => port === own.port && electionPort === own.electionPort)
-      .map(({ host }) => [listenHost(own.host), listenHost(host)] as const),
+      .map(({ host }) => [machineOf(own.host), machineOf(host)] as const),
   );
   if (pairs.some(([x, y]) => x !== null && y !== null && isSameHost(x, y))) return 'equal';
   return pairs.some(([x, y]) => x === null || y === null) ? 'wildcard' : 'different';

@@ -92,10 +92,9 @@ async function takeOverId(
   const id = toServerId(named.id);
   const old = config.servers.get(id);
   const own = { ...named, role: old?.role ?? named.role };
-  const again = `okapi member add ${shellWord(args.word(1))} --id ${id}${own.role === 'observer' ? ' --observer' : ''}`;
   if (old !== undefined && args.text('write') !== null) {
     throw new InvocationError(
-      `a server that takes over an id may be prepared only after the old one is removed: run okapi member remove ${id} --force, stop it, and use ${again} --write <zoo.cfg>`,
+      'a server that takes over an id may be prepared only after the old one is stopped; run this command without --write until it waits for the new server, and then with it',
     );
   }
   checkPortsAreFree(own, config);
@@ -104,6 +103,8 @@ async function takeOverId(
     await ensemble.change(config, { joining: [own] });
   } else if (old !== undefined) {
     await removeVoter({ ensemble, config, own }, id);
+    const servers = args.text('server');
+    const again = `okapi member add ${shellWord(args.word(1))} --id ${id}${servers === null ? '' : ` --server ${shellWord(servers)}`}`;
     steps.show(
       'removed',
       { id, continue: again },

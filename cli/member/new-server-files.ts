@@ -50,7 +50,8 @@ export function newServerFiles(config: QuorumConfig, facts: NewServerFacts): New
     ...settings,
     reconfigEnabled: 'true',
     ...(config.voters.size === 1 ? { standaloneEnabled: 'false' } : {}),
-    ...(witnesses.length === 0 ? {} : { witness: witnesses.join() }),
+    // The line of a member can still have the id of a removed witness, which this server may get.
+    witness: witnesses.join(),
   };
   const set = SHARED_SETTINGS.filter(({ key, omitted }) => (values[key] ?? omitted) !== omitted);
   const byHand = set.filter(({ key, form }) => form === 'summary' || values[key] === HIDDEN);

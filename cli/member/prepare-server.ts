@@ -35,7 +35,7 @@ export async function prepareFiles(
   );
   const told = referenceOf(learned.members, learned.leader)?.settings ?? {};
   const settings = { ...told, ...(await knownSecrets(told, args.text('auth'), ensemble)) };
-  const witnesses = [...learned.witnesses];
+  const witnesses = [...learned.witnesses].filter((id) => config.servers.has(id));
   return newServerFiles(config, {
     own,
     witnesses,

@@ -109,7 +109,10 @@ test('a server with the written file has the value of its members for each share
     ({ key, form, omitted }) => form === 'plain' && settings[key] === omitted,
   );
   assert.deepEqual(unset, []);
-  assert.deepEqual(read(filesFor('zk4', { settings }).zooCfg), settings);
+  assert.deepEqual(
+    read(filesFor('zk4', { settings, witnesses: [toServerId(3)] }).zooCfg),
+    settings,
+  );
   const usual = read(filesFor('zk4', { settings: {} }).zooCfg);
   const others = SHARED_SETTINGS.filter(
     ({ key, omitted }) => omitted !== null && usual[key] !== omitted,

@@ -8,6 +8,7 @@ import {
   reportText,
   type StatusReport,
 } from '../../../../cli/status/status-report.ts';
+import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 import { Random } from '../../../support/random.ts';
 import {
@@ -167,6 +168,38 @@ test('two ensembles with the same server lines are told apart by the ids of thei
   assert.equal(theirs.roleOf(theirs.server(3)), 'follower');
   const { verdict, rows } = await status(network, 'zk3,zk2,zk1');
   assert.deepEqual([verdict.toleratedFailureCount, rows[0]?.state], [0, 'missing']);
+});
+
+test('a file may have other names for the hosts, but one foreign server does not make it fit', async () => {
+  for (const kind of MODEL_KINDS) {
+    const network = new ModelNetwork();
+    const ensemble = network.add(
+      kind,
+      linesOf(1, 2, 3).map((it) => it.replace('zk', 'internal')),
+    );
+    for (const server of ensemble.servers)
+      Object.assign(server.address, { host: `zk${server.id}` });
+    const hints = { named: [], config: QuorumConfig.parse(linesOf(1, 2, 3).join('\n')) };
+    assert.deepEqual(resultOf(await status(network, hints)), FINE);
+    for (const id of [1, 2]) Object.assign(ensemble.server(id).address, { host: `internal${id}` });
+    assert.equal((await status(network, hints)).verdict.exitCode, 4);
+  }
+});
+
+test('a member that has become an ensemble of its own does not stand for the others', async () => {
+  for (const kind of MODEL_KINDS) {
+    for (const host of ['zk1', '0.0.0.0', 'localhost']) {
+      const network = new ModelNetwork();
+      network.add(kind, linesOf(1, 2, 3)).server(1).state = 'down';
+      const alone = network.add(kind, [`server.1=${host}:2888:3888;2181`]);
+      Object.assign(alone.server(1).address, { host: 'zk1' });
+      assert.deepEqual(
+        resultOf(await status(network, 'zk1,zk2,zk3')),
+        [3, 'The ensemble tolerates no more failures; 1 of 3 members is missing: zk1:2181.'],
+        `${kind}, ${host}`,
+      );
+    }
+  }
 });
 
 test('a server that proves nothing is unknown, with the remedy', async () => {

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type MemberReport, parseMemberReport } from '../../../../server/admin/member-report.ts';
+import { MemberDirectory } from '../../../../server/role/member-directory.ts';
+import { Random } from '../../../support/random.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 
 async function reportOf(script: EnsembleScript, sid: number): Promise<MemberReport> {
@@ -63,4 +65,41 @@ test('without conf in the whitelist, a report names the keys that differ and no 
     learners.flatMap(({ differences }) => differences),
     [{ key: 'skipACL', value: '***', expected: '***' }],
   );
+});
+
+test('a damaged report or packet is rejected or read, and never throws', async () => {
+  const script = await EnsembleScript.start();
+  const report = await reportOf(script, script.inMode('leader'));
+  const note = { challenge: 'a', addresses: report.addresses, differences: [] };
+  const directory = new MemberDirectory({
+    serverId: 1,
+    config: script.ensemble.member(1).config,
+    ownPorts: () => ({ plain: null, secure: null }),
+    newNonce: () => 'nonce',
+    log: { warn: () => {} },
+  });
+  const random = new Random(1);
+  const damaged = (value: object): string => {
+    const tokens = JSON.stringify(value).match(/"[^"]*"|\w+|./g) ?? [];
+    tokens[random.below(tokens.length)] = random.pick([
+      'null',
+      '[]',
+      '{}',
+      '-1',
+      '1e99',
+      '"a"',
+      '',
+    ]);
+    return tokens.join('');
+  };
+  for (let count = 0; count < 2000; count++) {
+    directory.onLeaderNote(Buffer.from(damaged(note)));
+    const addresses = [
+      ...directory.addresses,
+      ...(parseMemberReport(damaged(report))?.addresses ?? []),
+    ];
+    for (const { id, plain } of addresses) {
+      assert.ok(Number.isSafeInteger(id) && (plain === null || plain.port === 2181));
+    }
+  }
 });

@@ -12,7 +12,7 @@ export const OKAPI_VECTORS: string = path.resolve(
 export type OkapiVector = {
   /** As in `0.1.0`. */
   readonly version: string;
-  /** Data directories are `stopped`, `killed` and `member`; a backup is `backup`. */
+  /** Data directories are `stopped`, `killed` and `member`; see the README for the others. */
   readonly name: string;
   readonly directory: string;
   /** Of a backup, one for each run, by the last zxid in hex; of a data directory one, by ''. */

@@ -2,23 +2,29 @@
  * Records data directories and a backup of an earlier version of Okapi, and what its servers
  * answered: see okapi/README.md.
  *
- *     OKAPI_MAIN=<built copy of that version>/dist/server/main.js node dist/test/vectors/record-okapi.js
+ *     OKAPI_MAIN=<built copy of that version>/dist/server/main.js node dist/test/vectors/record-okapi.js [name]
+ *
+ * The name is that of the folder; by default, the number of the version.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { connect } from '../../client/io/connect.ts';
 import { create, setData } from '../interop/takeover/requests.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
 import { openAsSuper, type WireSession } from '../interop/takeover/wire-session.ts';
 import { SUPER_DIGEST } from '../interop/targets.ts';
-import { Ensemble } from '../support/ensemble.ts';
+import { Ensemble, until } from '../support/ensemble.ts';
+import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { fillServer, toRecord } from './fill-server.ts';
+import { holdLease } from './lease-holder.ts';
 import { OKAPI_VECTORS } from './okapi-vectors.ts';
+import { type EnsembleRecord, startStored, untilMode } from './stored-ensemble.ts';
 
 /** Checkpoints often, and logs that are not extended by much. */
 const CONFIG = { snapCount: '20', preAllocSize: '16', maxSessionTimeout: '600000' };
@@ -29,11 +35,12 @@ const PROPERTIES = {
 
 const run = promisify(execFile);
 const version = await okapi('version').then((text) => /okapi ([\d.]+)/.exec(text)?.[1] ?? '?');
-const target = path.join(OKAPI_VECTORS, version);
+const target = path.join(OKAPI_VECTORS, process.argv[2] ?? version);
 await rm(target, { recursive: true, force: true });
 await recordStandalone('SIGTERM', 'stopped');
 await recordStandalone('SIGKILL', 'killed');
 await recordMember();
+await recordEnsemble();
 
 async function okapi(...args: string[]): Promise<string> {
   return (await run(process.execPath, [OKAPI_MAIN, ...args])).stdout;
@@ -50,6 +57,11 @@ async function recordStandalone(signal: 'SIGTERM' | 'SIGKILL', name: string): Pr
     const sessions = await fillServer(server, { isNew: true });
     if (signal === 'SIGTERM') await backUp(server, sessions);
     await writeMore(server, 30);
+    await until(
+      () => server.log().includes('wrote a checkpoint'),
+      () => server.log(),
+    );
+    await writeMore(server, 2);
     await keep(server, sessions, name);
     await server.kill(signal);
     await cp(dataDir, path.join(target, name), { recursive: true });
@@ -92,7 +104,54 @@ async function recordMember(): Promise<void> {
   }
 }
 
-async function writeMore(server: TestServer, count: number): Promise<void> {
+/**
+ * Two servers with data and a witness, with their configuration files, after a change of the
+ * members. The witness has acknowledged writes. The tree has a lease of `okapi vip`.
+ */
+async function recordEnsemble(): Promise<void> {
+  const temp = await makeTempDir('vectors');
+  const root = temp.path;
+  const ports = await Promise.all([1, 2, 3, 4].map(() => Promise.all([1, 2, 3].map(freePort))));
+  const portOf = (sid: number): number => ports[sid - 1]![0]!;
+  const lineOf = (sid: number, role = 'participant'): string =>
+    `server.${sid}=127.0.0.1:${ports[sid - 1]!.slice(1).join(':')}:${role};127.0.0.1:${portOf(sid)}`;
+  const keys = { ...CONFIG, initLimit: 30, syncLimit: 10, reconfigEnabled: true, witness: 3 };
+  for (const sid of [1, 2, 3]) {
+    const dataDir = path.join(root, String(sid), 'data');
+    await mkdir(dataDir, { recursive: true });
+    await writeFile(path.join(dataDir, 'myid'), `${sid}\n`);
+    const lines = Object.entries({ ...keys, dataDir }).map(([key, value]) => `${key}=${value}`);
+    const text = [...lines, 'maxClientCnxns=0', lineOf(1), lineOf(2), lineOf(3), ''].join('\n');
+    await writeFile(path.join(root, String(sid), 'zoo.cfg'), text);
+  }
+  const servers = [1, 2, 3].map((sid) => startStored(root, sid));
+  const whenServing = (sid: number, mode = /./) => untilMode(servers[sid - 1]!, portOf(sid), mode);
+  try {
+    for (const sid of [1, 2, 3]) await whenServing(sid);
+    const first = { host: '127.0.0.1', port: portOf(1) } as const;
+    const sessions = await fillServer(first, { isNew: true });
+    const client = await connect(`127.0.0.1:${first.port}`);
+    await client.addAuth('digest', 'super:test');
+    const { data: config } = await client.reconfig({ joining: lineOf(4, 'observer') });
+    await client.close();
+    await servers[1]!.kill('SIGKILL');
+    await whenServing(1, /leader/);
+    await writeMore(first, 12);
+    const dist = path.resolve(OKAPI_MAIN, '../..');
+    await holdLease(dist, { name: 'old', servers: `127.0.0.1:${first.port}` });
+    const state = toRecord(await readServerState(first), sessions);
+    const record: EnsembleRecord = { root, ports, config: String(config), ...state };
+    await writeFile(path.join(target, 'ensemble.json'), `${JSON.stringify(record, null, 1)}\n`);
+    await servers[0]!.kill('SIGTERM');
+    await servers[2]!.kill('SIGKILL');
+    await cp(root, path.join(target, 'ensemble'), { recursive: true });
+  } finally {
+    await Promise.all(servers.map((server) => server.end()));
+    await temp.remove();
+  }
+}
+
+async function writeMore(server: Pick<TestServer, 'host' | 'port'>, count: number): Promise<void> {
   const session = await openAsSuper(server);
   const parent = `/more-${count}`;
   await session.get(create({ path: parent, data: null }));

@@ -23,7 +23,7 @@ const temp = await makeTempDir('earlier');
 after(() => temp.remove());
 
 const VECTORS = readOkapiVectors();
-const DIRECTORIES = VECTORS.filter(({ name }) => name !== 'backup');
+const DIRECTORIES = VECTORS.filter(({ name }) => name !== 'backup' && name !== 'ensemble');
 
 /** Starts from a data directory, like a server. */
 async function start(
@@ -54,7 +54,10 @@ test('the vectors contain directories and a backup of each earlier version', () 
   const kinds = ['backup', 'killed', 'member', 'stopped'];
   assert.deepEqual(
     names.sort(),
-    ['0.1.0'].flatMap((version) => kinds.map((kind) => `${version} ${kind}`)),
+    ['0.1.0', '0.1.0-aab277fb']
+      .flatMap((version) => kinds.map((kind) => `${version} ${kind}`))
+      .concat('0.1.0-aab277fb ensemble')
+      .sort(),
   );
 });
 

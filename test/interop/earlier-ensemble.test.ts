@@ -1,0 +1,91 @@
+/** An ensemble continues with all files that an earlier version of Okapi has left. */
+import assert from 'node:assert/strict';
+import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { connect } from '../../client/io/connect.ts';
+import { decodeRecord } from '../../failover/lease/lease-record.ts';
+import { readWitnessPosition } from '../../server/history/witness-position.ts';
+import { FileDisk } from '../../storage/io/file-disk.ts';
+import { CONFIG_PATH } from '../../storage/tree/path.ts';
+import { freePort } from '../support/free-port.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { toRecord } from '../vectors/fill-server.ts';
+import { holdLease, LEASE_MS, LEASE_PATH } from '../vectors/lease-holder.ts';
+import { readOkapiVectors } from '../vectors/okapi-vectors.ts';
+import { type EnsembleRecord, startStored, untilMode } from '../vectors/stored-ensemble.ts';
+import { readServerState } from './takeover/server-state.ts';
+
+const SIDS = [1, 2, 3];
+
+/** Copies the files, and changes directory and ports in the configurations. */
+async function install(from: string, root: string, record: EnsembleRecord) {
+  await cp(from, root, { recursive: true });
+  const ports = new Map<number, number>();
+  for (const port of record.ports.flat()) ports.set(port, await freePort());
+  const adapt = (text: string): string =>
+    text
+      .replaceAll(record.root, root)
+      .replace(/(?<=:)\d{5}\b/g, (port) => String(ports.get(Number(port)) ?? port));
+  for (const name of await readdir(root, { recursive: true })) {
+    if (!name.includes('zoo.cfg')) continue;
+    const file = path.join(root, name);
+    await writeFile(file, adapt(await readFile(file, 'utf8')));
+  }
+  return { adapt, portOf: (sid: number) => ports.get(record.ports[sid - 1]![0]!)! };
+}
+
+const ENSEMBLES = readOkapiVectors().filter(({ name }) => name === 'ensemble');
+assert(ENSEMBLES.length > 0);
+
+for (const { version, directory, states } of ENSEMBLES) {
+  test(`an ensemble of version ${version} keeps its znodes, members, epochs, witness and leases`, async (t) => {
+    const record = states.get('') as EnsembleRecord;
+    const temp = await makeTempDir('earlier');
+    const { adapt, portOf } = await install(directory, temp.path, record);
+    const snapDir = (root: string, sid: number) => path.join(root, `${sid}/data/version-2`);
+
+    // The witness knows of writes that only server 1 has.
+    const position = await readWitnessPosition(snapDir(temp.path, 3), new FileDisk());
+    const logs = (await readdir(snapDir(directory, 1))).filter((name) => name.startsWith('log.'));
+    const lastLog = Math.max(...logs.map((name) => Number.parseInt(name.slice(4), 16)));
+    assert(position !== null && position.zxid.hi * 2 ** 32 + position.zxid.lo >= lastLog);
+
+    const servers = SIDS.map((sid) => startStored(temp.path, sid));
+    t.after(async () => {
+      await Promise.all(servers.map((server) => server.end()));
+      await temp.remove();
+    });
+    for (const [i, mode] of [/leader/, /follower/, /witness/].entries()) {
+      await untilMode(servers[i]!, portOf(i + 1), mode);
+    }
+    const { [CONFIG_PATH]: _recorded, ...expected } = record.nodes;
+    for (const sid of [1, 2]) {
+      const state = await readServerState({ host: '127.0.0.1', port: portOf(sid) });
+      const { [CONFIG_PATH]: _config, ...nodes } = toRecord(state, []).nodes;
+      assert.deepEqual(nodes, expected);
+    }
+    const client = await connect(`127.0.0.1:${portOf(1)}`);
+    t.after(() => client.close());
+    await client.addAuth('digest', 'super:test');
+    assert.equal(String((await client.getData(CONFIG_PATH)).data), adapt(record.config));
+
+    const idsOf = async (root: string, sid: number) =>
+      (await readFile(path.join(snapDir(root, sid), 'epochIds'), 'utf8')).trim();
+    const oldIds = await idsOf(directory, 1);
+    assert.notEqual(oldIds, '');
+    for (const sid of SIDS) {
+      const ids = await idsOf(temp.path, sid);
+      assert(ids.includes(oldIds) && ids !== oldIds, `${oldIds} and ${ids}`);
+    }
+
+    const lease = async () => decodeRecord((await client.getData(LEASE_PATH)).data!, 0);
+    const old = await lease();
+    assert.deepEqual([old.holder, old.priority, old.leaseMs], ['boot-of-old', 100, LEASE_MS]);
+    const dist = path.resolve(import.meta.dirname, '../..');
+    await holdLease(dist, { name: 'new', servers: `127.0.0.1:${portOf(1)}` });
+    const taken = await lease();
+    assert.deepEqual([taken.holder, taken.epoch], ['boot-of-new', old.epoch + 1]);
+    await client.close();
+  });
+}

@@ -128,9 +128,8 @@ test('Apache ZooKeeper agrees with itself: what is not compared literally is eno
 });
 
 /**
- * Runs a seed, and once more on fresh servers if they differ. A difference comes again; what does
- * not is a race between the threads of Apache's server (a connection that it closes answers more or
- * less of what was sent behind), and is told but not counted.
+ * Runs a seed. It runs once more only if it was interrupted by the known race of Apache's server;
+ * see `isRaceOfA`. Any other difference counts, also if it would not occur again.
  */
 async function runConfirmed(
   t: TestContext,
@@ -138,7 +137,7 @@ async function runConfirmed(
   seed: number,
 ): Promise<Failure | undefined> {
   const first = await runner.runSeed(seed, STEP_COUNT, profileOf(seed));
-  if (first === undefined) return undefined;
+  if (first?.difference.isRaceOfA !== true) return first;
   const second = await runner.runSeed(seed, STEP_COUNT, profileOf(seed));
   if (second === undefined) t.diagnostic(`did not come again: ${reportFailure(first)}`);
   return second;

@@ -20,7 +20,14 @@ import { CANDIDATE, Side } from './side.ts';
 import type { Handshake, Pieces, SessionChoice, Slot, Step } from './step.ts';
 
 /** Where the servers disagree. */
-export type Difference = Mismatch & { readonly step: Step };
+export type Difference = Mismatch & {
+  readonly step: Step;
+  /**
+   * Whether server A has closed a connection with further requests behind the reason. How many of
+   * them Apache's server executes and answers depends on a race between its threads.
+   */
+  readonly isRaceOfA?: boolean;
+};
 
 type Session = { closed: boolean };
 
@@ -165,7 +172,8 @@ export class Lockstep {
       const known = this.#options.known.find((entry) =>
         entry.applies(step, answers[0], answers[1]),
       );
-      if (known === undefined) return { ...found, step };
+      const isRaceOfA = answers[0].closed && answers[1].closed && hasRequestsBehind(step);
+      if (known === undefined) return { ...found, step, isRaceOfA };
       this.#account(known, slot, answers);
       found = compare(known.effect === 'answer' ? slot : undefined);
       if (found !== undefined) return { ...found, step };
@@ -359,6 +367,10 @@ export class Lockstep {
   #both2<T>(of: (i: 0 | 1) => T): [T, T] {
     return [of(0), of(1)];
   }
+}
+
+function hasRequestsBehind(step: Step): boolean {
+  return step.kind === 'pipeline' || (step.kind === 'connect' && step.handshake.behind.length > 0);
 }
 
 /** The connection that a step is about. */

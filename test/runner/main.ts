@@ -13,10 +13,6 @@ const USUAL = { niceness: 0, timeoutMs: 600_000, graceMs: 20_000 };
 const BACKGROUND = { niceness: 19, timeoutMs: 2_100_000, graceMs: 20_000 };
 /** Layers whose results do not depend on time. */
 const BACKGROUND_LAYERS: readonly string[] = ['sim', 'cost'];
-/** Layers with programs that can miss their own time limits. */
-const REPEATED_LAYERS: readonly string[] = ['interop', 'differential', 'fault'];
-/** Number of failed files of a layer above which a busy machine is no explanation. */
-const MAX_REPEATED = 3;
 /** Number of lines of a failure that are repeated at the end. */
 const FAILURE_LINES = 200;
 
@@ -70,22 +66,6 @@ async function runAll(): Promise<void> {
   await Promise.all([work(background), foreground()]);
 }
 
-/**
- * Runs failed files again, alone. On a busy machine, the programs that a test compares with can
- * miss their own time limits.
- */
-async function repeatFailed(): Promise<void> {
-  const failed = failedJobs().filter(({ layer }) => REPEATED_LAYERS.includes(layer));
-  const repeated = failed.filter(
-    ({ layer }) => failed.filter((other) => other.layer === layer).length <= MAX_REPEATED,
-  );
-  if (repeated.length === 0) return;
-  say(`again, alone: ${repeated.map(nameOf).join(', ')}`);
-  await work([...repeated]);
-  const unstable = repeated.filter((job) => results.get(job)?.hasPassed);
-  if (unstable.length > 0) say(`failed at first, passed alone: ${unstable.map(nameOf).join(', ')}`);
-}
-
 function printFailures(): void {
   for (const job of failedJobs()) {
     const report = withoutSummary(results.get(job)?.report ?? '');
@@ -100,7 +80,6 @@ function printFailures(): void {
 // The processes of the tests are killed at the exit.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 await runAll();
-await repeatFailed();
 printFailures();
 const failed = failedJobs();
 say(failed.length === 0 ? 'all files passed' : `failed: ${failed.map(nameOf).join(', ')}`);

@@ -77,7 +77,7 @@ export class Authenticator {
       connection.closeAfterReplies();
       return;
     }
-    if (!canForward([...connection.ids, ...ids])) {
+    if (!addIds(connection, ids)) {
       log.warn(
         { client: connection.remote },
         'authentication rejected: the client has too many identities',
@@ -86,7 +86,6 @@ export class Authenticator {
       connection.closeAfterReplies();
       return;
     }
-    connection.addIds(ids);
     connection.reply(xid, NO_ZXID, ErrorCode.OK);
   }
 
@@ -110,8 +109,7 @@ export class Authenticator {
     const { enforceAuth, sasl, stats, log } = this.#parts;
     try {
       const { token: reply, ids } = this.#exchanges.reply(connection, token);
-      if (!canForward([...connection.ids, ...ids])) throw new SaslError('too many identities');
-      connection.addIds(ids);
+      if (!addIds(connection, ids)) throw new SaslError('too many identities');
       this.#replySasl(connection, xid, ErrorCode.OK, reply);
     } catch (error) {
       if (!(error instanceof SaslError)) throw error;
@@ -158,6 +156,21 @@ export class Authenticator {
       return undefined;
     }
   }
+}
+
+/**
+ * Gives a connection those of `ids` that it does not have. Returns false, and changes nothing, if
+ * it would have too many. A repeated identity does not count.
+ */
+function addIds(connection: ClientConnection, ids: readonly Id[]): boolean {
+  const added = ids.filter(
+    ({ scheme, id }) => !connection.ids.some((own) => own.scheme === scheme && own.id === id),
+  );
+  if (added.length === 0) return true;
+  const all = [...connection.ids, ...added];
+  if (!canForward(all)) return false;
+  connection.ids = all;
+  return true;
 }
 
 /**

@@ -221,13 +221,6 @@ export class ClientConnection
     return true;
   }
 
-  addIds(ids: readonly Id[]): void {
-    const added = ids.filter(
-      ({ scheme, id }) => !this.ids.some((own) => own.scheme === scheme && own.id === id),
-    );
-    this.ids = [...this.ids, ...added];
-  }
-
   /** Starts a reply and returns the writer for its body. `endReply` must follow. */
   beginReply(xid: number, zxid: Int64): ReturnType<ReplyOutput['begin']> {
     return this.#output.begin(xid, zxid);

@@ -3,26 +3,30 @@ import assert from 'node:assert/strict';
 /** Prepares an input of a size, and returns the function that processes it. */
 export type Workload = (size: number) => (() => unknown) | Promise<() => unknown>;
 
-/** Ratio to ten small inputs that counts as proportional. Quadratic work has the ratio 10. */
-const MAX_RATIO = 4;
+/** The small input is this part of the large one. It is also the ratio of quadratic work. */
+const PARTS = 30;
+/** Ratio of the work for each unit of input that counts as linear. Caches favour small inputs. */
+const MAX_RATIO = 5;
 /** Processor time that cannot be told from noise, in µs. */
-const NOISE_MICROS = 20_000;
-/** Compilation and garbage collection add time to some rounds. Quadratic work fails in all. */
-const ROUNDS = 4;
+const NOISE_MICROS = 30_000;
+/** Compilation and garbage collection add time to some rounds, so the best one counts. */
+const ROUNDS = 5;
 
 /**
- * Asserts that an input of `size` needs about as much work as ten inputs of a tenth of that size.
- * It compares processor times, so neither the speed nor the load of the machine matters.
+ * Asserts that an input of `size` needs about as much work as 30 inputs that have this size
+ * together. It compares processor times, so neither the speed nor the load of the machine matters.
  */
 export async function assertLinear(size: number, workload: Workload): Promise<void> {
-  const rounds: string[] = [];
+  let small = Number.POSITIVE_INFINITY;
   for (let round = 0; round < ROUNDS; round++) {
-    const small = await microsOf(workload, Math.floor(size / 10));
-    const large = await microsOf(workload, size);
-    if (large <= MAX_RATIO * 10 * small + NOISE_MICROS) return;
-    rounds.push(`${small} µs and ${large} µs`);
+    small = Math.min(small, await microsOf(workload, Math.floor(size / PARTS)));
   }
-  assert.fail(`a tenth of the input and all of it took ${rounds.join(', ')}`);
+  const large: number[] = [];
+  for (let round = 0; round < ROUNDS; round++) {
+    large.push(await microsOf(workload, size));
+    if (Math.min(...large) <= MAX_RATIO * PARTS * small + NOISE_MICROS) return;
+  }
+  assert.fail(`1/${PARTS} of the input took ${small} µs, all of it ${large.join(', ')} µs`);
 }
 
 async function microsOf(workload: Workload, size: number): Promise<number> {

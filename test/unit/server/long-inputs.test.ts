@@ -1,6 +1,7 @@
 /** The work for each list and text of a client is proportional to its length, up to its limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { digestId } from '../../../client/digest-id.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
@@ -13,6 +14,7 @@ import type { Config } from '../../../server/config/config-type.ts';
 import { HttpRouter } from '../../../server/http/http-router.ts';
 import { changedMembers, replacedMembers } from '../../../server/request/new-members.ts';
 import { WatchMode, WatchTable } from '../../../server/watch/watch-table.ts';
+import { AclCache } from '../../../storage/tree/acl.ts';
 import { InProcessServer } from '../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../sim/network-client.ts';
 import { assertLinear, type Workload } from '../../support/linear-work.ts';
@@ -52,7 +54,13 @@ function onServer(prepare: Case, config: Partial<Config> = {}): Workload {
     const server = await InProcessServer.start({ config: { maxClientCnxns: 0, ...config } });
     const client = server.session();
     const [operation, err = ErrorCode.OK] = prepare(size, client, server);
-    return () => assert.equal(client.request(operation).err, err);
+    return () => {
+      const reply = client.request(operation);
+      assert.equal(reply.err, err);
+      // The header of a multi that has failed has no error, but its first result has.
+      const isMulti = operation.op === OpCode.multi || operation.op === OpCode.multiRead;
+      if (isMulti) assert.notEqual(reply.body.readInt(), OpCode.error);
+    };
   };
 }
 
@@ -75,14 +83,14 @@ const REQUESTS: Readonly<Record<string, readonly [size: number, Case, Partial<Co
       return [create('/a', { acl: times(n, (i) => entry('auth', '', i)) }), ErrorCode.BADARGUMENTS];
     },
   ],
-  'a multi with ACLs that have the same hash in Java': [
+  'a multi of creates with different ACLs': [
     12_000,
-    (n) => {
-      const name = (i: number): string =>
-        times(14, (bit) => ((i >> bit) & 1 ? 'Aa' : 'BB')).join('');
-      const creates = times(n, (i) => create(`/${i}`, { acl: [entry('digest', `u:${name(i)}`)] }));
-      return [multi(OpCode.multi, creates)];
-    },
+    (n) => [
+      multi(
+        OpCode.multi,
+        times(n, (i) => create(`/${i}`, { acl: [entry('digest', `u:${i}`)] })),
+      ),
+    ],
   ],
   'a multi that checks a long ACL, with many identities': [
     30_000,
@@ -100,8 +108,9 @@ const REQUESTS: Readonly<Record<string, readonly [size: number, Case, Partial<Co
   'a multiRead that compares a long identity': [
     50_000,
     (n, client) => {
-      must(client, auth('digest', `${'u'.repeat(18 * n)}:password`));
-      must(client, create('/a', { acl: [entry('auth', '')] }));
+      const user = 'u'.repeat(18 * n);
+      must(client, auth('digest', `${user}:password`));
+      must(client, create('/a', { acl: [entry('digest', digestId(user, 'password'))] }));
       return [
         multi(
           OpCode.multiRead,
@@ -171,6 +180,14 @@ const REQUESTS: Readonly<Record<string, readonly [size: number, Case, Partial<Co
 for (const [name, [size, prepare, config]] of Object.entries(REQUESTS)) {
   test(`the work is linear for ${name}`, () => assertLinear(size, onServer(prepare, config)));
 }
+
+test('the work is linear for ACLs that have the same hash in Java', () =>
+  assertLinear(15_000, (count) => {
+    const name = (i: number): string => times(14, (bit) => ((i >> bit) & 1 ? 'Aa' : 'BB')).join('');
+    const acls = times(count, (i) => [entry('digest', name(i))]);
+    const cache = new AclCache();
+    return () => acls.map((acl) => cache.acquire(acl));
+  }));
 
 test('the work is linear for watches on many long paths of equal length', () =>
   assertLinear(1500, (count) => () => {
@@ -276,6 +293,14 @@ testTexts(
     for (const each of asked) assert.notEqual((await router.answer(each, 'admin')).status, 500);
   },
 );
+
+test('a client with the largest number of identities can repeat one of them', async () => {
+  const client = (await InProcessServer.start()).session();
+  // The address is an identity, too.
+  addUsers(client, 1023);
+  must(client, auth('digest', 'user0:password'));
+  assert.equal(client.request(auth('digest', 'another:password')).err, ErrorCode.AUTHFAILED);
+});
 
 test('the audit log of a multi has the long names of its client once', async () => {
   const server = await InProcessServer.start({ config: { audit: { directory: null } } });

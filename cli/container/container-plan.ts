@@ -93,7 +93,13 @@ export async function planContainer(
   readId: (dataDir: string) => Promise<string | null>,
 ): Promise<ContainerPlan> {
   const { variables, image, volumes, configFile, configText, isNamed } = facts;
-  const usual = chooseLayout(image, variables, volumes);
+  // Beside a mounted file, the official image prepares its own directories, whatever the volumes.
+  const hasOwnFile = configText !== null && image === 'official';
+  const usual = chooseLayout(
+    image,
+    variables,
+    hasOwnFile ? { ...volumes, directories: new Map() } : volumes,
+  );
   const jaas = configText === null && image === 'bitnami' ? jaasOf(variables, configFile) : null;
   const config =
     configText === null ? imageConfig(image, variables, pathLines(usual, jaas?.path)) : null;

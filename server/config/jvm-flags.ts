@@ -128,12 +128,16 @@ export async function findJvmFlags(
 
 /** Finds the flags in the value of one of `JVM_FLAG_VARIABLES` that are also keys of zoo.cfg. */
 export function flagsOfVariable(name: string, value: string): readonly JvmFlag[] {
-  // The JVM removes the quotes in its own variables. The scripts pass them on.
+  // The JVM removes the quotes in its own variables. Quotes around a whole value are a common slip
+  // in files of Docker, which keeps them.
   const words = name.endsWith('_OPTIONS')
     ? (value.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((it) =>
         it.replace(/(["'])(.*?)\1/g, '$2'),
       )
-    : value.split(/\s+/);
+    : value
+        .trim()
+        .replace(/^(["'])([^"']*)\1$/, '$2')
+        .split(/\s+/);
   return flagsOfWords(words, `$${name}`).map((flag) => ({
     ...flag,
     isCertain: !/[$`'"\\]/.test(flag.value),
@@ -172,7 +176,8 @@ function flagsOfScript(
 function flagsOfWords(words: readonly string[], source: string): readonly JvmFlag[] {
   const flags = new Map<string, JvmFlag>();
   for (const word of words) {
-    const [, name, value = ''] = /^-D([^=]+)(?:=(.*))?$/s.exec(word.replaceAll(UNKNOWN, '')) ?? [];
+    const text = word.replaceAll(UNKNOWN, '').replace(/^(["'])(.*?)\1?$/s, '$2');
+    const [, name, value = ''] = /^-D([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
     if (name === undefined) continue;
     const key = findKey(name.replace(/^zookeeper\./, ''));
     if (key === undefined || key.status.kind === 'notApplicable') continue;

@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { statusReport } from '../../../server/admin/srvr-answer.ts';
+import { JAAS_FILE } from '../../../server/config/build-sasl.ts';
 import { ProcessMemory } from '../../../server/io/process-memory.ts';
 import { readTextFile } from '../../../server/io/text-file.ts';
 import type { Command } from '../../command.ts';
@@ -50,6 +51,7 @@ export async function runContainerAction(
     const plan = await planContainer(facts, readId);
     for (const line of plan.warnings) printError(`okapi container-start: ${line}`);
     await writeFiles(facts.configFile, plan);
+    if (facts.image === 'confluent') await checkJaasFile(facts.configFile, plan);
     if (action === 'start') await startServer(facts.configFile, plan, root === '');
   } catch (error) {
     printError(`okapi container-start: ${(error as Error).message}`);
@@ -68,6 +70,21 @@ async function writeFiles(configFile: string, plan: ContainerPlan): Promise<void
   if (jaas !== null) await writeNewFile(jaas.path, jaas.text);
   if (config !== null) await writeNewFile(configFile, config);
   if (newId !== null) await writeNewFile(`${dataDirs[0]}/myid`, `${newId}\n`);
+}
+
+/**
+ * Checks the JAAS file that a flag names. The server would only warn, and run without SASL, because
+ * elsewhere such a flag can be left over from an old service.
+ *
+ * @throws VariableError if the file is missing or needs Kerberos
+ */
+async function checkJaasFile(path: string, { systemProperties }: ContainerPlan): Promise<void> {
+  if (!systemProperties.has(JAAS_FILE)) return;
+  const { warnings } = await readServerConfig({ kind: 'file', path }, systemProperties);
+  const problem = warnings.find(({ code, key }) => code === 'DISABLED' && key === JAAS_FILE);
+  if (problem === undefined) return;
+  const reason = problem.message.replace(/\. Until then, .*/, '');
+  throw new VariableError(`the JAAS file of KAFKA_OPTS has no effect: ${reason}`);
 }
 
 /** Runs the server until a signal stops it. */

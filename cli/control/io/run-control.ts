@@ -32,11 +32,12 @@ export async function runControl(name: string, args: ToolArguments): Promise<voi
         // A server can be stopped even if its configuration has become invalid.
         const ports = systemToolPorts(out, progress);
         const source = await findDataSource(file, { systemProperties }, ports);
+        for (const line of variables.remarks(source)) out.error(line);
         const exitCode = await stopServer(placeOf(file, source, variables));
         if (name === 'stop' || exitCode !== 0) return exitCode;
       }
       const { config } = await readServerConfig({ kind: 'file', path: file }, systemProperties);
-      for (const line of variables.remarks(config)) out.error(line);
+      if (name === 'start') for (const line of variables.remarks(config)) out.error(line);
       return await startServer(placeOf(file, config, variables), systemProperties);
     } catch (error) {
       return reportFailure(name, error, out);

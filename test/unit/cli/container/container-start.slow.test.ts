@@ -119,6 +119,11 @@ test('a container of Confluent’s image serves from its volumes, with the flags
   };
   const ready = (seconds: number) => ['cub', 'zk-ready', `127.0.0.1:${port}`, `${seconds}`];
   await assert.rejects(scripts.run(ready(0), variables), { code: 1 });
+  const KAFKA_OPTS = `-Djava.security.auth.login.config=${root.path}/missing.conf`;
+  await assert.rejects(scripts.run([`${root.path}/configure`], { ...variables, KAFKA_OPTS }), {
+    code: 2,
+    stderr: /the JAAS file of KAFKA_OPTS has no effect: .*missing\.conf: it does not exist/,
+  });
   await scripts.run([`${root.path}/configure`], variables);
   const server = scripts.start([`${root.path}/run`], variables);
   t.after(() => server.end());

@@ -111,3 +111,11 @@ test('a new server has its data on the volumes of its container', async () => {
     assert.deepEqual(plan.dataDirs, dataDirs, `${Object.keys(variables)} ${volumes}`);
   }
 });
+
+test('nothing is created in a volume whose directories a mounted zoo.cfg names', async () => {
+  const files = [
+    'conf/zoo.cfg: dataDir=%/var/lib/zookeeper/zk',
+    snapshots('/var/lib/zookeeper/zk'),
+  ];
+  assert.deepEqual((await planOf({}, files)).dataDirs, ['/data', '/datalog']);
+});

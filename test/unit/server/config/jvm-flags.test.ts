@@ -119,6 +119,9 @@ test('a protection in any variable takes effect or prevents the start', async ()
   for (const name of ['JVMFLAGS', 'SERVER_JVMFLAGS', 'JAVA_TOOL_OPTIONS', '_JAVA_OPTIONS']) {
     assert.equal(await isEnforced({}, { [name]: flags }), true, name);
   }
+  for (const quoted of [`"${flags}"`, flags.replace(/\S+/g, "'$&'")]) {
+    assert.equal(await isEnforced({}, { JVMFLAGS: quoted }), true, quoted);
+  }
   for (const name of ['KAFKA_OPTS', 'KAFKA_HEAP_OPTS', 'KAFKA_JMX_OPTS', 'EXTRA_ARGS']) {
     assert.equal(await isEnforced({}, { [name]: flags }, 'zookeeper.properties'), true, name);
     await assert.rejects(isEnforced({}, { [name]: flags }), { message: new RegExp(name) });

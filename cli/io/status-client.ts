@@ -1,5 +1,5 @@
 import { PLAIN_SOCKETS, type Sockets } from '../../client/io/sockets.ts';
-import { LOADING, NOT_SERVING } from '../../server/admin/four-letter-word.ts';
+import { LOADING, MEMBERS, NOT_SERVING } from '../../server/admin/four-letter-word.ts';
 import {
   type NoReply,
   parseSrvrAnswer,
@@ -17,8 +17,11 @@ export type AskOptions = {
 
 /** Time that `okapi status` waits for a single server. */
 const STATUS_TIMEOUT_MS = 5000;
-/** Limit of a reply; the report of a leader with 1,000 learners is below it. */
-const MAX_ANSWER_BYTES = 1024 * 1024;
+/** Limit of a reply; only another kind of server sends more. */
+const MAX_ANSWER_BYTES = 64 * 1024;
+/** The same for the words whose replies grow with the number of learners. */
+const MAX_REPORT_BYTES = 1024 * 1024;
+const LONG_WORDS: readonly string[] = [MEMBERS, 'mntr', 'conf'];
 
 /** Sends `srvr` to a server. Never rejects: errors are part of the result. */
 export async function askServer(address: Address, options: AskOptions): Promise<SrvrAnswer> {
@@ -88,7 +91,7 @@ export function ask(
     socket.on('data', (chunk: Buffer) => {
       chunks.push(chunk);
       receivedBytes += chunk.length;
-      if (receivedBytes > MAX_ANSWER_BYTES) {
+      if (receivedBytes > (LONG_WORDS.includes(word) ? MAX_REPORT_BYTES : MAX_ANSWER_BYTES)) {
         finish({ kind: 'failed', reason: 'the reply is too long for a ZooKeeper server' });
       }
     });

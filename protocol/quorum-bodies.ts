@@ -73,7 +73,10 @@ export type EpochAck = {
    * Okapi's servers say so; Apache's do not, and can't.
    */
   readonly truncatesExactly: boolean;
-  /** Whether it leaves a silent leader after the time that the PINGs announce. */
+  /**
+   * Whether it leaves a silent leader after the time that the PINGs announce, and no client of it
+   * is told that a session is alive when the next leader may have expired the session.
+   */
   readonly knowsSilenceLimit: boolean;
   /** Whether it knows the packets with which a leader hands over to another server. */
   readonly knowsHandOver: boolean;
@@ -89,7 +92,8 @@ export type EpochAck = {
 };
 
 const TRUNCATES_EXACTLY = 1;
-const KNOWS_SILENCE_LIMIT = 2;
+// Bit 2 is sent by servers that know the silence limit, but keep no leases. It is ignored.
+const KNOWS_SILENCE_LIMIT = 128;
 const KNOWS_HAND_OVER = 4;
 const IS_WITNESS = 8;
 const STORES_HISTORY = 16;
@@ -202,6 +206,30 @@ export function decodeRevalidated(data: Buffer | null): {
 } {
   if (data === null || data.length < 9) throw new QuorumPacketError('REVALIDATE has no result');
   return { id: longAt(data, 0), valid: data[8] !== 0 };
+}
+
+/**
+ * Session id with which a REVALIDATE asks for the leader's lease. No session has it, so every
+ * leader answers at once, after it has handled the packets before the question.
+ */
+export const LEASE_QUESTION: Int64 = INT64_ZERO;
+
+const MAX_AGE_MS = 0x7fff_ffff;
+
+/**
+ * Encodes the answer to `LEASE_QUESTION`: `data = 0:long false:boolean ageMs:int?`.
+ *
+ * @param ageMs time since a quorum has confirmed the leader; null if the leader keeps no lease
+ */
+export function encodeLeaseAnswer(ageMs: number | null): Buffer {
+  const answer = encodeRevalidated(LEASE_QUESTION, false);
+  if (ageMs === null) return answer;
+  return Buffer.concat([answer, encodeInt(Math.min(Math.ceil(ageMs), MAX_AGE_MS))]);
+}
+
+/** Returns the `ageMs` of {@link encodeLeaseAnswer}. */
+export function decodeLeaseAge(data: Buffer | null): number | null {
+  return data === null || data.length < 13 ? null : Math.max(0, data.readInt32BE(9));
 }
 
 /** Content of a REQUEST; authinfo of the packet has the identities. */

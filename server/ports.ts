@@ -72,6 +72,11 @@ export interface TreeReaders {
    * @param flush sends the replies and watch events that are ready
    */
   start(database: Database, flush: () => void): void;
+  /**
+   * Sets the monotonic time in ms from which on the main thread executes all reads, because the
+   * lease of a session may have ended. It takes effect after the output that was written before.
+   */
+  readUntil(untilMs: number): void;
   stop(): void;
 }
 

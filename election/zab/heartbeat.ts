@@ -1,3 +1,4 @@
+import { RecentMax } from '../../lib/recent-max.ts';
 import { encodeInt } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
@@ -16,45 +17,95 @@ export type HeartbeatParts = {
   readonly end: (why: LeaderEnd) => void;
 };
 
+/** A silence limit in ms, and the time of the step whose PINGs contain it. */
+type Announcement = { readonly atMs: number; readonly limitMs: number };
+
+/** The silence limit is this multiple of the longest recent delay of the quorum's answers. */
+const DELAYS_OF_LIMIT = 4;
+
 /**
- * Time of a leader: it sends PINGs, disconnects silent learners, and ends the leader when its
- * quorum is silent. A step is half a tick, or less where learners know the silence limit.
+ * Time of a leader: it sends PINGs, disconnects silent learners, records when a quorum has last
+ * confirmed the leader, and ends the leader when its quorum is silent. A step is half a tick, or
+ * less if the silence limit or short session timeouts need more PINGs.
  */
 export class Heartbeat {
   readonly #options: LeaderOptions;
   readonly #parts: HeartbeatParts;
-  /** Number of steps in half a tick. Learners that know the silence limit get a PING in each. */
   readonly #stepsOfHalfTick: number;
   #steps = 0;
+  /** Time of the last step. Each PING counts as sent then, which is never too late. */
+  #stepAtMs: number;
+  #confirmedMs: number;
   /** Silence limit for the next PINGs, encoded. Null if `syncLimit` applies. */
   #silenceLimit: Buffer | null = null;
+  /** Limits that followers may act on: those since the last PINGs that a quorum has answered. */
+  #announcements: readonly Announcement[] = [];
+  /** Times in ms by which confirmations were late. Null until the leader is established. */
+  #delays: RecentMax | null = null;
   /** Time at which `step` is due, in ms of the clock given to it. */
   deadlineMs: number;
 
   constructor(options: LeaderOptions, parts: HeartbeatParts, nowMs: number) {
     this.#options = options;
     this.#parts = parts;
-    this.#stepsOfHalfTick = pingsOfHalfTick(options.tickTimeMs, options.silenceLimitMs);
+    const { tickTimeMs, silenceLimitMs, maxPingIntervalMs = tickTimeMs } = options;
+    this.#stepsOfHalfTick = Math.max(
+      pingsOfHalfTick(tickTimeMs, silenceLimitMs),
+      Math.ceil(tickTimeMs / 2 / maxPingIntervalMs),
+    );
+    this.#stepAtMs = nowMs;
+    // The quorum that establishes the leader follows it after this time.
+    this.#confirmedMs = nowMs;
     this.deadlineMs = nowMs + this.#stepMs;
+  }
+
+  /**
+   * Time until which no later leader was established, once this one is. A quorum has answered PINGs
+   * that were sent then or later, and a later leader needs a member of that quorum.
+   */
+  get confirmedMs(): number {
+    return this.#confirmedMs;
+  }
+
+  /** Called when the leader is established, and its learners are active. */
+  onEstablished(): void {
+    this.#delays = new RecentMax();
+    // After a long synchronization, clients need a more recent confirmation than the start.
+    if (this.#steps > 0) for (const learner of this.#parts.learners.all) this.ping(learner);
   }
 
   step(nowMs: number): void {
     const { learners } = this.#parts;
     this.deadlineMs = nowMs + this.#stepMs;
+    this.#stepAtMs = nowMs;
     this.#steps++;
-    const isHalfTick = this.#steps % this.#stepsOfHalfTick === 0;
-    if (isHalfTick) this.#onHalfTick();
-    this.#silenceLimit = this.#checkSilence();
+    if (this.#steps % this.#stepsOfHalfTick === 0) this.#onHalfTick();
+    this.#checkSilence();
+    this.#announce(nowMs);
     for (const learner of learners.all) {
       learner.onStep();
-      if (isHalfTick || learner.knowsSilenceLimit) this.ping(learner);
+      this.ping(learner);
     }
+    this.#confirm(nowMs);
   }
 
   ping(learner: LearnerHandler): void {
     const { learners, lastProposed, round } = this.#parts;
     if (learner.state !== 'active' || !learners.mayForward(learner)) return;
-    learner.ping(lastProposed(), round(), this.#silenceLimit);
+    learner.ping(lastProposed(), { round: round(), sentMs: this.#stepAtMs }, this.#silenceLimit);
+  }
+
+  /** Called when a follower has answered a PING. */
+  onAnswered({ answeredPing }: LearnerHandler): void {
+    this.#confirm(answeredPing.sentMs);
+  }
+
+  /** Confirms the leader until `sentMs`, if a quorum has answered the PINGs of that time. */
+  #confirm(sentMs: number): void {
+    if (sentMs <= this.#confirmedMs) return;
+    const hasAnswered = ({ answeredPing }: LearnerHandler): boolean =>
+      answeredPing.sentMs >= sentMs;
+    if (this.#parts.learners.isQuorum(hasAnswered)) this.#confirmedMs = sentMs;
   }
 
   get #stepMs(): number {
@@ -74,27 +125,42 @@ export class Heartbeat {
   }
 
   /**
-   * Ends the leader if a quorum is silent that could have another one, to which the clients of this
-   * server can go. Returns the limit for the next PINGs.
+   * Ends the leader if its quorum has been silent for a limit that the followers may act on. A
+   * limit binds the leader until a quorum has answered later PINGs, whatever happens to the
+   * connections meanwhile.
    */
-  #checkSilence(): Buffer | null {
-    const { silenceLimitMs } = this.#options;
-    if (silenceLimitMs === null || !this.#isReplaceable) return null;
-    const limitSteps = Math.floor(silenceLimitMs / this.#stepMs);
+  #checkSilence(): void {
+    this.#announcements = this.#announcements.filter(({ atMs }) => atMs >= this.#confirmedMs);
+    if (this.#announcements.length === 0) return;
+    const limitMs = Math.min(...this.#announcements.map((each) => each.limitMs));
+    const limitSteps = Math.floor(limitMs / this.#stepMs);
     const isHeard = (learner: LearnerHandler): boolean =>
       learner.isSynchronized && !learner.isSilent(limitSteps);
     if (!this.#parts.learners.isQuorum(isHeard)) this.#parts.end('the quorum is lost');
-    return encodeInt(silenceLimitMs);
+  }
+
+  /** Determines the silence limit for the next PINGs. */
+  #announce(nowMs: number): void {
+    const { silenceLimitMs, tickTimeMs, syncLimitTicks } = this.#options;
+    this.#silenceLimit = null;
+    if (silenceLimitMs === null || this.#delays === null) return;
+    this.#delays.add(nowMs - this.#confirmedMs - this.#stepMs);
+    const busyMs = Math.round(DELAYS_OF_LIMIT * this.#delays.read(nowMs));
+    const limitMs = Math.max(silenceLimitMs, busyMs);
+    if (limitMs >= tickTimeMs * syncLimitTicks || !this.#isReplaceable) return;
+    this.#announcements = [...this.#announcements, { atMs: nowMs, limitMs }];
+    this.#silenceLimit = encodeInt(limitMs);
   }
 
   /**
-   * Whether the followers that know the silence limit can elect another leader without this server
-   * and without the others.
+   * Whether the followers can elect another leader without this server, and no learner would go on
+   * confirming sessions that the next leader expires.
    */
   get #isReplaceable(): boolean {
     const { learners } = this.#parts;
-    return learners.containsQuorum(
-      learners.votersThat((learner) => learner.state === 'active' && learner.knowsSilenceLimit),
-    );
+    for (const learner of learners.all) {
+      if (learner.isForwarding && !learner.knowsSilenceLimit) return false;
+    }
+    return learners.containsQuorum(learners.votersThat(({ state }) => state === 'active'));
   }
 }

@@ -47,6 +47,8 @@ export type LeaderOptions = {
    * can be elected. Null for `syncLimit`.
    */
   readonly silenceLimitMs: number | null;
+  /** Longest time between two PINGs in ms, for the leases of sessions. Absent for half a tick. */
+  readonly maxPingIntervalMs?: number;
   /**
    * Maximum number of learners that receive a snapshot concurrently
    * (`leader.maxConcurrentSnapSyncs`). Further followers wait; further observers are disconnected.
@@ -149,7 +151,10 @@ export interface LeaderEffects<P extends LeaderProposal> {
    */
   activate(proposal: P, designatedLeader: ServerId): void;
   onRequest(learner: LearnerHandler, request: LearnerRequest, ids: readonly Id[]): void;
-  /** Checks whether a session is alive. The driver replies with the learner's `revalidated`. */
+  /**
+   * Checks whether a session is alive. The driver replies with the learner's `revalidated`, and
+   * with `leased` for `LEASE_QUESTION`.
+   */
   onRevalidate(learner: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
   /** Reports that a follower has answered a PING. This may change `LearnerHandler.isMemoryLow`. */
   onPingAnswered(): void;

@@ -178,6 +178,15 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return this.#broadcast.outstanding();
   }
 
+  /**
+   * Returns the time until which no later leader was established, in ms of the clock of `nowMs`.
+   * The leases of sessions begin there.
+   */
+  confirmedMs(nowMs: number): number {
+    const isEnough = this.isEstablished && !this.isLeaving && this.#learners.isQuorum(() => false);
+    return isEnough ? nowMs : this.#heartbeat.confirmedMs;
+  }
+
   /** Whether a quorum, including this server, has the leader's history. */
   get hasQuorum(): boolean {
     return this.#learners.isQuorum((learner) => learner.isSynchronized);
@@ -362,7 +371,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   /** Confirms the leader if a quorum has answered the PINGs of the present round. */
   #countPings(): void {
     const { round } = this.#pendingSyncs;
-    if (this.#learners.isQuorum((learner) => learner.confirmedRound >= round)) {
+    if (this.#learners.isQuorum((learner) => learner.answeredPing.round >= round)) {
       this.#pendingSyncs.onConfirmed(this.#lastCommitted);
     }
   }
@@ -450,7 +459,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#effects.onRevalidate(learner, sessionId, timeoutMs);
   }
 
-  onPingAnswered(): void {
+  onPingAnswered(learner: LearnerHandler): void {
+    this.#heartbeat.onAnswered(learner);
     this.#effects.onPingAnswered();
     this.#countPings();
   }
@@ -491,6 +501,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       this.#effects.onActive(learner, 'at the start');
     }
     this.#witnesses.onEstablished();
+    this.#heartbeat.onEstablished();
   }
 
   /** Returns the view of this leader that HistorySync uses. */

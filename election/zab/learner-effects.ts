@@ -19,6 +19,8 @@ export type LearnerOptions = {
   readonly origin: HistoryOrigin;
   /** Whether transactions are logged. Only an observer can run without a log (`syncEnabled`). */
   readonly isLogging: boolean;
+  /** Whether observers can connect to this server, which may be Apache's. Absent if not. */
+  readonly servesObservers?: boolean;
   /** Version of the last seen quorum configuration. */
   readonly configVersion: Int64;
   readonly tickTimeMs: number;
@@ -80,9 +82,13 @@ export interface LearnerEffects {
   serve(): void;
   /** Returns the sessions of this server's clients that were active since the last call. */
   takeTouched(): readonly TouchedSession[];
+  /** Reports that the reply to a PING was sent, with the sessions of `takeTouched`. */
+  onReported(): void;
   /** Returns whether this server has too little memory for more data. The leader receives it. */
   isMemoryLow(): boolean;
   onRevalidated(sessionId: Int64, valid: boolean): void;
+  /** Handles the answer to the oldest `askForLease`; `ageMs` as in `encodeLeaseAnswer`. */
+  onLeased(ageMs: number | null): void;
   /**
    * Handles a step of a hand-over: null before it, when the requests of clients must wait; then the
    * sid of the next leader, or −1 if the present one leads on.

@@ -10,6 +10,7 @@ import {
   decodeRequest,
   decodeRevalidate,
   encodeLeaderInfo,
+  encodeLeaseAnswer,
   encodeLong,
   encodeRevalidated,
   type LearnerRequest,
@@ -33,6 +34,9 @@ export type Greeting = {
   readonly acceptedEpoch: number;
   readonly configVersion: Int64;
 };
+
+/** A PING: its round (see `PendingSyncs`), and a time in ms at which it was not sent yet. */
+export type SentPing = { readonly round: number; readonly sentMs: number };
 
 /**
  * State of a learner's connection. The leader, or the follower that serves observers, starts each
@@ -77,12 +81,12 @@ export interface LearnerMaster {
   onRequest(learner: LearnerHandler, request: LearnerRequest, ids: readonly Id[]): void;
   /**
    * The learner asks whether a session is alive; the reply is `revalidated`. The learner serves the
-   * session's client from now on.
+   * session's client from now on. For `LEASE_QUESTION`, the reply is `leased`.
    */
   onRevalidate(learner: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
   onTouched(sessionId: Int64, timeoutMs: number): void;
-  /** A follower has answered a PING; see `confirmedRound`. */
-  onPingAnswered(): void;
+  /** A follower has answered a PING; see `answeredPing`. */
+  onPingAnswered(learner: LearnerHandler): void;
   /** A packet of Okapi's own, or of a later version. */
   onOther(learner: LearnerHandler, packet: QuorumPacket): void;
   /** The learner's queue is not empty. */
@@ -121,9 +125,9 @@ export class LearnerHandler {
   /** Number of calls of `onStep` since then. */
   #awaitedSteps = 0;
   #lastProposed: Zxid = INT64_MINUS_ONE;
-  /** Rounds of the unanswered PINGs. The learner answers PINGs in order. */
-  readonly #pings: number[] = [];
-  #confirmedRound = 0;
+  /** Unanswered PINGs. The learner answers them in order. */
+  readonly #pings: SentPing[] = [];
+  #answeredPing: SentPing = { round: 0, sentMs: Number.NEGATIVE_INFINITY };
   #isMemoryLow = false;
 
   constructor(master: LearnerMaster) {
@@ -193,9 +197,9 @@ export class LearnerHandler {
     return this.#awaitedSteps;
   }
 
-  /** Round of the last answered PING; see `PendingSyncs`. */
-  get confirmedRound(): number {
-    return this.#confirmedRound;
+  /** The last PING that the learner has answered. */
+  get answeredPing(): SentPing {
+    return this.#answeredPing;
   }
 
   /** Whether the learner has too little memory for more data, as last reported by it. */
@@ -272,12 +276,9 @@ export class LearnerHandler {
     if (this.#awaited !== null) this.#awaitedSteps++;
   }
 
-  /**
-   * Returns whether nothing was received for more than `limitSteps`, although the learner gets a
-   * PING in each. Others get them too rarely to tell.
-   */
+  /** Returns whether nothing was received for more than `limitSteps`, each of which has a PING. */
   isSilent(limitSteps: number): boolean {
-    return this.#knowsSilenceLimit && this.#silentSteps > limitSteps;
+    return this.#silentSteps > limitSteps;
   }
 
   // -- transitions and packets --------------------------------------------------------------------
@@ -314,6 +315,12 @@ export class LearnerHandler {
     this.send(encodePacket(PacketType.REVALIDATE, INT64_MINUS_ONE, answer));
   }
 
+  /** Answers a question for the leader's lease; `ageMs` as in `encodeLeaseAnswer`. */
+  leased(ageMs: number | null): void {
+    if (this.#state === 'closed') return;
+    this.send(encodePacket(PacketType.REVALIDATE, INT64_MINUS_ONE, encodeLeaseAnswer(ageMs)));
+  }
+
   /** Tells the learner that a client of its has connected to another server. */
   sessionMoved(sessionId: Int64): void {
     if (this.#state !== 'active' || !this.#knowsHandOver) return;
@@ -339,8 +346,8 @@ export class LearnerHandler {
   }
 
   /** @param silenceLimit encoded time in ms after which the learner leaves a silent leader */
-  ping(lastProposed: Zxid, round: number, silenceLimit: Buffer | null): void {
-    this.#pings.push(round);
+  ping(lastProposed: Zxid, ping: SentPing, silenceLimit: Buffer | null): void {
+    this.#pings.push(ping);
     const data = this.#knowsSilenceLimit ? silenceLimit : null;
     this.send(encodePacket(PacketType.PING, lastProposed, data));
   }
@@ -446,8 +453,8 @@ export class LearnerHandler {
           this.#master.onTouched(id, timeoutMs),
         );
         this.#isMemoryLow = reportsLowMemory(packet);
-        this.#confirmedRound = this.#pings.shift() ?? this.#confirmedRound;
-        if (!this.isObserver) this.#master.onPingAnswered();
+        this.#answeredPing = this.#pings.shift() ?? this.#answeredPing;
+        if (!this.isObserver) this.#master.onPingAnswered(this);
         break;
       case PacketType.REVALIDATE:
         this.#onRevalidate(packet);

@@ -8,6 +8,7 @@ import { PacketType } from '../../protocol/packet-type.ts';
 import {
   decodeInt,
   decodeLeaderOrigin,
+  decodeLeaseAge,
   decodeLong,
   decodeRevalidated,
   decodeSilenceLimit,
@@ -16,6 +17,7 @@ import {
   encodeRequest,
   encodeRevalidate,
   encodeTouched,
+  LEASE_QUESTION,
   type LearnerRequest,
   PROTOCOL_VERSION,
 } from '../../protocol/quorum-bodies.ts';
@@ -216,6 +218,11 @@ export class Learner {
     this.#effects.send(encodePacket(PacketType.REVALIDATE, INT64_MINUS_ONE, data));
   }
 
+  /** Asks the leader for its lease. The reply is `onLeased`. */
+  askForLease(): void {
+    this.revalidate(LEASE_QUESTION, 0);
+  }
+
   /** Sends a packet of Okapi's own, to a leader that knows it. */
   tell(type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE', data: Buffer): void {
     this.#effects.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
@@ -321,7 +328,7 @@ export class Learner {
     this.#enter('accepted');
     const abilities = {
       truncatesExactly: true,
-      knowsSilenceLimit: true,
+      knowsSilenceLimit: this.#options.servesObservers !== true,
       knowsHandOver: true,
       knowsProfiles: true,
       isWitness: this.#isWitness,
@@ -431,10 +438,13 @@ export class Learner {
             isMemoryLow: this.#effects.isMemoryLow(),
           }),
         );
+        this.#effects.onReported();
         break;
       case PacketType.REVALIDATE: {
-        const { id, valid } = decodeRevalidated(asBuffer(packet.data));
-        this.#effects.onRevalidated(id, valid);
+        const data = asBuffer(packet.data);
+        const { id, valid } = decodeRevalidated(data);
+        if (equalInt64(id, LEASE_QUESTION)) this.#effects.onLeased(decodeLeaseAge(data));
+        else this.#effects.onRevalidated(id, valid);
         break;
       }
       case PacketType.SYNC:

@@ -2,13 +2,13 @@
  * Detection of a leader that is frozen or cut off, long before `syncLimit`.
  *
  * A leader announces in its PINGs after which silence a learner leaves it, and sends at least eight
- * PINGs in that time. It announces this only to Okapi's learners, and only while these could elect
- * another leader without it. In all other cases, `syncLimit` applies, as in Apache ZooKeeper: with
- * a leader or too many followers of Apache's, or while so many servers are down that leaving the
- * leader would only disconnect clients.
+ * PINGs in that time. It announces this only while its followers could elect another leader without
+ * it, and while all of its learners keep leases on their sessions. In all other cases, `syncLimit`
+ * applies, as in Apache ZooKeeper. The limit grows when the quorum's answers are late, as on a busy
+ * machine.
  *
- * In return, such a leader steps down if it hears nothing for the same time from so many followers
- * that it has no quorum. Its clients can then go to the next leader.
+ * In return, the leader steps down if it hears nothing for the same time from so many followers
+ * that it has no quorum. Its clients can then go to the next leader. See `Heartbeat`.
  *
  * A learner counts steps without a message from the leader, not time. A step is counted after the
  * messages that have arrived were handled. A pause of the learner itself, however long, is

@@ -18,6 +18,7 @@ import type { Session, SessionConnection } from '../session/session-tracker.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import type { ConnectionContext } from './connection-host.ts';
 import { ConnectionStats } from './connection-stats.ts';
+import { LEASE_ENDED } from './lease-guard.ts';
 import { PauseReason } from './pause-reason.ts';
 import { ReplyOutput } from './reply-output.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
@@ -256,6 +257,10 @@ export class ClientConnection
   /** Replies to the handshake after the session was confirmed, and resumes reading. */
   sessionOpened(session: Session, passwd: Uint8Array): void {
     if (this.#state !== 'connecting') return;
+    if (!this.#context.host.mayConfirm(session)) {
+      this.refuse(LEASE_ENDED);
+      return;
+    }
     this.#state = 'open';
     this.#handshake = null;
     this.sessionSinceMs = this.#context.clock.monotonicMs();

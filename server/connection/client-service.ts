@@ -27,6 +27,7 @@ import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
 import { operationOfType } from '../request/table.ts';
 import type { Service } from '../role/service.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
+import type { Session } from '../session/session-tracker.ts';
 import { silenceTimer } from '../session/silence-timer.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
 import { WatchRemovals } from '../watch/watch-removals.ts';
@@ -34,6 +35,7 @@ import type { ClientConnection } from './client-connection.ts';
 import { ClientMoves } from './client-moves.ts';
 import type { ConnectionHost } from './connection-host.ts';
 import { HeldClients } from './held-clients.ts';
+import { LeaseGuard } from './lease-guard.ts';
 import { recordReads } from './record-reads.ts';
 import type { SessionEnd, SessionLog } from './session-log.ts';
 import { TurnOutput } from './turn-output.ts';
@@ -72,6 +74,7 @@ export class ClientService implements ConnectionHost {
   readonly moves: ClientMoves;
   #service: Service | null = null;
   readonly #held: HeldClients;
+  readonly #leases: LeaseGuard;
   readonly #watchRemovals: WatchRemovals;
 
   constructor(parts: ClientServiceParts) {
@@ -88,6 +91,14 @@ export class ClientService implements ConnectionHost {
     });
     this.#watchRemovals = new WatchRemovals(clock);
     this.#held = new HeldClients(clock, config.minSessionTimeoutMs, () => this.pause());
+    this.#leases = new LeaseGuard({
+      clock,
+      log: parts.log,
+      minSessionTimeoutMs: config.minSessionTimeoutMs,
+      connections: this.#connections,
+      renew: (session) => this.#service?.sessions.renewLease(session),
+      onChanged: (untilMs) => parts.readers?.readUntil(untilMs),
+    });
     this.#idle = new ExpiryQueue(parts.config.sessionlessCnxnTimeoutMs, parts.clock.monotonicMs());
     this.#idleTimer = silenceTimer(
       parts.clock,
@@ -128,6 +139,8 @@ export class ClientService implements ConnectionHost {
   /** Starts to serve clients with `service`, including those that `keep` has kept. */
   serve(service: Service): void {
     const before = this.#service;
+    // The leases that the last service has obtained remain valid in the next one.
+    this.#leases.check();
     this.#service = service;
     this.#held.serve(this.#connections, { before, service });
     this.output.sendAll();
@@ -206,6 +219,7 @@ export class ClientService implements ConnectionHost {
   /** Stops permanently and closes every connection. */
   stop(): void {
     this.#idleTimer.stop();
+    this.#leases.stop();
     this.pause();
     this.#parts.sessionLog.stop();
   }
@@ -230,6 +244,10 @@ export class ClientService implements ConnectionHost {
     service?.admission.onConnectionClosed(connection);
     this.#parts.onConnectionClosed(connection);
     this.moves.onClosed(connection);
+  }
+
+  mayConfirm(session: Session): boolean {
+    return this.#leases.admit(session);
   }
 
   sessionOpened(connection: ClientConnection, isNew: boolean): void {
@@ -293,7 +311,8 @@ export class ClientService implements ConnectionHost {
   submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void {
     const { authenticator, metrics, log } = this.#parts;
     const service = this.#service;
-    if (service === null) return;
+    if (connection.heardMs >= this.#leases.untilMs) this.#leases.check();
+    if (service === null || !connection.isOpen) return;
     const { admission, sessions, pipeline } = service;
     if (end - start < 8) {
       connection.refuse('a request is shorter than its header');

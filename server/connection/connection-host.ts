@@ -4,6 +4,7 @@ import type { AccessControl } from '../auth/access-control.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock } from '../ports.ts';
+import type { Session } from '../session/session-tracker.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { ClientListener } from './client-listener.ts';
 import type { EventEncoder } from './event-encoder.ts';
@@ -53,6 +54,8 @@ export interface ConnectionHost {
    * @param nowMs monotonic time, if the caller has just read it
    */
   touch(connection: ClientConnection, nowMs?: number): void;
+  /** Returns whether a handshake may confirm a session: no leader can have expired it. */
+  mayConfirm(session: Session): boolean;
   /** Called when the client has opened or resumed its session. */
   sessionOpened(connection: ClientConnection, isNew: boolean): void;
   /** Called once, when the connection is closed. */

@@ -32,6 +32,8 @@ export type LeadOptions = {
    * standalone server.
    */
   readonly confirm: ((confirmed: () => void) => void) | null;
+  /** As `Leader.confirmedMs`; null for a standalone server. */
+  readonly confirmedMs: ((nowMs: number) => number) | null;
   /** Null on a standalone server. */
   readonly ensemble: ChangeableEnsemble | null;
 };
@@ -60,6 +62,7 @@ export class LeaderService {
       ...handshakeParts(parts),
       tracker,
       learnerTickMs,
+      confirmedMs: options.confirmedMs,
       local,
     });
     const pending = new PendingChanges(database.tree, config.digestEnabled);

@@ -9,9 +9,10 @@ import { listenQuorum } from '../../election/zab/quorum-link.ts';
 import { silenceLimitOf } from '../../election/zab/silence.ts';
 import type { Timer } from '../../lib/clock.ts';
 import { DeadlineTimer } from '../../lib/deadline-timer.ts';
-import { compareInt64, int64ToHex } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, int64ToHex } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { PacketType, packetTypeName } from '../../protocol/packet-type.ts';
+import { LEASE_QUESTION } from '../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../protocol/quorum-packet.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { ObserverStatus } from '../admin/server-status.ts';
@@ -29,6 +30,9 @@ import { TxnTimes } from './txn-times.ts';
 
 /** Largest number of connections on the quorum port, including those of observers. */
 const MAX_LEARNERS = 1000;
+
+/** Shortest time between two PINGs in ms, however short sessions can be. */
+const MIN_PING_INTERVAL_MS = 10;
 
 const NO_CLIENTS: BalancedClients = { balancedCount: -1, balance: () => {} };
 /**
@@ -98,6 +102,7 @@ export class LeadingRole implements Role {
         initLimitTicks: ensemble.initLimitTicks,
         syncLimitTicks: ensemble.syncLimitTicks,
         silenceLimitMs: silenceLimitOf({ ...ensemble, tickTimeMs: config.tickTimeMs }),
+        maxPingIntervalMs: Math.max(MIN_PING_INTERVAL_MS, config.minSessionTimeoutMs / 4),
         maxConcurrentSnapSyncs: ensemble.maxConcurrentSnapSyncs,
         maxConcurrentDiffSyncs: ensemble.maxConcurrentDiffSyncs,
         learnerQueueLimitBytes: ensemble.learnerQueueLimitBytes,
@@ -279,10 +284,7 @@ export class LeadingRole implements Role {
       committed: (request) => this.#service?.committed(request),
       activate: (_request, designatedLeader) => this.#members.activate(designatedLeader),
       onRequest: this.#onRequest,
-      onRevalidate: (learner, sessionId, timeoutMs) =>
-        this.#service?.sessions.revalidate(learner, sessionId, timeoutMs, (isValid) =>
-          learner.revalidated(sessionId, isValid),
-        ),
+      onRevalidate: this.#onRevalidate,
       onPingAnswered: () => this.#followers.update(this.#leader.learners),
       onTouched: (sessionId) => this.#service?.sessions.touched(sessionId),
       onStayed: (learner, sessionId, timeoutMs) =>
@@ -324,6 +326,16 @@ export class LeadingRole implements Role {
   }
 
   readonly #onReady = (): void => this.#leader.onReady();
+
+  readonly #onRevalidate: LeaderEffects<Request>['onRevalidate'] = (learner, id, timeoutMs) => {
+    if (equalInt64(id, LEASE_QUESTION)) {
+      const nowMs = this.#parts.clock.monotonicMs();
+      learner.leased(nowMs - this.#leader.confirmedMs(nowMs));
+    } else {
+      const answer = (isValid: boolean): void => learner.revalidated(id, isValid);
+      this.#service?.sessions.revalidate(learner, id, timeoutMs, answer);
+    }
+  };
 
   readonly #onRequest: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
     if (this.#leader.handOver.holds(learner)) {
@@ -373,6 +385,7 @@ export class LeadingRole implements Role {
         lastZxid: zxid,
         propose: (request, txn) => this.#propose(request, txn),
         confirm: (confirmed) => this.#leader.confirm(confirmed),
+        confirmedMs: (nowMs) => this.#leader.confirmedMs(nowMs),
         ensemble: this.#members,
       },
     );

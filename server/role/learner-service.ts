@@ -23,6 +23,7 @@ export class LearnerService {
       ...handshakeParts(parts),
       ids: parts.sessionIds,
       leader,
+      tickTimeMs: parts.config.tickTimeMs,
       local,
     });
     this.sessions = sessions;

@@ -60,6 +60,7 @@ export class LearningRole implements Role {
         lastZxid: history.syncZxid,
         origin: { hasZnodes: history.hasZnodes, epochIds: epochs.ids },
         isLogging: history.isLogging,
+        servesObservers: kind === 'follower' && ensemble.observerMasterPort !== null,
         configVersion: parts.host.membership.versionFor(master?.sid),
         tickTimeMs: config.tickTimeMs,
         initLimitTicks: ensemble.initLimitTicks,
@@ -191,6 +192,8 @@ export class LearningRole implements Role {
       serve: () => this.#serve(),
       isMemoryLow: () => services.serviceParts().memory?.isLowSoon === true,
       takeTouched: () => this.#service?.sessions.takeTouched() ?? [],
+      onReported: () => this.#service?.sessions.lease.ask(),
+      onLeased: (ageMs) => this.#service?.sessions.lease.onAnswer(ageMs),
       onRevalidated: (sessionId, isValid) => {
         if (this.#observers?.onRevalidated(sessionId, isValid) === true) return;
         this.#service?.sessions.onRevalidated(sessionId, isValid);
@@ -272,6 +275,9 @@ export class LearningRole implements Role {
       },
       revalidate: (sessionId, timeoutMs) => {
         if (this.#learner.isServing) this.#learner.revalidate(sessionId, timeoutMs);
+      },
+      askForLease: () => {
+        if (this.#learner.isServing) this.#learner.askForLease();
       },
       stayed: (sessions) => this.#learner.tell('STAYED', encodeTouched(sessions)),
     });

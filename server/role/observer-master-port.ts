@@ -9,9 +9,9 @@ import type { Timer } from '../../lib/clock.ts';
 import { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import { RetryDelay } from '../../lib/retry-delay.ts';
 import { writeDeleteRequest } from '../../protocol/generated/proto.ts';
-import { int64Key } from '../../protocol/int64.ts';
+import { equalInt64, int64Key } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import { LEASE_QUESTION, type LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import { LearnerConnections } from './learner-connections.ts';
 import type { LearnerService } from './learner-service.ts';
 import type { RoleParts } from './role.ts';
@@ -36,6 +36,8 @@ export class ObserverMasterPort {
   readonly #revalidations = new Map<string, LearnerHandler[]>();
   /** Observer to which a session's client was last connected, by the session's key. */
   readonly #owners = new Map<string, LearnerHandler>();
+  /** Observers that have asked for the lease before. */
+  readonly #leased = new WeakSet<LearnerHandler>();
   #listener: Listener | null = null;
   readonly #timer: DeadlineTimer;
   #listenTimer: Timer | null = null;
@@ -159,6 +161,16 @@ export class ObserverMasterPort {
     return owner !== observer || this.#service.sessions.connectionOf(sessionId) !== null;
   }
 
+  /** Answers an observer with the lease of this server, when the leader has its reports. */
+  #onLeaseQuestion(observer: LearnerHandler): void {
+    const { lease } = this.#service.sessions;
+    const answer = (ageMs: number | null): void => observer.leased(ageMs);
+    // The first question comes before the first PING, and the first clients wait for its answer.
+    if (this.#leased.has(observer)) lease.answerAfterReport(answer);
+    else lease.answer(answer);
+    this.#leased.add(observer);
+  }
+
   #effects(): ObserverMasterEffects {
     const { log } = this.#parts;
     return {
@@ -174,6 +186,10 @@ export class ObserverMasterPort {
         this.#service.sessions.relayTouched(sessionId, timeoutMs),
       revalidate: (observer, sessionId, timeoutMs) => {
         if (!this.#learner.isServing) return;
+        if (equalInt64(sessionId, LEASE_QUESTION)) {
+          this.#onLeaseQuestion(observer);
+          return;
+        }
         const key = int64Key(sessionId);
         this.#revalidations.set(key, [...(this.#revalidations.get(key) ?? []), observer]);
         this.#owners.set(key, observer);

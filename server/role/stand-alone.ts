@@ -35,6 +35,7 @@ export function standAlone(parts: ServiceParts, history: History): Service {
       history.append(request.zxid, txn);
     },
     confirm: null,
+    confirmedMs: null,
     ensemble: null,
   });
   history.subscribe((zxid) => broadcast.onAck(SELF, zxid));

@@ -125,6 +125,8 @@ export class WitnessRole implements Role {
       commit: () => {},
       truncate: () => {},
       receiveSnapshot: () => {},
+      onReported: () => {},
+      onLeased: () => {},
       onRevalidated: () => {},
       onSynced: () => {},
       onMoved: () => {},

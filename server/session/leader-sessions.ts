@@ -9,6 +9,7 @@ import type { RequestPipeline } from '../request/pipeline.ts';
 import { ownOrigin, type RequestOrigin } from '../request/request.ts';
 import type { HandshakeParts } from './handshake.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
+import { beginLease, extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
 import {
   Session,
@@ -27,6 +28,8 @@ export type LeaderSessionsParts = HandshakeParts & {
    * a standalone server.
    */
   readonly learnerTickMs: number | null;
+  /** As `Leader.confirmedMs`. Null for a standalone server, which no other leader can follow. */
+  readonly confirmedMs: ((nowMs: number) => number) | null;
   /** Null if all sessions are global. */
   readonly local: LocalSessions | null;
 };
@@ -111,6 +114,7 @@ export class LeaderSessions implements Sessions {
         continue;
       }
       this.#place(session, null, before.timeoutMs);
+      extendLease(session, before.leaseEndMs);
       attach(session, connection);
     }
   }
@@ -118,6 +122,15 @@ export class LeaderSessions implements Sessions {
   touch(session: Session, nowMs: number): void {
     if (session.isLocal) this.#parts.local?.touch(session);
     else this.#parts.tracker.touch(session, nowMs);
+  }
+
+  /** This server itself answers no request of a session that it has begun to close. */
+  renewLease(session: Session): void {
+    const { confirmedMs, clock, database } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    if (confirmedMs === null) extendLease(session, Number.POSITIVE_INFINITY);
+    else if (session.isLocal) beginLease(session, nowMs);
+    else extendLease(session, leaseEnd(confirmedMs(nowMs), nextTimeoutOf(session, database)));
   }
 
   detach(connection: SessionConnection): void {
@@ -256,6 +269,7 @@ export class LeaderSessions implements Sessions {
   }
 
   #propose(session: Session, timeoutMs: number): void {
+    beginLease(session, this.#parts.clock.monotonicMs());
     const writer = new JuteWriter().reset(Buffer.allocUnsafe(4));
     writeCreateSessionTxn(writer, { timeOut: timeoutMs });
     this.#pipeline.submitOwn(ownOrigin(session), OpCode.createSession, writer.buffer);

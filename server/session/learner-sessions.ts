@@ -6,7 +6,9 @@ import { int64Key } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { LearnerRequest, TouchedSession } from '../../protocol/quorum-bodies.ts';
 import type { HandshakeParts } from './handshake.ts';
+import { LearnerLease } from './learner-lease.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
+import { beginLease, extendLease } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
 import {
   Session,
@@ -19,6 +21,7 @@ import { attach, openSession, refuseSession, type Sessions } from './sessions.ts
 export type LearnerSessionsParts = HandshakeParts & {
   readonly ids: SessionIds;
   readonly leader: LeaderLink;
+  readonly tickTimeMs: number;
   /** Null if all sessions are global. */
   readonly local: LocalSessions | null;
 };
@@ -29,6 +32,8 @@ export interface LeaderLink {
   request(request: LearnerRequest, ids: readonly Id[]): void;
   /** Asks whether a session is alive. The reply arrives in `onRevalidated`. */
   revalidate(sessionId: Int64, timeoutMs: number): void;
+  /** Asks for the leader's lease. The reply arrives in `LearnerLease.onAnswer`. */
+  askForLease(): void;
   /** Reports the clients that have stayed connected while the leader changed. */
   stayed(sessions: readonly TouchedSession[]): void;
 }
@@ -38,6 +43,8 @@ type Revalidation = {
   readonly connection: SessionConnection;
   readonly request: ConnectRequest;
   readonly timeoutMs: number;
+  /** Monotonic time in ms at which the leader was asked. */
+  readonly askedMs: number;
 };
 
 /**
@@ -45,6 +52,7 @@ type Revalidation = {
  * server reports to the leader which sessions were active since the last one.
  */
 export class LearnerSessions implements Sessions {
+  readonly lease: LearnerLease;
   readonly #parts: LearnerSessionsParts;
   /** Sessions whose clients are connected to this server, or are connecting. */
   readonly #sessions = new Map<string, Session>();
@@ -57,6 +65,7 @@ export class LearnerSessions implements Sessions {
 
   constructor(parts: LearnerSessionsParts) {
     this.#parts = parts;
+    this.lease = new LearnerLease({ ...parts, ask: () => parts.leader.askForLease() });
   }
 
   get globalCount(): number {
@@ -77,6 +86,7 @@ export class LearnerSessions implements Sessions {
 
   start(): void {
     this.#parts.local?.start();
+    this.lease.ask();
   }
 
   stop(): void {
@@ -86,7 +96,10 @@ export class LearnerSessions implements Sessions {
   connect(connection: SessionConnection, request: ConnectRequest): void {
     openOrResume(connection, request, this.#parts, {
       create: (timeoutMs) => this.#create(connection, timeoutMs),
-      resume: (timeoutMs) => this.#revalidate({ connection, request, timeoutMs }),
+      resume: (timeoutMs) => {
+        const askedMs = this.#parts.clock.monotonicMs();
+        this.#revalidate({ connection, request, timeoutMs, askedMs });
+      },
     });
   }
 
@@ -102,6 +115,7 @@ export class LearnerSessions implements Sessions {
         continue;
       }
       const session = new Session(before.id, before.timeoutMs);
+      extendLease(session, before.leaseEndMs);
       this.#attach(session, connection);
       stayed.push(session);
     }
@@ -116,6 +130,11 @@ export class LearnerSessions implements Sessions {
   touch(session: Session): void {
     if (session.isLocal) this.#parts.local?.touch(session);
     else this.#touched.add(session);
+  }
+
+  renewLease(session: Session): void {
+    if (session.isLocal) beginLease(session, this.#parts.clock.monotonicMs());
+    else this.lease.renew(session);
   }
 
   detach(connection: SessionConnection): void {
@@ -160,7 +179,7 @@ export class LearnerSessions implements Sessions {
     const waiting = this.#revalidations.get(key);
     if (waiting === undefined) return;
     this.#revalidations.delete(key);
-    const { connection, timeoutMs } = waiting;
+    const { connection, timeoutMs, askedMs } = waiting;
     if (!connection.isOpen) return;
     if (!isValid) {
       // A client whose session has expired may create the same nodes again at once, so its old ones
@@ -170,6 +189,7 @@ export class LearnerSessions implements Sessions {
       return;
     }
     const session = new Session(id, timeoutMs);
+    session.reportedMs = askedMs;
     this.#attach(session, connection);
     connection.sessionOpened(session, sessionPassword(id));
   }
@@ -177,6 +197,7 @@ export class LearnerSessions implements Sessions {
   /** Returns the sessions that were active since the last call. */
   takeTouched(): readonly TouchedSession[] {
     const [touched, relayed] = [this.#touched, this.#relayed];
+    this.lease.onReport(touched);
     // A client that waits for a reply of this server may send nothing. The leader must not expire
     // its session.
     this.#touched = new Set(
@@ -202,6 +223,7 @@ export class LearnerSessions implements Sessions {
 
   /** Requests the transaction that creates the session from the leader. */
   #ask(session: Session): void {
+    beginLease(session, this.#parts.clock.monotonicMs());
     const writer = new JuteWriter().reset(Buffer.allocUnsafe(4));
     writeCreateSessionTxn(writer, { timeOut: session.timeoutMs });
     const { id: sessionId } = session;

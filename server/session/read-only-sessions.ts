@@ -74,6 +74,11 @@ export class ReadOnlySessions implements Sessions {
     for (const connection of connections) connection.closeForSession();
   }
 
+  /** These sessions own nothing, and no other server expires them. */
+  renewLease(session: Session): void {
+    session.leaseEndMs = Number.POSITIVE_INFINITY;
+  }
+
   touch(session: Session): void {
     this.#parts.local.touch(session);
   }

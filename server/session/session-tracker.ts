@@ -51,6 +51,10 @@ export class Session implements Expiring {
   /** Connection of the client to this server; null if there is none. */
   connection: SessionConnection | null = null;
   expiresAtMs = 0;
+  /** Monotonic time in ms until which no leader can expire the session; see `session-lease.ts`. */
+  leaseEndMs: number = Number.NEGATIVE_INFINITY;
+  /** On a learner: monotonic time in ms of the last report that the leader has acknowledged. */
+  reportedMs: number = Number.NEGATIVE_INFINITY;
   /** Functions to call when the session is closed and its ephemeral nodes are deleted. */
   readonly onRemoved: (() => void)[] = [];
 

@@ -23,6 +23,8 @@ export interface Sessions extends SessionEvents {
   retain(connections: readonly SessionConnection[]): void;
   /** Called when the client was active on its connection. */
   touch(session: Session, nowMs: number): void;
+  /** Extends `leaseEndMs` of a connected client's session as far as this server knows it. */
+  renewLease(session: Session): void;
   /** Called when the connection was closed. The session continues until it expires. */
   detach(connection: SessionConnection): void;
   /** Returns the connection of a session; null if its client is not connected to this server. */

@@ -42,6 +42,7 @@ export class SimPeerNetwork {
   /** Interrupted routes, as `from>to`. */
   readonly #blocked = new Set<string>();
   readonly #unresolvable = new Set<string>();
+  readonly #listenDelays = new Map<string, number>();
   readonly #pipes = new Set<Pipe>();
 
   constructor(options: PeerNetworkOptions) {
@@ -76,6 +77,15 @@ export class SimPeerNetwork {
   setResolvable(name: string, resolvable: boolean): void {
     if (resolvable) this.#unresolvable.delete(name);
     else this.#unresolvable.add(name);
+  }
+
+  /** Sets the time in ms that a host needs to listen on a port, as with a slow name service. */
+  setListenDelay(name: string, delayMs: number): void {
+    this.#listenDelays.set(name, delayMs);
+  }
+
+  listenDelayOf(name: string): number {
+    return this.#listenDelays.get(name) ?? 0;
   }
 
   isBlocked(from: string, to: string): boolean {
@@ -181,7 +191,7 @@ export class SimPeerHost implements Network {
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener {
     let isOpen = true;
     const ports = [...new Set(endpoints.map(({ port }) => port))];
-    this.#network.clock.setTimer(0, () => {
+    this.#network.clock.setTimer(this.#network.listenDelayOf(this.name), () => {
       if (!isOpen || this.#isCrashed) return;
       const taken = ports.find((port) => this.#listeners.has(port));
       if (taken !== undefined) {

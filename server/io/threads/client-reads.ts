@@ -53,7 +53,7 @@ export class ClientReads {
     const thread = this.#thread;
     let at = 0;
     for (let tries = 0; tries < MAX_CATCH_UPS && at < chunk.length; tries++) {
-      if (!this.#isIdle || !thread.isReadable) break;
+      if (!this.#isIdle || !thread.isReadable || this.#transport.isEnding) break;
       at = this.#answerFrom(chunk, at);
       this.#send();
       if (thread.isCaughtUp) break;

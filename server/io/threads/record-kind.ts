@@ -25,6 +25,8 @@ export const RecordKind = {
   /** Further bytes for the client wait on the main thread, until CAUGHT_UP. */
   BEHIND: 13,
   CAUGHT_UP: 14,
+  /** Answer reads until a time: see `encodeDeadline`. */
+  READ_UNTIL: 16,
   /** Accept no more connections. */
   STOP_LISTENING: 10,
   /** Report when everything before this record was done. */

@@ -8,6 +8,7 @@ import { SocketListener } from '../socket-listener.ts';
 import { createSocketTurns } from '../socket-turns.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ClientSocket } from './client-socket.ts';
+import { decodeDeadline } from './deadline-record.ts';
 import { RecordKind } from './record-kind.ts';
 import type {
   SocketThreadData,
@@ -95,6 +96,7 @@ class SocketThread {
   #onRecord(id: number, kind: number, bytes: Buffer): void {
     if (kind === RecordKind.STOP_LISTENING) this.#listener.close();
     else if (kind === RecordKind.FINISH) this.#tell({ kind: 'finished' });
+    else if (kind === RecordKind.READ_UNTIL) this.#reads.untilMs = decodeDeadline(bytes);
     else if (kind === RecordKind.MARK) this.#turns.inputs.afterInput(() => this.#returnMark());
     // A socket can be closed before the main thread has learned of it.
     else this.#sockets.get(id)?.receive(kind, bytes);

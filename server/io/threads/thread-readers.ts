@@ -6,6 +6,8 @@ import type { TreeMessage } from './socket-thread-messages.ts';
 /** A socket thread, as the main thread sees it. */
 export interface ReaderThread {
   tell(message: TreeMessage): void;
+  /** As in TreeReaders. */
+  readUntil(untilMs: number): void;
   /** Whether records for the thread wait on the main thread. */
   readonly isCongested: boolean;
 }
@@ -24,10 +26,12 @@ type Reading = {
 export class ThreadReaders implements TreeReaders {
   readonly #threads = new Set<ReaderThread>();
   #reading: Reading | null = null;
+  #untilMs = Number.POSITIVE_INFINITY;
 
   /** Adds a thread. Returns a function that removes it. */
   add(thread: ReaderThread): () => void {
     this.#threads.add(thread);
+    thread.readUntil(this.#untilMs);
     if (this.#reading !== null) this.#share(this.#reading.database, this.#reading.flush);
     return () => this.#threads.delete(thread);
   }
@@ -35,6 +39,11 @@ export class ThreadReaders implements TreeReaders {
   start(database: Database, flush: () => void): void {
     this.stop();
     this.#share(database, flush);
+  }
+
+  readUntil(untilMs: number): void {
+    this.#untilMs = untilMs;
+    for (const thread of this.#threads) thread.readUntil(untilMs);
   }
 
   stop(): void {

@@ -28,6 +28,8 @@ export class ThreadReads {
   readonly #garbage = new GarbageBudget(() => this.#collector.collect(), COLLECT_BYTES);
   /** Null if the main thread does not share its tree. */
   #view: TreeView | null = null;
+  /** Time of `performance.now` until which the sessions of all clients have leases. */
+  untilMs: number = Number.POSITIVE_INFINITY;
   /** Clients with reads that the main thread does not know yet. */
   readonly #unreported = new Set<ClientReads>();
 
@@ -51,8 +53,9 @@ export class ThreadReads {
     if (part.memory === null) this.#garbage.add(SLAB_BYTES);
   }
 
+  /** Whether this thread may answer the requests that it has received until now. */
   get isReadable(): boolean {
-    return this.#view !== null;
+    return this.#view !== null && performance.now() < this.untilMs;
   }
 
   // -- reads --------------------------------------------------------------------------------------

@@ -5,6 +5,7 @@ import type { ClientListenerParts } from '../open-client-listener.ts';
 import type { SocketListenerOptions } from '../socket-listener.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ConnectionStream } from './connection-stream.ts';
+import { encodeDeadline } from './deadline-record.ts';
 import { decodePeer, type Peer } from './peer-record.ts';
 import { RecordKind } from './record-kind.ts';
 import type {
@@ -156,6 +157,10 @@ class ThreadHandle implements ReaderThread {
 
   tell(message: TreeMessage | TlsMessage): void {
     this.#worker.postMessage(message);
+  }
+
+  readUntil(untilMs: number): void {
+    if (!this.#hasFailed) this.#link.send(0, RecordKind.READ_UNTIL, encodeDeadline(untilMs));
   }
 
   whenRead(): Promise<void> {

@@ -8,6 +8,7 @@ import { ReferenceTree } from './checkers/reference-tree.ts';
 import { ReplacedHistories } from './checkers/replaced-histories.ts';
 import { SessionLife } from './checkers/session-life.ts';
 import { SessionOrder } from './checkers/session-order.ts';
+import { ToldOwners } from './checkers/told-owners.ts';
 import { Watches } from './checkers/watches.ts';
 import { WriteOrder } from './checkers/write-order.ts';
 import { ServerProbe } from './server-probe.ts';
@@ -31,6 +32,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
   readonly proposals: Proposals;
   readonly order: SessionOrder;
   readonly life: SessionLife = new SessionLife();
+  readonly owners: ToldOwners = new ToldOwners(this.tree);
   readonly writes: WriteOrder = new WriteOrder();
   readonly watches: Watches;
   readonly directories: DirectoryView = new DirectoryView();
@@ -46,6 +48,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.proposals = new Proposals(
       () => world.nowMs,
       (proposal) => {
+        this.owners.onCommitting(proposal.txn, world.nowMs);
         this.tree.apply(proposal.txn);
         this.life.onCommitted(proposal);
         this.writes.onCommitted(proposal.txn);
@@ -93,6 +96,10 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.watches.onSession(client, session);
   }
 
+  onConfirmed(client: SimClient, askedAtMs: number): void {
+    this.#check(client, () => this.owners.onConfirmed(client.sessionId, client.server, askedAtMs));
+  }
+
   onExpired(client: SimClient, sessionId: Int64): void {
     this.watches.onExpired(client);
     this.#check(client, () => {
@@ -108,7 +115,10 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
   }
 
   onSent(_client: SimClient, request: SentRequest): void {
-    if (request.operation.kind === 'close') this.life.onClosing(request.sessionId);
+    if (request.operation.kind === 'close') {
+      this.life.onClosing(request.sessionId);
+      this.owners.onClosing(request.sessionId);
+    }
     this.order.onSent(request);
     this.writes.onSent(request);
   }

@@ -5,6 +5,7 @@ import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import { commitOfSeed } from '../commit-of-seed.ts';
+import type { ClientOperation } from './client-operation.ts';
 import { Ensemble } from './ensemble.ts';
 import { EnsembleCheckers } from './ensemble-checkers.ts';
 import { endEpochsAfter } from './epoch-end.ts';
@@ -29,6 +30,8 @@ export type EnsembleRunOptions = {
 };
 
 export type Sabotage = (peer: QuorumPeer, member: SimMember) => void;
+
+type NextOperation = (client: SimClient) => ClientOperation;
 
 /** Failure of a run that found a bug, with the information that reproduces it. */
 export class EnsembleRunFailure extends Error {
@@ -120,6 +123,7 @@ export class EnsembleRun {
       ensemble: this.ensemble,
       profile: this.#profile,
       isLeading: (member) => this.checkers.probeOf(member)?.isLeading === true,
+      onProposal: (listener) => this.checkers.proposals.listen(listener),
       clients: () => this.#clients,
       onFault: (fault) => this.world.count(fault),
     });
@@ -148,8 +152,10 @@ export class EnsembleRun {
     const onRejection = (reason: unknown): void => this.world.fail(reason);
     process.on('unhandledRejection', onRejection);
     try {
+      const workload = this.#workload;
       this.ensemble.start();
-      for (let i = 0; i < this.#profile.clientCount; i++) this.#addClient();
+      for (let i = 0; i < this.#profile.clientCount; i++) this.#addClient(() => workload.next());
+      this.#addClient(({ sessionId }) => workload.nextOfHolder(sessionId));
       await this.#volumeFaults.start();
       this.#memberChanges?.start();
       this.#handOvers?.start();
@@ -167,13 +173,14 @@ export class EnsembleRun {
   }
 
   get counts(): EnsembleCounts {
-    const { order, proposals, watches, life } = this.checkers;
+    const { order, proposals, watches, life, owners } = this.checkers;
     return {
       'virtual seconds': Math.round(this.world.nowMs / 1000),
       epochs: proposals.epochCount,
       committed: proposals.committed.length,
       acknowledged: order.acknowledgedCount,
       reads: order.readCount,
+      'sessions confirmed': owners.confirmedCount,
       ...this.world.counts,
       events: watches.eventCount,
       'histories restorable': this.checkers.replaced.count,
@@ -249,7 +256,7 @@ export class EnsembleRun {
 
   // -- clients ------------------------------------------------------------------------------------
 
-  #addClient(): void {
+  #addClient(next: NextOperation): void {
     const { world, ensemble, checkers } = this;
     const client = new SimClient(
       {
@@ -264,19 +271,19 @@ export class EnsembleRun {
     );
     this.#clients.push(client);
     client.start();
-    this.#drive(client);
+    this.#drive(client, next);
   }
 
-  #drive(client: SimClient): void {
+  #drive(client: SimClient, next: NextOperation): void {
     const { random } = this.world;
     this.world.in(random.below(this.#profile.thinkMs), () => {
       if (client.isOver) {
         this.#clients = this.#clients.filter((each) => each !== client);
-        if (this.#isLoading) this.#addClient();
+        if (this.#isLoading) this.#addClient(next);
         return;
       }
-      if (client.isConnected && this.#isLoading) this.#act(client);
-      this.#drive(client);
+      if (client.isConnected && this.#isLoading) this.#act(client, next);
+      this.#drive(client, next);
     });
   }
 
@@ -287,12 +294,12 @@ export class EnsembleRun {
     else client.rest(Math.floor((client.timeoutMs * random.between(80, 150)) / 100));
   }
 
-  #act(client: SimClient): void {
+  #act(client: SimClient, next: NextOperation): void {
     const { random } = this.world;
     const { movesPermille } = this.#profile;
     if (!this.#isCalm && random.below(1000) < 10) this.#vanish(client);
     else if (random.below(1000) < (this.#isWell ? 20 : movesPermille)) client.move();
     else if (random.below(1000) < 4) client.send({ kind: 'close' });
-    else if (client.sentCount < MAX_SENT) client.send(this.#workload.next());
+    else if (client.sentCount < MAX_SENT) client.send(next(client));
   }
 }

@@ -1,4 +1,8 @@
+import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import type { Txn } from '../../../storage/txn-codec.ts';
 import type { Random } from '../../support/random.ts';
+import type { ProposalListener } from './checkers/proposals.ts';
 import type { Ensemble } from './ensemble.ts';
 import type { Fault, Profile } from './profile.ts';
 import type { SimClient } from './sim-client.ts';
@@ -10,6 +14,7 @@ export type FaultsParts = {
   readonly ensemble: Ensemble;
   readonly profile: Profile;
   readonly isLeading: (member: SimMember) => boolean;
+  readonly onProposal: (listener: ProposalListener) => void;
   readonly clients: () => readonly SimClient[];
   readonly onFault: (fault: Fault) => void;
 };
@@ -19,6 +24,7 @@ export class Faults {
   readonly #parts: FaultsParts;
   readonly #random: Random;
   readonly #cuts = new Set<string>();
+  #crashesInJob = false;
   #isOver = false;
 
   constructor(parts: FaultsParts) {
@@ -27,7 +33,8 @@ export class Faults {
   }
 
   start(): void {
-    const { profile } = this.#parts;
+    const { profile, onProposal } = this.#parts;
+    onProposal((sid, txn) => this.#onProposal(sid, txn));
     if (profile.faults.length > 0) this.#next();
   }
 
@@ -39,6 +46,7 @@ export class Faults {
     this.#unblockAll();
     for (const member of ensemble.members) {
       ensemble.network.setResolvable(member.name, true);
+      ensemble.network.setListenDelay(member.name, 0);
       member.diskMs = [0, 2];
       member.disk.alienBytes = 0;
       member.disk.failNoMore();
@@ -131,7 +139,46 @@ export class Faults {
         network.setResolvable(member.name, false);
         this.#later(2000, () => network.setResolvable(member.name, true));
         break;
+      case 'cut leader':
+        if (this.#cuts.size > 0) break;
+        for (const each of members) if (isLeading(each)) this.#cutOff(each);
+        // The others need time to elect another leader, and that leader to expire sessions.
+        world.in(random.between(1000, 5000), () => this.#unblockAll());
+        break;
+      case 'slow listening':
+        world.tell(member.name, 'listens late');
+        network.setListenDelay(member.name, random.pick([100, 600, 2000]));
+        this.#later(6000, () => network.setListenDelay(member.name, 0));
+        break;
+      case 'crash in a job':
+        this.#crashesInJob = true;
+        break;
     }
+  }
+
+  /** Sometimes a follower restarts at the same time, so that the leader sees a connection close. */
+  #cutOff(leader: SimMember): void {
+    const others = this.#parts.ensemble.members.filter((each) => each !== leader);
+    const direction = this.#random.pick(['from', 'to', 'both']);
+    if (this.#random.chance(30)) this.#stop(this.#random.pick(others), 'kill');
+    for (const { name } of others) {
+      if (direction !== 'to') this.#block(leader.name, name);
+      if (direction !== 'from') this.#block(name, leader.name);
+    }
+  }
+
+  #onProposal(sid: number, { type, header }: Txn): void {
+    const isOwn = equalInt64(header.clientId, INT64_ZERO);
+    const isJob = isOwn || type === OpCode.closeSession || type === OpCode.reconfig;
+    if (!this.#crashesInJob || !isJob) return;
+    this.#crashesInJob = false;
+    const { world, ensemble, profile } = this.#parts;
+    // Within two round trips, the transaction is lost, or logged by some servers, or committed.
+    this.#later(4 * profile.ensemble.latencyMs[1] + 4, () => {
+      if (this.#isOver) return;
+      world.count('crashed in a job');
+      this.#stop(ensemble.member(sid));
+    });
   }
 
   #stop(member: SimMember, how = this.#random.pick(['kill', 'crash'] as const)): void {

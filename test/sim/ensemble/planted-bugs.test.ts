@@ -1,11 +1,16 @@
 import { fail, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { JuteWriter } from 'jute-ts';
+import { writeDeleteRequest } from '../../../protocol/generated/proto.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
+import { ownOrigin, type Request } from '../../../server/request/request.ts';
 import type { Service } from '../../../server/role/service.ts';
 import { LeaderSessions } from '../../../server/session/leader-sessions.ts';
 import { LearnerSessions } from '../../../server/session/learner-sessions.ts';
 import { adler32 } from '../../../storage/adler32.ts';
+import { QUIET_ENSEMBLE } from './ensemble.ts';
 import { EnsembleRun, EnsembleRunFailure, type Sabotage } from './ensemble-run.ts';
 import type { Profile } from './profile.ts';
 
@@ -40,6 +45,16 @@ const SAME_MEMBERS: Partial<Profile> = {
   changesMembers: false,
   hasWitness: false,
   handsOver: false,
+};
+
+/** Sessions that can expire before a server notices that it is cut off. */
+const SHORT_SESSIONS: Partial<Profile> = {
+  ...SAME_MEMBERS,
+  ensemble: { ...QUIET_ENSEMBLE, tickTimeMs: 100, initLimitTicks: 30, syncLimitTicks: 30 },
+  sessionTimeoutMs: 200,
+  epochTxnCount: null,
+  thinkMs: 200,
+  faultMs: 2000,
 };
 
 /** Two servers with data and a witness. */
@@ -285,6 +300,24 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     profile: QUIET,
     seeds: 10,
   },
+  'confirm sessions on a leader that may have been replaced': {
+    sabotage: (peer) => onServe(peer, (service) => leaseForever(service, 'leader')),
+    properties: ['OneOwner'],
+    profile: { ...SHORT_SESSIONS, faults: ['cut leader'] },
+    seeds: 60,
+  },
+  'confirm sessions on a follower that the leader does not hear': {
+    sabotage: (peer) => onServe(peer, (service) => leaseForever(service, 'follower')),
+    properties: ['OneOwner'],
+    profile: { ...SHORT_SESSIONS, faults: ['cut', 'partition'] },
+    seeds: 20,
+  },
+  'delete the ephemerals of a session by several transactions before it is closed': {
+    sabotage: (peer) => onServe(peer, closeInParts),
+    properties: ['SessionsAreWhole'],
+    profile: { ...SAME_MEMBERS, faults: ['crash in a job', 'client cut'], faultMs: 300 },
+    seeds: 60,
+  },
   'forget a watch': {
     sabotage: (peer) => {
       onServe(peer, ({ watches: { data } }) => {
@@ -361,6 +394,35 @@ function withoutDigest(bytes: Buffer): Buffer {
   const seal = Buffer.from(bytes.subarray(-sealBytes));
   seal.writeInt32BE(adler32(sealed, 0, sealed.length), 4);
   return Buffer.concat([sealed, seal]);
+}
+
+function leaseForever({ mode, sessions }: Service, where: Service['mode']): void {
+  if (mode !== where) return;
+  sessions.renewLease = (session) => {
+    session.leaseEndMs = Number.POSITIVE_INFINITY;
+  };
+}
+
+/** Lets a leader close an expired session only after it has deleted its ephemerals one by one. */
+function closeInParts({ pipeline, database: { tree } }: Service): void {
+  const submitOwn = pipeline.submitOwn.bind(pipeline);
+  const committed = pipeline.committed.bind(pipeline);
+  const next = new Map<Request | null, () => void>();
+  pipeline.submitOwn = (origin, type, body, xid) => {
+    const [slot] = type === OpCode.closeSession ? tree.ephemeralsOf(origin.sessionId) : [];
+    if (slot === undefined || origin.owner !== origin.session?.owner || !origin.session.closing) {
+      return submitOwn(origin, type, body, xid);
+    }
+    const writer = new JuteWriter().reset(Buffer.alloc(100));
+    writeDeleteRequest(writer, { path: tree.path(slot), version: -1 });
+    const part = submitOwn(ownOrigin(), OpCode.delete, writer.buffer.subarray(0, writer.offset));
+    next.set(part, () => pipeline.submitOwn(origin, type, body, xid));
+    return part;
+  };
+  pipeline.committed = (txn, result, request) => {
+    committed(txn, result, request);
+    next.get(request)?.();
+  };
 }
 
 /** Calls `meddle` with each service of a server before clients can use it. */

@@ -28,6 +28,15 @@ export const FAULTS = [
   'pause',
   /** A host name cannot be resolved for some time. */
   'unknown host',
+  /** Messages from the leader to all others are interrupted, or those to it, or both. */
+  'cut leader',
+  /** A server needs up to seconds until it listens on a port. */
+  'slow listening',
+  /**
+   * The leader stops just after its next transaction that may be one step of several: one of its
+   * own, the end of a session, or a change of the members.
+   */
+  'crash in a job',
 ] as const;
 
 export type Fault = (typeof FAULTS)[number];
@@ -144,7 +153,7 @@ function drawAll(
       observerCount: random.pick([0, 0, 1]),
       tickTimeMs,
       initLimitTicks: 10,
-      syncLimitTicks: random.pick([3, 5]),
+      syncLimitTicks: random.pick([3, 5, 5, 12]),
       settings: {
         commitLogCount: random.pick([5, 50, 500]),
         snapshotSizeFactor: random.pick([-1, 0.33, 1]),

@@ -58,12 +58,12 @@ export class Scenario {
   }
 
   /** Returns a client with a session on one of these servers. */
-  async client(servers: readonly SimMember[]): Promise<SimClient> {
+  async client(servers: readonly SimMember[], sessionTimeoutMs = 5000): Promise<SimClient> {
     const { checkers, world, ensemble } = this;
     const client = new SimClient(
       {
         name: `10.0.0.${++this.#clientCount}`,
-        sessionTimeoutMs: 5000,
+        sessionTimeoutMs,
         servers: servers.map(({ name }) => name),
         restartsXids: true,
       },

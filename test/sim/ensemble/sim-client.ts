@@ -65,6 +65,8 @@ export type OpenedSession = {
 /** Events of a client, in the order in which the client observes them. */
 export interface ClientObserver {
   onSession(client: SimClient, session: OpenedSession): void;
+  /** A server has answered a request, PING or handshake that was sent at `askedAtMs`. */
+  onConfirmed(client: SimClient, askedAtMs: number): void;
   onExpired(client: SimClient, sessionId: Int64): void;
   /** A server has neither accepted nor rejected the client in time. */
   onNoAnswer(client: SimClient): void;
@@ -88,6 +90,8 @@ const MAX_RECONNECT_DELAY_MS = 100;
  */
 export class SimClient {
   readonly name: string;
+  /** Whether the client waits for its server without a timeout. */
+  isPatient = false;
   readonly #options: SimClientOptions;
   readonly #world: World;
   readonly #random: Random;
@@ -108,6 +112,8 @@ export class SimClient {
   #server = '';
   #isConnected = false;
   #sent: SentRequest[] = [];
+  /** Times at which the PINGs without a reply were sent. */
+  #pings: number[] = [];
   #heardAtMs = 0;
   #spokeAtMs = 0;
   #restMs = 0;
@@ -253,6 +259,7 @@ export class SimClient {
     this.#isConnected = false;
     const sent = this.#sent;
     this.#sent = [];
+    this.#pings = [];
     for (const request of sent) this.#observer.onLost(this, request);
     const delayMs = this.#restMs + this.#random.below(MAX_RECONNECT_DELAY_MS);
     this.#restMs = 0;
@@ -272,11 +279,12 @@ export class SimClient {
     this.#world.in(pingIntervalMs / 2, () => {
       if (this.#link !== link || this.#isOver) return;
       const { nowMs } = this.#world;
-      if (nowMs - this.#heardAtMs >= readTimeoutMs) {
+      if (nowMs - this.#heardAtMs >= readTimeoutMs && !this.isPatient) {
         this.#abandonConnection();
         return;
       }
       if (nowMs - this.#spokeAtMs >= pingIntervalMs / 2) {
+        this.#pings.push(nowMs);
         this.#write(requestFrame({ op: OpCode.ping }, Xid.PING));
       }
       this.#watchOver(link);
@@ -295,8 +303,8 @@ export class SimClient {
         this.#onEvent(frame.type, frame.path ?? '');
         break;
       case 'reply':
-        if (frame.xid === Xid.PING) break;
-        this.#onReply(frame);
+        if (frame.xid === Xid.PING) this.#observer.onConfirmed(this, this.#pings.shift() ?? 0);
+        else this.#onReply(frame);
         break;
     }
   }
@@ -325,6 +333,7 @@ export class SimClient {
     if (isNew || this.#options.restartsXids) this.#xid = 0;
     this.#tell(`${isNew ? 'has session' : 'resumes'} ${int64ToHex(sessionId)} on ${this.#server}`);
     this.#observer.onSession(this, { isNew, server: this.#server, askedAtMs: this.#spokeAtMs });
+    this.#observer.onConfirmed(this, this.#spokeAtMs);
     this.#setWatches();
     if (this.#link !== null) this.#watchOver(this.#link);
   }
@@ -379,6 +388,7 @@ export class SimClient {
     if (watch !== null) this.#watches[watch.kind].add(watch.path);
     this.#tell(`${describeOperation(operation)}: ${errorCodeName(error)} ${int64ToHex(zxid)}`);
     const answer = { zxid, err: error, result };
+    if (error !== ErrorCode.SESSIONEXPIRED) this.#observer.onConfirmed(this, request.sentAtMs);
     this.#observer.onAnswer(this, { ...request, watch }, answer);
     request.onAnswer(answer);
     if (operation.kind === 'close') this.#closed();

@@ -1,4 +1,6 @@
+import type { Int64 } from 'jute-ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
+import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import type { Random } from '../../support/random.ts';
 import type { ClientOperation, WriteOperation } from './client-operation.ts';
 
@@ -16,6 +18,7 @@ export class Workload {
   readonly #random: Random;
   readonly #dataBytes: number;
   #textCount = 0;
+  #holder: Int64 = INT64_ZERO;
 
   /** @param dataBytes size of the larger data */
   constructor(random: Random, dataBytes: number) {
@@ -33,6 +36,17 @@ export class Workload {
       [5, () => ({ kind: 'sync', path: this.#path() })],
       [6, () => this.#multi()],
     ])();
+  }
+
+  /**
+   * Returns the next request of a client that takes a lock in each session, and then only reads.
+   * Unlike a writer, it goes on getting replies from a server that is cut off.
+   */
+  nextOfHolder(sessionId: Int64): ClientOperation {
+    const path = this.#path();
+    if (equalInt64(sessionId, this.#holder)) return { kind: 'exists', path, watch: false };
+    this.#holder = sessionId;
+    return { kind: 'create', path, data: this.#data(), mode: CreateMode.EPHEMERAL };
   }
 
   #write(): WriteOperation {

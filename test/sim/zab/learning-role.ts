@@ -223,6 +223,8 @@ export class LearningRole {
       serve: () => context.count(server.isObserver ? 'observed' : 'followed'),
       isMemoryLow: () => false,
       takeTouched: () => [{ id: { hi: server.sid, lo: 1 }, timeoutMs: 1000 }],
+      onReported: () => {},
+      onLeased: () => {},
       onRevalidated: (id, valid) => assert.equal(valid, id.lo % 2 === 0),
       onHandOver: () => {},
       onProfile: () => {},

@@ -21,6 +21,9 @@ export type Proposal = {
   readonly proposedAtMs: number;
 };
 
+/** Receives each transaction when its leader proposes it. */
+export type ProposalListener = (sid: number, txn: Txn) => void;
+
 /**
  * All proposals, as a tree. It branches when a leader fails before its proposals are committed. The
  * delivered transactions must be one path in this tree, which is the same for all servers and only
@@ -37,6 +40,7 @@ export class Proposals {
   readonly #starts = new Map<number, { readonly sid: number; readonly last: Proposal | null }>();
   readonly #onCommitted: (proposal: Proposal) => void;
   readonly #nowMs: () => number;
+  readonly #listeners: ProposalListener[] = [];
 
   /**
    * @param onCommitted called once for each transaction, in order, when the first server delivers
@@ -45,6 +49,10 @@ export class Proposals {
   constructor(nowMs: () => number, onCommitted: (proposal: Proposal) => void) {
     this.#nowMs = nowMs;
     this.#onCommitted = onCommitted;
+  }
+
+  listen(listener: ProposalListener): void {
+    this.#listeners.push(listener);
   }
 
   get committed(): readonly Proposal[] {
@@ -172,6 +180,7 @@ export class Proposals {
       count: (last?.count ?? 0) + 1,
       proposedAtMs: this.#nowMs(),
     });
+    for (const listener of this.#listeners) listener(sid, txn);
   }
 
   /**

@@ -312,39 +312,79 @@ test('the leader sends pings twice a tick, disconnects silent learners, and resi
   ]);
 });
 
-test('the leader announces a silence limit while the followers that know it are a quorum without it', () => {
-  const script = new LeaderScript({ history: '1:1', silenceLimitMs: 100 });
-  script.establish('1:1');
-  script.joins(3, '1:1', false);
-  // Half a tick has four steps here.
-  script.steps(4);
-  const plain = 'to 2: PING 2:0';
-  assert.deepEqual(script.take(), [plain, plain, plain, plain, 'to 3: PING 2:0']);
-  script.joins(3, '1:1');
-  script.steps(1);
-  assert.deepEqual(script.take(), ['to 2: PING 2:0 00000064', 'to 3: PING 2:0 00000064']);
-  script.leader.disconnected(script.learner(3));
-  script.steps(1);
-  assert.deepEqual(script.take(), [plain]);
-});
-
-test('the leader steps down after the silence limit when the silent followers may have another leader', () => {
+/** A leader with followers 2 and 3, and a silence limit of 8 steps, each of 12.5 ms. */
+function withSilenceLimit() {
   const script = new LeaderScript({ history: '1:1', silenceLimitMs: 100, syncLimitTicks: 20 });
   script.establish('1:1');
-  const hears = (sid: number): void => script.says(sid, PacketType.PING, '2:0', Buffer.alloc(0));
-  // Follower 2 alone could not elect another leader.
-  script.steps(20);
-  hears(2);
   script.joins(3, '1:1');
-  for (let i = 0; i < 3; i++) {
+  const answers = (sid: number): void => script.says(sid, PacketType.PING, '2:0', Buffer.alloc(0));
+  /** Takes a step whose PINGs these followers answer, and returns what the leader has sent. */
+  const step = (...sids: number[]): string[] => {
+    script.take();
+    script.steps(1);
+    const sent = script.take();
+    for (const sid of sids) answers(sid);
+    return sent;
+  };
+  return { script, answers, step };
+}
+
+test('the leader announces a silence limit only if all learners know it, and its followers are a quorum', () => {
+  const { script, step } = withSilenceLimit();
+  assert.deepEqual(step(2, 3), ['to 2: PING 2:0 00000064', 'to 3: PING 2:0 00000064']);
+  script.greets(9, 1, PacketType.OBSERVERINFO);
+  script.acksEpoch(9, 1, '1:1', false);
+  assert.deepEqual(step(2, 3), ['to 2: PING 2:0', 'to 3: PING 2:0']);
+  script.leader.disconnected(script.learner(9));
+  assert.deepEqual(step(2, 3), ['to 2: PING 2:0 00000064', 'to 3: PING 2:0 00000064']);
+  script.leader.disconnected(script.learner(3));
+  assert.deepEqual(step(2), ['to 2: PING 2:0']);
+});
+
+for (const loses of [null, 3]) {
+  test(`an announced silence limit binds the leader${loses === null ? '' : ', also after a connection has closed'}`, () => {
+    const { script, step } = withSilenceLimit();
+    step(2, 3);
+    if (loses !== null) script.leader.disconnected(script.learner(loses));
     script.steps(9);
-    hears(2);
-  }
+    assert.equal(script.leader.isEstablished, true);
+    assert.equal(step().at(-1), 'ended: the quorum is lost');
+  });
+}
+
+test('a silence limit ends for the leader when a quorum has answered PINGs without it', () => {
+  const { script, step } = withSilenceLimit();
+  step(2, 3);
+  script.leader.disconnected(script.learner(3));
+  step(2);
+  script.steps(40);
   assert.equal(script.leader.isEstablished, true);
-  script.steps(9);
-  script.take();
-  script.steps(1);
-  assert.equal(script.take().at(-1), 'ended: the quorum is lost');
+});
+
+test('the silence limit grows to four times the longest delay of the quorum', () => {
+  const { script, answers, step } = withSilenceLimit();
+  step(2, 3);
+  script.steps(5);
+  for (let i = 0; i < 5; i++) answers(2);
+  assert.equal(step(2)[0], `to 2: PING 2:0 ${(200).toString(16).padStart(8, '0')}`);
+  script.steps(17);
+  assert.equal(script.leader.isEstablished, true);
+  assert.equal(step().at(-1), 'ended: the quorum is lost');
+});
+
+test('a leader is confirmed until the time of the last PINGs that a quorum has answered', () => {
+  const { script, answers, step } = withSilenceLimit();
+  const { leader } = script;
+  const firstMs = leader.deadlineMs;
+  step();
+  const secondMs = leader.deadlineMs;
+  script.steps(3);
+  assert.ok(leader.confirmedMs(1000) < firstMs);
+  answers(2);
+  answers(3);
+  assert.equal(leader.confirmedMs(1000), firstMs);
+  answers(3);
+  assert.equal(leader.confirmedMs(1000), secondMs);
 });
 
 test('a proposal that is not acknowledged in time ends the connection, however often the learner pings', () => {

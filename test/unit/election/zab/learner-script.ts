@@ -48,6 +48,8 @@ export class LearnerScript {
         serve: () => this.#note('serve'),
         isMemoryLow: () => false,
         takeTouched: () => [{ id: { hi: 0, lo: 4 }, timeoutMs: 400 }],
+        onReported: () => {},
+        onLeased: () => {},
         onRevalidated: ({ lo }, valid) => this.#note(`revalidated ${lo} ${valid}`),
         onSynced: () => this.#note('synced'),
         onHandOver: (next) => this.#note(`hand over to ${next?.lo ?? 'another server'}`),

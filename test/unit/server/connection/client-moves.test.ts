@@ -131,8 +131,9 @@ test('a leader that stops does not hand over to a server that would have no quor
   for (const sid of [away, leader]) {
     script.ensemble.member(sid).shutDown();
     await script.until(() => !script.ensemble.member(sid).isUp);
+    // The others notice that the connections are closed.
+    await script.run(100);
   }
-  await script.run(100);
   assert.equal(script.modeOf(last), null);
 });
 

@@ -58,7 +58,7 @@ test('a leader ignores the low memory of disconnected followers and of observers
   const client = await script.session(2);
   equal(await client.errorOf(create('/a')), ErrorCode.SYSTEMERROR);
   script.ensemble.member(1).stop('kill');
-  await script.run(10_000);
+  await script.run(5000);
   equal(await client.errorOf(create('/a')), ErrorCode.OK);
 
   const [other, memoryOfObserver] = await start(4, 1);

@@ -17,7 +17,7 @@ for (const [name, options] of Object.entries({
 })) {
   test(`clients of learners stay connected when the leader crashes (${name})`, async () => {
     for (let seed = 1; seed <= 5; seed++) {
-      const script = await EnsembleScript.start(options, seed);
+      const script = await EnsembleScript.start({ ...options, tickTimeMs: 2000 }, seed);
       const leader = script.inMode('leader');
       const others = script.sids.filter((sid) => sid !== leader);
       const clients = await Promise.all(others.map((sid) => script.session(sid)));

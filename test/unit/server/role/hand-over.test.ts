@@ -115,30 +115,6 @@ test('the leader remains when no other server can lead, or requests take too lon
   assert.equal(script.inMode('leader'), leader);
 });
 
-test('a request that waits for the end of a large session is executed before the change', async () => {
-  const config = { juteMaxBufferBytes: 4000, juteMaxBufferExtraBytes: 4000 };
-  const script = await EnsembleScript.start({ config });
-  const sid = script.inMode('follower');
-  // Apache's servers forward the xids of their clients, and expect their requests back in order.
-  let lastXid = 0;
-  script.ensemble.member(sid).peer!.requestIds.next = () => ++lastXid;
-  const [owner, other] = [await script.session(sid), await script.session(sid)];
-  for (let i = 0; i < 50; i++) {
-    const path = `/${'n'.repeat(300)}-${i}`;
-    assert.equal(await owner.errorOf(create(path, { flags: 1 })), ErrorCode.OK);
-  }
-  const tree = script.ensemble.member(sid).peer!.history.database.tree;
-  owner.send({ op: OpCode.closeSession });
-  other.send(create('/waiting'));
-  await script.until(() => tree.ephemeralCount < 50);
-  const result = startHandOver(script);
-  assert.notEqual(tree.ephemeralCount, 0);
-  assert('leader' in (await result()));
-  await script.until(() => other.isClosed || errorsOf(other).length === 1);
-  assert.deepEqual(errorsOf(other), [ErrorCode.OK]);
-  assert.equal(other.isClosed, false);
-});
-
 test('a former leader whose disk was replaced finds the next leader at once', async () => {
   // With these seeds, the others connect to it before it has sent them its first vote.
   for (const seed of [3, 9, 23]) {

@@ -15,7 +15,11 @@ function share() {
   const database = new Database(OPTIONS);
   const readers = new ThreadReaders();
   const messages: TreeMessage[] = [];
-  const thread = { isCongested: false, tell: (message: TreeMessage) => messages.push(message) };
+  const thread = {
+    isCongested: false,
+    readUntil: () => {},
+    tell: (message: TreeMessage) => messages.push(message),
+  };
   readers.add(thread);
   let zxid = 0;
   const apply = (): void => {

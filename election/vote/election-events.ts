@@ -63,8 +63,8 @@ export type LookInput = {
    */
   readonly standsByChange?: boolean;
   /**
-   * Whether this server joins a leader that lacks only one follower. It must not if it may be
-   * unable to connect to that leader. Defaults to true.
+   * Whether this server joins a leader that lacks only one follower. If false, it joins only when
+   * the election has stalled, because it may be unable to connect to that leader. Defaults to true.
    */
   readonly completesQuorum?: boolean;
 };

@@ -46,7 +46,7 @@ export class Poll {
   readonly #lists: OtherLists;
   readonly #oracle: Oracle | null;
   readonly #own: Candidate | null;
-  readonly #completesQuorum: boolean;
+  #completesQuorum: boolean;
   readonly #accepts: (candidate: Candidate) => boolean;
   #round: Int64;
   #proposal: Candidate | null;
@@ -78,6 +78,11 @@ export class Poll {
    */
   get proposal(): Candidate | null {
     return this.#proposal;
+  }
+
+  /** Lets this server count itself for a leader from now on; see `completesQuorum`. */
+  completeQuorums(): void {
+    this.#completesQuorum = true;
   }
 
   /**

@@ -132,6 +132,8 @@ export class RunningElection {
     // An oracle can allow a leader at any time.
     const outcome = this.count(now);
     if (outcome !== null) return outcome;
+    // The others elect no other leader, so one that lacks only this server is the best there is.
+    this.poll.completeQuorums();
     this.#waitMs = Math.min(this.#waitMs * 2, this.#options.maxNotificationIntervalMs);
     this.#timeoutAtMs = now + this.#waitMs;
     return 'silent';

@@ -286,6 +286,8 @@ export class Member implements RoleHost {
   }
 
   ended(why: string): void {
+    // The other servers may be unable to connect to this one, which wins each election.
+    if (why === 'no quorum connected in time' && this.#retries.hasFailed) this.cannotLead();
     const pauseMs = this.#designated === null ? this.#takePause() : 0;
     if (this.#isHandingOver) this.#parts.log.info({ why }, 'following the next leader');
     else this.#parts.log.warn({ why, delayMs: pauseMs }, 'looking for a leader again');

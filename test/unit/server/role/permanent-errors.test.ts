@@ -114,14 +114,16 @@ test('an ensemble whose leaders end one after the other has the next one at once
 });
 
 test('a leader whose own name can no longer be resolved follows another one', async () => {
-  // The result depends on the order of the votes: with some seeds, server 3 is elected repeatedly.
-  const script = await EnsembleScript.start({}, 5);
-  const { role } = script.ensemble.member(3).peer?.member ?? {};
-  assert(role instanceof LeadingRole);
-  script.ensemble.network.setResolvable('zk3', false);
-  role.leader.end('the quorum is lost');
-  await script.until(() => script.sids.every((sid) => script.modeOf(sid) !== null));
-  assert.equal(script.inMode('leader'), 2);
-  await script.run(MINUTES);
-  assert.ok(electionCount(script, 3) <= 4, `${electionCount(script, 3)} elections`);
+  // Server 3 wins each election in which it stands, and the others cannot connect to it.
+  for (let seed = 1; seed <= 10; seed++) {
+    const script = await EnsembleScript.start({}, seed);
+    const { role } = script.ensemble.member(3).peer?.member ?? {};
+    assert(role instanceof LeadingRole);
+    script.ensemble.network.setResolvable('zk3', false);
+    role.leader.end('the quorum is lost');
+    await script.until(() => script.sids.every((sid) => script.modeOf(sid) !== null));
+    assert.equal(script.inMode('leader'), 2);
+    await script.run(20_000);
+    assert.ok(electionCount(script, 3) <= 4, `${electionCount(script, 3)} elections`);
+  }
 });

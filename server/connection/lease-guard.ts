@@ -11,7 +11,7 @@ export type LeaseGuardParts = {
   readonly connections: ReadonlySet<ClientConnection>;
   /** Extends the lease of a session as far as this server knows it. */
   readonly renew: (session: Session) => void;
-  /** Called with each new value of `untilMs`, after the connections were closed that it excludes. */
+  /** Called with each new `untilMs`, after the connections without a lease are closed. */
   readonly onChanged: (untilMs: number) => void;
 };
 

@@ -27,14 +27,14 @@ class Reports {
   readonly observers: LeaseAnswer[] = [];
 }
 
-/** Largest number of questions in the shortest session timeout. PINGs for syncs can be many more. */
+/** Largest number of questions in the shortest session timeout. Syncs can cause more PINGs. */
 const MAX_QUESTIONS_PER_TIMEOUT = 32;
 
 /**
  * The leases of the sessions on a learner. After it has reported its active sessions, the learner
  * asks the leader for its lease. The answer proves two things:
  *
- * - The leader has received the reports, so it expires no session within a timeout after its report.
+ * - The leader has the reports, so it expires no session within a timeout after its report.
  * - No later leader was established before the question was sent, less the age in the answer.
  */
 export class LearnerLease {

@@ -9,7 +9,7 @@
 import type { Database } from '../../storage/database.ts';
 import type { Session } from './session-tracker.ts';
 
-/** Part of a timeout that a lease covers. The rest allows for clocks that differ in speed by 3 %. */
+/** Part of a timeout that a lease covers. The rest allows clock speeds to differ by 3 %. */
 const LEASED_PART = 31 / 32;
 
 /** Returns the end of a lease that begins at `sinceMs`, in monotonic ms. */

@@ -1,6 +1,6 @@
 /**
- * Sessions with more ephemerals than Apache's servers accept in the list of one txn. Apache's servers
- * delete all of them for a txn that lists none.
+ * Sessions with more ephemerals than Apache's servers accept in the list of one txn. Apache's
+ * servers delete all of them for a txn that lists none.
  */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';

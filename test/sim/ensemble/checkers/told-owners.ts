@@ -13,8 +13,8 @@ type Loss = { readonly atMs: number; readonly property: string; readonly what: s
  * alive, and therefore that it owns each ephemeral node that it has created and no client has
  * deleted.
  *
- * - OneOwner: no server answers a request that was sent after the session had expired. From then on,
- *   another session can be told that it owns the same nodes.
+ * - OneOwner: no server answers a request that was sent after the session had expired. From then
+ *   on, another session can be told that it owns the same nodes.
  * - SessionsAreWhole: nor after a server has deleted one of the nodes in any other way.
  */
 export class ToldOwners {

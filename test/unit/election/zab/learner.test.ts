@@ -385,7 +385,7 @@ test('a learner without znodes asks for a snapshot when its leader is of another
     script.hears(LEADERINFO, '2:0', encodeLeaderInfo('data 1:bbbbbbbb 2:cccccccc'));
     assert.deepEqual(script.take(), ['write acceptedEpoch 2, ids 1:bbbbbbbb 2:cccccccc']);
     script.learner.onAcceptedEpochWritten();
-    assert.deepEqual(script.take(), [`ACKEPOCH 2147483647:0 ${vote}00000037`]);
+    assert.deepEqual(script.take(), [`ACKEPOCH 2147483647:0 ${vote}000000b5`]);
   }
 });
 

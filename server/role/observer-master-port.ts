@@ -34,8 +34,11 @@ export class ObserverMasterPort {
    * asked.
    */
   readonly #revalidations = new Map<string, LearnerHandler[]>();
-  /** Observer to which a session's client was last connected, by the session's key. */
-  readonly #owners = new Map<string, LearnerHandler>();
+  /**
+   * Observer to which a session's client was last connected, by the session's key. Null if the
+   * client has resumed its session on this server since, or if that observer has disconnected.
+   */
+  readonly #owners = new Map<string, LearnerHandler | null>();
   /** Observers that have asked for the lease before. */
   readonly #leased = new WeakSet<LearnerHandler>();
   #listener: Listener | null = null;
@@ -132,7 +135,10 @@ export class ObserverMasterPort {
   onRevalidated(sessionId: Int64, isValid: boolean): boolean {
     const key = int64Key(sessionId);
     const [observer, ...others] = this.#revalidations.get(key) ?? [];
-    if (observer === undefined) return false;
+    if (observer === undefined) {
+      if (isValid) this.#owners.set(key, null);
+      return false;
+    }
     if (others.length > 0) this.#revalidations.set(key, others);
     else this.#revalidations.delete(key);
     observer.revalidated(sessionId, isValid);
@@ -157,8 +163,9 @@ export class ObserverMasterPort {
       this.#owners.set(key, observer);
       return false;
     }
-    const owner = this.#owners.get(key) ?? observer;
-    return owner !== observer || this.#service.sessions.connectionOf(sessionId) !== null;
+    const owner = this.#owners.get(key);
+    const isElsewhere = owner !== undefined && owner !== observer;
+    return isElsewhere || this.#service.sessions.connectionOf(sessionId) !== null;
   }
 
   /** Answers an observer with the lease of this server, when the leader has its reports. */
@@ -201,7 +208,8 @@ export class ObserverMasterPort {
       wake: (observer) => this.connections.wake(observer),
       close: (observer, why) => {
         log.info({ learner: observer.name, why }, 'observer disconnected');
-        for (const [key, owner] of this.#owners) if (owner === observer) this.#owners.delete(key);
+        for (const [key, owner] of this.#owners)
+          if (owner === observer) this.#owners.set(key, null);
         this.connections.close(observer);
       },
     };

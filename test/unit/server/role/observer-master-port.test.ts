@@ -100,6 +100,21 @@ test('a delayed request is not executed when its client has moved to another obs
   }
 });
 
+test('a delayed request is not executed after its client has left its next server, too', async () => {
+  const script = await EnsembleScript.start({ ...OPTIONS, voterCount: 2 });
+  const [from = 0, to = 0] = script.sids.filter((sid) => script.modeOf(sid) === 'observer');
+  for (const next of [script.inMode('follower'), to]) {
+    const old = await script.session(from);
+    const moved = script.client(next);
+    assert.notEqual((await moved.handshake(old.credentials))?.timeOut, 0);
+    assert.equal(await moved.errorOf(create(`/to-${next}`)), ErrorCode.OK);
+    if (next === to) script.ensemble.member(to).stop('kill');
+    else moved.disconnect();
+    await script.run(100);
+    assert.equal(await old.errorOf(setData(`/to-${next}`, 'late')), ErrorCode.BADARGUMENTS);
+  }
+});
+
 test('an observer answers «expired» when the password is wrong or the session is unknown', async () => {
   const script = await EnsembleScript.start(OPTIONS);
   const { sessionId, passwd } = (await script.session(1)).credentials;

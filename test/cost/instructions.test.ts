@@ -8,16 +8,24 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { COUNTED_ROUNDS, LOADS, REQUESTS_PER_ROUND } from './loads.ts';
 
 /**
- * Measured with Node.js 20. If a change needs half as much again, requests have become slower. If
- * there is a good reason, enter the new number and state the reason in the commit.
+ * If a change needs half as much again, requests have become slower. If there is a good reason,
+ * enter the new number and state the reason in the commit. CI checks those of Node.js 24.
  */
-const USUAL = {
-  get: 18_500,
-  set: 22_000,
-  'create and delete': 51_000,
-  'multi of 10': 165_000,
-  'watch and event': 40_000,
-};
+const USUAL = process.versions.node.startsWith('20.')
+  ? {
+      get: 18_500,
+      set: 22_000,
+      'create and delete': 51_000,
+      'multi of 10': 165_000,
+      'watch and event': 40_000,
+    }
+  : {
+      get: 12_000,
+      set: 32_000,
+      'create and delete': 62_000,
+      'multi of 10': 155_000,
+      'watch and event': 37_500,
+    };
 /** V8 can decide otherwise about which code to compile, which changes the numbers by a quarter. */
 const TOLERANCE = 1.5;
 

@@ -32,11 +32,6 @@ const CRASHES: Partial<Profile> = {
   clientCount: 5,
 };
 
-const LEADERS_FAIL: Partial<Profile> = {
-  faults: ['crash leader', 'partition', 'slow disk'],
-  faultMs: 1000,
-};
-
 /** Changes of the members, beside the faults of each seed; see also `planted-changes.test.ts`. */
 const CHANGES: Partial<Profile> = { changesMembers: true, epochTxnCount: null };
 
@@ -347,11 +342,21 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     profile: QUIET,
     seeds: 10,
   },
-  'keep a client that has sent a write through another server since': {
-    sabotage: ({ history }) => history.live.subscribe(() => {}),
+  'accept writes from a server that the client has left': {
+    sabotage: (peer) => {
+      onServe(peer, ({ sessions }) => {
+        if (sessions instanceof LearnerSessions) sessions.onMoved = () => {};
+        if (!(sessions instanceof LeaderSessions)) return;
+        const originOf = sessions.originOf.bind(sessions);
+        sessions.originOf = (...args) => {
+          const origin = originOf(...args);
+          return { ...origin, owner: origin.session?.owner ?? null };
+        };
+      });
+    },
     properties: ['WritesKeepTheirOrder'],
-    profile: LEADERS_FAIL,
-    seeds: 20,
+    profile: { ...SAME_MEMBERS, faults: ['client cut', 'cut'], faultMs: 300, movesPermille: 100 },
+    seeds: 40,
   },
 };
 

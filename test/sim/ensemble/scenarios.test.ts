@@ -89,7 +89,7 @@ test('after a restart of all members, nobody who has the log gets a snapshot', a
   const data = 'x'.repeat(100_000);
   for (let i = 0; i < 50; i++) await scenario.ask(client, create(`/large-${i}`, data));
   const [behind] = scenario.followers;
-  const late = scenario.followers.slice(-1);
+  const late = scenario.followers.slice(1, 2);
   ok(behind !== undefined);
   behind.stop('kill');
   for (let i = 0; i < 5; i++) await scenario.ask(client, create(`/missed-${i}`));

@@ -55,3 +55,25 @@ test('a client of a follower is disconnected if a write is pending, or if no lea
   script.ensemble.member(last).stop('kill');
   await script.until(() => reader.isClosed);
 });
+
+test('a client that has written through another server is not kept by the one that it has left', async () => {
+  const script = await EnsembleScript.start({ tickTimeMs: 2000 });
+  const { network } = script.ensemble;
+  const leader = script.ensemble.member(script.inMode('leader'));
+  const left = script.ensemble.member(script.inMode('follower'));
+  const old = await script.session(left.sid);
+  assert.equal(await old.errorOf(create('/a')), ErrorCode.OK);
+  network.block(leader.name, left.name);
+  const moved = script.client(leader.sid);
+  await moved.handshake(old.credentials);
+  assert.equal(await moved.errorOf(setData('/a', 'new')), ErrorCode.OK);
+  network.reset(leader.name, left.name);
+  network.unblock(leader.name, left.name);
+  leader.stop('kill');
+  await script.until(() => script.modeOf(left.sid) === null);
+  assert.equal(old.isClosed, false);
+  assert.equal(await old.errorOf(setData('/a', 'late')), null);
+  await script.until(() => script.modeOf(left.sid) !== null);
+  const seen = await (await script.session(left.sid)).ask(read(OpCode.getData, '/a'));
+  assert.equal(Buffer.from(seen?.body.readBuffer() ?? []).toString(), 'new');
+});

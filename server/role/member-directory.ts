@@ -9,6 +9,7 @@ import type { Log } from '../../storage/ports.ts';
 import {
   type LearnerReport,
   LISTENING_PORT,
+  type ListeningPort,
   MEMBER_ADDRESS,
   type MemberAddress,
   SETTING_DIFFERENCE,
@@ -131,7 +132,11 @@ export class MemberDirectory {
       this.#warn(id, differences);
       send(learner, { challenge: null, addresses: [], differences });
     }
-    const address = { id, plain: profile.plain, secure: profile.secure };
+    const address = {
+      id,
+      plain: knownFieldsOf(profile.plain),
+      secure: knownFieldsOf(profile.secure),
+    };
     if (isDeepStrictEqual(this.#addresses.get(id), address)) return;
     this.#remember(address);
     for (const other of learners) {
@@ -162,7 +167,7 @@ export class MemberDirectory {
   #remember({ id, plain, secure }: MemberAddress): void {
     if (id === this.#parts.serverId) return;
     this.#addresses.delete(id);
-    this.#addresses.set(id, { id, plain, secure });
+    this.#addresses.set(id, { id, plain: knownFieldsOf(plain), secure: knownFieldsOf(secure) });
     const [oldest] = this.#addresses.keys();
     if (this.#addresses.size > MAX_ADDRESSES) this.#addresses.delete(oldest!);
   }
@@ -175,6 +180,11 @@ export class MemberDirectory {
       );
     }
   }
+}
+
+/** Returns a port without further fields, which can be nested too deeply for `JSON.stringify`. */
+function knownFieldsOf(port: ListeningPort | null): ListeningPort | null {
+  return port === null ? null : { host: port.host, port: port.port };
 }
 
 function send(learner: LearnerHandler, note: LeaderNote): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type MemberReport, parseMemberReport } from '../../../../server/admin/member-report.ts';
+import { LeadingRole } from '../../../../server/role/leading-role.ts';
 import { MemberDirectory } from '../../../../server/role/member-directory.ts';
 import { Random } from '../../../support/random.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
@@ -102,4 +103,22 @@ test('a damaged report or packet is rejected or read, and never throws', async (
       assert.ok(Number.isSafeInteger(id) && (plain === null || plain.port === 2181));
     }
   }
+});
+
+test('further fields of an address are not passed on, however deeply they are nested', async () => {
+  const script = await EnsembleScript.start();
+  const { role } = script.ensemble.member(script.inMode('leader')).peer!.member!;
+  assert.ok(role instanceof LeadingRole);
+  const learners = [...role.leader.learners];
+  const directory = new MemberDirectory({
+    serverId: 9,
+    config: script.ensemble.member(1).config,
+    ownPorts: () => ({ plain: null, secure: null }),
+    newNonce: () => 'nonce',
+    log: { warn: () => {} },
+  });
+  const plain = `{"host":null,"port":2181,"later":${'['.repeat(8000)}${']'.repeat(8000)}}`;
+  const profile = `{"instance":"a","plain":${plain},"secure":null,"settings":{}}`;
+  directory.onProfile(learners[0]!, Buffer.from(profile), learners);
+  assert.deepEqual(directory.addresses.at(-1)?.plain, { host: null, port: 2181 });
 });

@@ -276,6 +276,10 @@ export class ClientConnection
     this.closeAfterReplies();
   }
 
+  stopReading(): void {
+    this.pauseFor(PauseReason.CLOSING);
+  }
+
   /** Sends the pending output and closes the connection. Nothing more is read. */
   closeAfterReplies(): void {
     if (this.#state === 'closed') return;

@@ -27,6 +27,7 @@ import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
 import { operationOfType } from '../request/table.ts';
 import type { Service } from '../role/service.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
+import { shortestTimeoutOf } from '../session/session-lease.ts';
 import type { Session } from '../session/session-tracker.ts';
 import { silenceTimer } from '../session/silence-timer.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
@@ -94,7 +95,7 @@ export class ClientService implements ConnectionHost {
     this.#leases = new LeaseGuard({
       clock,
       log: parts.log,
-      minSessionTimeoutMs: config.minSessionTimeoutMs,
+      shortestTimeoutMs: shortestTimeoutOf(config),
       connections: this.#connections,
       renew: (session) => this.#service?.sessions.renewLease(session),
       onChanged: (untilMs) => parts.readers?.readUntil(untilMs),

@@ -7,7 +7,8 @@ import type { ClientConnection } from './client-connection.ts';
 export type LeaseGuardParts = {
   readonly clock: Clock;
   readonly log: Log;
-  readonly minSessionTimeoutMs: number;
+  /** See `shortestTimeoutOf`. */
+  readonly shortestTimeoutMs: number;
   readonly connections: ReadonlySet<ClientConnection>;
   /** Extends the lease of a session as far as this server knows it. */
   readonly renew: (session: Session) => void;
@@ -37,7 +38,7 @@ export class LeaseGuard {
 
   constructor(parts: LeaseGuardParts) {
     this.#parts = parts;
-    this.#marginMs = parts.minSessionTimeoutMs * MARGIN_PART;
+    this.#marginMs = parts.shortestTimeoutMs * MARGIN_PART;
   }
 
   /** Returns whether a handshake may confirm a session. If so, its lease is guarded from now on. */

@@ -274,7 +274,9 @@ export class LearningRole implements Role {
         if (this.#learner.isServing) this.#learner.request(request, ids);
       },
       revalidate: (sessionId, timeoutMs) => {
-        if (this.#learner.isServing) this.#learner.revalidate(sessionId, timeoutMs);
+        if (!this.#learner.isServing) return;
+        this.#observers?.onRevalidating(sessionId, null);
+        this.#learner.revalidate(sessionId, timeoutMs);
       },
       askForLease: () => {
         if (this.#learner.isServing) this.#learner.askForLease();

@@ -31,9 +31,9 @@ export class ObserverMasterPort {
   readonly connections: LearnerConnections;
   /**
    * Observers that have asked about a session, by its key, in the order in which the leader was
-   * asked.
+   * asked. Null stands for a question of this server.
    */
-  readonly #revalidations = new Map<string, LearnerHandler[]>();
+  readonly #revalidations = new Map<string, (LearnerHandler | null)[]>();
   /**
    * Observer to which a session's client was last connected, by the session's key. Null if the
    * client has resumed its session on this server since, or if that observer has disconnected.
@@ -131,16 +131,22 @@ export class ObserverMasterPort {
     metrics.omCommitProcessTimeMs.add(clock.monotonicMs() - beganMs);
   }
 
-  /** Handles the leader's reply about a session. Returns false if no observer has asked. */
+  /** Records a question to the leader about a session; `observer` is null for this server's own. */
+  onRevalidating(sessionId: Int64, observer: LearnerHandler | null): void {
+    const key = int64Key(sessionId);
+    this.#revalidations.set(key, [...(this.#revalidations.get(key) ?? []), observer]);
+  }
+
+  /** Handles the leader's reply about a session. Returns false if it is not for an observer. */
   onRevalidated(sessionId: Int64, isValid: boolean): boolean {
     const key = int64Key(sessionId);
-    const [observer, ...others] = this.#revalidations.get(key) ?? [];
-    if (observer === undefined) {
-      if (isValid) this.#owners.set(key, null);
-      return false;
-    }
+    const [observer = null, ...others] = this.#revalidations.get(key) ?? [];
     if (others.length > 0) this.#revalidations.set(key, others);
     else this.#revalidations.delete(key);
+    if (observer === null) {
+      if (isValid && others.length === 0) this.#owners.set(key, null);
+      return false;
+    }
     observer.revalidated(sessionId, isValid);
     return true;
   }
@@ -197,9 +203,8 @@ export class ObserverMasterPort {
           this.#onLeaseQuestion(observer);
           return;
         }
-        const key = int64Key(sessionId);
-        this.#revalidations.set(key, [...(this.#revalidations.get(key) ?? []), observer]);
-        this.#owners.set(key, observer);
+        this.onRevalidating(sessionId, observer);
+        this.#owners.set(int64Key(sessionId), observer);
         // To the leader, this server and its observers are the same server, so that it would not
         // notice that the client has moved.
         this.#service.sessions.connectionOf(sessionId)?.closeForSession();

@@ -352,6 +352,8 @@ export class LeaderSessions implements Sessions {
       if (session === undefined) return;
       metrics.staleSessionsExpired.add(1);
       log.info({ session: session.hex, timeoutMs: session.timeoutMs }, 'session expired');
+      // Socket threads would answer its reads, and the next leader can commit its end at once.
+      session.connection?.stopReading();
       cost += SESSION_COST + database.tree.ephemeralCountOf(session.id);
       this.#pipeline.submitOwn(ownOrigin(session), OpCode.closeSession, NOTHING);
     }

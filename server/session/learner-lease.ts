@@ -1,7 +1,7 @@
 import { Fifo } from '../../lib/fifo.ts';
 import type { Database } from '../../storage/database.ts';
 import type { Clock } from '../ports.ts';
-import { extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
+import { extendLease, leaseEnd, nextTimeoutOf, shortestTimeoutOf } from './session-lease.ts';
 import type { Session } from './session-tracker.ts';
 
 export type LearnerLeaseParts = {
@@ -71,9 +71,9 @@ export class LearnerLease {
 
   /** Asks the leader for its lease, unless the last question is very recent. */
   ask(): void {
-    const { clock, minSessionTimeoutMs, ask } = this.#parts;
+    const { clock, ask } = this.#parts;
     const sentMs = clock.monotonicMs();
-    if (sentMs - this.#askedMs < minSessionTimeoutMs / MAX_QUESTIONS_PER_TIMEOUT) return;
+    if (sentMs - this.#askedMs < shortestTimeoutOf(this.#parts) / MAX_QUESTIONS_PER_TIMEOUT) return;
     this.#askedMs = sentMs;
     this.#questions.push({ sentMs, reports: this.#unasked });
     this.#unasked = new Reports();

@@ -56,7 +56,8 @@ export class LearnerSessions implements Sessions {
   readonly #parts: LearnerSessionsParts;
   /** Sessions whose clients are connected to this server, or are connecting. */
   readonly #sessions = new Map<string, Session>();
-  readonly #revalidations = new Map<string, Revalidation>();
+  /** Questions to the leader by session, oldest first. Only the last has an open connection. */
+  readonly #revalidations = new Map<string, Revalidation[]>();
   /** Clients whose sessions have expired, but still exist in the database of this server. */
   readonly #refusals = new Map<string, Revalidation>();
   #touched = new Set<Session>();
@@ -176,9 +177,10 @@ export class LearnerSessions implements Sessions {
   /** Handles the leader's reply to the oldest request about this session. */
   onRevalidated(id: Int64, isValid: boolean): void {
     const key = int64Key(id);
-    const waiting = this.#revalidations.get(key);
+    const questions = this.#revalidations.get(key) ?? [];
+    const waiting = questions.shift();
     if (waiting === undefined) return;
-    this.#revalidations.delete(key);
+    if (questions.length === 0) this.#revalidations.delete(key);
     const { connection, timeoutMs, askedMs } = waiting;
     if (!connection.isOpen) return;
     if (!isValid) {
@@ -243,8 +245,11 @@ export class LearnerSessions implements Sessions {
       return;
     }
     // If a client connects twice, it has abandoned the first connection.
-    (this.#revalidations.get(key) ?? this.#refusals.get(key))?.connection.closeForSession();
-    this.#revalidations.set(key, revalidation);
+    const questions = this.#revalidations.get(key) ?? [];
+    (questions.at(-1) ?? this.#refusals.get(key))?.connection.closeForSession();
+    // An answer to an earlier question proves nothing about the time of this one.
+    questions.push(revalidation);
+    this.#revalidations.set(key, questions);
     leader.revalidate(request.sessionId, timeoutMs);
   }
 

@@ -26,6 +26,17 @@ export function nextTimeoutOf({ key, timeoutMs }: Session, database: Database): 
 }
 
 /**
+ * Returns the shortest timeout for which a server sizes the margins and renewals of leases, in ms.
+ * Sessions from before `minSessionTimeout` was raised keep the timeout of their creation.
+ */
+export function shortestTimeoutOf(config: {
+  readonly minSessionTimeoutMs: number;
+  readonly tickTimeMs: number;
+}): number {
+  return Math.min(config.minSessionTimeoutMs, 2 * config.tickTimeMs);
+}
+
+/**
  * Begins the lease of a session that no leader tracks yet: a new one, or a local one. Each leader
  * that learns of the session later gives it a full timeout.
  */

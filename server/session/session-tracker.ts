@@ -19,6 +19,8 @@ export interface SessionConnection extends Requester {
   sessionOpened(session: Session, password: Uint8Array): void;
   /** Replies to the waiting handshake that the session has expired. */
   sessionRefused(): void;
+  /** Reads no more requests, because the session is about to end. */
+  stopReading(): void;
   /** Closes the connection when the replies that were written are sent. */
   closeAfterReplies(): void;
   /** Closes the connection without a reply, because the session has ended or moved. */

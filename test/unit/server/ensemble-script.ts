@@ -147,7 +147,7 @@ export class ScriptClient {
   /** Sends a ConnectRequest and returns the response. Null if the server closes the connection. */
   async handshake(options: HandshakeOptions = {}): Promise<ConnectResponse | null> {
     await this.#script.until(() => this.#isOpen || this.#isClosed);
-    this.#link.write(handshakeFrame(options));
+    this.sendHandshake(options);
     const frame = await this.#next(({ kind }) => kind === 'connected');
     if (frame?.kind !== 'connected') return null;
     const { response } = frame;
@@ -156,6 +156,11 @@ export class ScriptClient {
       this.#credentials = { sessionId: response.sessionId, passwd };
     }
     return response;
+  }
+
+  /** Sends a ConnectRequest on an open connection, without waiting for the response. */
+  sendHandshake(options: HandshakeOptions): void {
+    this.#link.write(handshakeFrame(options));
   }
 
   /** Returns the answer to a four-letter word, which is sent instead of a handshake. */

@@ -251,11 +251,16 @@ export class LeaderSessions implements Sessions {
    */
   #place(session: Session, owner: SessionOwner | null, timeoutMs: number): void {
     const { tracker, clock } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    // The previous learner may still serve the client, with a lease for the longer timeout.
+    if (session.owner !== null && timeoutMs < session.timeoutMs) {
+      session.minExpiryMs = Math.max(session.minExpiryMs, nowMs + session.timeoutMs);
+    }
     if (session.owner !== owner) session.owner?.sessionMoved?.(session.id);
     session.owner = owner;
     session.isPlaced = true;
     session.timeoutMs = timeoutMs;
-    tracker.touch(session, clock.monotonicMs());
+    tracker.touch(session, nowMs);
   }
 
   // -----------------------------------------------------------------------------------------------

@@ -57,6 +57,8 @@ export class Session implements Expiring {
   leaseEndMs: number = Number.NEGATIVE_INFINITY;
   /** On a learner: monotonic time in ms of the last report that the leader has acknowledged. */
   reportedMs: number = Number.NEGATIVE_INFINITY;
+  /** On a leader: monotonic time in ms until which a lease with an earlier timeout can last. */
+  minExpiryMs: number = Number.NEGATIVE_INFINITY;
   /** Functions to call when the session is closed and its ephemeral nodes are deleted. */
   readonly onRemoved: (() => void)[] = [];
 
@@ -155,7 +157,7 @@ export class SessionTracker {
     const expired: Session[] = [];
     for (const session of this.#expiry.poll(nowMs - this.#excludedMs)) {
       if (session.closing) continue;
-      if (session.connection?.hasWaitingRequests === true) {
+      if (session.connection?.hasWaitingRequests === true || nowMs < session.minExpiryMs) {
         this.touch(session, nowMs);
       } else {
         session.closing = true;

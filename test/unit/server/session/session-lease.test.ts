@@ -1,9 +1,11 @@
 /** Leases of sessions that move, get another timeout, or expire while their client is connected. */
 import { equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
 import { LeadingRole } from '../../../../server/role/leading-role.ts';
-import { auth, create } from '../../../vectors/requests.ts';
+import { auth, create, read } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
 
 const TIMINGS = { tickTimeMs: 2000, initLimitTicks: 10, syncLimitTicks: 5 };
@@ -70,4 +72,38 @@ test('a leader reads nothing more from a client whose session it has begun to ex
   await script.until(() => role.leader.outstandingCount > 0);
   // Like a read on a socket thread, an auth request is answered as soon as it is read.
   equal(await client.errorOf(auth('digest', 'a:b')), null);
+});
+
+test('a late handshake with a shorter timeout does not undercut the lease on another server', async () => {
+  const configOf = { [OBSERVER]: { maxSessionTimeoutMs: 4000 } };
+  const options = { ...TIMINGS, syncLimitTicks: 30, observerCount: 1, configOf };
+  const script = await EnsembleScript.start(options);
+  const { ensemble } = script;
+  const leader = ensemble.member(script.inMode('leader'));
+  const follower = ensemble.member(script.inMode('follower'));
+  const observer = ensemble.member(OBSERVER);
+  const lock = create('/lock', { flags: CreateMode.EPHEMERAL });
+  const next = await script.session(leader.sid, { timeOutMs: 40_000 });
+  const first = await script.session(leader.sid, { timeOutMs: 30_000 });
+  equal(await first.errorOf(lock), ErrorCode.OK);
+  const resumption = { ...first.credentials, timeOutMs: 30_000 };
+
+  ensemble.network.block(observer.name, leader.name);
+  const abandoned = script.client(OBSERVER);
+  await script.run(50);
+  abandoned.sendHandshake(resumption);
+  await script.run(50);
+  abandoned.disconnect();
+  const holder = await script.session(follower.sid, resumption);
+  ensemble.network.block(leader.name, follower.name);
+  ensemble.network.unblock(observer.name, leader.name);
+  await script.run(7000);
+  equal(await holder.errorOf(read(OpCode.exists, '/lock')), ErrorCode.OK);
+  equal(await next.errorOf(lock), ErrorCode.NODEEXISTS);
+
+  await script.run(20_000);
+  equal(await next.errorOf(lock), ErrorCode.NODEEXISTS);
+  await script.run(12_000);
+  equal(await next.errorOf(lock), ErrorCode.OK);
+  ok(holder.isClosed);
 });

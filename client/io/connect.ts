@@ -1,4 +1,5 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { isRecord } from '../argument-checks.ts';
 import type { ClientOptions } from '../client-options.ts';
 import { parseConnectString } from '../connect-string.ts';
 import { OkapiClient } from '../okapi-client.ts';
@@ -26,7 +27,17 @@ export type ConnectOptions = ClientOptions & {
  * @throws TypeError; ConnectStringError; TlsOptionsError; ZkError with CONNECTIONLOSS (no server
  *   accepted the session: `cause` says why), SESSIONEXPIRED (a session to resume has expired)
  */
-export async function connect(options: string | ConnectOptions): Promise<OkapiClient> {
+export function connect(options: string | ConnectOptions): Promise<OkapiClient>;
+export async function connect(
+  options: string | ConnectOptions,
+  second?: unknown,
+): Promise<OkapiClient> {
+  // Other clients take options there. Ignoring them would connect without TLS or SASL.
+  if (isRecord(second) || typeof second === 'function') {
+    throw new TypeError(
+      'connect: there is no second argument; write await connect({ servers, ...options })',
+    );
+  }
   const given: ConnectOptions = typeof options === 'string' ? { servers: options } : options;
   CONNECT_OPTIONS(given, 'connect: options');
   const client = openClient(given);

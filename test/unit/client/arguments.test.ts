@@ -263,3 +263,14 @@ test('a TypeError names the field, and shows no text, which can be a password', 
     message: 'multi: ops[1].version must be a whole number of 32 bits, not a string',
   });
 });
+
+test('connect rejects options or a callback after the servers', async () => {
+  for (const second of [{ tls: true }, () => {}]) {
+    await assert.rejects(call(okapi, 'connect', ['', second]), {
+      name: 'TypeError',
+      message: /^connect: there is no second argument/,
+    });
+  }
+  // Array.prototype.map passes an index.
+  await assert.rejects(call(okapi, 'connect', ['', 0]), { name: 'ConnectStringError' });
+});

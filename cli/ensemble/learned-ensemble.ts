@@ -15,6 +15,8 @@ export type EnsembleHints = {
   readonly isCommitted?: boolean;
   /** The server whose configuration was read, and where it accepts clients. */
   readonly own?: { readonly id: ServerId; readonly address: Address };
+  /** Id of that server if the members that are stored with its data do not include it. */
+  readonly unlistedId?: ServerId;
   /** Client port to try for servers whose line has none. */
   readonly usualPort?: number;
   /** Ids of witnesses, by the configuration. */

@@ -1,5 +1,5 @@
 import { QuorumConfig, QuorumConfigError } from '../../election/quorum-config.ts';
-import { toServerId } from '../../election/server-id.ts';
+import { type ServerId, toServerId } from '../../election/server-id.ts';
 import { listenHost } from '../../election/server-line.ts';
 import type { DecodedText } from '../../lib/decode-text.ts';
 import type { ListeningPort } from '../../server/admin/member-report.ts';
@@ -37,7 +37,22 @@ export async function readHints(
   const content = await contentOf(file, ports);
   if (hasMembersOnly(content.text)) return hintsOfDynamicFile(file, content.text);
   const config = await configOf({ file, content, systemProperties }, ports);
-  return hintsOfConfig(config, { file, usesTls });
+  const hints = hintsOfConfig(config, { file, usesTls });
+  const unlistedId = await unlistedIdOf(config, ports);
+  return unlistedId === null ? hints : { ...hints, unlistedId };
+}
+
+/** Returns `myid` of a server that was removed, or has not been added yet; otherwise null. */
+async function unlistedIdOf(
+  { ensemble, dataDir }: Config,
+  { readText }: ConfigPorts,
+): Promise<ServerId | null> {
+  if (ensemble === null || ensemble.stored === null) return null;
+  const myid = await readText(`${dataDir}/myid`).catch(() => null);
+  const digits = /^\s*(\d{1,15})\s*$/.exec(myid?.text ?? '')?.[1];
+  if (digits === undefined) return null;
+  const id = toServerId(Number(digits));
+  return ensemble.quorum.servers.has(id) ? null : id;
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { ServerId } from '../../election/server-id.ts';
 import { toleratedFailureCount } from '../ensemble/fault-tolerance.ts';
 import {
   type KnownServer,
@@ -55,8 +56,9 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
     ...strangers.map(({ sighting }) => nameAt(sighting)),
   ];
   const copies = [...serving].filter((id) => config.voters.has(id) && !witnesses.has(id)).length;
+  const mayHaveQuorum = config.verifier.containsQuorum(new Set(possible));
   const parts = [
-    stateText({ hasQuorum: serving.size > 0, least, isCertain }),
+    serving.size > 0 ? toleranceText(least, isCertain) : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM,
     ...(witnesses.size > 0 && serving.size > 0
       ? [`the data is on ${toPlural(copies, 'serving voter')}`]
       : []),
@@ -78,6 +80,16 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
     missing,
     unknown,
     text: `${parts.join('; ')}.`,
+  };
+}
+
+/** Adds to a verdict that the server whose zoo.cfg was named is not a member. */
+export function withNonMember(verdict: Verdict, id: ServerId): Verdict {
+  const { exitCode, text } = verdict;
+  return {
+    ...verdict,
+    exitCode: exitCode === StatusExit.ALL_SERVE ? StatusExit.SOME_DO_NOT_SERVE : exitCode,
+    text: `${text} Server ${id}, whose configuration this is, is not a member; stop it if it runs, or add it with okapi member add.`,
   };
 }
 
@@ -142,15 +154,10 @@ function exitCodeOf(servingCount: number, count: number): number {
 }
 
 const NO_QUORUM = 'The ensemble has no quorum, as far as this machine can reach it';
+const UNKNOWN_QUORUM = 'It is unknown whether the ensemble has a quorum';
 
 /** A server that serves proves that there is a quorum, even if few members can be reached. */
-function stateText(facts: {
-  readonly hasQuorum: boolean;
-  readonly least: number;
-  readonly isCertain: boolean;
-}): string {
-  const { hasQuorum, least, isCertain } = facts;
-  if (!hasQuorum) return NO_QUORUM;
+function toleranceText(least: number, isCertain: boolean): string {
   if (least < 0 || (least === 0 && !isCertain)) {
     return 'The ensemble serves clients, but too few of its voters answer here to tell how many failures it tolerates';
   }

@@ -9,7 +9,7 @@ import {
   serverOf,
 } from '../ensemble/learned-ensemble.ts';
 import { anonymousSighting } from '../ensemble/sighting.ts';
-import { judgeEnsemble, type Verdict } from './ensemble-verdict.ts';
+import { judgeEnsemble, type Verdict, withNonMember } from './ensemble-verdict.ts';
 import { addressText } from './member.ts';
 import { examineMember } from './member-answer.ts';
 import { membersTable, rowJson, rowsOf, type StatusRow } from './members-text.ts';
@@ -42,7 +42,19 @@ export async function askStatus(
     const answer = await examineMember((word) => ports.askWord(address, word));
     ensemble = conclude(new Evidence(hints, [anonymousSighting(address, answer)], ports));
   }
-  return { hints, ensemble, rows: rowsOf(ensemble, hints.named), verdict: judgeEnsemble(ensemble) };
+  const ownId = hints.config === undefined ? undefined : (hints.own?.id ?? hints.unlistedId);
+  let verdict = judgeEnsemble(ensemble);
+  if (ownId !== undefined && isOutside(ownId, ensemble)) {
+    verdict = withNonMember(verdict, ownId);
+  }
+  return { hints, ensemble, rows: rowsOf(ensemble, hints.named), verdict };
+}
+
+/** Returns whether a server is not a member, and is not known to follow the leader either. */
+function isOutside(id: number, { members, guests }: LearnedEnsemble): boolean {
+  return ![...members, ...guests.filter(({ state }) => state === 'serves')].some(
+    (it) => it.id === id,
+  );
 }
 
 /** Returns what people read: the mode of the own server, the table, and the result. */

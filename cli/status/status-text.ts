@@ -12,7 +12,8 @@ export const status: CommandText = {
     'The column lag is the number of transactions that a server is behind its leader; latency is ' +
     'the average since its start.\n\n' +
     'The exit code is 0 if all servers serve clients, 1 if the only one does not, 3 if some of ' +
-    'several do not or are unknown, and 4 if none does, as without a quorum.',
+    'several do not or are unknown, and 4 if none does, as without a quorum. It is also 3 for ' +
+    'the zoo.cfg of a server that was removed.',
   words: [
     {
       name: 'servers',

@@ -12,7 +12,10 @@ async function find(files: Readonly<Record<string, string>>, file = 'zoo.cfg', u
     file,
     { systemProperties: new Map(), usesTls },
     {
-      disk: { listDirectory: async () => null },
+      disk: {
+        listDirectory: async (path) =>
+          `${path}/members` in files ? [{ name: 'members', kind: 'file' }] : null,
+      },
       readText: async (path) => {
         const text = files[path];
         return text === undefined ? null : decodeText(Buffer.from(text));
@@ -29,7 +32,12 @@ async function find(files: Readonly<Record<string, string>>, file = 'zoo.cfg', u
     ...list.named.map(addressText),
     ...places.map((it) => [...new Set(it)].join('|')),
   ];
-  return { verifier: list.config?.verifier, ownId: list.own?.id ?? null, addresses };
+  return {
+    verifier: list.config?.verifier,
+    ownId: list.own?.id ?? null,
+    addresses,
+    unlistedId: list.unlistedId,
+  };
 }
 
 const SERVERS = `server.1=zk1:2888:3888
@@ -89,4 +97,19 @@ test('readHints explains what is missing when it cannot find the servers', async
     /a.cfg does not tell the client port of server.1; name the zoo.cfg with clientPort/,
   );
   await assert.rejects(find({ 'a.cfg': 'server.1=zk1' }, 'a.cfg'), /a.cfg: server.1=zk1 is not/);
+});
+
+test('readHints tells the id of a server that the stored members do not include', async () => {
+  const lines = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888:participant;0.0.0.0:2181`);
+  const committed = [...lines, 'version=200000001'];
+  const files = {
+    'zoo.cfg': `dataDir=/zk\ninitLimit=5\nsyncLimit=2\nreconfigEnabled=true\n${lines.join('\n')}`,
+    '/zk/myid': '4\r\n',
+  };
+  const members = JSON.stringify({ format: 1, committed, proposed: null, firstAddresses: [] });
+  const stored = { ...files, '/zk/version-2/members': members };
+  assert.equal((await find(stored)).unlistedId, 4);
+  assert.equal((await find({ ...stored, '/zk/myid': '3' })).unlistedId, undefined);
+  // Without stored members, the file can be that of another machine.
+  assert.equal((await find(files)).unlistedId, undefined);
 });

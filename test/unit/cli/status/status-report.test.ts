@@ -267,3 +267,40 @@ test('no list of addresses makes a server count that does not follow the leader'
     if (count !== null) assert.equal(count, serving.length - 3, `seed ${seed}`);
   }
 });
+
+test('members that were not asked do not count as a lost quorum', async () => {
+  const network = new ModelNetwork();
+  const ensemble = network.add('okapi', localLinesOf(1, 2, 4));
+  ensemble.server(2).state = 'down';
+  const own = { id: toServerId(2), address: ensemble.server(2).address };
+  const { verdict } = await status(network, {
+    named: [],
+    config: ensemble.config,
+    own,
+    usualPort: 2182,
+  });
+  assert.match(verdict.text, /^It is unknown whether the ensemble has a quorum; 1 of 3 /);
+});
+
+test('the zoo.cfg of a removed server is not reported as healthy', async () => {
+  const network = new ModelNetwork();
+  const { config } = network.add('okapi', linesOf(1, 2, 3));
+  const id = toServerId(4);
+  const previous = QuorumConfig.parse(linesOf(1, 2, 3, 4).join('\n'));
+  for (const hints of [
+    { named: [], config, unlistedId: id },
+    { named: [], config: previous, own: { id, address: { host: 'zk4', port: 2181 } } },
+  ]) {
+    const { verdict } = await status(network, hints);
+    assert.equal(verdict.exitCode, 3);
+    assert.match(verdict.text, /Server 4, whose configuration this is, is not a member/);
+  }
+});
+
+test('the zoo.cfg of a new server that follows without a vote has exit code 0', async () => {
+  const network = new ModelNetwork();
+  const own = { id: toServerId(4), address: { host: 'zk4', port: 2181 } };
+  network.add('okapi', linesOf(1, 2, 3)).add(own.id, own.address);
+  const config = QuorumConfig.parse(linesOf(1, 2, 3, 4).join('\n'));
+  assert.deepEqual(resultOf(await status(network, { named: [], config, own })), FINE);
+});

@@ -42,6 +42,8 @@ export type RollingRestartOptions = {
 /** A server to restart, and the answer with which it has proven its id. */
 type Target = { readonly id: ServerId; readonly seen: Sighting };
 
+/** Result of a command that has succeeded, while the previous process still serves. */
+const NOT_RESTARTED = 'the old process still runs';
 const LOOK_INTERVAL_MS = 200;
 /** Time for the other members to serve again after a change of the leader. */
 const SETTLING_MS = 10_000;
@@ -88,13 +90,18 @@ export async function rollingRestart(
       exitCode === 0
         ? await untilReturned(target, { learn, startedMs, limitMs }, ports)
         : `the command ended with exit code ${exitCode}`;
+    if (result === NOT_RESTARTED) {
+      throw new ToolError(
+        `${name}: the old process still runs after ${limitMs / 1000} s. Check that --with restarts this server; then ${continuation(left, options)}`,
+      );
+    }
     left = left.filter(({ id }) => id !== target.id);
     if (typeof result === 'string') {
-      const see = `See the log of ${name}, and start it`;
+      const see = `See the log of ${name}, and restart it`;
       const advice =
         left.length === 0
           ? `${see}.`
-          : `The other members were not restarted, and serve. ${see}; then ${continuation(left, options)}`;
+          : `No further member was restarted. ${see}; then ${continuation(left, options)}`;
       throw new ToolError(`${name}: ${result}. ${advice}`);
     }
     ensemble = result;
@@ -186,13 +193,16 @@ async function untilReturned(
     let problem = why;
     if (state === 'serves' && sighting !== null) {
       const isNew = await isNewProcess({ before, now: sighting, wasAway, startedMs }, ports);
-      problem = isNew ? await whyNotReady(sighting.address, ports) : 'the old process still runs';
+      problem = isNew ? await whyNotReady(sighting.address, ports) : NOT_RESTARTED;
       if (problem === null) return ensemble;
     } else {
       wasAway = true;
     }
-    if (ports.nowMs() - startedMs >= limitMs)
-      return `it does not serve after ${limitMs / 1000} s: ${problem}`;
+    if (ports.nowMs() - startedMs >= limitMs) {
+      return problem === NOT_RESTARTED
+        ? problem
+        : `it does not serve after ${limitMs / 1000} s: ${problem}`;
+    }
     await ports.pause(LOOK_INTERVAL_MS);
   }
 }

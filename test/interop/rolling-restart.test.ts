@@ -91,5 +91,5 @@ test('a rolling restart ends at the first member that does not return', async (t
   );
   assert.equal(exitCode, 1);
   assert.match(stdout, /^[\d.:]+: restarting\ncannot restart \d+\n$/);
-  assert.match(stderr, /exit code 7\. The other members were not restarted, and serve\./);
+  assert.match(stderr, /exit code 7\. No further member was restarted\./);
 });

@@ -97,7 +97,7 @@ for (const kind of MODEL_KINDS) {
         await site.run(rest);
         assert.deepEqual(
           site.restarted,
-          [2, 4, 1].filter((id) => id !== failed || fault === 'stays down'),
+          [2, 4, 1].filter((id) => id !== failed || fault !== 'fails'),
         );
       }
     }

@@ -124,7 +124,7 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
   steps.show('upToDate', { id, zxid: hexText(zxid) }, `server ${id} is up to date`);
   if (after.text !== config.text) await ensemble.change(config, change);
   await untilItHasItsRole({ ...joining, config: after }, context);
-  const gone = leaving.length === 0 ? '' : `, and server ${leaving.join()} is none any more`;
+  const gone = leaving.length === 0 ? '' : `, and server ${leaving.join()} is removed`;
   const what = own.role === 'participant' ? 'a voter' : 'an observer';
   steps.show(
     'added',
@@ -232,12 +232,15 @@ async function untilUpToDate(
 /** Returns what keeps a server from getting its role; null if nothing does. */
 function whyNotUpToDate(
   server: KnownServer,
-  { leader, config }: LearnedEnsemble,
+  { leader, config, answers }: LearnedEnsemble,
   wanted: Int64 | null,
 ): string | null {
-  const { id, state, role, sighting, problem } = server;
+  const { id, state, role, sighting, instead, problem } = server;
   if (isOtherFollower(server) && !runsAt(server)) {
     return `a server ${id} follows the leader, but does not answer at this address; if it is an old one, stop it`;
+  }
+  if (instead !== null && instead.config !== null && !answers.includes(instead)) {
+    return `${problem}. Correct the address; or, if the server has its data from before okapi recover, stop it, rename its version-2, and start it`;
   }
   if (state !== 'serves' || sighting === null) return problem;
   if (leader === null) return 'the leader does not answer; name its address in --server';

@@ -56,6 +56,12 @@ async function run(args: ToolArguments, ports: ClientToolPorts): Promise<ToolExi
       { id: present.id, role: present.role },
       `server ${present.id} has this address already`,
     );
+    const server = serverOf(await ensemble.learnSettled(config), present.id);
+    if (server !== undefined && server.state !== 'serves') {
+      steps.remarks([
+        `server ${present.id} is not known to serve (${server.problem}); start it. With an empty dataDir and its myid, it receives all data; keep the other servers running until then`,
+      ]);
+    }
     if (!keepsId) steps.show('stopOld', { id: oldId }, `Stop server ${oldId} now, if it runs.`);
     return ToolExit.FINE;
   }

@@ -90,7 +90,7 @@ for (const kind of ['okapi', 'apache'] as const) {
 
       await startPrepared(5, 'replace', '3', addressOf(5));
       const replaced = await succeeds('replace', '3', addressOf(5), ...AUTH);
-      assert.match(replaced, /server 5 is a voter, and server 3 is none any more/);
+      assert.match(replaced, /server 5 is a voter, and server 3 is removed/);
       await ensemble.member(3).end('SIGTERM');
       assert.match(await succeeds('remove', '4', ...AUTH), /^The ensemble has 3 voters/m);
       await ensemble.member(4).end('SIGTERM');

@@ -214,3 +214,23 @@ test('a new server may not have the port of a member on its host', async () => {
     /server 2 has the port zk2:2181/,
   );
 });
+
+test('member add says what to do with a server of another ensemble that has no leader', async () => {
+  const site = new Site('okapi');
+  site.network.add('okapi', ['server.4=new:2889:3889;2181']).server(4).state = 'looking';
+  await assert.rejects(
+    site.run('member add new --wait 1'),
+    /of another ensemble; .* rename its version-2/,
+  );
+  assert.equal(site.changeCount, 0);
+});
+
+test('member replace with the same id and address says if that server does not serve', async () => {
+  const site = new Site('okapi');
+  assert.equal(await site.run('member replace 3 zk3 --id 3'), 'server 3 has this address already');
+  site.ensemble.server(3).state = 'down';
+  assert.match(
+    await site.run('member replace 3 zk3 --id 3'),
+    /server 3 is not known to serve .*; start it/,
+  );
+});

@@ -67,6 +67,11 @@ export function freeLinesOf(variables: Variables): readonly ZooCfgLine[] {
 function serverLinesOf(image: ImageKind, variables: Variables): readonly ZooCfgLine[] {
   switch (image) {
     case 'official':
+      if (/^["']/.test(variables.get('ZOO_SERVERS') ?? '')) {
+        throw new VariableError(
+          'ZOO_SERVERS is not accepted: quotes are a part of the value, as in a list of a compose file; remove them',
+        );
+      }
       return linesOfWords('ZOO_SERVERS', variables.get('ZOO_SERVERS') ?? DEFAULT_SERVER);
     case 'bitnami':
       return bitnamiServers(variables);

@@ -75,7 +75,8 @@ export function imageOf(variables: Variables, home: ImageKind | null): ImageKind
     );
   if (home === 'confluent' && has('ZOOKEEPER_SERVERS')) return 'confluent';
   const servers = variables.get('ZOO_SERVERS');
-  if (servers !== undefined) return /(^|\s)server\.\d+\s*=/.test(servers) ? 'official' : 'bitnami';
+  if (servers !== undefined)
+    return /(^["']?|\s)server\.\d+\s*=/.test(servers) ? 'official' : 'bitnami';
   if (home === 'bitnami') return 'bitnami';
   if (variables.get('ZOOKEEPER_SERVERS')?.includes(';')) return 'confluent';
   const isConfluent = hasSettingOf('confluent');

@@ -58,7 +58,15 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
     const count = wordsOf(variables.get(name), /[;,\s]+/).filter((it) =>
       /:\d+:\d+/.test(it),
     ).length;
-    if (count > 1 && !isEnsemble(keys)) report(errors, name, 'the server lines');
+    if (count <= 1 || isEnsemble(keys)) continue;
+    if (name === 'ZOOKEEPER_SERVERS' && image === 'confluent' && existingFile === null) {
+      errors.set(
+        name,
+        `${name} is not accepted: it is read as one server; separate the servers by semicolons, as in zk1:2888:3888;zk2:2888:3888`,
+      );
+    } else {
+      report(errors, name, 'the server lines');
+    }
   }
   const harmless: string[] = [];
   for (const [name, value] of variables) {

@@ -51,3 +51,13 @@ test('a changed template of the image prevents the start', async () => {
   const template = 'etc/confluent/docker/zookeeper.properties.template';
   await assert.rejects(planOf(MEMBER, [template]), { message: /template has no effect/ });
 });
+
+test('servers that are not separated by semicolons prevent the start', async () => {
+  for (const separator of [',', ' ']) {
+    const ZOOKEEPER_SERVERS = `a:2888:3888${separator}b:2888:3888`;
+    await assert.rejects(
+      planOf({ ...MEMBER, ZOOKEEPER_SERVERS }),
+      /separate the servers by semicolons/,
+    );
+  }
+});

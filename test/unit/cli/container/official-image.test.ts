@@ -115,3 +115,11 @@ test('the variables of the image of release 3.4 describe a member', async () => 
   const plan = await planOf({ ZOO_MY_ID: '2', ZOO_PORT: '2182', ZOO_SERVERS: servers });
   assert.deepEqual(plan.lines, linesWith(DEFAULT_FILE, ['clientPort=2182', ...servers.split(' ')]));
 });
+
+test('quotes around ZOO_SERVERS are named as the mistake', async () => {
+  for (const lines of ['server.1=a:2888:3888;2181', 'server.1=a:1:2;2181 server.2=b:1:2;2181']) {
+    await assert.rejects(planOf({ ZOO_SERVERS: `"${lines}"` }), {
+      message: /^ZOO_SERVERS is not accepted: quotes are a part of the value/,
+    });
+  }
+});

@@ -58,7 +58,7 @@ export function readAccess(settings: Settings, findings: Findings, isMember: boo
     skipAcl,
     enableEagerAclCheck: settings.boolean('enableEagerACLCheck'),
     digestAuthEnabled,
-    superDigest: settings.text('DigestAuthenticationProvider.superDigest'),
+    superDigest: readSuperDigest(settings, findings),
     digestAlg: DIGEST_ALGORITHMS.get(javaName) ?? 'sha1',
     superCertificate: settings.text('X509AuthenticationProvider.superUser'),
     ensembleNames: namesIn(settings.text('ensembleAuthName') ?? ''),
@@ -66,6 +66,19 @@ export function readAccess(settings: Settings, findings: Findings, isMember: boo
     enforceAuth,
     sasl: readSasl(settings, findings, { enforced: enforceAuth, isMember }),
   };
+}
+
+/** Reads the superuser, and warns if the value has a password in place of its hash. */
+function readSuperDigest(settings: Settings, findings: Findings): string | null {
+  const key = 'DigestAuthenticationProvider.superDigest';
+  const setting = settings.get(key);
+  const value = settings.text(key);
+  // Base64 pads the hashes of all algorithms, except those of 384 bits.
+  if (setting !== undefined && value && !/:(.*=|[A-Za-z0-9+/]{64})/.test(value)) {
+    const text = `${key} matches no password: it is not user:hash; write super: and the output of printf super:PASSWORD | openssl dgst -binary -sha1 | base64`;
+    findings.warn('AS_APACHE', setting, key, text);
+  }
+  return value;
 }
 
 function readAuthProviders(settings: Settings, findings: Findings): AuthProviderConfig[] {

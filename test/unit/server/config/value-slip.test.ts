@@ -90,3 +90,18 @@ test('parseConfig reports a missing key at the place of a misspelled one', () =>
     'zoo.cfg:2: clientPort is missing: cleintPort is not a known key; write clientPort in place of cleintPort',
   ]);
 });
+
+test('a password in place of the hash of superDigest causes a warning that does not show it', () => {
+  const warningsOf = (value: string): readonly string[] =>
+    parseConfig(`dataDir=/zk\nclientPort=2181\nDigestAuthenticationProvider.superDigest=${value}`, {
+      file: 'zoo.cfg',
+      systemProperties: new Map(),
+    }).warnings.map(({ message }) => message);
+  for (const value of ['super:hunter2', 'hunter2']) {
+    assert.match(warningsOf(value).join(), /superDigest matches no password/);
+    assert.doesNotMatch(warningsOf(value).join(), /hunter2/);
+  }
+  for (const bytes of [16, 20, 28, 32, 48, 64]) {
+    assert.deepEqual(warningsOf(`super:${Buffer.alloc(bytes, 251).toString('base64')}`), []);
+  }
+});

@@ -286,7 +286,7 @@ export class LeadingRole implements Role {
       onRequest: this.#onRequest,
       onRevalidate: this.#onRevalidate,
       onPingAnswered: () => this.#followers.update(this.#leader.learners),
-      onTouched: (sessionId) => this.#service?.sessions.touched(sessionId),
+      onTouched: (sessionId, timeoutMs) => this.#service?.sessions.touched(sessionId, timeoutMs),
       onStayed: (learner, sessionId, timeoutMs) =>
         this.#service?.sessions.stayed(learner, sessionId, timeoutMs),
       onClientCount: (learner, count) => this.balance.onCount(learner, count),

@@ -227,11 +227,20 @@ export class LeaderSessions implements Sessions {
     answer(true);
   }
 
-  /** Called when a learner reports that the session's client is active. */
-  touched(sessionId: Int64): void {
+  /**
+   * Called when a learner reports that the session's client is active.
+   *
+   * @param timeoutMs timeout on that learner, which may not know that the session has moved since
+   */
+  touched(sessionId: Int64, timeoutMs: number): void {
     const { tracker, clock } = this.#parts;
     const session = tracker.get(sessionId);
-    if (session !== undefined) tracker.touch(session, clock.monotonicMs());
+    if (session === undefined) return;
+    const nowMs = clock.monotonicMs();
+    if (timeoutMs > session.timeoutMs) {
+      session.minExpiryMs = Math.max(session.minExpiryMs, nowMs + timeoutMs);
+    }
+    tracker.touch(session, nowMs);
   }
 
   /**

@@ -107,3 +107,24 @@ test('a late handshake with a shorter timeout does not undercut the lease on ano
   equal(await next.errorOf(lock), ErrorCode.OK);
   ok(holder.isClosed);
 });
+
+test('a session lives for the timeout that an observer reports, which has not heard of its move', async () => {
+  const settings = { observerMasterPort: 2191 };
+  const options = { ...TIMINGS, syncLimitTicks: 30, observerCount: 1, settings };
+  const script = await EnsembleScript.start(options);
+  const { ensemble } = script;
+  const leader = script.inMode('leader');
+  const lock = create('/lock', { flags: CreateMode.EPHEMERAL });
+  const holder = await script.session(OBSERVER, { timeOutMs: 30_000 });
+  equal(await holder.errorOf(lock), ErrorCode.OK);
+  (await script.session(leader, { ...holder.credentials, timeOutMs: 4000 })).disconnect();
+  for (let i = 0; i < 40; i++) {
+    equal(await holder.errorOf(read(OpCode.exists, '/lock')), ErrorCode.OK);
+    await script.run(1000);
+  }
+  for (const { name } of ensemble.members)
+    ensemble.network.block(name, ensemble.member(OBSERVER).name);
+  await script.run(15_000);
+  equal(await holder.errorOf(read(OpCode.exists, '/lock')), ErrorCode.OK);
+  equal(await (await script.session(leader)).errorOf(lock), ErrorCode.NODEEXISTS);
+});

@@ -49,6 +49,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   #lastProposed: Zxid;
   readonly #heartbeat: Heartbeat;
   #halfTicks = 0;
+  /** Number of half ticks since another server leads. */
+  #leavingHalfTicks = 0;
 
   constructor(
     options: LeaderOptions,
@@ -390,9 +392,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     if (!this.isEstablished) {
       const halfTicks = this.#start.onHalfTick();
       if (halfTicks > 2 * this.#options.initLimitTicks) this.end('no quorum connected in time');
+    } else if (this.isLeaving) {
+      // At the first, the packets that name the next leader may not be sent yet.
+      if (++this.#leavingHalfTicks > 1) this.end(this.#whyLeaving);
     } else if (this.#halfTicks % 2 === 0) {
-      if (this.isLeaving) this.end(this.#whyLeaving);
-      else if (!this.hasQuorum) this.end('the quorum is lost');
+      if (!this.hasQuorum) this.end('the quorum is lost');
       else this.#recount();
     }
   }

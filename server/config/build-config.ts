@@ -14,6 +14,7 @@ import type { GivenSetting } from './given-settings.ts';
 import { UNKNOWN_PORT } from './myid.ts';
 import { namesIn } from './names-in.ts';
 import type { Members } from './read-members.ts';
+import { readWitnesses } from './read-witnesses.ts';
 import type { Settings } from './settings.ts';
 
 /**
@@ -46,6 +47,7 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
   const members = chooseMembers(sources, settings, findings);
   const { servers, quorum } = members;
   const times = readTimes(file, settings, findings);
+  if (quorum === null) readWitnesses(null, settings, findings);
   return {
     file,
     given,

@@ -70,7 +70,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   own(
     'autopurge.retainSizeInKb',
     integer(0, { max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB of logs and snapshots above which purging keeps fewer snapshots; 0: no limit',
+    'KiB of logs and snapshots above which purging keeps fewer snapshots; 0 or less: no limit',
   ),
   used('snapCount', integer(100_000, { floor: 2 }), 'transactions between checkpoints'),
   used(

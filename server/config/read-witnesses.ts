@@ -4,9 +4,13 @@ import type { Findings } from './config-error.ts';
 import type { Config } from './config-type.ts';
 import type { Settings } from './settings.ts';
 
-/** Reads `witness`: the ids of the servers that vote without data, separated by commas. */
+/**
+ * Reads `witness`: the ids of the servers that vote without data, separated by commas.
+ *
+ * @param quorum null for a standalone server, for which only the form of the value is checked
+ */
 export function readWitnesses(
-  quorum: QuorumConfig,
+  quorum: QuorumConfig | null,
   settings: Settings,
   findings: Findings,
 ): ReadonlySet<ServerId> {
@@ -22,6 +26,7 @@ export function readWitnesses(
     }
     witnesses.add(toServerId(Number(part)));
   }
+  if (quorum === null) return witnesses;
   const unknown = [...witnesses].find((id) => !quorum.voters.has(id));
   if (unknown !== undefined) {
     const message = `witness=${text}: server.${unknown} has no vote here; it has one when reconfig makes it a participant`;

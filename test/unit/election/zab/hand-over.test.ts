@@ -75,3 +75,16 @@ test('a leader with followers of Apache’s does not hand over by itself', () =>
   script.joins(3, '1:1', false);
   assert.equal(script.leader.handOver.start(null), 'some voters are not Okapi servers');
 });
+
+for (const halfTicksBefore of [0, 1]) {
+  test(`learners have half a tick to learn of the next leader, in half ${halfTicksBefore + 1} of a tick`, () => {
+    const script = leading();
+    script.halfTicks(halfTicksBefore);
+    assert.equal(script.leader.handOver.start(null), null);
+    for (const sid of [2, 3]) script.says(sid, PacketType.HANDOVER, '0:0', CAN_LEAD);
+    script.halfTicks(1);
+    assert.equal(script.learner(2).state, 'active');
+    script.halfTicks(1);
+    assert.equal(script.take().at(-1), 'ended: another server has taken over');
+  });
+}

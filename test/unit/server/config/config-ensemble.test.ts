@@ -400,3 +400,9 @@ test('warningsOfMember reports a peerType that differs from the role in the serv
   );
   assert.deepEqual(warningsOfMember(withMyid(parse(MEMBER).config, '1'), '1'), []);
 });
+
+test('an invalid witness also prevents the start of a standalone server', () => {
+  const options = { file: 'zoo.cfg', systemProperties: new Map() };
+  const text = 'dataDir=/data\nclientPort=2181\nwitness=a\n';
+  assert.throws(() => parseConfig(text, options), /witness=a is not accepted/);
+});

@@ -45,6 +45,11 @@ export function haveCommonServers(a: QuorumConfig, b: QuorumConfig): boolean {
   return results.length === count && !results.includes('different');
 }
 
+/** Returns whether two lines have no address in common; 0.0.0.0 and localhost fit any host. */
+export function areDifferentLines(a: ServerLine, b: ServerLine): boolean {
+  return compareLines(a, b, false) === 'different';
+}
+
 /** Returns whether two host names are known to be one machine, without resolving them. */
 export function isSameHost(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase() || (isLoopback(a) && isLoopback(b));

@@ -38,7 +38,13 @@ export function runStatus(command: MembersCommand): Promise<number> {
         hints = await findHints({ ...command, servers }, access);
       }
       const ports = systemEnsemblePorts(access);
-      const ask = (): Promise<StatusReport> => askStatus(hints, { showsAll }, ports);
+      const ask = async (): Promise<StatusReport> => {
+        // A new server stores its own line when it is added.
+        if (watchMs !== null && servers !== null && hints.unlistedId !== undefined) {
+          hints = await findHints({ ...command, servers }, access).catch(() => hints);
+        }
+        return askStatus(hints, { showsAll }, ports);
+      };
       return watchMs === null
         ? await printOnce({ ...command, ask }, out)
         : await printRepeatedly({ ...command, ask, watchMs }, out);

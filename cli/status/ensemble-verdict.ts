@@ -85,11 +85,27 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
 
 /** Adds to a verdict that the server whose zoo.cfg was named is not a member. */
 export function withNonMember(verdict: Verdict, id: ServerId): Verdict {
+  return withFailure(
+    verdict,
+    `Server ${id}, whose configuration this is, is not a member; stop it if it runs, or add it with okapi member add.`,
+  );
+}
+
+/** Adds to a verdict that `successor` has the id of the server whose zoo.cfg was named. */
+export function withSuccessor(verdict: Verdict, successor: KnownServer): Verdict {
+  const { id } = successor;
+  return withFailure(
+    verdict,
+    `Server ${id} is ${nameOf(successor)} now, and not the server whose configuration this is; if that was replaced, keep it stopped.`,
+  );
+}
+
+function withFailure(verdict: Verdict, sentence: string): Verdict {
   const { exitCode, text } = verdict;
   return {
     ...verdict,
     exitCode: exitCode === StatusExit.ALL_SERVE ? StatusExit.SOME_DO_NOT_SERVE : exitCode,
-    text: `${text} Server ${id}, whose configuration this is, is not a member; stop it if it runs, or add it with okapi member add.`,
+    text: `${text} ${sentence}`,
   };
 }
 

@@ -5,11 +5,13 @@ import { Evidence } from '../ensemble/evidence.ts';
 import { learnEnsemble } from '../ensemble/learn-ensemble.ts';
 import {
   type EnsembleHints,
+  type KnownServer,
   type LearnedEnsemble,
   serverOf,
 } from '../ensemble/learned-ensemble.ts';
+import { areDifferentLines } from '../ensemble/same-ensemble.ts';
 import { anonymousSighting } from '../ensemble/sighting.ts';
-import { judgeEnsemble, type Verdict, withNonMember } from './ensemble-verdict.ts';
+import { judgeEnsemble, type Verdict, withNonMember, withSuccessor } from './ensemble-verdict.ts';
 import { addressText } from './member.ts';
 import { examineMember } from './member-answer.ts';
 import { membersTable, rowJson, rowsOf, type StatusRow } from './members-text.ts';
@@ -47,6 +49,8 @@ export async function askStatus(
   if (ownId !== undefined && isOutside(ownId, ensemble)) {
     verdict = withNonMember(verdict, ownId);
   }
+  const successor = successorOf(hints, ensemble);
+  if (successor !== null) verdict = withSuccessor(verdict, successor);
   return { hints, ensemble, rows: rowsOf(ensemble, hints.named), verdict };
 }
 
@@ -55,6 +59,22 @@ function isOutside(id: number, { members, guests }: LearnedEnsemble): boolean {
   return ![...members, ...guests.filter(({ state }) => state === 'serves')].some(
     (it) => it.id === id,
   );
+}
+
+/** Returns the member that has taken over the id of the server whose zoo.cfg was read, or null. */
+function successorOf(
+  { config, own, unlistedId }: EnsembleHints,
+  { members }: LearnedEnsemble,
+): KnownServer | null {
+  const member = members.find(({ id }) => id === (own?.id ?? unlistedId));
+  if (member === undefined) return null;
+  // A member that serves has stored a list of members that includes itself.
+  if (own === undefined) return member.state === 'serves' ? member : null;
+  const { line, sighting } = member;
+  const ownLine = config?.servers.get(own.id);
+  if (ownLine === undefined || line === null || sighting === null) return null;
+  const isElsewhere = addressText(sighting.address) !== addressText(own.address);
+  return isElsewhere && areDifferentLines(ownLine, line) ? member : null;
 }
 
 /** Returns what people read: the mode of the own server, the table, and the result. */
@@ -90,8 +110,9 @@ function resultLines({ ensemble, verdict }: StatusReport): readonly string[] {
 }
 
 /** Returns what zkServer.sh prints of its server, and the reason if that does not serve. */
-function modeLines({ hints: { own }, ensemble }: StatusReport): readonly string[] {
-  if (own === undefined) return [];
+function modeLines({ hints, ensemble }: StatusReport): readonly string[] {
+  const { own } = hints;
+  if (own === undefined || successorOf(hints, ensemble) !== null) return [];
   const server = serverOf(ensemble, own.id);
   const seen =
     server === undefined ? ensemble.others[0]?.sighting : (server.sighting ?? server.instead);

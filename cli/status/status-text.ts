@@ -13,7 +13,7 @@ export const status: CommandText = {
     'the average since its start.\n\n' +
     'The exit code is 0 if all servers serve clients, 1 if the only one does not, 3 if some of ' +
     'several do not or are unknown, and 4 if none does, as without a quorum. It is also 3 for ' +
-    'the zoo.cfg of a server that was removed.',
+    'the zoo.cfg of a server that was removed or replaced.',
   words: [
     {
       name: 'servers',

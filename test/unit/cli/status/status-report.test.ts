@@ -304,3 +304,25 @@ test('the zoo.cfg of a new server that follows without a vote has exit code 0', 
   const config = QuorumConfig.parse(linesOf(1, 2, 3, 4).join('\n'));
   assert.deepEqual(resultOf(await status(network, { named: [], config, own })), FINE);
 });
+
+for (const kind of MODEL_KINDS) {
+  test(`${kind}: the zoo.cfg of a server whose id another one has is not reported as healthy`, async () => {
+    const network = new ModelNetwork();
+    network.add(kind, [...linesOf(1, 2), 'server.3=new:2888:3888;2181']);
+    const id = toServerId(3);
+    const configOf = (...ids: number[]) => QuorumConfig.parse(linesOf(...ids).join('\n'));
+    const previous = { named: [], config: configOf(1, 2, 3) };
+    for (const hints of [
+      { named: [], config: configOf(1, 2), unlistedId: id },
+      { ...previous, own: { id, address: { host: 'zk3', port: 2181 } } },
+    ]) {
+      const report = await status(network, hints);
+      assert.equal(report.verdict.exitCode, 3);
+      assert.match(report.verdict.text, /Server 3 is new:2181 now, and not the server whose/);
+      assert.doesNotMatch(reportText(report).join(), /Mode:/);
+    }
+    // An outdated line does not matter if the server answers at the address of its zoo.cfg.
+    const own = { id, address: { host: 'new', port: 2181 } };
+    assert.deepEqual(resultOf(await status(network, { ...previous, own })), FINE);
+  });
+}

@@ -43,8 +43,7 @@ export const FORCE_OPTION: ToolOption = {
 };
 
 /** Printed before the wait, because the error would follow only after it. */
-const NO_AUTH =
-  'unless the ensemble has skipACL=yes, the last step needs --auth digest:super:<password>';
+const NO_AUTH = '--auth is missing or wrong; the last step needs --auth digest:super:<password>';
 
 const NOT_COMPARED =
   'the new server or the leader does not tell all its settings; compare their zoo.cfg by hand';
@@ -103,19 +102,25 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
   // A leader counts no observer when it looks for a quorum of the new members.
   const role = after.verifier.containsQuorum(statesOf(learned).serving) ? 'observer' : own.role;
   const target = args.text('write');
+  // Without --auth, and with --write, the command can be used just for the files.
+  if (target === null && args.text('auth') !== null && after.text !== config.text) {
+    await ensemble.checkIsPermitted(config);
+  }
   if (target !== null || (server.sighting === null && !runsAt(server))) {
     const files = await prepareFiles(
       { ensemble, learned, config, own: { ...own, role } },
       { args, ports },
     );
+    const warnings = (await ensemble.isPermitted(config)) ? [] : [NO_AUTH];
     if (target !== null) {
       await writeFiles(files, target, { ports, steps });
+      steps.remarks(warnings);
       return ToolExit.FINE;
     }
     const intro = `Server ${id} does not run yet. Run this on ${own.addresses[0]?.host}:`;
     steps.show('files', { id, ...files }, intro, '', ...scriptOf(files), '');
     steps.remarks(files.remarks);
-    if (args.text('auth') === null && !(await ensemble.permitsAll())) steps.remarks([NO_AUTH]);
+    steps.remarks(warnings);
   }
   const { zxid, current } = await untilUpToDate(joining, context);
   checkSettings(id, current, context);

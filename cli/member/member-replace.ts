@@ -105,6 +105,7 @@ async function takeOverId(
   }
   checkPortsAreFree(own, config);
   if (old?.role === 'observer') {
+    await ensemble.checkIsPermitted(config);
     await untilStopped({ ensemble, config, old }, context);
     await ensemble.change(config, { joining: [own] });
   } else if (old !== undefined) {

@@ -6,7 +6,6 @@ import { QuorumConfig, QuorumConfigError } from '../../election/quorum-config.ts
 import type { ServerId } from '../../election/server-id.ts';
 import { formatServerLine, type ServerLine } from '../../election/server-line.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { Permission } from '../../protocol/permission.ts';
 import { CONFIG_PATH } from '../../storage/tree/path.ts';
 import { learnEnsemble } from '../ensemble/learn-ensemble.ts';
 import type { KnownServer, LearnedEnsemble } from '../ensemble/learned-ensemble.ts';
@@ -24,6 +23,10 @@ export type MemberChange = {
 
 /** A version that no configuration has: a change from it is never made. */
 const NO_VERSION: Int64 = { hi: 0, lo: 1 };
+/** A version that the data of /zookeeper/config never has; −1 would match every version. */
+const NO_DATA_VERSION = -2;
+const NOT_PERMITTED =
+  'only the superuser may do that, and --auth is missing or wrong; add --auth digest:super:<password>, the password of superDigest, or allow another user to write to /zookeeper/config';
 /** A leader that is removed disconnects its clients before it replies. */
 const MAX_ATTEMPTS = 3;
 /** Time for members that are starting to serve, as after an election. */
@@ -134,15 +137,25 @@ export class RunningEnsemble {
     }
   }
 
-  /** Returns whether the ACL of the members lets everybody change them; true if it is unknown. */
-  async permitsAll(): Promise<boolean> {
+  /**
+   * Returns whether this session may change the members; true if that is unknown. `reconfig` checks
+   * the permission last, but `setData` checks the same one before the version, and so tells it
+   * without a change.
+   */
+  async isPermitted(config: QuorumConfig): Promise<boolean> {
     try {
-      const { acl } = await this.#client.getACL(CONFIG_PATH);
-      return acl.some(({ id, perms }) => id.scheme === 'world' && (perms & Permission.WRITE) !== 0);
+      await this.#client.setData(CONFIG_PATH, config.text, NO_DATA_VERSION);
+      return true;
     } catch (error) {
-      if (isZkError(error)) return true;
-      throw error;
+      if (!isZkError(error)) throw error;
+      return error.code !== ErrorCode.NOAUTH;
     }
+  }
+
+  /** @throws ToolError if this session may not change the members */
+  async checkIsPermitted(config: QuorumConfig): Promise<void> {
+    if (await this.isPermitted(config)) return;
+    throw new ToolError(`cannot change the members: ${NOT_PERMITTED}. Nothing was changed`);
   }
 
   /**
@@ -230,10 +243,7 @@ const REASONS: ReadonlyMap<number, string> = new Map([
     ErrorCode.RECONFIGDISABLED,
     'reconfig is disabled; set reconfigEnabled=true in the zoo.cfg of every server, and restart them one by one',
   ],
-  [
-    ErrorCode.NOAUTH,
-    'only the superuser may do that; add --auth digest:super:<password>, the password of superDigest, or allow another user to write to /zookeeper/config',
-  ],
+  [ErrorCode.NOAUTH, NOT_PERMITTED],
   [
     ErrorCode.NEWCONFIGNOQUORUM,
     'too few of the new voters follow the leader; start the others first. An observer does not count before it is a voter',

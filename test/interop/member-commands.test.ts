@@ -83,6 +83,8 @@ for (const kind of ['okapi', 'apache'] as const) {
       );
       assert.match(list, /^ *id +address +clients +role +state +lag$/m);
 
+      const wrong = ['--auth', 'digest:super:wrong', '--wait', '1'];
+      await fails(/--auth is missing or wrong; add/, 'add', addressOf(4), ...wrong);
       await startPrepared(4, 'add', addressOf(4));
       await fails(/only the superuser/, 'add', addressOf(4));
       assert.match(await succeeds('add', addressOf(4), ...AUTH), /^server 4 is a voter$/m);

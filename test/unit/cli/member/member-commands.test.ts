@@ -5,8 +5,10 @@ import { parseArguments } from '../../../../cli/io/arguments.ts';
 import { changed } from '../../../../cli/member/running-ensemble.ts';
 import type { ClientToolPorts } from '../../../../cli/node/client-tool.ts';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
+import { ZkError } from '../../../../client/zk-error.ts';
 import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../election/server-id.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { KeptOutput } from '../../../support/tool-run.ts';
 import {
   linesOf,
@@ -29,6 +31,7 @@ class Site {
   /** Number of steps after which the command ends, as by Ctrl-C. */
   stepsLeft: number = Number.POSITIVE_INFINITY;
   changeCount = 0;
+  isPermitted = true;
 
   constructor(kind: ModelKind, lines: readonly string[] = linesOf(1, 2, 3)) {
     this.ensemble = this.network.add(kind, lines);
@@ -96,7 +99,11 @@ class Site {
       whenConnected: async () => this.#step(),
       sync: async () => {},
       getConfig: async () => ({ data: Buffer.from(ensemble.config.text) }),
-      getACL: async () => ({ acl: [] }),
+      whoAmI: async () => [],
+      setData: async (path: string) => {
+        const code = this.isPermitted ? ErrorCode.BADVERSION : ErrorCode.NOAUTH;
+        throw new ZkError({ code, path, operation: 'setData' });
+      },
       reconfig: async ({ joining, leaving }: { joining?: string; leaving?: string }) => {
         if (leaving === '') return;
         this.#step();
@@ -233,4 +240,16 @@ test('member replace with the same id and address says if that server does not s
     await site.run('member replace 3 zk3 --id 3'),
     /server 3 is not known to serve .*; start it/,
   );
+});
+
+test('a wrong --auth is refused before a server is to be started or stopped', async () => {
+  const site = new Site('okapi', WITH_OBSERVER);
+  site.isPermitted = false;
+  for (const line of ['add new', 'replace 3 new', 'replace 4 new --id 4']) {
+    await assert.rejects(site.run(`member ${line} --auth digest:super:x`), /missing or wrong/);
+    assert.deepEqual(site.out.lines, []);
+  }
+  await site.run('member add new --write /zoo.cfg --auth digest:super:x');
+  assert.match([...site.out.lines, ...site.out.errors].join(), /--auth is missing or wrong/);
+  assert.equal(site.changeCount, 0);
 });

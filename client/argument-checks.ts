@@ -41,6 +41,21 @@ export const INT64: Check = expecting(
   (value) => isRecord(value) && Number.isInteger(value['hi']) && Number.isInteger(value['lo']),
 );
 
+/**
+ * Checks the arguments of a method that has `count` parameters. Other surplus values than functions
+ * are accepted, because `Array.prototype.map` passes an index and the array.
+ *
+ * @throws TypeError for a callback, which would never be called
+ */
+export function checkNoCallback(args: ArrayLike<unknown>, count: number, method: string): void {
+  for (let index = count; index < args.length; index++) {
+    if (typeof args[index] !== 'function') continue;
+    throw new TypeError(
+      `${method}: there is no callback argument, because the methods return promises; use await or then`,
+    );
+  }
+}
+
 /** Returns a check that also accepts undefined and null. */
 export function optional(check: Check): Check {
   return (value, name) => {

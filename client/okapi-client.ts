@@ -1,3 +1,4 @@
+// biome-ignore-all lint/complexity/noArguments: a rest parameter would change the public types
 import type { Int64 } from 'jute-ts';
 import { CreateMode } from '../protocol/create-mode.ts';
 import { ErrorCode } from '../protocol/error-code.ts';
@@ -5,7 +6,7 @@ import type { ACL, ClientInfo } from '../protocol/generated/data.ts';
 import { INT64_MINUS_ONE, INT64_ZERO } from '../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
 import { AddWatchMode, WatcherType } from '../protocol/watch-event.ts';
-import { FUNCTION, INT32, STRING, STRING_OR_BYTES } from './argument-checks.ts';
+import { checkNoCallback, FUNCTION, INT32, STRING, STRING_OR_BYTES } from './argument-checks.ts';
 import { Chroot } from './chroot.ts';
 import { type ClientOptions, resolveOptions } from './client-options.ts';
 import type { Endpoint } from './connect-string.ts';
@@ -170,8 +171,9 @@ export class OkapiClient {
    * Resolves when the client is connected. Rejects with SESSIONEXPIRED or AUTHFAILED if it cannot
    * connect any more.
    */
-  whenConnected(): Promise<void> {
-    return new Promise((resolve, reject) => {
+  async whenConnected(): Promise<void> {
+    checkNoCallback(arguments, 0, 'whenConnected');
+    await new Promise<void>((resolve, reject) => {
       this.#watchState((state) => {
         if (state === 'connected' || state === 'connectedReadOnly') resolve();
         else if (isFinal(state)) {
@@ -187,6 +189,7 @@ export class OkapiClient {
 
   /** Creates a node and resolves with its path, including the number of a sequential node. */
   async create(path: string, data: Data = null, options: CreateOptions = {}): Promise<string> {
+    checkNoCallback(arguments, 3, 'create');
     STRING(path, 'create: path');
     DATA(data, 'create: data');
     CREATE_OPTIONS(options, 'create: options');
@@ -200,6 +203,7 @@ export class OkapiClient {
     data: Data = null,
     options: CreateOptions = {},
   ): Promise<operations.CreatedNode> {
+    checkNoCallback(arguments, 3, 'createWithStat');
     STRING(path, 'createWithStat: path');
     DATA(data, 'createWithStat: data');
     CREATE_OPTIONS(options, 'createWithStat: options');
@@ -210,6 +214,7 @@ export class OkapiClient {
 
   /** Deletes a node without children, if its version is `version` or that is −1. */
   async delete(path: string, version: number = -1): Promise<void> {
+    checkNoCallback(arguments, 2, 'delete');
     STRING(path, 'delete: path');
     INT32(version, 'delete: version');
     await this.#call(operations.deleteNode(this.#path(path), version));
@@ -220,6 +225,7 @@ export class OkapiClient {
    * reports the creation in the latter.
    */
   async exists(path: string, options: WatchOptions = {}): Promise<NodeStat | null> {
+    checkNoCallback(arguments, 2, 'exists');
     STRING(path, 'exists: path');
     WATCH_OPTIONS(options, 'exists: options');
     const watch = this.#watch(path, {
@@ -236,6 +242,7 @@ export class OkapiClient {
   }
 
   async getData(path: string, options: WatchOptions = {}): Promise<operations.NodeData> {
+    checkNoCallback(arguments, 2, 'getData');
     STRING(path, 'getData: path');
     WATCH_OPTIONS(options, 'getData: options');
     const watch = this.#watch(path, { kind: 'data', watch: options?.watch });
@@ -244,6 +251,7 @@ export class OkapiClient {
 
   /** Replaces a node's data, if its version is `version` or that is −1. */
   async setData(path: string, data: Data, version: number = -1): Promise<NodeStat> {
+    checkNoCallback(arguments, 3, 'setData');
     STRING(path, 'setData: path');
     DATA(data, 'setData: data');
     INT32(version, 'setData: version');
@@ -252,12 +260,14 @@ export class OkapiClient {
 
   /** Resolves with the ACL. Without the permission ADMIN, the hashes of digest ids are masked. */
   async getACL(path: string): Promise<operations.NodeAcl> {
+    checkNoCallback(arguments, 1, 'getACL');
     STRING(path, 'getACL: path');
     return await this.#call(operations.getACL(this.#path(path)));
   }
 
   /** Replaces a node's ACL, if its aversion is `version` or that is −1. */
   async setACL(path: string, acl: readonly ACL[], version: number = -1): Promise<NodeStat> {
+    checkNoCallback(arguments, 3, 'setACL');
     STRING(path, 'setACL: path');
     ACL_LIST(acl, 'setACL: acl');
     INT32(version, 'setACL: version');
@@ -266,6 +276,7 @@ export class OkapiClient {
 
   /** Resolves with the names (not paths) of the children, in no order. */
   async getChildren(path: string, options: WatchOptions = {}): Promise<readonly string[]> {
+    checkNoCallback(arguments, 2, 'getChildren');
     STRING(path, 'getChildren: path');
     WATCH_OPTIONS(options, 'getChildren: options');
     const watch = this.#watch(path, { kind: 'child', watch: options?.watch });
@@ -276,6 +287,7 @@ export class OkapiClient {
     path: string,
     options: WatchOptions = {},
   ): Promise<operations.NodeChildren> {
+    checkNoCallback(arguments, 2, 'getChildrenWithStat');
     STRING(path, 'getChildrenWithStat: path');
     WATCH_OPTIONS(options, 'getChildrenWithStat: options');
     const watch = this.#watch(path, { kind: 'child', watch: options?.watch });
@@ -284,6 +296,7 @@ export class OkapiClient {
 
   /** Resolves when the server has applied everything that was committed before. */
   async sync(path: string): Promise<void> {
+    checkNoCallback(arguments, 1, 'sync');
     STRING(path, 'sync: path');
     await this.#call(operations.sync(this.#path(path)));
   }
@@ -293,6 +306,7 @@ export class OkapiClient {
    * characters, not by names).
    */
   async getEphemerals(prefix: string = '/'): Promise<readonly string[]> {
+    checkNoCallback(arguments, 1, 'getEphemerals');
     STRING(prefix, 'getEphemerals: prefix');
     const paths = await this.#call(operations.getEphemerals(this.#path(prefix)));
     return paths.map((path) => this.#chroot.toClient(path));
@@ -300,6 +314,7 @@ export class OkapiClient {
 
   /** Resolves with the number of descendants of a node. */
   async getAllChildrenNumber(path: string): Promise<number> {
+    checkNoCallback(arguments, 1, 'getAllChildrenNumber');
     STRING(path, 'getAllChildrenNumber: path');
     return await this.#call(operations.getAllChildrenNumber(this.#path(path)));
   }
@@ -308,6 +323,7 @@ export class OkapiClient {
 
   /** Executes all `ops` or none. Rejects with a MultiError that names the operation that failed. */
   async multi(ops: readonly MultiOp[]): Promise<readonly MultiResult[]> {
+    checkNoCallback(arguments, 1, 'multi');
     MULTI_OPS(ops, 'multi: ops');
     for (const op of ops) this.#path(op.path);
     const results = await this.#call(multi(ops, this.#chroot));
@@ -328,6 +344,7 @@ export class OkapiClient {
    * separately.
    */
   async multiRead(ops: readonly MultiReadOp[]): Promise<readonly MultiReadResult[]> {
+    checkNoCallback(arguments, 1, 'multiRead');
     MULTI_READ_OPS(ops, 'multiRead: ops');
     for (const op of ops) this.#path(op.path);
     return await this.#call(multiRead(ops, this.#chroot));
@@ -345,6 +362,7 @@ export class OkapiClient {
     listener: WatchListener,
     options: { readonly recursive?: boolean } = {},
   ): Promise<void> {
+    checkNoCallback(arguments, 3, 'addWatch');
     STRING(path, 'addWatch: path');
     FUNCTION(listener, 'addWatch: listener');
     ADD_WATCH_OPTIONS(options, 'addWatch: options');
@@ -367,6 +385,7 @@ export class OkapiClient {
     type: WatcherType = WatcherType.Any,
     options: { readonly listener?: WatchListener; readonly local?: boolean } = {},
   ): Promise<void> {
+    checkNoCallback(arguments, 3, 'removeWatches');
     STRING(path, 'removeWatches: path');
     WATCHER_TYPE(type, 'removeWatches: type');
     REMOVE_WATCHES_OPTIONS(options, 'removeWatches: options');
@@ -391,6 +410,7 @@ export class OkapiClient {
    * NOWATCHER.
    */
   async checkWatches(path: string, type: WatcherType): Promise<void> {
+    checkNoCallback(arguments, 2, 'checkWatches');
     STRING(path, 'checkWatches: path');
     WATCHER_TYPE(type, 'checkWatches: type');
     await this.#call(operations.checkWatches(this.#path(path), type));
@@ -403,6 +423,7 @@ export class OkapiClient {
    * a server has accepted it. A rejection ends the session (`authFailed`).
    */
   async addAuth(scheme: string, credentials: string | Uint8Array): Promise<void> {
+    checkNoCallback(arguments, 2, 'addAuth');
     STRING(scheme, 'addAuth: scheme');
     // Schemes such as x509 need no credentials.
     const given = credentials === null && scheme !== 'digest' ? '' : credentials;
@@ -413,6 +434,7 @@ export class OkapiClient {
 
   /** Resolves with the identities that the server has for this connection. */
   async whoAmI(): Promise<readonly ClientInfo[]> {
+    checkNoCallback(arguments, 0, 'whoAmI');
     return await this.#call(operations.whoAmI());
   }
 
@@ -421,6 +443,7 @@ export class OkapiClient {
    * chroot.
    */
   async getConfig(options: WatchOptions = {}): Promise<operations.NodeData> {
+    checkNoCallback(arguments, 1, 'getConfig');
     WATCH_OPTIONS(options, 'getConfig: options');
     const to = { client: CONFIG_PATH, server: CONFIG_PATH };
     const listener = options?.watch ?? null;
@@ -436,6 +459,7 @@ export class OkapiClient {
     readonly newMembers?: string;
     readonly fromConfig?: Int64;
   }): Promise<operations.NodeData> {
+    checkNoCallback(arguments, 1, 'reconfig');
     RECONFIG_CHANGE(change, 'reconfig: change');
     const facts = {
       joining: change.joining ?? null,
@@ -451,7 +475,8 @@ export class OkapiClient {
    * deletes them when the session expires. Resolves when the client is closed; later requests fail
    * with SESSIONEXPIRED.
    */
-  close(): Promise<void> {
+  async close(): Promise<void> {
+    checkNoCallback(arguments, 0, 'close');
     const closed = new Promise<void>((resolve) => {
       this.#watchState((state) => {
         if (isFinal(state)) resolve();
@@ -459,7 +484,7 @@ export class OkapiClient {
       });
     });
     this.#driver.step({ kind: 'close' });
-    return closed;
+    await closed;
   }
 
   // --- implementation

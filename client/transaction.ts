@@ -1,6 +1,7 @@
+// biome-ignore-all lint/complexity/noArguments: a rest parameter would change the public types
 import type { CreateMode } from '../protocol/create-mode.ts';
 import type { ACL } from '../protocol/generated/data.ts';
-import { INT32, STRING } from './argument-checks.ts';
+import { checkNoCallback, INT32, STRING } from './argument-checks.ts';
 import type { Data } from './data.ts';
 import type { MultiOp, MultiResult } from './multi.ts';
 import { CREATE_OPTIONS, DATA } from './request-checks.ts';
@@ -59,6 +60,12 @@ export class Transaction {
    * failed.
    */
   commit(): Promise<readonly MultiResult[]> {
+    // As an async function, it would settle after later requests.
+    try {
+      checkNoCallback(arguments, 0, 'commit');
+    } catch (error) {
+      return Promise.reject(error);
+    }
     return this.#commit([...this.#ops]);
   }
 }

@@ -274,3 +274,21 @@ test('connect rejects options or a callback after the servers', async () => {
   // Array.prototype.map passes an index.
   await assert.rejects(call(okapi, 'connect', ['', 0]), { name: 'ConnectStringError' });
 });
+
+test('a surplus callback is a TypeError, and nothing is sent', async () => {
+  const { client, sent } = connected();
+  const expected = { name: 'TypeError', message: /the methods return promises/ };
+  for (const [method, all] of Object.entries(METHODS)) {
+    if (/^(on[A-Z]|start$|transaction$)/.test(method)) continue;
+    const args = all.map(([, valid]) => valid);
+    await assert.rejects(call(client, method, [...args, listener]), expected, method);
+    await assert.rejects(call(client, method, [...args, null, listener]), expected, method);
+  }
+  await assert.rejects(call(client.transaction(), 'commit', [listener]), expected);
+  assert.deepEqual(sent(), []);
+});
+
+test('the index and the array that Array.prototype.map passes are accepted', () => {
+  assert.deepEqual(sentBy('delete', '/a', 0, ['/a']), sentBy('delete', '/a', 0));
+  assert.deepEqual(sentBy('getACL', '/a', 0, ['/a']), sentBy('getACL', '/a'));
+});

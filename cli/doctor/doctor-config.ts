@@ -30,9 +30,14 @@ export async function examineConfig(
   ports: ToolPorts,
   diagnosis: Diagnosis,
 ): Promise<ExaminedConfig | null> {
+  let place = args.optionalWord(0);
+  if (place === null) {
+    place = await ports.defaultConfigFile();
+    ports.out.error(`Using config: ${place}`);
+  }
   let source: DataSource;
   try {
-    source = await findDataSource(args.word(0), args, ports);
+    source = await findDataSource(place, args, ports);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     preventedBy(error, diagnosis);

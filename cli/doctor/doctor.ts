@@ -26,7 +26,13 @@ export const doctor: Tool = {
     'that must be equal with those of the members that run.\n\n' +
     'Run it as the user of the server. The exit code is 1 if the start would fail, or if there is ' +
     'an error to fix first.',
-  words: [{ name: 'data', describe: DATA_SOURCE_WORD }],
+  words: [
+    {
+      name: 'data',
+      describe: `${DATA_SOURCE_WORD}; default: the zoo.cfg that okapi start finds`,
+      required: false,
+    },
+  ],
   options: [],
   examples: [
     ['doctor /etc/zookeeper/conf/zoo.cfg', 'before Okapi replaces Apache ZooKeeper'],

@@ -8,6 +8,7 @@ import { FileDisk } from '../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../storage/io/snapshot-gzip.ts';
 import type { Log, Progress } from '../../storage/ports.ts';
+import { findConfigFile } from '../control/io/config-file.ts';
 import { runTool } from '../tool/run-tool.ts';
 import type { Tool, ToolArguments } from '../tool/tool.ts';
 import type { ToolOutput, ToolPorts } from '../tool/tool-ports.ts';
@@ -44,6 +45,7 @@ export function systemToolPorts(out: ToolOutput, progress: Progress): ToolPorts 
     machine: new NodeMachine(),
     readText: readTextFile,
     environmentVariable: (name) => process.env[name],
+    defaultConfigFile: () => findConfigFile(null),
     confirm,
     stopSignal,
   };

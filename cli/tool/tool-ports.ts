@@ -32,6 +32,8 @@ export type ToolPorts = {
   readonly machine: ToolMachine;
   /** Returns the text of a small file in any encoding; null if it does not exist. */
   readText(path: string): Promise<DecodedText | null>;
+  /** Returns the zoo.cfg that `okapi start` uses. @throws InvocationError if there is none */
+  defaultConfigFile(): Promise<string>;
   /** Returns an environment variable; undefined if it is not set. */
   environmentVariable(name: string): string | undefined;
   /**

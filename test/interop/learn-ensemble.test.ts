@@ -127,6 +127,9 @@ test('one address shows dead, foreign, emptied and differing members as what the
     (await okapi(['doctor', file])).stdout,
     /^warning +members: skipACL is yes here, but no on/m,
   );
+  const found = await okapi(['doctor'], { ZOOCFGDIR: temp.path });
+  assert.equal(found.stderr, `Using config: ${file}\n`);
+  assert.match(found.stdout, /^myid +2$/m);
   const own = await okapi(['status'], { ZOOCFGDIR: temp.path });
   assert.deepEqual([own.exitCode, own.stderr], [0, '']);
   assert.match(own.stdout, /^Mode: (leader|follower)\n$/);

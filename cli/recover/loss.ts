@@ -38,7 +38,9 @@ export function lossOf(found: Survey, { hasOracle }: { readonly hasOracle: boole
   ];
   // A witness supports the newest survivor, unless it has acknowledged more.
   const witnesses = found.witnesses.filter((it) => comparePositions(it, newest) <= 0);
-  checkIsNoQuorum(idsOf([...survivors, ...witnesses]), found.untold, inForce);
+  const running = idsOf([...survivors.filter(({ source }) => source === null), ...witnesses]);
+  const withData = idsOf([...survivors, ...witnesses]);
+  checkIsNoQuorum({ withData, running, untold: found.untold }, inForce);
 
   const proven = idsOf([...survivors.filter(({ isComplete }) => isComplete), ...witnesses]);
   // Without reconfig, each server decides by its own lines.
@@ -64,20 +66,19 @@ export function lossOf(found: Survey, { hasOracle }: { readonly hasOracle: boole
 
 /** @throws ToolError if the servers with data can elect a leader, or may be able to */
 function checkIsNoQuorum(
-  withData: readonly ServerId[],
-  untold: readonly ServerId[],
+  { withData, running, untold }: Record<'withData' | 'running' | 'untold', readonly ServerId[]>,
   inForce: readonly QuorumConfig[],
 ): void {
   const isQuorum = (ids: readonly ServerId[]): boolean =>
     inForce.every(({ verifier }) => verifier.containsQuorum(new Set(ids)));
+  const stopped = withData.filter((id) => !running.includes(id));
+  const advice = stopped.length > 0 ? `start ${serversText(stopped)}` : 'wait for the election';
   if (isQuorum(withData)) {
-    throw new ToolError(
-      `the ensemble needs no recovery: a quorum still has its data; start ${serversText(withData)}`,
-    );
+    throw new ToolError(`the ensemble needs no recovery: a quorum still has its data; ${advice}`);
   }
   if (isQuorum([...withData, ...untold])) {
     throw new ToolError(
-      `the ensemble may need no recovery: the survivors are a quorum with the running ${serversText(untold)}; start ${serversText(withData)}; if no leader is elected, stop all servers and run the command again`,
+      `the ensemble may need no recovery: the survivors are a quorum with the running ${serversText(untold)}; ${advice}; if no leader is elected, stop all servers and run the command again`,
     );
   }
 }

@@ -280,6 +280,7 @@ function nextSteps(
       (it) =>
         `  okapi member add 'server.${it.id}=${formatServerLine(it)}' --server ${shellWord(server)} --auth digest:super:PASSWORD`,
     ),
+    `If they keep their previous zoo.cfg, write ${CHANGEABLE.join(' and ')} into it.`,
     '',
     expiresSessions
       ? 'Clients can connect, also if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves.'

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lossOf } from '../../../../cli/recover/loss.ts';
 import type { Survey, Survivor } from '../../../../cli/recover/survivors.ts';
+import type { DataSource } from '../../../../cli/tool/data-source.ts';
 import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 
@@ -13,7 +14,7 @@ function members(voters: readonly number[], rest = 'version=100000000'): QuorumC
 }
 
 function survivor(id: number, isComplete = true): Survivor {
-  const unknown = { ms: null, source: null, origin: null };
+  const unknown = { ms: null, source: {} as DataSource, origin: null };
   return { ...NEWEST, ...unknown, id: toServerId(id), place: `zk${id}`, isComplete };
 }
 
@@ -81,7 +82,12 @@ for (const [title, facts, expected] of [
   [
     'a witness that has not does',
     { committed: THREE, witnesses: [{ ...NEWEST, id: THIRD }] },
-    /needs no recovery: .* start servers 1, 3$/,
+    /needs no recovery: .* start server 1$/,
+  ],
+  [
+    'a survivor that runs need not be started',
+    { committed: THREE, survivors: [survivor(1), { ...survivor(3), source: null }] },
+    /needs no recovery: .* start server 1$/,
   ],
   [
     'a running server with unknown data may complete a quorum',

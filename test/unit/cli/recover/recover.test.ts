@@ -72,8 +72,9 @@ test('recover makes a server the only member, and moves its previous files aside
   assert.match(shown.errors.join(), /nothing was changed/);
   assert.equal(await readFile(file, 'utf8'), text);
 
-  const { exitCode, errors } = await runOkapiTool(['recover', file, '--yes']);
+  const { exitCode, errors, out } = await runOkapiTool(['recover', file, '--yes']);
   assert.equal(exitCode, 0, errors.join('\n'));
+  assert.match(out.join('\n'), /previous zoo\.cfg, write .*standaloneEnabled=false into it/);
   const dynamicFile = `${file}.dynamic.30d4000000001`;
   const settings = 'reconfigEnabled=true\nstandaloneEnabled=false\n';
   assert.equal(

@@ -36,6 +36,8 @@ type Expansion = {
  */
 export class ShellVariables {
   readonly #assigned: Map<string, ShellVariable> = new Map();
+  /** For each variable, those that its assignments have expanded. */
+  readonly #inputs: Map<string, Set<string>> = new Map();
   readonly #inherited: (name: string) => string | undefined;
 
   /** @param inherited returns a variable that exists before the scripts run */
@@ -46,6 +48,13 @@ export class ShellVariables {
   /** The variables that the scripts have assigned so far. */
   get assigned(): ReadonlyMap<string, ShellVariable> {
     return this.#assigned;
+  }
+
+  /** Returns these variables, and all from which their values are built, also indirectly. */
+  withInputs(names: Iterable<string>): ReadonlySet<string> {
+    const all = new Set(names);
+    for (const name of all) for (const input of this.#inputs.get(name) ?? []) all.add(input);
+    return all;
   }
 
   /** Applies the assignments of a script. Returns its commands that run further scripts. */
@@ -106,6 +115,9 @@ export class ShellVariables {
     const [, name, colon, operator, byDefault = ''] =
       /^\$\{([a-z_]\w*)(?:(:?)([-=])(.*))?\}$/is.exec(part) ?? /^\$(\w+)$/.exec(part) ?? [];
     if (name === undefined) return [unknown(part)];
+    const { target } = context;
+    if (target !== null)
+      this.#inputs.set(target, (this.#inputs.get(target) ?? new Set()).add(name));
     const values = this.#valuesOf(name);
     // zkServer.sh or a service can define a variable that does not exist here.
     if (operator === undefined) return values ?? [name === context.target ? '' : unknown(part)];

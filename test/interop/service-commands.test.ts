@@ -128,7 +128,7 @@ test('the variables of zookeeper-env.sh and java.env count, or are named', async
   await site.okapi('start');
   await rename(site.configFile, `${folder}/one.cfg`);
   await symlink(`${folder}/one.cfg`, site.configFile);
-  const script = 'ZOOCFG=one.cfg\nRUN=$ZOOCFGDIR/run\nexport ZOOPIDFILE="$RUN/zk.pid"\n';
+  const script = 'ZOOCFG=one.cfg\nTOP=$ZOOCFGDIR\nRUN=$TOP/run\nexport ZOOPIDFILE="$RUN/zk.pid"\n';
   await writeFile(`${folder}/zookeeper-env.sh`, script);
   await writeFile(`${folder}/java.env`, 'ZOO_LOG_DIR=$RUN/log\nZOO_DATADIR=/x\nJMXPORT=9\n');
   const { stdout, stderr } = await run('restart');
@@ -137,6 +137,7 @@ test('the variables of zookeeper-env.sh and java.env count, or are named', async
     assert.match(stderr, /^Using config: .*\/one\.cfg$/m);
     assert.match(stderr, /^ZOO_DATADIR=\/x has no effect, as with zkServer\.sh/m);
     assert.match(stderr, /java\.env: these variables do not apply to Okapi: JMXPORT$/m);
+    assert.doesNotMatch(stderr, /do not apply.*(TOP|RUN)/);
     assert.ok(isRunning(Number(await readFile(`${folder}/run/zk.pid`, 'utf8'))));
     assert.match((await readdir(`${folder}/run/log`)).join(), /^zookeeper-.*-server-.*\.out$/);
     // The zoo.cfg of the current directory is not that of the named one.

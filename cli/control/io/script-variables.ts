@@ -76,9 +76,10 @@ export class ScriptVariables {
         `${name}=${value} has no effect, as with zkServer.sh: the directory is ${used}; set ${key} in zoo.cfg`,
       );
     }
+    const effective = this.#shell.withInputs([...USED, ...REPLACED.map(([name]) => name)]);
     const unused = new Map<string, string[]>();
     for (const [name, { source }] of this.#shell.assigned) {
-      if (USED.has(name) || REPLACED.some(([it]) => it === name)) continue;
+      if (effective.has(name)) continue;
       unused.set(source, [...(unused.get(source) ?? []), name]);
     }
     for (const [source, names] of unused) {

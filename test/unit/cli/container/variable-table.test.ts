@@ -152,4 +152,6 @@ test('a variable that agrees with the configuration is not named, and a misspell
   assert.deepEqual((await planOf({ ZOO_TICKTIME: '9' })).warnings, [
     'ZOO_TICKTIME has no effect: none of the images reads it; did you mean ZOO_TICK_TIME?',
   ]);
+  const { warnings } = await planOf({ ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME: 'sasl' });
+  assert.match(warnings.join(), /AUTH_SCHEME has no effect: none of the images reads it/);
 });

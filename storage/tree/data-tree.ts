@@ -13,6 +13,7 @@ import { NodeOwners } from './node-owners.ts';
 import { CONFIG_PATH } from './path.ts';
 import { QuotaUpkeep } from './quota.ts';
 import { StatOffset } from './stat-layout.ts';
+import { SubtreeSizes } from './subtree-sizes.ts';
 import { type CutKind, type CutSink, TreeChanges, type TreeCut } from './tree-cut.ts';
 import { TreeDigest } from './tree-digest.ts';
 import { TreeLoader } from './tree-loader.ts';
@@ -98,7 +99,8 @@ export class DataTree {
     this.#store = new ZnodeStore(options.hashSeed ?? 0, options.maxReplyBytes);
     this.#digest = new TreeDigest(this.#store, options.digestEnabled);
     this.#changes = new TreeChanges(this.#store, this.#acls);
-    this.#quota = new QuotaUpkeep(this.#store, this.#changes);
+    const sizes = new SubtreeSizes(this.#store);
+    this.#quota = new QuotaUpkeep(this.#store, this.#changes, sizes);
     this.#owners = new NodeOwners(this.#store, options);
     this.#parts = {
       store: this.#store,
@@ -106,6 +108,7 @@ export class DataTree {
       owners: this.#owners,
       digest: this.#digest,
       quota: this.#quota,
+      sizes,
       changes: this.#changes,
     };
     this.#writer = new TreeWriter(this.#parts);
@@ -477,6 +480,7 @@ export class DataTree {
    */
   apply(txn: EncodedTxn): TxnResult {
     this.#sharing?.beforeChange();
+    this.#parts.sizes.clear();
     return this.#applier.apply(txn);
   }
 
@@ -488,6 +492,7 @@ export class DataTree {
     this.#sharing?.beforeChange();
     const { observer } = this.#writer;
     if (observer !== null) this.#writer.observer = new DelayedEvents(observer);
+    this.#parts.sizes.clear();
     return this.#applier.beginMulti(multi);
   }
 

@@ -4,6 +4,7 @@ import { EncodedOp } from '../encoded-txn.ts';
 import { QUOTA_PATH } from './path.ts';
 import { PathTrie } from './path-trie.ts';
 import { StatsTrack } from './stats-track.ts';
+import type { SubtreeSizes } from './subtree-sizes.ts';
 import type { TreeChanges } from './tree-cut.ts';
 import type { ZnodeStore } from './znode-store.ts';
 
@@ -109,9 +110,11 @@ function readStats(tree: QuotaTree, path: string): StatsTrack | null {
 export class QuotaUpkeep {
   readonly #store: ZnodeStore;
   readonly #changes: TreeChanges;
+  readonly #sizes: SubtreeSizes;
   readonly #trie: PathTrie = new PathTrie();
 
-  constructor(store: ZnodeStore, changes: TreeChanges) {
+  constructor(store: ZnodeStore, changes: TreeChanges, sizes: SubtreeSizes) {
+    this.#sizes = sizes;
     this.#store = store;
     this.#changes = changes;
   }
@@ -189,20 +192,19 @@ export class QuotaUpkeep {
   #recount(prefix: string): void {
     const store = this.#store;
     const stats = new StatsTrack();
-    stats.count = 0;
-    stats.bytes = 0;
     const top = store.findPath(prefix);
-    for (let node = top; node >= 0; node = store.nextInSubtree(node, top)) {
-      stats.count++;
-      stats.bytes += store.blocks.dataLength(node);
-    }
+    const { count, bytes } = top < 0 ? { count: 0, bytes: 0 } : this.#sizes.of(top);
+    stats.count = count;
+    stats.bytes = bytes;
     const node = store.findPath(statsPath(prefix));
     if (node >= 0) this.#write(node, stats);
   }
 
   #write(node: number, stats: StatsTrack): void {
     this.#changes.beforeChange(node);
-    this.#store.setData(node, EncodedOp.of(OpCode.setData, '', stats.toBytes()));
+    const op = EncodedOp.of(OpCode.setData, '', stats.toBytes());
+    this.#sizes.add(node, 0, op.dataLength - this.#store.blocks.dataLength(node));
+    this.#store.setData(node, op);
   }
 }
 

@@ -17,6 +17,7 @@ import type { NodeOwners } from './node-owners.ts';
 import { CONFIG_PATH, parentPath, QUOTA_PATH, ZOOKEEPER_PATH } from './path.ts';
 import type { QuotaUpkeep } from './quota.ts';
 import { STAT_BYTES, StatOffset } from './stat-layout.ts';
+import type { SubtreeSizes } from './subtree-sizes.ts';
 import type { TreeChanges } from './tree-cut.ts';
 import type { TreeDigest } from './tree-digest.ts';
 import { resultOf, type TxnResult } from './txn-result.ts';
@@ -30,6 +31,7 @@ export type TreeParts = {
   readonly owners: NodeOwners;
   readonly digest: TreeDigest;
   readonly quota: QuotaUpkeep;
+  readonly sizes: SubtreeSizes;
   readonly changes: TreeChanges;
 };
 
@@ -54,6 +56,7 @@ export class TreeWriter {
   readonly #owners: NodeOwners;
   readonly #digest: TreeDigest;
   readonly #quota: QuotaUpkeep;
+  readonly #sizes: SubtreeSizes;
   readonly #changes: TreeChanges;
 
   constructor(parts: TreeParts) {
@@ -62,6 +65,7 @@ export class TreeWriter {
     this.#owners = parts.owners;
     this.#digest = parts.digest;
     this.#quota = parts.quota;
+    this.#sizes = parts.sizes;
     this.#changes = parts.changes;
   }
 
@@ -97,6 +101,7 @@ export class TreeWriter {
     this.#owners.add(node, owner);
     this.dataSize += op.pathUnits + op.dataLength;
     const stat = type === OpCode.create ? null : this.#captureStat(node);
+    this.#sizes.add(node, 1, op.dataLength);
     this.#quota.onCreated(op, op.dataLength);
     const { observer } = this;
     if (observer?.isIdle === false) {
@@ -146,6 +151,7 @@ export class TreeWriter {
     this.#digest.onContentChanged(node, op);
     op.nodeId = store.nodeId(node);
     copyWords(view, at, this.#statView, 0, STAT_BYTES);
+    this.#sizes.add(node, 0, bytesDiff);
     this.#quota.onDataChanged(op, bytesDiff);
     this.dataSize += bytesDiff;
     const { observer } = this;
@@ -206,6 +212,7 @@ export class TreeWriter {
     this.#digest.onRemove(node);
     this.#owners.delete(node, store.blocks.owner(node));
     this.#acls.release(store.get(node, ZnodeField.ACL));
+    this.#sizes.remove(node, dataBytes);
     store.remove(node);
     this.dataSize -= op.pathUnits + dataBytes;
     this.#quota.onDeleted(op, dataBytes);

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
 import { checkQuota, limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
+import { assertLinear } from '../../../support/linear-work.ts';
+import { Random } from '../../../support/random.ts';
 import { create, create2, logged, multi, newTree, remove, setData } from '../tree-txns.ts';
 
 class Quotas {
@@ -36,6 +38,58 @@ describe('usage of a quota', () => {
     quotas.apply(create('/a/b/c', { data: Buffer.from('123') }), create('/aa'));
     quotas.set('/a', 'count=10,bytes=10');
     assert.equal(quotas.usage('/a'), 'count=3,bytes=8');
+  });
+
+  it('takes linear time in a multi that creates stats nodes repeatedly, also nested ones', () =>
+    assertLinear(30_000, (size) => {
+      const quotas = new Quotas();
+      quotas.apply(create('/a'), create('/a/b'));
+      quotas.set('/a/b', 'count=10');
+      quotas.set('/a', 'count=10');
+      quotas.apply(...Array.from({ length: size }, (_, i) => create(`/a/b/n${i}`)));
+      const ops = Array.from({ length: size / 20 }, (_, i) => {
+        const stats = statsPath(i % 2 === 0 ? '/a' : '/a/b');
+        return [create(`/a/b/m${i}`), remove(stats), create(stats)];
+      }).flat();
+      return () => quotas.apply(...ops);
+    }));
+
+  it('is the same after one multi as after its operations one by one', () => {
+    const tops = ['/a', '/a/b', '/a/b/c', '/zookeeper'];
+    for (let seed = 1; seed <= 10; seed++) {
+      const random = new Random(seed);
+      const nodes = new Set<string>();
+      const ops: Parameters<typeof multi> = [];
+      const recount = (top: string) => ops.push(remove(statsPath(top)), create(statsPath(top)));
+      const [together, single] = [new Quotas(), new Quotas()];
+      for (const quotas of [together, single]) {
+        quotas.apply(create('/a'), create('/a/b'), create('/a/b/c'));
+        quotas.apply(...Array.from({ length: 70 }, (_, i) => create(`/zookeeper/n${i}`)));
+        for (const top of tops) quotas.set(top, 'count=10');
+      }
+      for (let step = 0; step < 800; step++) {
+        const path = `${random.pick(tops)}/r${random.below(150)}`;
+        const data = random.chance(10) ? null : Buffer.alloc(random.below(20));
+        if (random.chance(10)) recount(random.pick(tops));
+        else if (!nodes.has(path)) {
+          ops.push(create(path, { data }));
+          nodes.add(path);
+        } else if (random.chance(70)) ops.push(setData(path, data));
+        else {
+          ops.push(remove(path));
+          nodes.delete(path);
+        }
+      }
+      // The slot of a counted node is used again.
+      for (const path of nodes) if (path.startsWith('/a/b/c/')) ops.push(remove(path));
+      ops.push(remove('/a/b/c'), create('/a/b/c', { data: Buffer.alloc(3) }));
+      for (const top of tops) recount(top);
+      together.apply(...ops);
+      for (const op of ops) single.apply(op);
+      for (const top of tops) assert.equal(together.usage(top), single.usage(top), `seed ${seed}`);
+      const count = 3 + [...nodes].filter((path) => /^\/a\/(?!b\/c\/)/.test(path)).length;
+      assert.match(together.usage('/a'), new RegExp(`^count=${count},`));
+    }
   });
 
   it('follows creates, writes and deletes', () => {

@@ -183,17 +183,23 @@ export class HistoryLog {
   /**
    * Searches for a zxid; see `History.findLogged`.
    *
-   * @param options `end`: zxid up to which the log must be complete; null for its last transaction
+   * @param options `end`: zxid up to which the log must be complete; null for its last transaction.
+   *   `maxBytes`: size of the transactions that is never exceeded, whatever is configured
    */
   async find(
     zxid: Zxid,
-    { end, snapshotBytes }: { readonly end: Zxid | null; readonly snapshotBytes: number },
+    {
+      end,
+      snapshotBytes,
+      maxBytes,
+    }: { readonly end: Zxid | null; readonly snapshotBytes: number; readonly maxBytes: number },
   ): Promise<LoggedNeighbours | null> {
     const factor = this.#options.config.ensemble?.snapshotSizeFactor ?? null;
     if (factor === null) return null;
     // 0 means that there is no limit (ZKDatabase.getProposalsFromTxnLog).
-    const limitBytes =
+    const configuredBytes =
       factor === 0 ? Infinity : Math.max(MIN_LOG_SYNC_BYTES, factor * snapshotBytes);
+    const limitBytes = Math.min(configuredBytes, maxBytes);
     const last = end ?? this.#lastZxid;
     const { logs, snapshots } = await this.#files();
     const zxids = snapshots.map((snapshot) => snapshot.zxid);

@@ -426,12 +426,15 @@ export class History {
   // -- for learners -------------------------------------------------------------------------------
 
   /**
-   * Searches the log for a zxid. Null if the transactions after it are larger than a snapshot, or
-   * if the log must not be used (`snapshotSizeFactor`).
+   * Searches the log for a zxid. Null if the transactions after it are larger than a snapshot, if
+   * the log must not be used (`snapshotSizeFactor`), or if they are too large for the memory.
    */
   findLogged(zxid: Zxid): Promise<LoggedNeighbours | null> {
     const snapshotBytes = expectedSnapshotBytes(this.database);
-    return this.#log.find(zxid, { end: this.live.window.minZxid, snapshotBytes });
+    // A learner keeps a whole DIFF in memory beside its tree, whereas a snapshot takes the place of
+    // the tree. Its memory is unknown, so that of this server counts.
+    const maxBytes = bufferLimit(this.#ports.memory, Infinity);
+    return this.#log.find(zxid, { end: this.live.window.minZxid, snapshotBytes, maxBytes });
   }
 
   /** Returns transactions of the log, in order; see `readLogged`. */

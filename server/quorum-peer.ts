@@ -241,6 +241,7 @@ export class QuorumPeer {
         ...ports,
         config,
         history: this.history,
+        guard: this.#memory,
         replaceDatabase: member === null ? (database) => this.#replaceDatabase(database) : null,
         metrics,
       }),

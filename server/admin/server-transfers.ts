@@ -11,6 +11,7 @@ import type {
   TransferRefusal,
 } from '../http/commands/admin-command.ts';
 import { RateLimiter } from '../http/commands/rate-limiter.ts';
+import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 
@@ -19,6 +20,8 @@ export type ServerTransfersParts = {
   readonly history: Pick<History, 'takeSnapshot' | 'emptyDatabase'>;
   /** Replaces the data of this server; null for a member of an ensemble. */
   readonly replaceDatabase: ((database: Database) => Promise<void>) | null;
+  /** Null if memory is not monitored. */
+  readonly guard: Pick<MemoryGuard, 'limitOfSecondTree'> | null;
   readonly disk: Disk;
   readonly gzip: GzipCodec;
   readonly clock: Clock;
@@ -31,6 +34,9 @@ export type ServerTransfersParts = {
  * take one each second with the default.
  */
 const SNAPSHOT_INTERVAL_FACTOR = 1 / 1000;
+
+/** A received snapshot needs more memory than is available. */
+class MemoryLimitError extends Error {}
 
 /** Sends and receives all data of a server, for the commands `snapshot` and `restore`. */
 export class ServerTransfers implements DatabaseTransfers {
@@ -77,18 +83,28 @@ export class ServerTransfers implements DatabaseTransfers {
     const database = history.emptyDatabase();
     let zxid: Zxid;
     try {
-      zxid = await loadReceivedSnapshot(database, file, { gzip });
+      zxid = await loadReceivedSnapshot(database, file, { gzip }, () => this.#checkMemory());
     } catch (error) {
       metrics.restoreErrorCount.add(1);
       const reason = (error as Error).message;
       log.warn({ reason }, 'cannot restore a snapshot; nothing has changed');
-      return { status: 500, reason: `nothing has changed: ${reason}` };
+      const status = error instanceof MemoryLimitError ? 507 : 500;
+      return { status, reason: `nothing has changed: ${reason}` };
     }
     await replaceDatabase(database);
     const ms = Math.round(clock.monotonicMs() - startMs);
     metrics.restoreTime.add(ms);
     log.warn({ nodes: database.tree.nodeCount, ms }, 'the data was replaced by a snapshot');
     return { zxid };
+  }
+
+  async #checkMemory(): Promise<void> {
+    const limit = (await this.#parts.guard?.limitOfSecondTree()) ?? null;
+    if (limit === null) return;
+    const mib = Math.round(limit.limitBytes / 2 ** 20);
+    throw new MemoryLimitError(
+      `the snapshot does not fit into memory beside the current data (${limit.limitedBy}: ${mib} MiB); give the server more memory, or start it with an empty data directory and send the snapshot again`,
+    );
   }
 
   #refusal(key: string, isEnabled = false): TransferRefusal | null {

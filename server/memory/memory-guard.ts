@@ -40,6 +40,9 @@ const REPORT_READINGS = 3;
 /** Part of the spare memory that a tree may use while another one is received. */
 const KEPT_TREE_PART = 1 / 8;
 
+/** Part of the low-water mark that must remain available while a restore loads a second tree. */
+const SECOND_TREE_PART = 1 / 2;
+
 /** Evaluation of the available memory. */
 type Reading = {
   readonly level: MarkedLevel;
@@ -137,6 +140,24 @@ export class MemoryGuard implements GrowthLimit {
       this.#options.lowWaterBytes ??
       defaultLowWaterBytes(this.#ports.source.totalBytes, reservedBytes);
     return reservedBytes < Math.min(availableBytes, lowWaterBytes) * KEPT_TREE_PART;
+  }
+
+  /**
+   * Reads the memory now, and returns a limit that does not let a second tree grow; null if there
+   * is none. That tree may use a part of the low-water mark, because one of the two is released.
+   */
+  async limitOfSecondTree(): Promise<MemoryLevel | null> {
+    if (this.#options.lowWaterBytes === 0) return null;
+    const { source } = this.#ports;
+    const find = async (): Promise<MemoryLevel | null> => {
+      // The periodic reading reports it if memory cannot be read.
+      const levels = await source.levels().catch(() => []);
+      const marked = levels.map((level) => this.#judgeLevel(level).level);
+      return marked.find((at) => at.availableBytes < at.lowWaterBytes * SECOND_TREE_PART) ?? null;
+    };
+    if ((await find()) === null) return null;
+    this.collectGarbage();
+    return find();
   }
 
   /** See `bufferLimit`. */

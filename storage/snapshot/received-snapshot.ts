@@ -9,23 +9,27 @@ import { type Chunks, type CompressionPorts, decompressed } from './snapshot-str
 
 /** Name of the source in errors. */
 const SOURCE = 'the received snapshot';
+/** Number of uncompressed bytes between two checks of the memory. */
+const CHECK_BYTES = 1 << 20;
 
 /**
  * Loads a snapshot that arrives without its file name, compressed or not. Returns the zxid of its
  * last transaction. After an error, the database must not be used.
  *
- * @throws SnapshotError; what the chunks throw
+ * @param checkMemory awaited after each MiB that was loaded; it rejects to end the load
+ * @throws SnapshotError; what the chunks and `checkMemory` throw
  */
 export async function loadReceivedSnapshot(
   database: Database,
   chunks: AsyncIterable<Uint8Array>,
   ports: CompressionPorts,
+  checkMemory: () => Promise<void>,
 ): Promise<Zxid> {
   const [first, all] = await withFirst(chunks);
   const plain = decompressed(all, compressionOf(first), { ...ports, file: SOURCE });
   // Only the trailer contains the zxid.
   const options = { file: SOURCE, zxid: INT64_ZERO, logsFollow: false };
-  const { facts } = await loadSnapshot(database, plain, options);
+  const { facts } = await loadSnapshot(database, checked(plain, checkMemory), options);
   const { lastProcessedZxid: zxid, digest } = facts;
   if (zxid === null) {
     throw new SnapshotError({
@@ -48,6 +52,17 @@ export async function loadReceivedSnapshot(
   }
   database.lastProcessedZxid = zxid;
   return zxid;
+}
+
+async function* checked(chunks: Chunks, check: () => Promise<void>): Chunks {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    yield chunk;
+    if (bytes < CHECK_BYTES) continue;
+    bytes = 0;
+    await check();
+  }
 }
 
 /** Returns the first bytes, at least eight if there are as many, and all chunks. */

@@ -16,6 +16,8 @@ import { OkapiRun } from './okapi-run.ts';
 
 const MEMORY_MIB = 300;
 const SMALL_MEMORY_MIB = 200;
+/** With this limit, a full tree is clearly larger than the low-water mark. */
+const LARGE_MEMORY_MIB = 450;
 const DATA = Buffer.alloc(100, 'x');
 const LARGE_DATA = Buffer.alloc(1_000_000, 'x');
 /** Number of nodes in one multi, and below one parent. */
@@ -242,4 +244,91 @@ test('a server that is full of large znodes starts from each state, and takes a 
   equal(await openTo(t, second.port).exists('/n0'), null);
   for (const member of members) await end(member.run, 'SIGTERM');
   deepEqual([first.cgroup.killedCount, second.cgroup.killedCount], [0, 0]);
+});
+
+test('a full member returns within its memory limit after many large values were overwritten', {
+  skip: skipWithoutOkapi() || MemoryCgroup.skip,
+}, async (t) => {
+  const temp = await makeTempDir('memory');
+  t.after(() => temp.remove());
+  // With this factor, only the memory limits the size of a DIFF.
+  const config: Record<string, string> = { ...WORDS, snapshotSizeFactor: '0' };
+  Object.assign(config, { initLimit: '30', syncLimit: '5' });
+  const placeOf = async (id: number) => {
+    config[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
+    const dataDir = path.join(temp.path, String(id));
+    await mkdir(dataDir);
+    await writeFile(path.join(dataDir, 'myid'), String(id));
+    const cgroup = MemoryCgroup.make(t, `diff-${id}`, MEMORY_MIB);
+    return { dataDir, port: await freePort(), config, cgroup };
+  };
+  const [first, second, third] = [await placeOf(1), await placeOf(2), await placeOf(3)];
+  // The member that leaves starts last, so that it does not lead.
+  const others = [await OkapiRun.start(t, second), await OkapiRun.start(t, third)];
+  for (const other of others) await other.whenServing();
+  let run = await OkapiRun.start(t, first);
+  await run.whenServing();
+  const client = openTo(t, third.port);
+  let count = 0;
+  while (await takesData(client, `/n${count}`, LARGE_DATA)) count++;
+  for (const [writeCount, gets] of [
+    [200, 'SNAP'],
+    [30, 'DIFF'],
+  ] as const) {
+    await end(run, 'SIGTERM');
+    const value = Buffer.alloc(LARGE_DATA.length, gets);
+    for (let i = 0; i < writeCount; i++) await client.setData(`/n${i % count}`, value);
+    run = await OkapiRun.start(t, first);
+    await run.whenServing();
+    equal(run.output.includes('receiving a snapshot from the leader'), gets === 'SNAP');
+    const reader = openTo(t, first.port);
+    ok((await reader.getData(`/n${(writeCount - 1) % count}`)).data?.equals(value));
+    await reader.close();
+  }
+  deepEqual(
+    [first, second, third].map(({ cgroup }) => cgroup.killedCount),
+    [0, 0, 0],
+  );
+});
+
+test('a full server refuses a restore that does not fit, and an empty one accepts it', {
+  skip: skipWithoutOkapi() || MemoryCgroup.skip,
+}, async (t) => {
+  const temp = await makeTempDir('memory');
+  t.after(() => temp.remove());
+  const tokenFile = path.join(temp.path, 'token');
+  const token = 'a-token-for-the-restore-test-0123456789';
+  await writeFile(tokenFile, token, { mode: 0o600 });
+  const headers = { authorization: `Bearer ${token}` };
+  const start = async (name: string) => {
+    const port = await freePort();
+    const cgroup = MemoryCgroup.make(t, `restore-${name}`, LARGE_MEMORY_MIB);
+    const config = { ...WORDS, 'http.tokenFile': tokenFile };
+    const run = await OkapiRun.start(t, {
+      dataDir: path.join(temp.path, name),
+      port,
+      config,
+      cgroup,
+    });
+    await run.whenServing();
+    return { port, cgroup, url: `http://127.0.0.1:${port}/commands` };
+  };
+  const full = await start('full');
+  const client = openTo(t, full.port);
+  let count = 0;
+  while (await takesData(client, `/n${count}`, LARGE_DATA)) count++;
+  const body = await (await fetch(`${full.url}/snapshot`, { headers })).arrayBuffer();
+  const refusal = await fetch(`${full.url}/restore`, { method: 'POST', headers, body });
+  match(await refusal.text(), /does not fit into memory/);
+  equal(refusal.status, 507);
+  await client.delete('/n0');
+
+  const fresh = await start('empty');
+  const reply = await fetch(`${fresh.url}/restore`, { method: 'POST', headers, body });
+  equal(reply.status, 200, await reply.text());
+  equal(
+    await metric(fresh.port, 'zk_znode_count'),
+    (await metric(full.port, 'zk_znode_count')) + 1,
+  );
+  deepEqual([full.cgroup.killedCount, fresh.cgroup.killedCount], [0, 0]);
 });

@@ -41,7 +41,10 @@ export interface CommandHost {
 }
 
 /** Reason for which a command was not executed, and the HTTP status. */
-export type TransferRefusal = { readonly status: 429 | 500 | 501 | 503; readonly reason: string };
+export type TransferRefusal = {
+  readonly status: 429 | 500 | 501 | 503 | 507;
+  readonly reason: string;
+};
 
 /** A snapshot file that was written for a request. */
 export type SnapshotDownload = {

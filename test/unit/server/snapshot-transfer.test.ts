@@ -82,6 +82,39 @@ for (const snapshotCompression of ['none', 'gz', 'snappy'] as const) {
   });
 }
 
+test('restore changes nothing when the snapshot does not fit into memory', async () => {
+  let [availableBytes, garbageBytes] = [900 << 20, 0];
+  const limitBytes = 1000 << 20;
+  const memory = {
+    totalBytes: limitBytes,
+    collectGarbage: () => {
+      availableBytes += garbageBytes;
+      garbageBytes = 0;
+    },
+    levels: async () => [
+      { limitedBy: 'cgroup /g', limitBytes, availableBytes, lowWaterBytes: null },
+    ],
+  };
+  const config = { ...OFTEN, snapshotCompression: 'gz', memoryLowWaterBytes: 100 << 20 } as const;
+  const server = await InProcessServer.start({ memory, config });
+  const client = server.session();
+  for (const path of ['/a', '/b']) client.request(create(path, { data: 'x'.repeat(600_000) }));
+  const file = await download(server);
+  client.request(remove('/b'));
+
+  availableBytes = 49 << 20;
+  const refusal = await restore(server, file);
+  assert.ok('reason' in refusal);
+  assert.equal(refusal.status, 507);
+  assert.match(refusal.reason, /does not fit.*cgroup \/g: 1000 MiB\); give the server more memory/);
+  assert.equal(client.ended, undefined);
+  assert.deepEqual(childrenOf(server.peer.history.database.tree), ['a']);
+
+  garbageBytes = 2 << 20;
+  assert.ok('zxid' in (await restore(server, file)));
+  assert.deepEqual(childrenOf(server.peer.history.database.tree), ['a', 'b']);
+});
+
 test('restore changes nothing when the snapshot is damaged or truncated', async () => {
   const server = await InProcessServer.start({ config: OFTEN });
   const client = server.session();

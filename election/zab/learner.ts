@@ -52,6 +52,8 @@ const WANTS = {
   'writing the accepted epoch': 'nothing',
   /** ACKEPOCH is sent; DIFF, TRUNC or SNAP is expected. */
   accepted: 'packets',
+  /** The leader has begun to send a history that replaces one of the same epoch. */
+  'writing the epoch ids': 'nothing',
   truncating: 'nothing',
   'receiving a snapshot': 'snapshot',
   /** The history is being received, up to NEWLEADER. */
@@ -88,6 +90,8 @@ export class Learner {
   #deadlineMs: number;
   readonly #silence: LeaderSilence;
   #hasLeftSilentLeader = false;
+  /** First packet of the synchronization, while it waits for the epoch ids; see `#mayBeRival`. */
+  #syncStart: QuorumPacket | null = null;
 
   constructor(options: LearnerOptions, effects: LearnerEffects, nowMs: number) {
     this.#options = options;
@@ -166,7 +170,12 @@ export class Learner {
   // -- completions --------------------------------------------------------------------------------
 
   onAcceptedEpochWritten(): void {
-    if (this.#isStill('writing the accepted epoch')) this.#ackEpoch();
+    if (this.#syncStart === null) {
+      if (this.#isStill('writing the accepted epoch')) this.#ackEpoch();
+    } else if (this.#isStill('writing the epoch ids')) {
+      this.#enter('accepted');
+      this.onPacket(this.#syncStart);
+    }
   }
 
   onTruncated(): void {
@@ -289,12 +298,21 @@ export class Learner {
     this.#epoch = epoch;
     const origin = this.#origin;
     origin.compare(parseOrigin(decodeLeaderOrigin(asBuffer(packet.data)) ?? ''));
-    if (epoch > acceptedEpoch || origin.discardsHistory) {
+    if (epoch > acceptedEpoch || (origin.discardsHistory && !this.#mayBeRival)) {
       this.#enter('writing the accepted epoch');
       this.#effects.writeAcceptedEpoch(epoch, origin.acceptedIds);
     } else {
       this.#ackEpoch();
     }
+  }
+
+  /**
+   * Whether the leader has another id for the epoch of this server's history. It is then from
+   * another ensemble, or a candidate of this one that has chosen the same epoch and has lost. Only
+   * the former has a quorum and sends a history, so this server keeps its ids until then.
+   */
+  get #mayBeRival(): boolean {
+    return this.#origin.discardsHistory && this.#epoch === this.#options.currentEpoch;
   }
 
   get #isWitness(): boolean {
@@ -345,6 +363,13 @@ export class Learner {
     if (conflict !== null) {
       this.#reject(conflict, this.#epoch);
       this.end('the leader has the history of another ensemble');
+      return;
+    }
+    if (this.#mayBeRival && this.#syncStart === null && packet.type !== PacketType.PING) {
+      const { type, zxid, data } = packet;
+      this.#syncStart = { type, zxid, data, authinfo: null };
+      this.#enter('writing the epoch ids');
+      this.#effects.writeAcceptedEpoch(this.#epoch, this.#origin.acceptedIds);
       return;
     }
     if (this.#isWitness) {

@@ -389,6 +389,18 @@ test('a learner without znodes asks for a snapshot when its leader is of another
   }
 });
 
+test('a learner keeps the id of its epoch until a leader with another one has shown its quorum', () => {
+  const script = new LearnerScript({ origin: { ...OWN_ORIGIN, hasZnodes: false } });
+  script.take();
+  script.hears(LEADERINFO, '1:0', encodeLeaderInfo('empty 1:bbbbbbbb'));
+  assert.deepEqual(script.take(), ['ACKEPOCH 2147483647:0 ffffffff000000b5']);
+  script.hears(PacketType.SNAP, '1:7');
+  assert.deepEqual(script.take(), ['write acceptedEpoch 1, ids 1:bbbbbbbb']);
+  assert.equal(script.learner.wants, 'nothing');
+  script.learner.onAcceptedEpochWritten();
+  assert.equal(script.learner.wants, 'snapshot');
+});
+
 test('a learner stores the epoch ids of its leader with the current epoch', () => {
   const script = new LearnerScript({ origin: OWN_ORIGIN });
   script.hears(LEADERINFO, '2:0', encodeLeaderInfo('data 1:aaaaaaaa 2:cccccccc'));

@@ -37,9 +37,10 @@ test('okapi vip replaces keepalived with its own file, one machine after the oth
   await programs.startAgent('b', { ...factsOf('b'), sign: /answers from .* has no lease/ });
   await answers.stayWith('a', LONGER_THAN_LEASE);
 
+  const exited = once(before.a, 'exit');
   before.a.kill('SIGTERM');
   const goneMs = await answers.untilFrom('b', 'a');
-  await once(before.a, 'exit');
+  await exited;
   await programs.startAgent('a', { ...factsOf('a'), sign: /Entering MASTER/ });
   const backMs = await answers.untilFrom('a', 'b');
   t.diagnostic(`nobody answered for ${goneMs.toFixed()} ms, and ${backMs.toFixed()} ms`);

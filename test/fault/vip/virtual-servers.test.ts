@@ -179,6 +179,10 @@ test('two machines divide connections between themselves', async (t) => {
   holder.kill('SIGTERM');
   await master;
   await untilDivided('b');
+  // Until the gratuitous ARP of the new holder arrives, the client sends to the previous one.
+  const isAnnounced = (): boolean =>
+    network.run('client', 'ip', 'neighbour', 'show', VIP).includes(network.hardwareAddressOf('b'));
+  while (!isAnnounced()) await setImmediate();
   assert.deepEqual(servers.ask(VIP, 80, 4), expected);
 });
 

@@ -12,6 +12,7 @@ import { PacketType } from '../../../protocol/packet-type.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import {
   encodeInt,
+  encodeLeaseAnswer,
   encodeRevalidated,
   type LearnerRequest,
 } from '../../../protocol/quorum-bodies.ts';
@@ -44,6 +45,12 @@ function sessionTxn({ sessionId, cxid, type, body }: LearnerRequest, zxid: Zxid)
   assert.equal(type, OpCode.createSession);
   const header = { clientId: sessionId, cxid, zxid, time: INT64_ZERO, type };
   return bytesOfTxn({ header, type, body: { timeOut: body.readInt32BE(0) } });
+}
+
+/** Answers the question with which a follower begins to serve. */
+async function answerLeaseQuestion(follower: PeerSocket): Promise<void> {
+  assert.match(await follower.next(), /^REVALIDATE/);
+  follower.say(REVALIDATE, INT64_MINUS_ONE, encodeLeaseAnswer(0));
 }
 
 test('a follower with a leader that the test simulates', { skip }, async (t) => {
@@ -85,6 +92,7 @@ test('a follower with a leader that the test simulates', { skip }, async (t) => 
     assert.equal(await follower.next(), 'ACK 0x500000000');
     follower.say(UPTODATE, INT64_MINUS_ONE);
     assert.equal(await follower.next(), 'ACK 0x500000000');
+    await answerLeaseQuestion(follower);
     const zxid = { hi: epoch, lo: 1 };
     follower.say(PROPOSAL, zxid, createTxn('/proposed', zxid));
     assert.equal(await follower.next(), 'ACK 0x500000001');
@@ -144,6 +152,7 @@ test('a follower with a leader that the test simulates', { skip }, async (t) => 
     await follower.next();
     follower.say(UPTODATE, INT64_MINUS_ONE);
     await follower.next();
+    await answerLeaseQuestion(follower);
     const connected = connect(`127.0.0.1:${server.port}`);
     assert.match(await follower.next(), /^REQUEST/);
     const zxid = { hi: epoch, lo: 1 };

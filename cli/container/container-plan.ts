@@ -113,7 +113,7 @@ export async function planContainer(
   const warnings = [...checkVariables(variables, { image, keys, existingFile })];
   warnings.push(...directoryWarnings(variables, layout, configFile));
 
-  // Other directories than those of the images are the business of whoever wrote the file.
+  // A mounted zoo.cfg may name other directories than those of the images; they are left alone.
   const known = surveyedDirectories(variables, volumes.root).map((it) => it.replace(/\/+$/, ''));
   const isKnown = (path: string): boolean => config !== null || known.includes(path);
   const { dataDir, dataLogDir } = isKnown(layout.dataDir) ? layout : usual;

@@ -145,7 +145,7 @@ export class Evidence {
     return { stated, guessed };
   }
 
-  /** Returns whether no other server has a host of this one. */
+  /** Returns whether no other server line names one of the hosts of `line`. */
   isAloneOnHost(line: ServerLine): boolean {
     const hosts = this.#hostsOf(line);
     const others = this.lines.filter(({ id }) => id !== line.id).flatMap((it) => this.#hostsOf(it));

@@ -1,5 +1,7 @@
 import { JuteWriter } from 'jute-ts';
-import { readInt32, writeInt32 } from '../../../lib/int32.ts';
+import { copyWords, WORD_COPY_BYTES } from '../../../lib/copy-bytes.ts';
+import { readInt32 } from '../../../lib/int32.ts';
+import { viewOf } from '../../../lib/view-of.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { exists } from '../../request/read/exists.ts';
@@ -20,29 +22,36 @@ const OUTPUT_BYTES = 64 * 1024;
  * Executes the reads of `request/read/` on a tree that the main thread changes, and collects their
  * replies. The main thread gets all requests that are not simple: watches, ACLs without a grant,
  * long replies, malformed requests, and reads while the tree changes.
+ *
+ * Until a read is validated, each number that it has taken from the tree can be anything. So it
+ * writes only to a draft, and its reply joins the others afterwards.
  */
 export class ReadExecutor {
-  readonly #writer: JuteWriter = new JuteWriter();
-
-  constructor() {
-    this.#writer.reset(Buffer.allocUnsafeSlow(OUTPUT_BYTES));
-  }
+  readonly #draft: Buffer = Buffer.allocUnsafeSlow(OUTPUT_BYTES);
+  readonly #draftView: DataView = viewOf(this.#draft);
+  /** Writes to the draft, and cannot replace it by a longer buffer. */
+  readonly #writer: JuteWriter = new JuteWriter().reset(this.#draft);
+  /** The validated replies. No read has a reference to them. */
+  #output: Buffer = Buffer.allocUnsafeSlow(OUTPUT_BYTES);
+  #outputView: DataView = viewOf(this.#output);
+  #outputBytes = 0;
 
   /** Whether the replies since the last `take` should be sent before the next read. */
   get isFull(): boolean {
-    return this.#writer.offset > OUTPUT_BYTES / 2;
+    return this.#outputBytes > OUTPUT_BYTES / 2;
   }
 
   /** Returns the replies since the last call. They are valid until the next `execute`. */
   take(): Buffer {
-    const { buffer, offset } = this.#writer;
-    this.#writer.offset = 0;
-    return buffer.subarray(0, offset);
+    const replies = this.#output.subarray(0, this.#outputBytes);
+    this.#outputBytes = 0;
+    return replies;
   }
 
   /** Uses another buffer for the next replies, because the last ones are not sent yet. */
   leaveBuffer(): void {
-    this.#writer.reset(Buffer.allocUnsafeSlow(OUTPUT_BYTES));
+    this.#output = Buffer.allocUnsafeSlow(OUTPUT_BYTES);
+    this.#outputView = viewOf(this.#output);
   }
 
   /**
@@ -50,14 +59,18 @@ export class ReadExecutor {
    * the length of the reply; −1 if this is not a simple read, or the tree has changed.
    */
   execute(read: ViewRead, bytes: Buffer, start: number, end: number): number {
-    const writer = this.#writer;
-    const { offset } = writer;
-    if (this.#answer(read, bytes, start, end)) return writer.offset - offset - LENGTH_BYTES;
-    writer.offset = offset;
-    return -1;
+    if (!this.#writeDraft(read, bytes, start, end)) return -1;
+    const length = this.#writer.offset;
+    const at = this.#outputBytes;
+    if (at + length > OUTPUT_BYTES) return -1;
+    if (length <= WORD_COPY_BYTES) copyWords(this.#draftView, 0, this.#outputView, at, length);
+    else this.#draft.copy(this.#output, at, 0, length);
+    this.#outputBytes += length;
+    return length - LENGTH_BYTES;
   }
 
-  #answer(read: ViewRead, bytes: Buffer, start: number, end: number): boolean {
+  /** Returns whether the draft has a valid reply. */
+  #writeDraft(read: ViewRead, bytes: Buffer, start: number, end: number): boolean {
     const pathBytes = end - start - FIXED_BYTES;
     if (pathBytes < 0 || readInt32(bytes, start + BODY_AT) !== pathBytes) return false;
     const xid = readInt32(bytes, start);
@@ -65,28 +78,25 @@ export class ReadExecutor {
     if (xid <= 0 || isWatching) return false;
     const writer = this.#writer;
     const view = read.tree;
-    const replyAt = writer.offset;
     let err: ErrorCode | null;
-    let zxidHi: number;
-    let zxidLo: number;
+    writer.offset = REPLY_HEAD_BYTES;
+    read.writer = writer;
+    read.reader.reset(bytes, start + BODY_AT, end);
     try {
-      writer.reserve(REPLY_HEAD_BYTES);
-      writer.offset += REPLY_HEAD_BYTES;
-      read.writer = writer;
-      read.reader.reset(bytes, start + BODY_AT, end);
       err = answer(read, readInt32(bytes, start + 4));
-      ({ zxidHi, zxidLo } = view);
-      if ((err !== ErrorCode.OK && err !== ErrorCode.NONODE) || !view.isValid) return false;
     } catch {
       // The tree has changed, or the reply is too long.
       return false;
     }
-    const { buffer, offset } = writer;
-    writeInt32(buffer, replyAt, offset - replyAt - LENGTH_BYTES);
-    writeInt32(buffer, replyAt + 4, xid);
-    writeInt32(buffer, replyAt + 8, zxidHi);
-    writeInt32(buffer, replyAt + 12, zxidLo);
-    writeInt32(buffer, replyAt + 16, err);
+    const { zxidHi, zxidLo } = view;
+    if (err === null || !view.isValid) return false;
+    if (err !== ErrorCode.OK && err !== ErrorCode.NONODE) return false;
+    const draft = this.#draftView;
+    draft.setInt32(0, writer.offset - LENGTH_BYTES);
+    draft.setInt32(4, xid);
+    draft.setInt32(8, zxidHi);
+    draft.setInt32(12, zxidLo);
+    draft.setInt32(16, err);
     return true;
   }
 }

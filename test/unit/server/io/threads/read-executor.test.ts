@@ -9,7 +9,7 @@ import { requestFrame } from '../../../../sim/network-client.ts';
 import { mutateBytes } from '../../../../support/mutate-bytes.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';
-import { create, multi, onPath, read, setData } from '../../../../vectors/requests.ts';
+import { create, multi, onPath, read, remove, setData } from '../../../../vectors/requests.ts';
 import { PATHS, randomWrite } from '../../request/random-writes.ts';
 import { WRITE_ONLY_ACL } from '../../request/read/read-fixture.ts';
 
@@ -31,6 +31,10 @@ async function start() {
   const executor = new ReadExecutor();
   return {
     client,
+    view,
+    viewRead,
+    executor,
+    open: (): void => sharing.open(database.lastProcessedZxid),
     /** Returns the thread's reply, or null. `meanwhile` runs after the read has begun. */
     onThread(frame: Buffer, meanwhile = (): void => {}): Buffer | null {
       sharing.open(database.lastProcessedZxid);
@@ -95,4 +99,25 @@ test('a socket thread leaves each request that is not a simple read to the main 
   assert.deepEqual(onThread(simple), onMain(simple));
   const change = (): void => void client.request(setData('/long', 'new'));
   assert.equal(onThread(simple, change), null, 'the tree has changed');
+});
+
+test('a listing whose child is replaced by a shorter path leaves earlier replies intact', async (t) => {
+  const { client, view, viewRead, executor, open, onMain } = await start();
+  const parent = `/${'p'.repeat(80)}`;
+  for (const path of ['/config', parent, `${parent}/child`]) client.request(create(path));
+  const first = requestFrame(read(getData, '/config'), 1);
+  const second = requestFrame(read(getChildren2, parent), 2);
+  const expected = Buffer.from(onMain(first));
+  const { blocks } = view.nodes;
+  const writePath = blocks.writePath.bind(blocks);
+  t.mock.method(blocks, 'writePath', (...args: Parameters<typeof writePath>) => {
+    client.request(remove(`${parent}/child`));
+    client.request(create('/a'));
+    writePath(...args);
+  });
+  open();
+  assert.ok(view.begin());
+  assert.equal(executor.execute(viewRead, first, 4, first.length), expected.length - 4);
+  assert.equal(executor.execute(viewRead, second, 4, second.length), -1);
+  assert.deepEqual(executor.take(), expected);
 });

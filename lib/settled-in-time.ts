@@ -1,15 +1,16 @@
 import type { MonotonicClock, Timer } from './clock.ts';
 
-/** Resolves when `done` has resolved, or after `limitMs`. */
+/** Resolves with true when `done` has resolved, or with false after a finite `limitMs`. */
 export async function settledInTime(
   done: Promise<void>,
   limitMs: number,
   clock: Pick<MonotonicClock, 'setTimer'>,
-): Promise<void> {
+): Promise<boolean> {
   let timer: Timer | undefined;
-  const isLate = new Promise<void>((resolve) => {
-    timer = clock.setTimer(limitMs, resolve);
+  const isLate = new Promise<boolean>((resolve) => {
+    if (limitMs !== Infinity) timer = clock.setTimer(limitMs, () => resolve(true));
   });
-  await Promise.race([done, isLate]);
+  const wasLate = await Promise.race([done, isLate]);
   timer?.cancel();
+  return wasLate !== true;
 }

@@ -29,6 +29,7 @@ import type { ServiceParts } from './connection/service.ts';
 import { Epochs } from './history/epochs.ts';
 import { History } from './history/history.ts';
 import type { HistoryPorts, HistoryStart } from './history/history-ports.ts';
+import { StopLimit } from './history/stop-limit.ts';
 import type { WitnessPosition } from './history/witness-position.ts';
 import type { HttpBackend } from './http/http-backend.ts';
 import { readinessOf } from './http/readiness.ts';
@@ -384,10 +385,12 @@ export class QuorumPeer {
    * Makes another server lead if this one does, moves the clients to the others, and closes the
    * server. Requests that have arrived get replies, and sessions remain in the log.
    */
-  async stop(): Promise<void> {
+  async stop(limit: StopLimit = new StopLimit(Infinity, this.#ports.clock)): Promise<void> {
     if (this.#isStopped) return;
     this.#isStopped = true;
+    limit.waitingFor = 'the next leader';
     if (this.member !== null) await this.member.handOvers.retire();
+    limit.waitingFor = 'the requests of clients';
     const busyClientsMs = this.member === null ? 0 : BUSY_CLIENTS_MS;
     if (this.#clients.serving) await this.#clients.moves.stop(busyClientsMs, DRAIN_LIMIT_MS);
     this.#clients.stop();
@@ -395,8 +398,9 @@ export class QuorumPeer {
     this.#ports.peerKerberos?.close();
     this.#memory?.stop();
     this.#longNodes.stop();
+    limit.waitingFor = 'the disk of the witness';
     await this.position?.close();
-    await this.history.stop();
+    await this.history.stop(limit);
   }
 
   /**

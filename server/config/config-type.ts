@@ -206,6 +206,8 @@ export type Config = {
   readonly hasWordWhitelist: boolean;
   /** Time between the signal to stop and the stop, for load balancers to notice. */
   readonly stopDelayMs: number;
+  /** Time after `stopDelayMs` at which the process ends, whatever the stop waits for. */
+  readonly stopTimeoutMs: number;
   /** Okapi's own `slowRequestThresholdMs`: requests that take as long are logged; null: none. */
   readonly slowRequestMs: number | null;
   /** The audit log; null if it is disabled. */

@@ -177,9 +177,9 @@ export class HistoryLog {
     this.#reportProgress();
   }
 
-  /** Writes what was added, closes the file, and unlocks the directory for other servers. */
-  close(): Promise<void> {
-    return this.#txnLog.close();
+  /** Writes what was added, and closes the file; see `TxnLog.close`. */
+  close(lock: 'unlock' | 'stay locked', maxHoldMs: number): Promise<void> {
+    return this.#txnLog.close(lock, maxHoldMs);
   }
 
   // -- for learners -------------------------------------------------------------------------------

@@ -32,6 +32,7 @@ import type { HistoryPorts, HistoryStart } from './history-ports.ts';
 import { keepStorage } from './keep-storage.ts';
 import { LiveDatabase } from './live-database.ts';
 import { placeToCut } from './place-to-cut.ts';
+import { StopLimit } from './stop-limit.ts';
 
 /** Epochs of a server that receives the history of a leader. */
 export type LeaderEpochs = {
@@ -58,6 +59,13 @@ const NO_COMMON_EPOCH: LeaderEpochs = { leader: 0, current: -1 };
 /** Less than the time that service managers wait before they kill a process. */
 const MAX_CHANGE_AT_STOP_MS = 5000;
 const MAX_AUTHORS_AT_STOP_MS = 1000;
+/**
+ * Time before the limit of a stop at which it gives up its checkpoint, stops waiting for the thread
+ * that writes it, and stops waiting for free disk space.
+ */
+const SKIP_CHECKPOINT_MS = 3000;
+const LEAVE_STORAGE_MS = 2000;
+const LEAVE_FULL_DISK_MS = 1000;
 const MAX_WINDOW_BYTES = 64 << 20;
 /** Largest size of transactions that wait for the disk of the log. */
 const MAX_LOG_QUEUE_BYTES = 256 << 20;
@@ -185,22 +193,37 @@ export class History {
     if (this.#isRunning && this.#isLogging) await this.#storage.prepareStop();
   }
 
-  /** Writes what was added, and closes everything. */
-  async stop(): Promise<void> {
+  /**
+   * Writes what was added, and closes everything. Only the log is waited for beyond `limit`. If
+   * other work is left behind, the directories stay locked, and the process must end.
+   */
+  async stop(limit: StopLimit = new StopLimit(Infinity, this.#ports.clock)): Promise<void> {
+    const { clock, log } = this.#ports;
     this.#isRunning = false;
     this.#log.end();
     const purged = this.#files.stop();
-    const recorded = settledInTime(this.authors.stop(), MAX_AUTHORS_AT_STOP_MS, this.#ports.clock);
-    await settledInTime(this.#changed, MAX_CHANGE_AT_STOP_MS, this.#ports.clock);
+    const recorded = settledInTime(this.authors.stop(), MAX_AUTHORS_AT_STOP_MS, clock);
+    limit.waitingFor = 'the files that a synchronization changes';
+    const changeMs = Math.min(MAX_CHANGE_AT_STOP_MS, limit.leftMs(LEAVE_STORAGE_MS));
+    await settledInTime(this.#changed, changeMs, clock);
     // The next start completes a change of the files that is still incomplete.
     if (this.#log.isChangingFiles) return;
-    // Closing the log unlocks the directory for other servers, so the checkpoint must be complete
-    // before.
-    if (this.#isLogging) await this.#storage.stop();
-    else await this.#storage.abort();
-    await purged;
-    await recorded;
-    await this.#log.close();
+    limit.waitingFor = 'the checkpoint';
+    const storage = this.#storage;
+    const stored = this.#isLogging ? storage.stop() : storage.abort();
+    const ended = Promise.all([stored, purged, recorded]).then(() => {});
+    let hasEnded = await settledInTime(ended, limit.leftMs(SKIP_CHECKPOINT_MS), clock);
+    if (!hasEnded) {
+      storage.checkpointer?.skipFinal();
+      log.warn(
+        {},
+        'the stop has no time for a checkpoint; no data is lost, but the next start replays the log; raise stopTimeoutMs if the service manager allows it',
+      );
+      hasEnded = await settledInTime(ended, limit.leftMs(LEAVE_STORAGE_MS), clock);
+    }
+    limit.waitingFor = 'the disk of the transaction log';
+    // No other server may use the directory while a checkpoint is still being written.
+    await this.#log.close(hasEnded ? 'unlock' : 'stay locked', limit.leftMs(LEAVE_FULL_DISK_MS));
   }
 
   // -- transactions -------------------------------------------------------------------------------

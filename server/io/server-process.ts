@@ -12,6 +12,7 @@ import type { Environment } from '../admin/server-status.ts';
 import type { AuditEvent } from '../audit/audit-event.ts';
 import type { Config } from '../config/config-type.ts';
 import { createPeer } from '../create-peer.ts';
+import type { StopLimit } from '../history/stop-limit.ts';
 import { LoadingServer } from '../loading-server.ts';
 import type { ConsoleParts } from '../management/console-parts.ts';
 import { ServerMetrics } from '../metrics/server-metrics.ts';
@@ -49,6 +50,8 @@ export const ExitCode = {
   TXNLOG_ERROR: 10,
   /** The data cannot be read, or the port is unavailable. */
   UNABLE_TO_START: 1,
+  /** A stop has exceeded `stopTimeoutMs`. Apache's server has no such code. */
+  STOP_TIMED_OUT: 20,
 } as const;
 
 /** Length of a nonce before its encoding, as in Java. */
@@ -77,7 +80,7 @@ export type RunningServer = {
   /** Returns the present state, as fields of a line in the log. */
   readonly describe: () => Readonly<Record<string, string | number>>;
   /** Writes what was proposed, and closes the server. Sessions remain in the log. */
-  stop(): Promise<void>;
+  stop(limit: StopLimit): Promise<void>;
 };
 
 /**
@@ -255,15 +258,17 @@ export async function startServer(
         outstandingRequests: status.outstandingRequestCount,
       };
     },
-    stop: async () => {
+    stop: async (limit) => {
       auditSelf('serverStop', 'invoked');
       onState({ kind: 'stopping' });
       isStopping = true;
       peer.announceStop();
+      limit.waitingFor = 'stopDelayMs';
       await Promise.all([delay(config.stopDelayMs), peer.prepareStop()]);
       ports.close();
-      await peer.stop();
+      await peer.stop(limit);
       http?.close();
+      limit.waitingFor = threadCount > 0 ? 'the socket threads' : 'the sockets of clients';
       await sockets.end();
       clearInterval(sampler);
       processMetrics.stop();

@@ -47,7 +47,7 @@ export class ServerPast implements ApiBackend {
 
   authorsWritten(): Promise<void> {
     const { history, clock } = this.#parts;
-    return settledInTime(history.authors.flush(), 1000, clock);
+    return settledInTime(history.authors.flush(), 1000, clock).then(() => {});
   }
 
   async committed(): Promise<Zxid> {

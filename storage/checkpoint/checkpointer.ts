@@ -135,7 +135,7 @@ export class Checkpointer {
   #run: Run | null = null;
   #timer: { cancel(): void } | null = null;
   #stopping = false;
-  /** Whether the database is being replaced, so that no checkpoint of it is needed. */
+  /** Whether no checkpoint is needed: the database is being replaced, or a stop has no time. */
   #isDiscarded = false;
 
   constructor(options: CheckpointerOptions, ports: CheckpointerPorts, start: CheckpointerStart) {
@@ -211,13 +211,21 @@ export class Checkpointer {
    */
   async stop(database: { readonly isDiscarded: boolean } = { isDiscarded: false }): Promise<void> {
     this.#stopping = true;
-    this.#isDiscarded = database.isDiscarded;
+    this.#isDiscarded ||= database.isDiscarded;
     this.#timer?.cancel();
     this.#timer = null;
     await this.#availability.stop();
     while (this.#run !== null) await this.#ended;
-    if (this.#mayCut && !database.isDiscarded) await this.#cut();
+    if (this.#mayCut && !this.#isDiscarded) await this.#cut();
     await this.#ports.store.close();
+  }
+
+  /**
+   * Makes a stop end without its checkpoint, unless that is already being committed. The previous
+   * checkpoint and the log have everything.
+   */
+  skipFinal(): void {
+    this.#isDiscarded = true;
   }
 
   get #mayCut(): boolean {
@@ -286,11 +294,10 @@ export class Checkpointer {
       void this.#abandon(run, this.#slowDiskError());
       return;
     }
-    let isDone = false;
-    if (writer.queuedBytes < MAX_QUEUED_BYTES) isDone = slices.run((count) => writer.step(count));
-    if (isDone) void this.#commit(run);
+    const hasSpace = writer.queuedBytes < MAX_QUEUED_BYTES;
+    if (hasSpace && slices.run((count) => writer.step(count))) void this.#commit(run);
     // During a stop no client waits for a reply.
-    else this.#ports.clock.setTimer(this.#stopping ? 0 : PAUSE_MS, this.#slice);
+    else this.#ports.clock.setTimer(this.#stopping && hasSpace ? 0 : PAUSE_MS, this.#slice);
   };
 
   /** A follower applies transactions that a quorum has, possibly before its own log has them. */

@@ -232,13 +232,14 @@ export class TxnLog {
   /**
    * Writes what was appended, closes the file, and unlocks the directory unless this server keeps
    * using its logs. Resolves afterwards, also after a failure. If the disk is full, it waits for
-   * some seconds, then discards what is not written and reports it to `onAbandoned`.
+   * some seconds, `maxHoldMs` at most, then discards what is not written and reports it to
+   * `onAbandoned`.
    */
-  close(lock: 'unlock' | 'stay locked' = 'unlock'): Promise<void> {
+  close(lock: 'unlock' | 'stay locked' = 'unlock', maxHoldMs: number = Infinity): Promise<void> {
     assert(!this.#closing, 'a log must be closed only once');
     this.#closing = true;
     this.#staysLocked = lock === 'stay locked';
-    this.#hold.limit(CLOSE_HOLD_MS);
+    this.#hold.limit(Math.min(CLOSE_HOLD_MS, maxHoldMs));
     return new Promise((resolve) => {
       this.#onClosed = resolve;
       this.#startIfDue();

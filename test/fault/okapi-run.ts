@@ -26,6 +26,8 @@ type Place = {
   readonly env?: Readonly<Record<string, string>>;
   /** Maximum number of open files. It requires `prlimit`. */
   readonly openFiles?: number;
+  /** A program with its arguments, which starts the server. */
+  readonly wrapper?: readonly string[];
   /** The cgroup that limits its memory. */
   readonly cgroup?: MemoryCgroup;
 };
@@ -72,9 +74,16 @@ export class OkapiRun {
     };
     const text = Object.entries(lines).map(([key, value]) => `${key}=${value}\n`);
     await writeFile(configFile, text.join(''));
-    const { openFiles } = place;
+    const { openFiles, wrapper = [] } = place;
     const limit = openFiles === undefined ? [] : ['prlimit', `--nofile=${openFiles}:${openFiles}`];
-    const [program = '', ...args] = [...limit, process.execPath, OKAPI_MAIN, 'server', configFile];
+    const [program = '', ...args] = [
+      ...wrapper,
+      ...limit,
+      process.execPath,
+      OKAPI_MAIN,
+      'server',
+      configFile,
+    ];
     const child = spawn(...(place.cgroup?.wrap(program, args) ?? ([program, args] as const)), {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...place.env },

@@ -2,9 +2,12 @@ import { basename, relative, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { setV8Flags } from '../../../lib/io/v8-flags.ts';
+import { settledInTime } from '../../../lib/settled-in-time.ts';
 import { type LogLevel, toggleDebug, toLogLevel } from '../../../server/admin/log-level.ts';
 import { ConfigError } from '../../../server/config/config.ts';
 import type { Config } from '../../../server/config/config-type.ts';
+import { StopLimit } from '../../../server/history/stop-limit.ts';
+import { limitExit } from '../../../server/io/limit-exit.ts';
 import { openLog } from '../../../server/io/log/log.ts';
 import {
   ExitCode,
@@ -26,6 +29,12 @@ import { stateListener } from './state-listener.ts';
 
 /** Limit for writing the last lines of the log after the server has stopped. */
 const LOG_FLUSH_MS = 500;
+
+/**
+ * Time that an exit waits for threads, in seconds. It ends a second after the limit of a stop at
+ * the latest.
+ */
+const EXIT_SECONDS = 4;
 
 const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 /** Signals with which operators ask keepalived and the JVM for their state. */
@@ -101,7 +110,13 @@ async function serve(
       log.info({ keys: notApplicable }, 'ignoring keys that do not apply to Okapi');
     }
     const machine = new SystemMachine();
-    await ensureStart(config, { machine, disk: new FileDisk(), clock: new SystemClock(), log });
+    const clock = new SystemClock();
+    await ensureStart(config, { machine, disk: new FileDisk(), clock, log });
+    let stopLimit: StopLimit | null = null;
+    limitExit(() => {
+      const leftMs = stopLimit?.leftMs() ?? Infinity;
+      return Math.min(EXIT_SECONDS, 1 + Math.floor(leftMs / 1000));
+    });
     const server = await startServer(
       config,
       serverVersion(),
@@ -112,14 +127,24 @@ async function serve(
     );
     describe = server.describe;
     if (logFormat === 'text') output.write(welcomeText(config, server.port));
-    let isStopping = false;
     const stop = (signal: NodeJS.Signals): void => {
-      if (isStopping) return;
-      isStopping = true;
+      if (stopLimit !== null) return;
+      const limit = new StopLimit(config.stopDelayMs + config.stopTimeoutMs, clock);
+      stopLimit = limit;
       log.info({ signal }, 'stopping');
-      server.stop().then(
-        () => exit(0),
-        () => exit(ExitCode.TXNLOG_ERROR),
+      settledInTime(server.stop(limit), limit.leftMs(), clock).then(
+        (isInTime) => {
+          if (isInTime) return exit(0);
+          log.error(
+            { waitingFor: limit.waitingFor, stopTimeoutMs: config.stopTimeoutMs },
+            'the stop has not ended within stopTimeoutMs; exiting; no acknowledged write is lost',
+          );
+          return exit(ExitCode.STOP_TIMED_OUT);
+        },
+        (error: Error) => {
+          log.error({ waitingFor: limit.waitingFor, error: error.message }, 'the stop has failed');
+          return exit(ExitCode.TXNLOG_ERROR);
+        },
       );
     };
     for (const signal of STOP_SIGNALS) {

@@ -30,6 +30,11 @@ export const OPERATION_KEYS: readonly ConfigKey[] = [
     integer(0, { min: 0, max: 3_600_000 }),
     'ms after SIGTERM in which the server still serves clients, but /readyz reports the stop',
   ),
+  own(
+    'stopTimeoutMs',
+    integer(8000, { min: 5000, max: 3_600_000 }),
+    'ms after stopDelayMs in which a stop must end; it skips a checkpoint that takes too long',
+  ),
   own('http.enabled', boolean(true), 'false: answer no HTTP requests on any port', {
     protects: 'ifFalse',
   }),

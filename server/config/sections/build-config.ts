@@ -65,6 +65,7 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
     fourLetterWords: readFourLetterWords(settings, findings),
     hasWordWhitelist: settings.get('4lw.commands.whitelist') !== undefined,
     stopDelayMs: settings.number('stopDelayMs'),
+    stopTimeoutMs: settings.number('stopTimeoutMs'),
     slowRequestMs: settings.limit('slowRequestThresholdMs'),
     audit: readAudit(settings, findings),
     http: readHttp(settings, findings),

@@ -163,6 +163,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
     ]),
     hasWordWhitelist: false,
     stopDelayMs: 0,
+    stopTimeoutMs: 8000,
     slowRequestMs: 1000,
     audit: null,
     http: {

@@ -2,6 +2,7 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { JuteWriter } from 'jute-ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { StopLimit } from '../../../../server/history/stop-limit.ts';
 import { Database } from '../../../../storage/database.ts';
 import { writeSnapshotFile } from '../../../../storage/snapshot/snapshot-file.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
@@ -76,6 +77,39 @@ test('a server has nothing to replay after a clean stop, and keeps sessions and 
   deepEqual(again.recovery.database.sessions.size, 1);
   equal(again.session().request(onPath(OpCode.getACL, '/ephemeral')).err, 0);
 });
+
+for (const [what, delay, isLocked] of [
+  ['is slow', (store: SimCheckpointStore) => Object.assign(store, { queuedBytes: 9 << 20 }), false],
+  ['hangs', (store: SimCheckpointStore) => Object.assign(store, { step: () => false }), true],
+] as const) {
+  test(`a stop ends within its limit without a checkpoint whose disk ${what}`, async () => {
+    const { server, store, client } = await start();
+    createMany(client, 1, 3);
+    delay(store);
+    const limit = new StopLimit(8000, server.clock);
+    let isStopped = false;
+    void server.peer.stop(limit).then(() => {
+      isStopped = true;
+    });
+    while (!isStopped && limit.leftMs() > 0) {
+      server.advance(100);
+      await new Promise(setImmediate);
+    }
+    ok(isStopped, `it waits for ${limit.waitingFor}`);
+    equal(store.commitCount, 0);
+    ok(server.log.lines.some(({ message }) => message.includes('no time for a checkpoint')));
+    const locking = server.disk.lockDirectory(DIR);
+    equal(
+      await locking.then(
+        () => false,
+        () => true,
+      ),
+      isLocked,
+    );
+    const again = await server.crashAndRestart();
+    equal(again.session().request(onPath(OpCode.getACL, '/n3')).err, 0);
+  });
+}
 
 test('a standalone server writes its checkpoint before it disconnects its clients', async () => {
   const f = await start();

@@ -28,6 +28,8 @@ export const TurnBudget = {
   BURST_MS: 20,
   /** Bytes that a thread takes from the ring of another thread in a turn. */
   RING_BYTES: 65_536,
+  /** Bytes of replies to one input after which a socket thread passes the other reads on. */
+  THREAD_REPLY_BYTES: 1_048_576,
 
   // -- output -------------------------------------------------------------------------------------
 

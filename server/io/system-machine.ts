@@ -50,6 +50,7 @@ export class SystemMachine implements StartMachine {
       processorCount: availableParallelism(),
       memoryBytes: memoryBytes(),
       platform: process.platform,
+      architecture: process.arch,
       nodeVersion: process.versions.node,
     });
   }

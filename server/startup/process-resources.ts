@@ -16,6 +16,8 @@ export type ProcessResources = {
   readonly hasAddressLimit: boolean;
   /** Whether several sockets can listen on one port: the option `reusePort` of Node.js. */
   readonly canSharePort: boolean;
+  /** Kind of the processors, as in `process.arch`. */
+  readonly architecture: string;
 };
 
 /** What Node.js and the kernel report. */
@@ -26,6 +28,7 @@ export type ResourceSources = {
   readonly processorCount: number;
   readonly memoryBytes: number;
   readonly platform: string;
+  readonly architecture: string;
   /** Such as `22.12.0`. */
   readonly nodeVersion: string;
 };
@@ -56,6 +59,7 @@ export function readResources(sources: ResourceSources): ProcessResources {
     taskLimit: Math.min(pidLimit, softLimit('processes')),
     openFileLimit: softLimit('open files'),
     hasAddressLimit: Math.min(softLimit('address space'), softLimit('data size')) < Infinity,
+    architecture: sources.architecture,
     canSharePort:
       sources.platform === 'linux' && (major > 23 || minor >= (FIRST_MINORS[major] ?? Infinity)),
   };

@@ -5,9 +5,13 @@ import type { ProcessResources } from './process-resources.ts';
 /** How many socket threads a server starts, for all its client ports together. */
 export type ThreadPlan = {
   readonly count: number;
-  /** The setting and the facts that lead to `count`, for operators. */
+  /** Whether the threads answer reads from the memory of the tree. */
+  readonly answersReads: boolean;
+  /** The setting and the facts that lead to this plan, for operators. */
   readonly reason: string;
 };
+
+type Bound = Omit<ThreadPlan, 'answersReads'>;
 
 /** Memory of an idle socket thread. */
 export const IDLE_THREAD_BYTES: number = 14 << 20;
@@ -26,6 +30,9 @@ const MIN_TASK_LIMIT = 64;
 /** A thread takes seven files from the reserve that a server keeps from its clients. */
 const MIN_OPEN_FILES = 1024;
 
+/** Reads of the tree rely on the order of memory accesses, which was tested only here. */
+const TESTED_ARCHITECTURE = 'x64';
+
 const SHARING = 'several threads need Linux and Node.js 22.12 or later, except 23.0';
 
 /** Decides how many socket threads a server starts. */
@@ -33,22 +40,30 @@ export function planThreads(config: Config, resources: ProcessResources): Thread
   const { socketThreads } = config;
   if (socketThreads === 'auto') {
     const { count, reason } = planAuto(config, resources);
-    return { count, reason: `socketThreads=auto: ${reason}` };
+    const { architecture } = resources;
+    const answersReads = count > 0 && architecture === TESTED_ARCHITECTURE;
+    const remark =
+      count === 0 || answersReads ? '' : `; on ${architecture}, the main thread answers all reads`;
+    return { count, answersReads, reason: `socketThreads=auto: ${reason}${remark}` };
   }
   const reason = `socketThreads=${socketThreads}`;
-  if (socketThreads <= 1 || resources.canSharePort) return { count: socketThreads, reason };
-  return { count: 1, reason: `${reason}: ${SHARING}; use these, or set socketThreads=auto` };
+  const answersReads = socketThreads > 0;
+  if (socketThreads <= 1 || resources.canSharePort) {
+    return { count: socketThreads, answersReads, reason };
+  }
+  const remedy = 'use these, or set socketThreads=auto';
+  return { count: 1, answersReads, reason: `${reason}: ${SHARING}; ${remedy}` };
 }
 
 /** Returns the smallest of all bounds; of equal ones the first. */
-function planAuto(config: Config, resources: ProcessResources): ThreadPlan {
+function planAuto(config: Config, resources: ProcessResources): Bound {
   if (isWitness(config)) return { count: 0, reason: 'a witness has no clients' };
   const { processorCount, cpuQuota, memoryBytes, taskLimit, openFileLimit } = resources;
   const processors =
     cpuQuota < processorCount + 1
       ? `a CPU quota of ${Number(cpuQuota.toFixed(3))}`
       : `${processorCount} available processor${processorCount === 1 ? '' : 's'}`;
-  const bounds: ThreadPlan[] = [
+  const bounds: Bound[] = [
     { count: processorCount < MIN_PROCESSORS ? 0 : processorCount >> 1, reason: processors },
   ];
   const bound = (count: number, why: string): void => {

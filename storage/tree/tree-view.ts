@@ -4,11 +4,17 @@ import { ZnodeStore } from './memory/znode-store.ts';
 import type { SharedTree } from './tree-sharing.ts';
 import { TreeState } from './tree-state.ts';
 
+/** Longest chain of the index that a view follows. A chain has one node on average. */
+export const MAX_CHAIN_STEPS = 64;
+/** Longest list of children that a view writes. */
+export const MAX_CHILD_STEPS = 2048;
+
 /**
  * Reads a tree that another thread changes; see TreeSharing.
  *
  * A read begins with `begin`. What the view then returns is valid only if `isValid` is true
- * afterwards. Until then, it can be anything, and methods can throw any error.
+ * afterwards. Until then, it can be anything, and methods can throw any error. Links can form
+ * circles, so each loop has a limit that does not come from the tree.
  */
 export class TreeView {
   readonly nodes: ZnodeStore;
@@ -42,7 +48,7 @@ export class TreeView {
   }
 
   findBytes(bytes: Uint8Array, offset: number, length: number): number {
-    return this.nodes.find(bytes, offset, length);
+    return this.nodes.find(bytes, offset, length, MAX_CHAIN_STEPS);
   }
 
   writeStat(node: number, writer: JuteWriter): void {
@@ -54,7 +60,7 @@ export class TreeView {
   }
 
   writeChildren(node: number, writer: JuteWriter): void {
-    this.nodes.writeUncachedChildren(node, writer);
+    this.nodes.writeUncachedChildren(node, writer, MAX_CHILD_STEPS);
   }
 
   /** Upper half of the zxid of the last transaction in the tree. */

@@ -79,3 +79,24 @@ test('if a thread cannot start, auto serves without threads, and a number preven
   assert.equal(exitCode, 1);
   assert.match(output, /cannot start a socket thread: EAGAIN; .* set a lower socketThreads/);
 });
+
+for (const [architecture, answersReads] of [
+  ['x64', true],
+  ['arm64', false],
+] as const) {
+  test(`on ${architecture}, the threads of auto answer ${answersReads ? '' : 'no '}reads`, {
+    skip,
+  }, async (t) => {
+    const port = await freePort();
+    const preload = `${MANY_PROCESSORS}
+Object.defineProperty(process, 'arch', { value: '${architecture}' });`;
+    const run = await start(t, { port, preload, socketThreads: 'auto' });
+    await run.whenServing();
+    const client = openClient({ servers: `127.0.0.1:${port}`, sessionTimeoutMs: 30_000 });
+    for (let i = 0; i < 100; i++) await client.getData('/');
+    await client.close();
+    const count = /^zk_socket_thread_read_count\t(\d+)$/m.exec(await fourLetterWord(port, 'mntr'));
+    assert.equal(Number(count?.[1]) > 0, answersReads);
+    await serveAndStop(run, port, canSharePort ? 4 : 1);
+  });
+}

@@ -37,7 +37,8 @@ export type ClientListenerParts = {
   readonly accept: (transport: Transport) => TransportHandler | undefined;
   /** Takes the connections that speak HTTP; null if they are treated as the others. */
   readonly onHttp: ((stream: Duplex, firstBytes: Buffer) => void) | null;
-  readonly readers: ThreadReaders;
+  /** Null if the main thread answers all reads. */
+  readonly readers: ThreadReaders | null;
   /** `jute.maxbuffer`. Socket threads leave longer requests to the main thread. */
   readonly maxRequestBytes: number;
 } & Pick<SocketListenerEvents, 'onHandshakeFailed' | 'onHandshakeExceeded'>;

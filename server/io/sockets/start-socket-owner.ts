@@ -20,14 +20,17 @@ export async function startSocketOwner(
   parts: ClientListenerParts,
 ): Promise<{ readonly sockets: SocketOwner; readonly threadCount: number }> {
   const { log } = parts;
-  const { count, reason } = planThreads(config, resources);
+  const { count, answersReads, reason } = planThreads(config, resources);
   if (count === 0) {
     log.info({ socketThreads: 0, reason }, 'using no socket threads');
     return { sockets: mainThread(parts), threadCount: 0 };
   }
   const isAuto = config.socketThreads === 'auto';
   try {
-    const sockets = await SocketThreads.start(count, parts);
+    const sockets = await SocketThreads.start(count, {
+      ...parts,
+      readers: answersReads ? parts.readers : null,
+    });
     const level = isAuto || count === config.socketThreads ? 'info' : 'warn';
     const threads = count === 1 ? 'one socket thread' : `${count} socket threads`;
     log[level]({ socketThreads: count, reason }, `using ${threads}`);

@@ -2,6 +2,7 @@ import { readInt32 } from '../../../lib/int32.ts';
 import { OPEN_ACL_ID } from '../../../storage/tree/acl.ts';
 import type { AnsweredReads } from '../../ports.ts';
 import type { GrantedClient } from '../../request/read/view-read.ts';
+import { TurnBudget } from '../../turn-budgets.ts';
 import type { TcpTransport } from '../sockets/tcp-transport.ts';
 import { FrameCounter } from './frame-counter.ts';
 import type { ThreadReads } from './thread-reads.ts';
@@ -50,9 +51,11 @@ export class ClientReads implements GrantedClient {
   }
 
   hasGrant(aclId: number): boolean {
-    if (this.#thread.grants.has(this.id, aclId)) return true;
+    return this.#thread.grants.has(this.id, aclId);
+  }
+
+  onMissingGrant(aclId: number): void {
     this.#missingAclId = aclId;
-    return false;
   }
 
   /** Called with a query that the main thread has returned as granted. */
@@ -106,7 +109,8 @@ export class ClientReads implements GrantedClient {
   #answerFrom(chunk: Buffer, start: number): number {
     const thread = this.#thread;
     let at = start;
-    while (at + LENGTH_BYTES <= chunk.length) {
+    let leftBytes = TurnBudget.THREAD_REPLY_BYTES;
+    while (at + LENGTH_BYTES <= chunk.length && leftBytes > 0) {
       const first = at + LENGTH_BYTES;
       const end = first + readInt32(chunk, at);
       if (end < first || end > chunk.length) break;
@@ -114,6 +118,7 @@ export class ClientReads implements GrantedClient {
       if (replyBytes < 0) break;
       this.#note(chunk, first, end, replyBytes);
       at = end;
+      leftBytes -= replyBytes;
       if (thread.isFull) {
         this.#send();
         if (this.#transport.isBacklogged) break;

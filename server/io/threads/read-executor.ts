@@ -90,6 +90,9 @@ export class ReadExecutor {
     }
     const { zxidHi, zxidLo } = view;
     if (err === null || !view.isValid) return false;
+    if (err === ErrorCode.NOAUTH && read.missingAclId !== null) {
+      read.client.onMissingGrant(read.missingAclId);
+    }
     if (err !== ErrorCode.OK && err !== ErrorCode.NONODE) return false;
     const draft = this.#draftView;
     draft.setInt32(0, writer.offset - LENGTH_BYTES);

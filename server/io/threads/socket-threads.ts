@@ -135,7 +135,7 @@ class ThreadHandle implements ReaderThread {
     // The first message is `started`. After it there is no listener for errors, so that an error of
     // the thread ends the process, as one of the main thread does.
     await once(thread.#worker, 'message');
-    thread.#removeReader = parts.readers.add(thread);
+    if (parts.readers !== null) thread.#removeReader = parts.readers.add(thread);
     return thread;
   }
 
@@ -159,7 +159,7 @@ class ThreadHandle implements ReaderThread {
       afterTurn: setImmediate,
       onRecord: (id, kind, bytes) => this.#onRecord(id, kind, bytes),
       // The limits of unsent bytes are those of each connection.
-      onSpace: () => parts.readers.onSpace(),
+      onSpace: () => parts.readers?.onSpace(),
     });
     this.#worker.on('message', (message: SocketThreadMessage) => {
       if (message === 0) this.#link.onWake();

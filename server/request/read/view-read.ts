@@ -10,8 +10,13 @@ const MAX_LIST_BYTES = 8 * 1024;
 
 /** The client of a read on a socket thread. */
 export interface GrantedClient {
-  /** Whether the main thread has confirmed that the client may read nodes with this ACL. */
+  /**
+   * Whether the main thread has confirmed that the client may read nodes with this ACL. Must have
+   * no effect, because `aclId` is not validated yet.
+   */
   hasGrant(aclId: number): boolean;
+  /** Called after a read was validated that has lacked a grant. */
+  onMissingGrant(aclId: number): void;
 }
 
 /**
@@ -23,6 +28,8 @@ export class ViewRead extends NodeRead {
   /** Whether the request lists the children of the node. */
   isList = false;
   client!: GrantedClient;
+  /** ACL for which `permits` has last found no grant; null if it has refused for another reason. */
+  missingAclId: number | null = null;
 
   constructor(tree: TreeView) {
     super();
@@ -32,10 +39,13 @@ export class ViewRead extends NodeRead {
   /** Also refuses long lists, of which the main thread has a cache. */
   permits(node: number, permissions: number): boolean {
     const { nodes } = this.tree;
+    this.missingAclId = null;
     if (permissions !== Permission.READ) return false;
     if (this.isList && nodes.get(node, ZnodeField.CHILDREN_BYTES) > MAX_LIST_BYTES) return false;
     const aclId = nodes.get(node, ZnodeField.ACL);
-    return aclId === OPEN_ACL_ID || this.client.hasGrant(aclId);
+    if (aclId === OPEN_ACL_ID || this.client.hasGrant(aclId)) return true;
+    this.missingAclId = aclId;
+    return false;
   }
 
   watch(): void {

@@ -21,6 +21,8 @@ const PATH: Buffer = Buffer.alloc(1024);
 
 const LENGTH_BYTES = 4;
 const SLASH = 0x2f;
+/** More than a table has records. */
+const MAX_STEPS = 0x3fff_ffff;
 
 /** Memory of the tree by use, in bytes. */
 export type ZnodeMemory = {
@@ -114,13 +116,16 @@ export class ZnodeStore {
   /**
    * Returns the slot of the node whose path is in bytes [offset, offset + length); −1 if there is
    * none.
+   *
+   * @param maxSteps nodes after which it throws, for a reader that may see a circle
    */
-  find(bytes: Uint8Array, offset: number, length: number): number {
+  find(bytes: Uint8Array, offset: number, length: number, maxSteps: number = MAX_STEPS): number {
     if (length <= 1 && (length === 0 || bytes[offset] === SLASH)) return ROOT_SLOT;
     const table = this.#table;
     const hash = hashPath(bytes, offset, offset + length, this.hashSeed);
     let slot = this.#index.first(hash);
-    while (slot >= 0) {
+    for (let steps = 0; slot >= 0; steps++) {
+      if (steps === maxSteps) throw new RangeError('a chain of the path index is too long');
       if (
         table.get(slot, ZnodeField.HASH) === hash &&
         this.blocks.isPath(slot, bytes, offset, length)
@@ -204,13 +209,18 @@ export class ZnodeStore {
     this.#lastList.onWritten(slot, writer, start);
   }
 
-  /** Like `writeChildren`, for another thread: no change of the tree would clear its cache. */
-  writeUncachedChildren(slot: number, writer: JuteWriter): void {
+  /**
+   * Like `writeChildren`, for another thread: no change of the tree would clear its cache.
+   *
+   * @param maxSteps as in `find`
+   */
+  writeUncachedChildren(slot: number, writer: JuteWriter, maxSteps: number = MAX_STEPS): void {
     const table = this.#table;
     writer.writeInt(table.get(slot, ZnodeField.CHILD_COUNT));
     const skipped = table.get(slot, ZnodeField.PATH_BYTES) + 1;
     let child = table.get(slot, ZnodeField.FIRST_CHILD);
-    while (child >= 0) {
+    for (let steps = 0; child >= 0; steps++) {
+      if (steps === maxSteps) throw new RangeError('a list of children is too long');
       this.blocks.writePath(child, skipped, writer);
       child = table.get(child, ZnodeField.NEXT_SIBLING);
     }

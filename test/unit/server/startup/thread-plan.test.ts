@@ -29,6 +29,11 @@ type Machine = Partial<ResourceSources> & { readonly files?: Readonly<Record<str
 
 /** Returns the plan on Linux with 16 processors and 64 GiB, unless `machine` differs. */
 function planOn(machine: Machine, lines = ''): [number, string] {
+  const { count, reason } = wholePlanOn(machine, lines);
+  return [count, reason];
+}
+
+function wholePlanOn(machine: Machine, lines = '') {
   const text = `dataDir=/d\nclientPort=2181\n${lines}`;
   const { config } = parseConfig(text, { file: 'zoo.cfg', systemProperties: new Map() });
   const resources = readResources({
@@ -36,12 +41,12 @@ function planOn(machine: Machine, lines = ''): [number, string] {
     processorCount: 16,
     memoryBytes: 65_536 * MIB,
     platform: 'linux',
+    architecture: 'x64',
     nodeVersion: '24.1.0',
     ...machine,
   });
   const own = config.ensemble === null ? config : withMyid(config, '3');
-  const { count, reason } = planThreads(own, resources);
-  return [count, reason];
+  return planThreads(own, resources);
 }
 
 test('auto starts no thread on two processors, and above one for every two, at most four', () => {
@@ -93,4 +98,12 @@ test('a number applies regardless of processors and memory', () => {
   assert.deepEqual(planOn(small, 'socketThreads=8'), [8, 'socketThreads=8']);
   assert.equal(planOn({ nodeVersion: '20.19.0' }, 'socketThreads=8')[0], 1);
   assert.throws(() => planOn({}, 'socketThreads=-1'), /write auto or a whole number from 0 to 64/);
+});
+
+test('on other processors than x64, only threads that were asked for by number answer reads', () => {
+  assert.equal(wholePlanOn({}).answersReads, true);
+  const { count, answersReads, reason } = wholePlanOn({ architecture: 'arm64' });
+  assert.deepEqual([count, answersReads], [4, false]);
+  assert.match(reason, /; on arm64, the main thread answers all reads$/);
+  assert.equal(wholePlanOn({ architecture: 'arm64' }, 'socketThreads=2').answersReads, true);
 });

@@ -27,7 +27,7 @@ async function start() {
   const sharing = database.tree.share({ onMemory: (part) => view.show(part), onChange: () => {} });
   const view: TreeView = new TreeView(sharing.shared);
   const viewRead = new ViewRead(view);
-  viewRead.client = { hasGrant: () => false };
+  viewRead.client = { hasGrant: () => false, onMissingGrant() {} };
   const executor = new ReadExecutor();
   return {
     client,

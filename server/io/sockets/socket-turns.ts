@@ -1,3 +1,4 @@
+import type { Log } from '../../../lib/log.ts';
 import { GarbageCollector } from '../../../storage/io/garbage-collector.ts';
 import { SystemClock } from '../system-clock.ts';
 import { InputGarbage } from './input-garbage.ts';
@@ -11,10 +12,10 @@ export type SocketTurns = {
   readonly garbage: InputGarbage;
 };
 
-export function createSocketTurns(): SocketTurns {
+export function createSocketTurns(log: Pick<Log, 'error'>): SocketTurns {
   return {
     inputs: new InputQueue(new SystemClock()),
-    closer: new SocketCloser(),
+    closer: new SocketCloser(log),
     garbage: createInputGarbage(),
   };
 }

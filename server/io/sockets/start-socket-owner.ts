@@ -45,7 +45,7 @@ export async function startSocketOwner(
 
 function mainThread(parts: ClientListenerParts): SocketOwner {
   const { log, accept, onHttp } = parts;
-  const turns = createSocketTurns();
+  const turns = createSocketTurns(log);
   return {
     createAcceptor: (options) =>
       new SocketListener(options, log, {

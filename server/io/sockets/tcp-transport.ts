@@ -100,10 +100,7 @@ export class TcpTransport implements Transport {
   }
 
   destroy(): void {
-    if (this.#socket.destroyed) return;
-    // Node.js cannot reset a connection with TLS.
-    if (this.tls === undefined) this.#socket.resetAndDestroy();
-    else this.#socket.destroy();
+    if (!this.#socket.destroyed) this.#closer.reset(this.#socket);
   }
 
   /** Called when the socket is closed. */

@@ -28,7 +28,10 @@ class SocketThread {
   readonly #listeners = new Map<number, SocketListener>();
   /** Sockets that listen, by the id that the main thread has given them. */
   readonly #listening = new Map<number, OpenSocket>();
-  readonly #turns = createSocketTurns();
+  readonly #log = {
+    error: (fields: object, message: string) => this.#tell({ kind: 'problem', fields, message }),
+  };
+  readonly #turns = createSocketTurns(this.#log);
   readonly #reads: ThreadReads;
   readonly #sockets = new Map<number, ClientSocket>();
   #lastId = 0;
@@ -64,10 +67,7 @@ class SocketThread {
   }
 
   #addListener(listenerId: number, options: SocketListenerOptions): void {
-    const log = {
-      error: (fields: object, message: string) => this.#tell({ kind: 'problem', fields, message }),
-    };
-    const listener = new SocketListener(options, log, {
+    const listener = new SocketListener(options, this.#log, {
       onAccepted: () => this.#turns.inputs.onAccepted(),
       onSocket: (socket) => this.#onSocket(socket),
       onHandshakeFailed: (client, reason) =>

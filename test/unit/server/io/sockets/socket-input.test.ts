@@ -9,11 +9,13 @@ import { createSocketTurns } from '../../../../../server/io/sockets/socket-turns
 import { SimClock } from '../../../../sim/clock.ts';
 import { Random } from '../../../../support/random.ts';
 
+const NO_ERRORS = { error: (_fields: object, message: string) => assert.fail(message) };
+
 /** Receives what a client sends with `writes`, while the socket is paused now and then. */
 async function receive(
   writes: readonly Buffer[],
   prepare: (socket: Socket) => void,
-  turns = createSocketTurns(),
+  turns = createSocketTurns(NO_ERRORS),
 ): Promise<{ text: string; eventCount: number }> {
   const random = new Random(11);
   const received: Buffer[] = [];
@@ -65,7 +67,7 @@ test('a socket passes its input in order when parts of it wait for several turns
     const random = new Random(seed);
     const add = (run: () => void) => setImmediate(() => (random.chance(30) ? run() : add(run)));
     const inputs = { admit: () => random.chance(50), add } as unknown as InputQueue;
-    const { text } = await receive(WRITES, () => {}, { ...createSocketTurns(), inputs });
+    const { text } = await receive(WRITES, () => {}, { ...createSocketTurns(NO_ERRORS), inputs });
     assert.ok(text === WRITES.join(''), `seed ${seed}`);
   }
 });
@@ -73,7 +75,9 @@ test('a socket passes its input in order when parts of it wait for several turns
 test('a socket is not read when two of its chunks wait', () => {
   const inputs = { admit: () => false, add: () => {} } as unknown as InputQueue;
   const socket = new Socket();
-  new SocketInput(socket, { ...createSocketTurns(), inputs }, () => assert.fail('too early'));
+  new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), inputs }, () =>
+    assert.fail('too early'),
+  );
   assert.deepEqual([socket.push(Buffer.from('a')), socket.push(Buffer.from('b'))], [true, false]);
 });
 
@@ -84,7 +88,7 @@ test('a socket passes input that waits for a burst before it closes with an erro
   clock.endTurn();
   const socket = new Socket();
   const events: string[] = [];
-  new SocketInput(socket, { ...createSocketTurns(), inputs }, (chunk) =>
+  new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), inputs }, (chunk) =>
     events.push(String(chunk)),
   );
   socket.push(Buffer.from('last request'));
@@ -98,7 +102,7 @@ test('a socket ends its input when the closer allows it', async (t) => {
   const ends: (() => void)[] = [];
   const closer = { add: (run: () => void) => ends.push(run) } as unknown as SocketCloser;
   const server = createServer(
-    (socket) => new SocketInput(socket, { ...createSocketTurns(), closer }, () => {}),
+    (socket) => new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), closer }, () => {}),
   );
   t.after(() => server.close());
   server.listen(0, '127.0.0.1');
@@ -117,7 +121,7 @@ test('a socket that its client has reset is closed when the closer allows it', a
   const resets: (() => void)[] = [];
   const closer = { add: (run: () => void) => resets.push(run) } as unknown as SocketCloser;
   const server = createServer(
-    (socket) => new SocketInput(socket, { ...createSocketTurns(), closer }, () => {}),
+    (socket) => new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), closer }, () => {}),
   );
   t.after(() => server.close());
   server.listen(0, '127.0.0.1');

@@ -9,6 +9,8 @@ import { TcpTransport } from '../../../../../server/io/sockets/tcp-transport.ts'
 import { makeCertificates, skipWithoutCertificates } from '../../../../support/certificates.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 
+const NO_ERRORS = { error: (_fields: object, message: string) => assert.fail(message) };
+
 /** Returns a frame that contains only `letter`. */
 function frame(letter: string): Buffer {
   return Buffer.concat([Buffer.from([0, 0, 0, 1]), Buffer.from(letter)]);
@@ -22,7 +24,7 @@ test('TcpTransport sends the last frame of each write in a TLS record of its own
   const { ca, server: own } = await makeCertificates(directory.path, { formats: 'pem' });
   const [pem, trusted] = [own.pem, ca.pem].map((path) => readFileSync(path));
   const server = tls.createServer({ key: pem, cert: pem }, (socket) => {
-    const transport = new TcpTransport(socket, new SocketCloser());
+    const transport = new TcpTransport(socket, new SocketCloser(NO_ERRORS));
     const written: string[] = [];
     for (const letters of ['abc', 'd', 'ef']) {
       transport.write(Buffer.concat([...letters].map(frame)), () => {
@@ -45,7 +47,7 @@ test('TcpTransport sends the last frame of each write in a TLS record of its own
 
 test('TcpTransport sends its last bytes at once, and its end when the closer allows it', async (t) => {
   const ends: (() => void)[] = [];
-  const closer = new SocketCloser();
+  const closer = new SocketCloser(NO_ERRORS);
   closer.add = (run) => void ends.push(run);
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close());

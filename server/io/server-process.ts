@@ -143,6 +143,13 @@ export async function startServer(
       clientLog.info({ client, reason }, 'TLS handshake failed');
     },
     onHandshakeExceeded: () => metrics.tlsHandshakeExceeded.add(1),
+    onThreadFailure: (reason) => {
+      log.error(
+        { reason },
+        'a socket thread has failed; stopping, so that clients move to other servers; start the server again, with socketThreads=0 if this repeats',
+      );
+      process.exit(ExitCode.UNEXPECTED_ERROR);
+    },
   });
   if (threadCount > 0) threads = sockets;
   const ports = await ClientPorts.create(config, sockets, { log, families: tls });

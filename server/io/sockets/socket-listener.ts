@@ -67,6 +67,12 @@ export class SocketListener {
           });
     this.#acceptor = acceptor;
     this.#onSocket = (socket) => {
+      // The client has reset the connection in the backlog. It can get no reply, and no limit of an
+      // address could apply to it.
+      if (socket.remoteAddress === undefined) {
+        socket.destroy();
+        return;
+      }
       onAccepted();
       if (acceptor === null) onSocket(socket);
       else acceptor.accept(socket);

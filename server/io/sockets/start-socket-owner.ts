@@ -12,12 +12,13 @@ import { createSocketTurns } from './socket-turns.ts';
  * Starts the socket threads that `socketThreads` asks for, and logs their number. If those of
  * `auto` cannot start, the main thread serves the clients.
  *
+ * @param parts `onThreadFailure` must end the process; see {@link SocketThreads.supervise}
  * @throws StartError if a configured number of threads cannot start
  */
 export async function startSocketOwner(
   config: Config,
   resources: ProcessResources,
-  parts: ClientListenerParts,
+  parts: ClientListenerParts & { readonly onThreadFailure: (reason: string) => void },
 ): Promise<{ readonly sockets: SocketOwner; readonly threadCount: number }> {
   const { log } = parts;
   const { count, answersReads, reason } = planThreads(config, resources);
@@ -31,6 +32,7 @@ export async function startSocketOwner(
       ...parts,
       readers: answersReads ? parts.readers : null,
     });
+    sockets.supervise(parts.onThreadFailure);
     const level = isAuto || count === config.socketThreads ? 'info' : 'warn';
     const threads = count === 1 ? 'one socket thread' : `${count} socket threads`;
     log[level]({ socketThreads: count, reason }, `using ${threads}`);

@@ -63,6 +63,11 @@ export class ByteRing {
     this.#nextPosition = this.#position;
   }
 
+  /** Position up to which the consumer has released records. Either side can read it. */
+  get consumedPosition(): number {
+    return Atomics.load(this.#header, CONSUMED);
+  }
+
   /** Length of the longest record. It fits at any position once the ring is empty. */
   get maxRecordBytes(): number {
     return this.#capacity / 4;

@@ -31,6 +31,8 @@ export const RecordKind = {
   READ_UNTIL: 16,
   /** Returns the content of a MAY_READ if the client may. A refusal has no record. */
   READ_GRANTED: 21,
+  /** Follows CLOSED: no further record has this id, so another connection can get it. */
+  RELEASE: 22,
   /** Accept no more connections on the listening socket `id`. */
   STOP_LISTENING: 10,
   /** Report when everything before this record was done. */

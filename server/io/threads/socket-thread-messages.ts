@@ -9,6 +9,8 @@ export type SocketThreadData = {
   readonly toMain: SharedArrayBuffer;
   /** Memory of the ring from the main thread. */
   readonly fromMain: SharedArrayBuffer;
+  /** Memory of the AcceptWindow. */
+  readonly acceptWindow: SharedArrayBuffer;
   /** Length of the longest request that the server accepts. */
   readonly maxRequestBytes: number;
 };

@@ -8,8 +8,10 @@ import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
 import { SocketListener, type SocketListenerOptions } from '../sockets/socket-listener.ts';
 import { createSocketTurns } from '../sockets/socket-turns.ts';
+import { AcceptWindow } from './accept-window.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ClientSocket } from './client-socket.ts';
+import { ConnectionIds } from './connection-ids.ts';
 import { decodeDeadline } from './deadline-record.ts';
 import { RecordKind } from './record-kind.ts';
 import type {
@@ -34,10 +36,13 @@ class SocketThread {
   readonly #turns = createSocketTurns(this.#log);
   readonly #reads: ThreadReads;
   readonly #sockets = new Map<number, ClientSocket>();
-  #lastId = 0;
+  readonly #ids = new ConnectionIds();
+  readonly #window: AcceptWindow;
 
-  constructor(port: MessagePort, { toMain, fromMain, maxRequestBytes }: SocketThreadData) {
+  constructor(port: MessagePort, data: SocketThreadData) {
+    const { toMain, fromMain, acceptWindow, maxRequestBytes } = data;
     this.#port = port;
+    this.#window = new AcceptWindow(acceptWindow);
     this.#link = new ThreadLink({
       inbound: new ByteRing(fromMain),
       outbound: new ByteRing(toMain),
@@ -71,8 +76,8 @@ class SocketThread {
       onAccepted: () => this.#turns.inputs.onAccepted(),
       onSocket: (socket) => this.#onSocket(socket),
       onHandshakeFailed: (client, reason) =>
-        this.#tell({ kind: 'handshakeFailed', client, reason }),
-      onHandshakeExceeded: () => this.#tell({ kind: 'handshakeExceeded' }),
+        this.#reportRejected({ kind: 'handshakeFailed', client, reason }),
+      onHandshakeExceeded: () => this.#reportRejected({ kind: 'handshakeExceeded' }),
     });
     this.#listeners.set(listenerId, listener);
   }
@@ -106,10 +111,14 @@ class SocketThread {
     this.#port.postMessage(message);
   }
 
+  #reportRejected(message: SocketThreadMessage): void {
+    this.#window.enter(this.#link);
+    this.#tell(message);
+  }
+
   #onSocket(socket: Socket): void {
-    // Zero is not a connection.
-    this.#lastId = (this.#lastId % 0x7fff_ffff) + 1;
-    const id = this.#lastId;
+    this.#window.enter(this.#link);
+    const id = this.#ids.take();
     const client = new ClientSocket(id, socket, {
       link: this.#link,
       turns: this.#turns,
@@ -127,6 +136,7 @@ class SocketThread {
   #onRecord(id: number, kind: number, bytes: Buffer): void {
     this.#turns.garbage.onInput(bytes.length);
     if (kind === RecordKind.STOP_LISTENING) this.#stopListening(id);
+    else if (kind === RecordKind.RELEASE) this.#ids.release(id);
     else if (kind === RecordKind.FINISH) this.#tell({ kind: 'finished' });
     else if (kind === RecordKind.READ_UNTIL) this.#reads.untilMs = decodeDeadline(bytes);
     else if (kind === RecordKind.MARK) this.#turns.inputs.afterInput(() => this.#returnMark());

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
@@ -6,9 +7,11 @@ import type { ClientListenerParts, PortAcceptor, SocketOwner } from '../sockets/
 import type { InputGarbage } from '../sockets/input-garbage.ts';
 import type { SocketListenerOptions } from '../sockets/socket-listener.ts';
 import { createInputGarbage } from '../sockets/socket-turns.ts';
+import { AcceptWindow } from './accept-window.ts';
 import { ByteRing } from './byte-ring.ts';
 import { ConnectionStream } from './connection-stream.ts';
 import { encodeDeadline } from './deadline-record.ts';
+import { Marks } from './marks.ts';
 import { decodePeer, type Peer } from './peer-record.ts';
 import { RecordKind } from './record-kind.ts';
 import type {
@@ -19,6 +22,7 @@ import type {
   SocketThreadMessage,
   TreeMessage,
 } from './socket-thread-messages.ts';
+import { CHECK_MS, StallWatch } from './stall-watch.ts';
 import { ThreadConnection } from './thread-connection.ts';
 import { ThreadLink } from './thread-link.ts';
 import type { ReaderThread } from './thread-readers.ts';
@@ -78,6 +82,14 @@ export class SocketThreads implements SocketOwner {
     };
   }
 
+  /**
+   * Calls `onFailure` if a thread stands still, or ends before `end`. The server cannot continue
+   * then: the clients of that thread get no replies, and `whenRead` never resolves.
+   */
+  supervise(onFailure: (reason: string) => void): void {
+    for (const thread of this.#threads) thread.supervise(onFailure);
+  }
+
   async whenRead(): Promise<void> {
     await Promise.all(this.#threads.map((thread) => thread.whenRead()));
   }
@@ -123,8 +135,9 @@ class ThreadHandle implements ReaderThread {
   readonly #link: ThreadLink;
   readonly #connections = new Map<number, ThreadConnection>();
   #removeReader: () => void = () => {};
-  /** Functions to call when a MARK returns, the oldest first. */
-  readonly #marks: (() => void)[] = [];
+  readonly #window: AcceptWindow;
+  readonly #marks = new Marks(() => this.#link.send(0, RecordKind.MARK));
+  #endSupervision: () => void = () => {};
   /** Calls of `listen` that await their result, by the id of the socket. */
   readonly #listens = new Map<number, (result: ListenResult) => void>();
   #onFinished: () => void = () => {};
@@ -145,10 +158,12 @@ class ThreadHandle implements ReaderThread {
     const { maxRequestBytes } = parts;
     const toMain = ByteRing.allocate(RING_BYTES);
     const fromMain = ByteRing.allocate(RING_BYTES);
+    const acceptWindow = AcceptWindow.allocate();
+    this.#window = new AcceptWindow(acceptWindow);
     this.#worker = new Worker(new URL('./socket-thread.js', import.meta.url), {
       name: 'sockets',
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEGABYTES },
-      workerData: { toMain, fromMain, maxRequestBytes } satisfies SocketThreadData,
+      workerData: { toMain, fromMain, acceptWindow, maxRequestBytes } satisfies SocketThreadData,
     });
     this.#link = new ThreadLink({
       inbound: new ByteRing(toMain),
@@ -181,9 +196,27 @@ class ThreadHandle implements ReaderThread {
   }
 
   whenRead(): Promise<void> {
-    this.#link.send(0, RecordKind.MARK);
-    // The end of a connection before the mark is handled at the end of the turn.
-    return new Promise((resolve) => this.#marks.push(() => setImmediate(resolve)));
+    return this.#marks.whenReturned();
+  }
+
+  supervise(onFailure: (reason: string) => void): void {
+    const watch = new StallWatch();
+    const fail = (reason: string): void => {
+      this.#endSupervision();
+      onFailure(reason);
+    };
+    const onExit = (code: number): void => fail(`it has ended with the exit code ${code}`);
+    const timer = setInterval(() => {
+      const { position } = this.#link;
+      const problem = watch.check({ position, returnedMarkCount: this.#marks.returnedCount });
+      if (problem === null) void this.whenRead();
+      else fail(problem);
+    }, CHECK_MS).unref();
+    this.#worker.on('exit', onExit);
+    this.#endSupervision = () => {
+      clearInterval(timer);
+      this.#worker.off('exit', onExit);
+    };
   }
 
   /** Resolves with the port. Rejects with the error of the operating system. */
@@ -206,6 +239,7 @@ class ThreadHandle implements ReaderThread {
       this.#onFinished = resolve;
       this.#link.send(0, RecordKind.FINISH);
     });
+    this.#endSupervision();
     this.#removeReader();
     await this.#worker.terminate();
   }
@@ -222,9 +256,11 @@ class ThreadHandle implements ReaderThread {
         this.#onFinished();
         break;
       case 'handshakeExceeded':
+        this.#window.leave();
         this.#parts.onHandshakeExceeded();
         break;
       case 'handshakeFailed':
+        this.#window.leave();
         this.#parts.onHandshakeFailed(message.client, message.reason);
         break;
       case 'problem':
@@ -235,10 +271,11 @@ class ThreadHandle implements ReaderThread {
 
   #onRecord(id: number, kind: number, bytes: Buffer): void {
     if (kind === RecordKind.MARK) {
-      this.#marks.shift()?.();
+      this.#marks.onReturned();
       return;
     }
     if (kind === RecordKind.OPENED) {
+      this.#window.leave();
       this.#all.garbage.onConnection();
       this.#open(id, decodePeer(bytes));
       return;
@@ -250,6 +287,7 @@ class ThreadHandle implements ReaderThread {
 
   #open(id: number, peer: Peer): void {
     const { accept, onHttp } = this.#parts;
+    assert(!this.#connections.has(id), 'a new connection must have an id of its own');
     const connection = new ThreadConnection(id, peer, this.#link);
     this.#connections.set(id, connection);
     const handler = accept(connection);

@@ -44,6 +44,8 @@ export class ThreadConnection implements Transport {
   #passedBytes = 0;
   /** Whether `end` or `destroy` was called, or the connection is closed. */
   #isOver = false;
+  /** Whether the id was released, and may belong to another connection. */
+  #isReleased = false;
   #lingerTimer: NodeJS.Timeout | null = null;
 
   constructor(id: number, { remoteAddress, remotePort, tls }: Peer, link: ThreadLink) {
@@ -71,11 +73,11 @@ export class ThreadConnection implements Transport {
   }
 
   pause(): void {
-    this.#link.send(this.#id, RecordKind.PAUSE);
+    this.#control(RecordKind.PAUSE);
   }
 
   resume(): void {
-    this.#link.send(this.#id, RecordKind.RESUME);
+    this.#control(RecordKind.RESUME);
   }
 
   end(): void {
@@ -119,14 +121,21 @@ export class ThreadConnection implements Transport {
         break;
       case RecordKind.CLOSED:
         this.#isOver = true;
+        this.#isReleased = true;
+        this.#link.send(this.#id, RecordKind.RELEASE);
         this.#discardWaiting();
         this.events?.onClose();
         break;
     }
   }
 
+  /** Sends a record that is also possible after `end`. */
+  #control(kind: number): void {
+    if (!this.#isReleased) this.#link.send(this.#id, kind);
+  }
+
   #abort(): void {
-    this.#link.send(this.#id, RecordKind.DESTROY);
+    this.#control(RecordKind.DESTROY);
     this.#discardWaiting();
   }
 

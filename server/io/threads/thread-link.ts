@@ -71,6 +71,17 @@ export class ThreadLink {
     if (outbound.takeSleep()) afterBatch(wake);
   }
 
+  /** Lets the other thread receive what was sent, although this thread's turn does not end. */
+  flush(): void {
+    if (this.isCongested && this.#sendWaiting()) this.#parts.onSpace();
+    this.#parts.wake();
+  }
+
+  /** A number that changes when either thread has received a record. */
+  get position(): number {
+    return this.#parts.inbound.consumedPosition + this.#parts.outbound.consumedPosition;
+  }
+
   /** Whether all records that the other thread has sent were received. */
   get isCaughtUp(): boolean {
     return this.#parts.inbound.isEmpty;

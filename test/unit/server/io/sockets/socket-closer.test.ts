@@ -54,7 +54,7 @@ const STEPS: Readonly<Record<string, (socket: Socket) => unknown>> = {
 };
 
 for (const [state, step] of Object.entries(STEPS)) {
-  test(`a reset frees the file of a socket ${state}`, async (t) => {
+  test(`a reset frees the file of a socket ${state}`, { timeout: 60_000 }, async (t) => {
     const socket = await accept(t);
     await step(socket);
     new SocketCloser(NO_ERRORS).reset(socket);

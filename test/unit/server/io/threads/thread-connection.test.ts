@@ -4,7 +4,7 @@ import { RecordKind, WINDOW_BYTES } from '../../../../../server/io/threads/recor
 import { ThreadConnection } from '../../../../../server/io/threads/thread-connection.ts';
 import type { ThreadLink } from '../../../../../server/io/threads/thread-link.ts';
 
-const { BEHIND, CAUGHT_UP, DATA, END, SENT } = RecordKind;
+const { BEHIND, CAUGHT_UP, CLOSED, DATA, END, RELEASE, SENT } = RecordKind;
 
 /** Returns the records for a reply above the window; `meanwhile` runs while its rest waits. */
 function recordsOfLongReply(meanwhile: (connection: ThreadConnection) => void): number[] {
@@ -28,4 +28,14 @@ test('a thread may answer reads again when it has all of a long reply', () => {
 test('a thread may answer no reads between the last reply and the end of a connection', () => {
   const kinds = recordsOfLongReply((connection) => connection.end());
   assert.deepEqual(kinds, [BEHIND, DATA, DATA, END]);
+});
+
+test('no record follows the release of an id, which another connection can get', () => {
+  const kinds = recordsOfLongReply((connection) => {
+    connection.end();
+    connection.receive(CLOSED, Buffer.alloc(0));
+    connection.write(Buffer.alloc(1), () => {});
+    for (const method of ['pause', 'resume', 'end', 'destroy'] as const) connection[method]();
+  });
+  assert.deepEqual(kinds, [BEHIND, DATA, RELEASE]);
 });

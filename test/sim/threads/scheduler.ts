@@ -33,7 +33,7 @@ const FOCUS_PERCENT = 25;
 const MAX_PAUSE_US = 1000;
 
 /** The originals, which `shared-memory.ts` replaces. */
-const { notify, store, wait } = Atomics;
+const { load, notify, store, wait } = Atomics;
 const PlainInt32Array = Int32Array;
 
 /** Thrown by each step after the run is over, to end the code of the server. */
@@ -99,7 +99,9 @@ export class Scheduler {
 
   /** Blocks until it is the turn of this thread, or the run is over. */
   awaitTurn(): void {
-    wait(this.#fields, BATON + this.index, 0);
+    // A thread can take its turn between the store and the notify of `#release`. The notify then
+    // arrives during a later wait, while another thread runs.
+    while (load(this.#fields, BATON + this.index) === 0) wait(this.#fields, BATON + this.index, 0);
     this.#fields[IDLE_UNTIL_US + this.index] = 0;
   }
 

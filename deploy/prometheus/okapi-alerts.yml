@@ -132,6 +132,17 @@ groups:
             every reply. Store less in a znode or below it, or increase jute.maxbuffer of all servers and
             clients. `okapi doctor` lists such znodes.
 
+      - alert: OkapiRequestTooLong
+        # The increase of long_request_count would miss requests before the first scrape.
+        expr: okapi_long_request_bytes{job="okapi"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has rejected a request of {{ $value | humanize1024 }}B'
+          description: >-
+            It was longer than jute.maxbuffer, and its client has only seen a lost connection. A warning
+            in the log names client, operation and path. Store less in a znode, divide a multi, or
+            increase jute.maxbuffer of all servers and clients.
+
       - alert: OkapiZxidRollover
         expr: okapi_zxid_remaining{job="okapi"} < 1e8
         labels: { severity: info }
@@ -147,8 +158,9 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has rejected connections'
           description: >-
-            An address has more connections than maxClientCnxns, or the server more than maxCnxns. Look
-            for a client that does not close its sessions (`cons`), or increase the limit.
+            An address has more connections than maxClientCnxns, or the server more than maxCnxns; a
+            warning in the log names client and limit. Look for a client that does not close its
+            sessions (`cons`), or increase the limit.
 
       - alert: OkapiFileDescriptors
         expr: process_open_fds{job="okapi"} / process_max_fds{job="okapi"} > 0.8

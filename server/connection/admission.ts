@@ -131,7 +131,7 @@ export class Admission {
     if (stale || !connection.isOpen) metrics.staleRequests.add(1);
     if (stale && dropStale) {
       metrics.staleRequestsDropped.add(1);
-      connection.refuse('a request waited longer than the session timeout');
+      connection.reject('staleRequest', { waitedMs: Math.round(waitedMs) });
       return;
     }
     connection.resumeFor(PauseReason.THROTTLED);

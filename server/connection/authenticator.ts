@@ -65,7 +65,7 @@ export class Authenticator {
     const { remoteAddress, tls } = connection.transport;
     if (provider?.expectsOther?.(packet.auth) === true) {
       // A reply AUTHFAILED would end its session.
-      connection.refuse(`the client expects another server, by the scheme ${packet.scheme}`);
+      connection.reject('otherEnsemble', { scheme: packet.scheme });
       return;
     }
     const ids = provider?.authenticate(packet.auth, remoteAddress, tls?.certificate);
@@ -150,7 +150,7 @@ export class Authenticator {
   mayProceed(connection: ClientConnection, xid: number): boolean {
     if (this.isAuthenticated(connection)) return true;
     connection.reply(xid, NO_ZXID, ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH);
-    connection.closeAfterReplies();
+    connection.reject('notAuthenticated', { schemes: this.#parts.enforceAuth.schemes });
     return false;
   }
 
@@ -160,7 +160,7 @@ export class Authenticator {
       return read();
     } catch (error) {
       if (!isMalformed(error)) throw error;
-      connection.refuse(`malformed ${what}: ${error.message}`);
+      connection.reject('malformedRequest', { error: `${what}: ${error.message}` });
       return undefined;
     }
   }

@@ -1,4 +1,5 @@
 import { type Int64, JuteReader } from 'jute-ts';
+import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import {
   type ConnectRequest,
@@ -26,7 +27,9 @@ import type { Watcher } from '../watch/watch-manager.ts';
 import { ConnectionStats } from './connection-stats.ts';
 import type { EventEncoder } from './event-encoder.ts';
 import { PauseReason } from './pause-reason.ts';
+import { REFUSALS, type Refusal, type RefusalFacts, type RefusalLog } from './refusal-log.ts';
 import { ReplyOutput, type SlabPool } from './reply-output.ts';
+import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
 import type { ShareScheduler } from './share-scheduler.ts';
 import type { OutputMarks, TurnOutput } from './turn-output.ts';
@@ -43,6 +46,11 @@ const CLOSE_SESSION = OPERATIONS.get(OpCode.closeSession)?.shortName;
 
 /** Length from which replies are not kept until the end of the turn, in bytes. */
 const LONG_OUTPUT_BYTES = 64 << 10;
+
+/** Time for which a request that is too long may take to show its operation and path, in ms. */
+const HEAD_WAIT_MS = 500;
+/** First bytes of a TLS connection: a record of the handshake, and the major version. */
+const TLS_START = 0x1603;
 
 type State = 'new' | 'connecting' | 'open' | 'closed';
 
@@ -130,6 +138,7 @@ export type ConnectionContext = {
   readonly limits: ConnectionLimits;
   readonly clock: Clock;
   readonly log: Log;
+  readonly refusals: RefusalLog;
   readonly shares: ShareScheduler;
   readonly slabs: SlabPool;
   readonly events: EventEncoder;
@@ -163,6 +172,8 @@ export class ClientConnection
   #wantsNewSession = false;
   /** Handshake that has no response yet; null before and after. */
   #handshake: ConnectRequest | null = null;
+  /** A request above `maxFrameBytes`, which ends the connection and is logged then. */
+  #longRequest: { facts: RefusalFacts; readonly timer: Timer } | null = null;
   /**
    * Identities of the client. The list is replaced and never modified, because pending requests
    * keep the list with which they arrived.
@@ -484,7 +495,7 @@ export class ClientConnection
       case 'more':
         return false;
       case 'invalid':
-        this.refuse('length of a frame is negative or above jute.maxbuffer');
+        this.#onInvalidLength(frames, frames.peekInt() ?? 0);
         return false;
       case 'frame':
         this.#onFrame(frames);
@@ -494,6 +505,35 @@ export class ClientConnection
 
   onDeferred(): void {
     this.#context.host.requestDeferred(this);
+  }
+
+  #onInvalidLength(frames: FrameReader, length: number): void {
+    if (this.#state === 'open') {
+      if (length < 0) this.reject('malformedRequest', { error: 'its length is negative' });
+      else this.#onLongRequest(frames, length);
+    } else if (length >>> 16 === TLS_START) {
+      this.reject('unexpectedTls');
+    } else {
+      // Scanners of ports and mistyped four-letter words are routine.
+      this.refuse('the first bytes are neither a ConnectRequest nor a four-letter word');
+    }
+  }
+
+  /** Called with each piece of the request, until its head has arrived. */
+  #onLongRequest(frames: FrameReader, requestBytes: number): void {
+    const { clock, limits, metrics } = this.#context;
+    if (this.#longRequest === null) {
+      metrics.longRequestCount.add(1);
+      metrics.okapi.longRequestBytes.add(requestBytes);
+      this.endReason = REFUSALS.longRequest.reason;
+      const timer = clock.setTimer(HEAD_WAIT_MS, () => this.closeAfterReplies());
+      this.#longRequest = { facts: {}, timer };
+    }
+    const mostBytes = Math.min(requestBytes, HEAD_BYTES);
+    const bytes = frames.peek(4, Math.min(frames.bufferedBytes - 4, mostBytes)) as Buffer;
+    const { head, isComplete } = readRequestHead(bytes);
+    this.#longRequest.facts = { requestBytes, limitBytes: limits.maxFrameBytes, ...head };
+    if (isComplete || bytes.length === mostBytes) this.closeAfterReplies();
   }
 
   #onFrame({ buffer, start, end }: FrameReader): void {
@@ -571,7 +611,7 @@ export class ClientConnection
     this.#replied(this.#output.endPlain());
   }
 
-  /** Closes the connection because of an error of the client or its silence. */
+  /** Closes the connection for a routine reason, such as the silence of the client. */
   refuse(reason: string): void {
     // With a session, the line about its end has the reason.
     if (this.sessionSinceMs === null) {
@@ -581,7 +621,30 @@ export class ClientConnection
     this.closeAfterReplies();
   }
 
+  /** Closes the connection for a cause that an operator must correct, with a warning. */
+  reject(refusal: Refusal, facts: RefusalFacts = {}): void {
+    this.#warn(refusal, facts);
+    this.endReason = REFUSALS[refusal].reason;
+    this.closeAfterReplies();
+  }
+
+  #warn(refusal: Refusal, facts: RefusalFacts): void {
+    const { refusals, access } = this.#context;
+    const session = this.hasSession
+      ? { session: this.sessionHex, users: access.usersOf(this.ids) }
+      : {};
+    refusals.warn(refusal, this.transport.remoteAddress, {
+      client: this.remote,
+      ...session,
+      ...facts,
+    });
+  }
+
   #closeState(): void {
+    if (this.#longRequest !== null) {
+      this.#longRequest.timer.cancel();
+      this.#warn('longRequest', this.#longRequest.facts);
+    }
     this.#state = 'closed';
     this.#context.host.closed(this);
   }

@@ -12,6 +12,7 @@ import { ClientListener } from './client-listener.ts';
 import { ClientService, type ClientServiceParts } from './client-service.ts';
 import { EventEncoder } from './event-encoder.ts';
 import { clientsWithin } from './open-file-limit.ts';
+import { RefusalLog } from './refusal-log.ts';
 import { SlabPool } from './reply-output.ts';
 import { SessionLog } from './session-log.ts';
 import { ShareScheduler } from './share-scheduler.ts';
@@ -105,6 +106,7 @@ export class ClientPort {
       },
       clock,
       log,
+      refusals: new RefusalLog(log, clock),
       shares: new ShareScheduler(clock),
       slabs: new SlabPool({ slabBytes: SLAB_BYTES, maxFree: MAX_FREE_SLABS }),
       events: new EventEncoder(),

@@ -35,6 +35,7 @@ import { ClientMoves } from './client-moves.ts';
 import { LeaseGuard } from './lease-guard.ts';
 import { PauseReason } from './pause-reason.ts';
 import { recordReads } from './record-reads.ts';
+import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import type { Service } from './service.ts';
 import { SERVICE_TRANSITIONS, type ServiceState } from './service-state.ts';
 import type { SessionEnd, SessionLog } from './session-log.ts';
@@ -466,7 +467,7 @@ export class ClientService implements ConnectionHost {
     if (!connection.isOpen) return;
     const { admission, sessions, pipeline } = this.#service;
     if (end - start < 8) {
-      connection.refuse('a request is shorter than its header');
+      connection.reject('malformedRequest', { error: 'it is shorter than its header' });
       return;
     }
     const xid = readInt32(buffer, start);
@@ -496,7 +497,9 @@ export class ClientService implements ConnectionHost {
     const isThrottled =
       admission.waitedTooLong(connection) && type !== OpCode.ping && type !== OpCode.closeSession;
     if (!isThrottled && !admission.reserve(connection, requestBytes)) {
-      connection.refuse('the large requests in progress exceed largeRequestMaxBytes');
+      const { head } = readRequestHead(buffer.subarray(start, Math.min(end, start + HEAD_BYTES)));
+      const limitBytes = this.#parts.config.largeRequestMaxBytes;
+      connection.reject('largeRequests', { requestBytes, limitBytes, ...head });
       return;
     }
     if (xid > 0) connection.outstandingCount += 1;

@@ -112,6 +112,12 @@ export class OkapiFamilies {
         [{ kind: 'reply' }, metrics.replyBytes.read(nowMs())],
         [{ kind: 'child_list' }, childListBytes(nowMs())],
       ]),
+      singleValue(
+        'okapi_long_request_bytes',
+        'gauge',
+        'Longest request above jute.maxbuffer of the last five to ten minutes; 0 if there was none.',
+        metrics.longRequestBytes.read(nowMs()),
+      ),
     ];
   }
 

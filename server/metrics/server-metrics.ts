@@ -49,6 +49,8 @@ export class ServerMetrics {
   readonly slowReaderDisconnectCount: Counter = this.registry.counter(
     'slow_reader_disconnect_count',
   );
+  /** Okapi's own: requests above `jute.maxbuffer`. */
+  readonly longRequestCount: Counter = this.registry.counter('long_request_count');
   readonly connectionDropCount: Counter = this.registry.counter('connection_drop_count');
   readonly connectionRevalidateCount: Counter = this.registry.counter(
     'connection_revalidate_count',

@@ -24,26 +24,33 @@ export type HandshakeParts = {
  */
 export type Handshake = { readonly isNew: boolean; readonly timeoutMs: number };
 
+const THROTTLED =
+  'more clients connect than the throttle admits; look for one that reconnects in a loop, or increase connection_throttle_tokens';
+
 /**
  * Checks a client's first message, in the order of ZooKeeperServer.processConnectRequest. Returns
  * null if the connection was closed, so that the client tries another server.
+ *
+ * @param role a client cannot be ahead of a leader, unless data was lost
  */
 export function shakeHands(
   connection: SessionConnection,
   request: ConnectRequest,
   parts: HandshakeParts,
+  role: 'leader' | 'other',
 ): Handshake | null {
   const { throttle, clock, metrics, database, log } = parts;
   const isNew = request.sessionId.hi === 0 && request.sessionId.lo === 0;
   metrics.connectionTokenDeficit.add(throttle.deficit);
   if (!throttle.admit(isNew ? 'new' : 'renew', clock.monotonicMs())) {
     metrics.connectionRejected.add(1);
+    log.warn({ client: connection.remote, reason: THROTTLED }, 'connection rejected');
     connection.closeAfterReplies();
     return null;
   }
   metrics.connectionRequestCount.add(1);
   if (compareInt64(request.lastZxidSeen, database.lastProcessedZxid) > 0) {
-    log.info(
+    log[role === 'leader' ? 'warn' : 'info'](
       {
         client: connection.remote,
         seen: zxidToString(request.lastZxidSeen),

@@ -112,6 +112,7 @@ export class LeaderSessions implements Sessions {
 
   connect(connection: SessionConnection, request: ConnectRequest): void {
     openOrResume(connection, request, this.#parts, {
+      role: 'leader',
       create: (timeoutMs) => this.#create(connection, timeoutMs),
       resume: (timeoutMs) => this.#resume(connection, request, timeoutMs),
     });

@@ -99,6 +99,7 @@ export class LearnerSessions implements Sessions {
 
   connect(connection: SessionConnection, request: ConnectRequest): void {
     openOrResume(connection, request, this.#parts, {
+      role: 'other',
       create: (timeoutMs) => this.#create(connection, timeoutMs),
       resume: (timeoutMs) => {
         const askedMs = this.#parts.clock.monotonicMs();

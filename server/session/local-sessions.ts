@@ -123,6 +123,7 @@ export class LocalSessions {
 
 /** Ways in which a server opens the sessions that exist on all servers. */
 export type GlobalSessions = {
+  readonly role: 'leader' | 'other';
   readonly create: (timeoutMs: number) => void;
   readonly resume: (timeoutMs: number) => void;
 };
@@ -137,7 +138,7 @@ export function openOrResume(
   parts: HandshakeParts & { readonly local: LocalSessions | null },
   global: GlobalSessions,
 ): void {
-  const handshake = shakeHands(connection, request, parts);
+  const handshake = shakeHands(connection, request, parts, global.role);
   if (handshake === null) return;
   const { isNew, timeoutMs } = handshake;
   const { local } = parts;

@@ -57,7 +57,7 @@ export class ReadOnlySessions implements Sessions {
       connection.closeAfterReplies();
       return;
     }
-    const handshake = shakeHands(connection, request, this.#parts);
+    const handshake = shakeHands(connection, request, this.#parts, 'other');
     if (handshake === null) return;
     if (handshake.isNew) local.create(connection, handshake.timeoutMs);
     else if (!local.resume(connection, request, handshake.timeoutMs)) {

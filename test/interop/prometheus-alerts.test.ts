@@ -21,6 +21,7 @@ import { fires } from './prometheus/rule-test.ts';
 const PROVOKED = {
   ensemble: ['OkapiServerDown', 'OkapiNotServing', 'OkapiVoterMissing', 'OkapiElections'],
   server: ['OkapiPauses', 'OkapiNearSizeLimit', 'OkapiConnectionsRejected', 'OkapiFileDescriptors'],
+  request: ['OkapiRequestTooLong'],
   marks: ['OkapiDiskFull', 'OkapiMemoryLow'],
   disk: ['OkapiLogWaits'],
   tls: ['OkapiCertificateExpires', 'OkapiRevocationListExpires'],
@@ -126,6 +127,19 @@ test('alerts report pauses, sizes near the limit, rejected connections and descr
   const { status } = spawnSync('prlimit', [`--pid=${server.pid}`, `--nofile=${limit}:${limit}`]);
   assert.equal(status, 0, 'prlimit');
   await assertFires(PROVOKED.server, before, await scrape(server.port));
+});
+
+test('an alert reports the first request above jute.maxbuffer, also before the first scrape', {
+  skip,
+}, async (t) => {
+  const [quiet, server] = await Promise.all([start(t), start(t)]);
+  const client = await connect({ servers: `127.0.0.1:${server.port}`, maxFrameBytes: 2_000_000 });
+  t.after(() => client.close());
+  await assert.rejects(client.create('/catalog', Buffer.alloc(1_500_000)));
+  const after = await scrape(server.port);
+  assert.equal(metricOf(after, 'long_request_count'), 1);
+  await assertFires(PROVOKED.request, await scrape(quiet.port), after);
+  await assertFires(PROVOKED.request, null, after);
 });
 
 test('alerts report a certificate and a revocation list that expire', { skip }, async (t) => {

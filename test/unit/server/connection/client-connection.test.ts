@@ -90,7 +90,7 @@ test('a connection does not recognize four-letter words when it has a session', 
   const server = await InProcessServer.start();
   const client = server.session();
   client.connection.send(Buffer.from('ruok'));
-  server.settle();
+  server.advance(500);
   assert.deepEqual([client.ended, client.connection.take().length], ['closed', 0]);
 });
 

@@ -195,6 +195,8 @@ test('the throttle closes the connection of a stale request only when dropStale 
     server.advance(4001);
     release(server);
     assert.equal(late!.ended, dropStale ? 'closed' : undefined);
+    const levels = server.log.matching('waited longer').map(({ level }) => level);
+    assert.deepEqual(levels, dropStale ? ['warn'] : []);
     assert.equal(server.peer.metrics.staleRequests.value, 1);
     assert.equal(server.peer.metrics.staleRequestsDropped.value, dropStale ? 1 : 0);
     assert.equal(server.recovery.database.tree.find('/late') >= 0, !dropStale);

@@ -120,7 +120,7 @@ test('the server closes the connection when it reads a frame length above jute.m
     const bytes = Buffer.alloc(4);
     bytes.writeInt32BE(length);
     client.connection.send(bytes);
-    server.settle();
+    server.advance(500);
     assert.equal(client.ended, 'closed', `${length}`);
   }
   const client = server.session();

@@ -132,6 +132,7 @@ test('the server closes the connection without a reply when the client has seen 
       assert.equal(client.ended, 'closed');
     }
   }
+  assert.equal(server.log.matching('has seen a later zxid')[0]?.level, 'warn');
   const level = server.client();
   assert.equal(
     level.handshake({ lastZxidSeen: { hi: 0, lo: 1 }, sessionId, passwd })?.timeOut,
@@ -298,7 +299,7 @@ for (const [what, hex] of Object.entries(GARBAGE)) {
     server.settle();
     assert.equal(connection.ended, 'closed');
     assert.equal(connection.take().length, 0);
-    assert.equal(server.log.matching('connection closed').length, 1);
+    assert.equal(server.log.lines.filter(({ fields }) => 'client' in fields).length, 1);
     assert.equal(other.request(create('/a')).err, 0);
   });
 }
@@ -323,6 +324,8 @@ test('the server closes a connection without a reply when the connection throttl
   assert.deepEqual(timeouts, [10_000, 10_000, undefined]);
   assert.equal(clients[2]?.ended, 'closed');
   assert.equal(server.peer.metrics.connectionRejected.value, 1);
+  const [line] = server.log.matching('connection rejected');
+  assert.match(`${line?.level} ${line?.fields['reason']}`, /^warn .*connection_throttle_tokens/);
   server.advance(1001);
   assert.equal(server.client().handshake()?.timeOut, 10_000);
 });

@@ -1,0 +1,96 @@
+import type { Log } from '../../lib/log.ts';
+import type { Clock } from '../ports.ts';
+import type { RequestHead } from './request-head.ts';
+
+/** Causes for which a client loses its connection without an explanation, and their remedies. */
+export const REFUSALS = {
+  longRequest: {
+    reason: 'a request is longer than jute.maxbuffer',
+    remedy:
+      'store less in a znode, divide a multi, or increase jute.maxbuffer of all servers and clients',
+  },
+  largeRequests: {
+    reason: 'the large requests in progress exceed largeRequestMaxBytes',
+    remedy: 'send fewer large requests at once, or increase largeRequestMaxBytes',
+  },
+  staleRequest: {
+    reason: 'a request waited longer than the session timeout',
+    remedy: 'reduce the load, or increase request_throttle_max_requests',
+  },
+  malformedRequest: {
+    reason: 'a request is malformed',
+    remedy: 'check the client library, and whether several threads write to its connection',
+  },
+  unexpectedTls: {
+    reason: 'the client speaks TLS on a port without TLS',
+    remedy: 'connect it to secureClientPort, or set client.portUnification=true',
+  },
+  otherEnsemble: {
+    reason: 'the client expects another server',
+    remedy: 'correct the addresses of the client, or ensembleAuthName',
+  },
+  notAuthenticated: {
+    reason: 'the client has sent a request before the required authentication',
+    remedy: 'give it credentials for one of enforce.auth.schemes',
+  },
+} as const;
+
+export type Refusal = keyof typeof REFUSALS;
+
+/** Fields of the line. They must not contain data of znodes, or credentials. */
+export type RefusalFacts = RequestHead & Readonly<Record<string, unknown>>;
+
+const INTERVAL_MS = 10_000;
+/** Largest number of lines about one cause in an interval. */
+const MAX_LINES = 10;
+
+type Interval = { startMs: number; readonly keys: Set<string>; skipped: number };
+
+/**
+ * Warns of refusals that only the server can explain. Their clients try again at once, so an
+ * interval has one line for each address, operation and path. The next line of the cause has the
+ * number of those that were skipped.
+ */
+export class RefusalLog {
+  readonly #log: Log;
+  readonly #clock: Clock;
+  readonly #intervals = new Map<Refusal, Interval>();
+
+  constructor(log: Log, clock: Clock) {
+    this.#log = log;
+    this.#clock = clock;
+  }
+
+  /** @param address of the client, without its port */
+  warn(refusal: Refusal, address: string, facts: RefusalFacts): void {
+    const interval = this.#intervalOf(refusal);
+    const { keys, skipped } = interval;
+    const key = `${address} ${facts.operation} ${facts.path}`;
+    if (keys.has(key) || keys.size >= MAX_LINES) {
+      interval.skipped += 1;
+      return;
+    }
+    keys.add(key);
+    interval.skipped = 0;
+    const { reason, remedy } = REFUSALS[refusal];
+    this.#log.warn(
+      { ...facts, ...(skipped === 0 ? {} : { skipped }) },
+      `client disconnected: ${reason}; ${remedy}`,
+    );
+  }
+
+  #intervalOf(refusal: Refusal): Interval {
+    const nowMs = this.#clock.monotonicMs();
+    const interval = this.#intervals.get(refusal) ?? {
+      startMs: nowMs,
+      keys: new Set(),
+      skipped: 0,
+    };
+    this.#intervals.set(refusal, interval);
+    if (nowMs - interval.startMs >= INTERVAL_MS) {
+      interval.startMs = nowMs;
+      interval.keys.clear();
+    }
+    return interval;
+  }
+}

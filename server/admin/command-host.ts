@@ -17,8 +17,15 @@ export interface CommandHost {
    * the number.
    */
   shedConnections(percentage: number): number;
-  /** Ends a session as if it had expired, and writes that to the log and the audit log. */
-  endSession(session: Int64, by: Operator): Promise<SessionEnd>;
+  /**
+   * Ends a session as if it had expired, and writes that to the log and the audit log. With
+   * `force`, it does not wait until no server can confirm the session.
+   */
+  endSession(
+    session: Int64,
+    by: Operator,
+    options?: { readonly force?: boolean },
+  ): Promise<SessionEnd>;
   readonly transfers: DatabaseTransfers;
   /** Null while the data is loaded, and on a standalone server. */
   readonly maintenance: Maintenance | null;

@@ -104,8 +104,14 @@ export class ServerCommands implements CommandHost {
     return this.#parts.clients.shed(percentage, this.#parts.random);
   }
 
-  async endSession(id: Int64, by: Operator): Promise<SessionEnd> {
-    const { clients, audit, clock, log } = this.#parts;
+  async endSession(
+    id: Int64,
+    by: Operator,
+    { force = false }: { readonly force?: boolean } = {},
+  ): Promise<SessionEnd> {
+    const { config, clients, audit, clock, log } = this.#parts;
+    const hasObserverMasters = (config.ensemble?.observerMasterPort ?? null) !== null;
+    const wait = force ? 'none' : hasObserverMasters ? 'lease' : 'answer';
     const service = clients.current;
     let result = 'unconfirmed' as SessionEnd;
     const done = new Promise<void>((resolve) => {
@@ -113,7 +119,7 @@ export class ServerCommands implements CommandHost {
         result = end;
         resolve();
       };
-      if (service?.sessions.end(id, () => finish('ended')) === true) return;
+      if (service?.sessions.end(id, () => finish('ended'), wait) === true) return;
       finish(
         service?.mode === 'leader' || service?.mode === 'standalone' ? 'unknown' : 'notLeader',
       );

@@ -82,7 +82,9 @@ export interface SessionConnection extends Requester {
 export type SessionOwner = {
   /** Number of the learner; null or missing if it has none. */
   readonly sid?: number | null;
-  /** Tells the learner that the client of a session has connected to another server. */
+  /** The last PING that the learner has answered, and a time in ms at which it was not sent yet. */
+  readonly answeredPing?: { readonly sentMs: number };
+  /** Tells the learner to close the connection of a session, which has moved or is about to end. */
   sessionMoved?(sessionId: Int64): void;
 };
 
@@ -109,6 +111,8 @@ export class Session {
   reportedMs: number = Number.NEGATIVE_INFINITY;
   /** On a leader: monotonic time in ms until which a lease with an earlier timeout can last. */
   minExpiryMs: number = Number.NEGATIVE_INFINITY;
+  /** On a leader: monotonic time in ms until which a server other than `owner` can have a lease. */
+  otherLeasesEndMs: number = Number.NEGATIVE_INFINITY;
   /** Functions to call when the session is closed and its ephemeral nodes are deleted. */
   readonly onRemoved: (() => void)[] = [];
 

@@ -16,12 +16,13 @@ import {
   type SessionOwner,
 } from '../request/request.ts';
 import { TurnBudget } from '../turn-budgets.ts';
+import { EndingSessions } from './ending-sessions.ts';
 import type { HandshakeParts } from './handshake.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
 import { beginLease, extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
 import type { SessionPlace, SessionTracker } from './session-tracker.ts';
-import { attach, openSession, refuseSession, type Sessions } from './sessions.ts';
+import { attach, type LeaseWait, openSession, refuseSession, type Sessions } from './sessions.ts';
 import { silenceTimer } from './silence-timer.ts';
 
 export type LeaderSessionsParts = HandshakeParts & {
@@ -48,6 +49,7 @@ export class LeaderSessions implements Sessions {
   readonly #timer: DeadlineTimer;
   /** Sessions that wait to be closed. Many expire together after a network failure. */
   readonly #expired: TurnQueue<Session>;
+  readonly #ending: EndingSessions;
   #stopped = false;
 
   constructor(parts: LeaderSessionsParts) {
@@ -56,6 +58,7 @@ export class LeaderSessions implements Sessions {
     this.#expired = new TurnQueue(clock, TurnBudget.EXPIRED_EPHEMERALS, (session) =>
       this.#close(session),
     );
+    this.#ending = new EndingSessions({ clock, tracker, close: (it) => this.#proposeEnd(it) });
     this.#timer = silenceTimer(
       clock,
       () => tracker.deadlineMs,
@@ -95,9 +98,12 @@ export class LeaderSessions implements Sessions {
   /** Starts to track the sessions in the database, each with its full timeout. */
   start(pipeline: RequestPipeline): void {
     this.#pipeline = pipeline;
-    const { tracker, local, database, clock } = this.#parts;
+    const { tracker, local, database, clock, confirmedMs } = this.#parts;
     for (const { id, timeoutMs } of database.sessions.values()) {
-      tracker.track(id, clock.monotonicMs(), timeoutMs);
+      const nowMs = clock.monotonicMs();
+      const session = tracker.track(id, nowMs, timeoutMs);
+      // A server that is cut off can have a lease of an earlier leader.
+      if (confirmedMs !== null) session.otherLeasesEndMs = nowMs + timeoutMs;
     }
     this.#closeDead();
     this.#timer.start();
@@ -107,6 +113,7 @@ export class LeaderSessions implements Sessions {
   stop(): void {
     this.#stopped = true;
     this.#timer.stop();
+    this.#ending.stop();
     this.#parts.local?.stop();
   }
 
@@ -171,14 +178,12 @@ export class LeaderSessions implements Sessions {
     this.#propose(session, session.timeoutMs);
   }
 
-  end(sessionId: Int64, onEnded: () => void): boolean {
+  end(sessionId: Int64, onEnded: () => void, wait: LeaseWait): boolean {
     const { tracker, local } = this.#parts;
     const session = tracker.get(sessionId);
     if (session === undefined) return local?.end(sessionId, onEnded) === true;
     session.onRemoved.push(onEnded);
-    if (session.closing || this.#stopped) return true;
-    session.closing = true;
-    this.#proposeEnd(session);
+    if (!this.#stopped) this.#ending.add(session, wait);
     return true;
   }
 
@@ -191,6 +196,7 @@ export class LeaderSessions implements Sessions {
     const session = tracker.get(id) ?? local?.get(id);
     if (session === undefined) return;
     const { connection } = session;
+    this.#ending.remove(session);
     if (session.isLocal) this.#local.remove(session);
     else tracker.remove(session);
     connection?.closeForSession();
@@ -292,7 +298,10 @@ export class LeaderSessions implements Sessions {
     if (session.owner !== null && timeoutMs < session.timeoutMs) {
       session.minExpiryMs = Math.max(session.minExpiryMs, nowMs + session.timeoutMs);
     }
-    if (session.owner !== owner) session.owner?.sessionMoved?.(session.id);
+    if (session.owner !== null && session.owner !== owner) {
+      session.otherLeasesEndMs = Math.max(session.otherLeasesEndMs, tracker.expiryOf(session));
+      session.owner.sessionMoved?.(session.id);
+    }
     session.owner = owner;
     session.isPlaced = true;
     session.timeoutMs = timeoutMs;

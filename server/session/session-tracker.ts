@@ -63,6 +63,11 @@ export class SessionTracker {
     this.#expiry.touch(session, nowMs - this.#excludedMs, session.timeoutMs);
   }
 
+  /** Returns the monotonic time in ms at which a session expires, unless it is touched again. */
+  expiryOf(session: Session): number {
+    return Math.max(session.expiresAtMs + this.#excludedMs, session.minExpiryMs);
+  }
+
   /** Removes a session after its end was applied. */
   remove(session: Session): void {
     this.#sessions.delete(session.key);

@@ -8,6 +8,15 @@ import { sessionPassword } from './session-password.ts';
 import type { SessionPlace } from './session-tracker.ts';
 
 /**
+ * What the end of a session waits for, if a learner has its client:
+ *
+ * - `answer`: that the learner has closed the connection, or else the end of its lease
+ * - `lease`: the end of the lease, because the learner may have observers that it does not tell
+ * - `none`: nothing, so that a learner that is cut off can still confirm the session
+ */
+export type LeaseWait = 'answer' | 'lease' | 'none';
+
+/**
  * Opens, resumes and closes the sessions of a server's clients, according to the role of the
  * server.
  */
@@ -45,7 +54,7 @@ export interface Sessions extends SessionEvents {
    * ephemeral nodes are deleted; never if the role ends before. Returns false if this server does
    * not manage such a session.
    */
-  end(sessionId: Int64, onEnded: () => void): boolean;
+  end(sessionId: Int64, onEnded: () => void, wait: LeaseWait): boolean;
   readonly globalCount: number;
   readonly localCount: number;
   /** Global sessions by the time at which they expire; null if another server expires them. */

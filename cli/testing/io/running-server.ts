@@ -173,7 +173,8 @@ export class RunningServer implements TestServer {
   }
 
   async #endSession(session: string): Promise<void> {
-    const command = `end_session?session=0x${session}`;
+    // After `killLeader`, the next leader would wait for the leases of the killed one.
+    const command = `end_session?session=0x${session}&force=true`;
     for (let attempt = 1; ; attempt++) {
       const leader = await this.#leader('expireSession');
       const { status, error } = await this.#post(leader.id, command);

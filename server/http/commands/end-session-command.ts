@@ -10,10 +10,13 @@ const NAME = 'end_session';
 const REFUSALS = {
   unknown: [404, 'there is no such session'],
   notLeader: [409, 'this server does not lead, and the session is not one of its local ones'],
-  unconfirmed: [504, 'the ensemble has not confirmed the end of the session; it may still end'],
+  unconfirmed: [
+    504,
+    'the session has not ended yet: a server may still confirm it, or the quorum does not answer; it ends within its timeout unless the leader changes, so repeat the request then',
+  ],
 } as const;
 
-/** Ends a session as if it had expired: `end_session?session=0x1f00`. */
+/** Ends a session as if it had expired: `end_session?session=0x1f00`, optionally `&force=true`. */
 export const END_SESSION_COMMAND: AdminCommand = {
   names: [NAME],
   needsServer: true,
@@ -23,9 +26,14 @@ export const END_SESSION_COMMAND: AdminCommand = {
     if (session === undefined) {
       return commandReply(NAME, { error: 'session is an id, as in ?session=0x1f00', status: 400 });
     }
+    const force = query.get('force') ?? 'false';
+    if (force !== 'true' && force !== 'false') {
+      return commandReply(NAME, { error: 'force is true or false', status: 400 });
+    }
     const isToken = parseCredentials(headers['authorization'] ?? '').kind === 'token';
     const user = isToken ? 'token' : 'super';
-    return sessionEndReply(await host.endSession(session, { user, ip: remoteAddress }));
+    const by = { user, ip: remoteAddress };
+    return sessionEndReply(await host.endSession(session, by, { force: force === 'true' }));
   },
 };
 

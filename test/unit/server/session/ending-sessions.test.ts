@@ -1,0 +1,115 @@
+/** An operator ends a session: no server may confirm it after its lock has become free. */
+import { equal, ok } from 'node:assert/strict';
+import { test } from 'node:test';
+import { CreateMode } from '../../../../protocol/create-mode.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import type { SessionEnd } from '../../../../server/admin/command-host.ts';
+import { create, read } from '../../../vectors/requests.ts';
+import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
+
+const TIMINGS = { tickTimeMs: 2000, initLimitTicks: 10, syncLimitTicks: 30 };
+const TIMEOUT_MS = 20_000;
+const OBSERVER = 4;
+const LOCK = create('/lock', { flags: CreateMode.EPHEMERAL });
+
+async function lockOn(script: EnsembleScript, sid: number): Promise<ScriptClient> {
+  const holder = await script.session(sid, { timeOutMs: TIMEOUT_MS });
+  equal(await holder.errorOf(LOCK), ErrorCode.OK);
+  await script.run(2000);
+  return holder;
+}
+
+/** Lets nothing through from other servers to a server, which does not notice that for a minute. */
+function cutOff({ ensemble }: EnsembleScript, sid: number): void {
+  for (const { name } of ensemble.members) ensemble.network.block(name, ensemble.member(sid).name);
+}
+
+async function end(
+  script: EnsembleScript,
+  holder: ScriptClient,
+  options: { readonly force?: boolean } = {},
+): Promise<SessionEnd | null> {
+  const { commands } = script.ensemble.member(script.inMode('leader')).peer!.http;
+  let result: SessionEnd | null = null;
+  const operator = { user: 'super', ip: '10.0.1.1' };
+  void commands.endSession(holder.credentials.sessionId, operator, options).then((end) => {
+    result = end;
+  });
+  await script.until(() => result !== null);
+  return result;
+}
+
+/** Takes the lock as soon as it is free, while `holder` reads. Then it must get no reply. */
+async function takeOver(script: EnsembleScript, holder: ScriptClient): Promise<void> {
+  const next = await script.session(script.inMode('leader'), { timeOutMs: 40_000 });
+  const latestMs = script.nowMs + TIMEOUT_MS + TIMINGS.tickTimeMs;
+  const check = read(OpCode.exists, '/lock');
+  while ((await next.errorOf(LOCK)) !== ErrorCode.OK) {
+    ok(script.nowMs < latestMs, 'the session ends later than it would expire');
+    await holder.errorOf(check);
+    await script.run(500);
+  }
+  equal(await holder.errorOf(check), null, 'the former holder gets a reply');
+}
+
+for (const mode of ['leader', 'follower', 'observer']) {
+  test(`a session on a healthy ${mode} ends within a tick, and its client learns that`, async () => {
+    const script = await EnsembleScript.start({ ...TIMINGS, observerCount: 1 });
+    const sid = script.inMode(mode);
+    const holder = await lockOn(script, sid);
+    const startMs = script.nowMs;
+    equal(await end(script, holder), 'ended');
+    ok(script.nowMs - startMs < TIMINGS.tickTimeMs);
+    await takeOver(script, holder);
+    equal((await script.client(sid).handshake(holder.credentials))?.timeOut, 0);
+  });
+}
+
+for (const [where, observerMasterPort] of [
+  ['follower', 0],
+  ['observer', 0],
+  ['observer', 2191],
+] as const) {
+  test(`the end waits for the lease on a cut-off ${where} (observerMasterPort=${observerMasterPort})`, async () => {
+    const settings = { observerMasterPort };
+    const script = await EnsembleScript.start({ ...TIMINGS, observerCount: 1, settings });
+    const holder = await lockOn(script, script.inMode(where));
+    cutOff(script, script.inMode(where));
+    equal(await end(script, holder), 'unconfirmed');
+    await takeOver(script, holder);
+  });
+}
+
+test('the end waits for the lease on a server that has not heard of a move', async () => {
+  const script = await EnsembleScript.start({ ...TIMINGS, observerCount: 1 });
+  const holder = await lockOn(script, OBSERVER);
+  cutOff(script, OBSERVER);
+  await script.session(script.inMode('follower'), { ...holder.credentials, timeOutMs: TIMEOUT_MS });
+  equal(await end(script, holder), 'unconfirmed');
+  await takeOver(script, holder);
+});
+
+test('the end waits for a lease that an earlier leader has given', async () => {
+  const script = await EnsembleScript.start({ ...TIMINGS, observerCount: 1 });
+  const holder = await lockOn(script, OBSERVER);
+  const before = script.inMode('leader');
+  cutOff(script, OBSERVER);
+  script.ensemble.member(before).stop('kill');
+  await script.until(() =>
+    script.sids.some((id) => id !== before && script.modeOf(id) === 'leader'),
+  );
+  equal(await end(script, holder), 'unconfirmed');
+  await takeOver(script, holder);
+});
+
+test('force ends a session at once, also one that waits', async () => {
+  for (const waits of [false, true]) {
+    const script = await EnsembleScript.start(TIMINGS);
+    const holder = await lockOn(script, script.inMode('follower'));
+    cutOff(script, script.inMode('follower'));
+    if (waits) equal(await end(script, holder), 'unconfirmed');
+    equal(await end(script, holder, { force: true }), 'ended');
+    equal(await (await script.session(script.inMode('leader'))).errorOf(LOCK), ErrorCode.OK);
+  }
+});

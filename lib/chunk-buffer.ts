@@ -1,3 +1,5 @@
+import { setBytes } from './copy-bytes.ts';
+
 /**
  * Received bytes that are not consumed yet: `buffer[start, end)`. The user advances `start`.
  *
@@ -43,15 +45,36 @@ export class ChunkBuffer {
       const bytes = held + chunk.length;
       // A message that is complete says nothing about the bytes that follow it.
       const mostBytes = messageBytes < bytes ? Number.POSITIVE_INFINITY : messageBytes;
-      const grown = Buffer.allocUnsafeSlow(Math.max(1024, Math.min(2 * bytes, mostBytes)));
-      this.buffer.copy(grown, 0, this.start, this.end);
-      this.buffer = grown;
-      this.start = 0;
-      this.end = held;
-      this.#isOwned = true;
+      this.moveTo(Buffer.allocUnsafeSlow(Math.max(1024, Math.min(2 * bytes, mostBytes))));
     }
-    chunk.copy(this.buffer, this.end);
-    this.end += chunk.length;
+    this.append(chunk, chunk.length);
+  }
+
+  /** Like `push`, for a chunk that is valid only during the call. */
+  pushCopy(chunk: Buffer, messageBytes?: number): void {
+    if (this.start < this.end) {
+      this.push(chunk, messageBytes);
+      return;
+    }
+    // Short copies share their memory, and so need no allocation of their own.
+    const copy = Buffer.allocUnsafe(chunk.length);
+    setBytes(copy, chunk, 0);
+    this.push(copy);
+  }
+
+  /** Continues in `buffer`, which must have room for the bytes that are not consumed. */
+  moveTo(buffer: Buffer): void {
+    const held = this.end - this.start;
+    this.buffer.copy(buffer, 0, this.start, this.end);
+    this.buffer = buffer;
+    this.start = 0;
+    this.end = held;
+    this.#isOwned = true;
+  }
+
+  /** Copies the first `bytes` of a chunk into the room that `moveTo` has made. */
+  append(chunk: Buffer, bytes: number): void {
+    this.end += chunk.copy(this.buffer, this.end, 0, bytes);
   }
 }
 

@@ -1,11 +1,15 @@
 import { ChunkBuffer } from '../lib/chunk-buffer.ts';
 import { readInt32 } from '../lib/int32.ts';
+import type { BufferPool } from '../lib/reused-buffers.ts';
 
 /**
  * Longest frame of a client that `jute.maxbuffer` can permit. The transaction of a request must fit
  * into a log entry, a snapshot, and a packet between servers (`MAX_PACKET_DATA_BYTES`).
  */
 export const MAX_FRAME_BYTES: number = 512 << 20;
+
+/** Length from which `pushCopy` gives a frame a buffer of the pool. */
+export const POOLED_FRAME_BYTES: number = 16 << 10;
 
 /**
  * Splits a byte stream into length-prefixed frames.
@@ -17,7 +21,9 @@ export const MAX_FRAME_BYTES: number = 512 << 20;
  */
 export class FrameReader {
   readonly #maxFrameBytes: number;
-  readonly #received = new ChunkBuffer();
+  #received = new ChunkBuffer();
+  /** If `#received` is one frame in a buffer of the pool, the bytes that follow it; else null. */
+  #following: ChunkBuffer | null = null;
   /**
    * The frame that `next` has found: `buffer[start, end)`, until `next` is called again. No later
    * call writes below `end`.
@@ -33,13 +39,38 @@ export class FrameReader {
 
   /** Number of received bytes that are not part of a returned frame. */
   get bufferedBytes(): number {
-    return this.#received.length;
+    return this.#received.length + (this.#following?.length ?? 0);
   }
 
   /** Adds received bytes. The reader keeps the chunk, and frames are views of it. */
   push(chunk: Buffer): void {
     const length = this.peekInt();
     this.#received.push(chunk, length === undefined || length < 0 ? undefined : 4 + length);
+  }
+
+  /**
+   * Like `push`, for a chunk that is valid only during the call. A reader uses only one of the two.
+   *
+   * A long frame can get a buffer of `pool` for itself alone. When `next` has returned that frame,
+   * the reader does not use the buffer any more, and the caller may release it.
+   */
+  pushCopy(chunk: Buffer, pool: BufferPool): void {
+    const received = this.#received;
+    const isFirst = received.length === 0 && chunk.length >= 4;
+    const length = (isFirst ? readInt32(chunk, 0) : this.peekInt()) ?? -1;
+    const missingBytes = 4 + length - received.length;
+    if (this.#following === null) {
+      // A mere length must not make the server take memory.
+      const isDue = missingBytes > 0 && 4 * (received.length + chunk.length) >= length;
+      if (length < POOLED_FRAME_BYTES || length > this.#maxFrameBytes || !isDue) {
+        received.pushCopy(chunk, length < 0 ? undefined : 4 + length);
+        return;
+      }
+      received.moveTo(pool.take(4 + length));
+      this.#following = new ChunkBuffer();
+    }
+    received.append(chunk, Math.min(missingBytes, chunk.length));
+    if (missingBytes < chunk.length) this.#following.pushCopy(chunk.subarray(missingBytes));
   }
 
   /**
@@ -52,7 +83,8 @@ export class FrameReader {
   }
 
   /**
-   * Returns the `length` bytes at `offset` without consuming them; undefined if fewer have arrived.
+   * Returns the `length` bytes at `offset` of the next frame, with its prefix, without consuming
+   * them; undefined if fewer have arrived.
    */
   peek(offset: number, length: number): Buffer | undefined {
     const received = this.#received;
@@ -83,6 +115,10 @@ export class FrameReader {
     this.start = received.start + 4;
     this.end = this.start + length;
     received.start = this.end;
+    if (this.#following !== null) {
+      this.#received = this.#following;
+      this.#following = null;
+    }
     return 'frame';
   }
 }

@@ -87,6 +87,7 @@ export interface TreeReaders {
 
 /** Receives the events of a connection. */
 export interface TransportHandler {
+  /** Called with received bytes, which are overwritten after the call. */
   onData(chunk: Buffer): void;
   /** Called when reads of the client were answered without `onData`. */
   onReads(reads: AnsweredReads): void;

@@ -1,12 +1,13 @@
 import { type Int64, JuteReader } from 'jute-ts';
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
+import type { BufferPool } from '../../lib/reused-buffers.ts';
 import {
   type ConnectRequest,
   readConnectRequest,
   writeConnectResponse,
 } from '../../protocol/client-codec.ts';
-import type { FrameReader } from '../../protocol/framing.ts';
+import { type FrameReader, POOLED_FRAME_BYTES } from '../../protocol/framing.ts';
 import type { ACL, Id } from '../../protocol/generated/data.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Permission } from '../../protocol/permission.ts';
@@ -87,7 +88,7 @@ export interface ConnectionHost {
   admit(connection: ClientConnection): boolean;
   /**
    * Processes one request: `buffer[start, end)`, which starts with the header. The bytes do not
-   * change.
+   * change until `releaseRequest`.
    */
   submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void;
   /** Called when a request of an open session waits unread behind those of other clients. */
@@ -141,6 +142,8 @@ export type ConnectionContext = {
   readonly refusals: RefusalLog;
   readonly shares: ShareScheduler;
   readonly slabs: SlabPool;
+  /** Memory for long requests. */
+  readonly requestBuffers: BufferPool;
   readonly events: EventEncoder;
   readonly access: AccessControl;
   readonly stats: ServerStats;
@@ -286,7 +289,12 @@ export class ClientConnection
     this.heardMs = this.receivedMs;
     this.#context.metrics.bytesReceivedCount.add(chunk.length);
     this.#context.host.touch(this, this.receivedMs);
-    this.#input.push(chunk);
+    this.#input.push(chunk, this.#context.requestBuffers);
+  }
+
+  /** As in Requester. */
+  releaseRequest(buffer: Buffer): void {
+    if (buffer.length >= POOLED_FRAME_BYTES) this.#context.requestBuffers.release(buffer);
   }
 
   onReads(reads: AnsweredReads): void {

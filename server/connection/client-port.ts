@@ -1,4 +1,5 @@
 import type { Log } from '../../lib/log.ts';
+import { BufferPool } from '../../lib/reused-buffers.ts';
 import { MAX_FRAME_BYTES } from '../../protocol/framing.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { SaslCredentials } from '../auth/sasl-exchanges.ts';
@@ -42,6 +43,8 @@ export type ClientPortParts = {
 /** Size of the buffers for output. A larger reply needs a buffer of its own. */
 const SLAB_BYTES = 16 * 1024;
 const MAX_FREE_SLABS = 1024;
+/** Memory of long writes that is kept for the next ones. */
+const MAX_FREE_REQUEST_BYTES = 16 << 20;
 /**
  * If a client has more unsent output than this, the server does not read from it until less than
  * half of that is left.
@@ -109,6 +112,7 @@ export class ClientPort {
       refusals: new RefusalLog(log, clock),
       shares: new ShareScheduler(clock),
       slabs: new SlabPool({ slabBytes: SLAB_BYTES, maxFree: MAX_FREE_SLABS }),
+      requestBuffers: new BufferPool(MAX_FREE_REQUEST_BYTES),
       events: new EventEncoder(),
       access,
       stats,

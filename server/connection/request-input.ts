@@ -1,3 +1,4 @@
+import type { BufferPool } from '../../lib/reused-buffers.ts';
 import { FrameReader } from '../../protocol/framing.ts';
 import type { Clock, Transport } from '../ports.ts';
 import { TurnBudget } from '../turn-budgets.ts';
@@ -71,8 +72,9 @@ export class RequestInput {
     return (this.#pausedFor & reasons) !== 0;
   }
 
-  push(chunk: Buffer): void {
-    this.#frames.push(chunk);
+  /** Copies a chunk, which is valid only during the call; a long request to a buffer of `pool`. */
+  push(chunk: Buffer, pool: BufferPool): void {
+    this.#frames.pushCopy(chunk, pool);
     if (this.#pausedFor !== 0) return;
     if (this.#isSingleRequest()) {
       this.#isGreedy = false;

@@ -217,7 +217,9 @@ export class RequestPipeline {
     }
     if (txn.type === OpCode.closeSession) sessionEvents.onSessionClosed(clientId);
     if (connection?.isOpen === true) this.#drain(connection);
-    if (request !== null) owner.onRequestDone(connection, request.bytes, nowMs);
+    if (request === null) return;
+    owner.onRequestDone(connection, request.bytes, nowMs);
+    connection?.releaseRequest(request.buffer);
   }
 
   #countWrites(txn: EncodedTxn): void {

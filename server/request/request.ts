@@ -46,6 +46,8 @@ export interface Requester extends Watcher {
   endReply(err: number): void;
   /** Ends a reply that has a body even if there is an error. */
   endReplyWithBody(err: number): void;
+  /** Called with the `buffer` of a write that is done. If that has no other, it is overwritten. */
+  releaseRequest(buffer: Buffer): void;
   /** Reads further requests, unless the connection is also paused for another reason. */
   resumeFor(reason: number): void;
   /** Disconnects the client, and logs the reason. */
@@ -149,7 +151,8 @@ const NOTHING: Buffer = Buffer.alloc(0);
 /**
  * A request without an immediate reply: a write until it is applied, a sync until the leader has
  * confirmed it, or a read that waits for earlier writes of its session. `buffer[start, end)` is the
- * body, which does not change.
+ * body. It does not change until `RequestPipeline.committed` returns; whoever needs a part of it
+ * later, also by way of `txn`, must copy that.
  */
 export class Request {
   readonly origin: RequestOrigin;

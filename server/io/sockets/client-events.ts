@@ -29,6 +29,7 @@ export class ClientEvents {
     this.#handOver = handOver;
   }
 
+  /** As in TransportHandler. */
   onData(chunk: Buffer): void {
     const handOver = this.#handOver;
     if (handOver === null) {
@@ -37,12 +38,12 @@ export class ClientEvents {
     }
     const bytes = this.#first.length === 0 ? chunk : Buffer.concat([this.#first, chunk]);
     const isHttp = speaksHttp(bytes);
-    this.#first = isHttp === undefined ? bytes : EMPTY;
+    this.#first = isHttp === undefined ? Buffer.from(bytes) : EMPTY;
     if (isHttp === undefined) return;
     this.#handOver = null;
     if (isHttp) {
       this.#handler.onHandedOver();
-      handOver(bytes);
+      handOver(Buffer.from(bytes));
     } else {
       this.#handler.onData(bytes);
     }

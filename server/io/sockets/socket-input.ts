@@ -1,6 +1,8 @@
+import assert from 'node:assert';
 import type { Socket } from 'node:net';
 import {
   hookSocket,
+  lendInput,
   pushToStream,
   type SocketHooks,
   unhookSocket,
@@ -10,8 +12,12 @@ import type { SocketTurns } from './socket-turns.ts';
 /** Received bytes; null for the end of the input. */
 type Chunk = Buffer | null;
 
+/** Bytes that show whether a client speaks HTTP, so that another object takes its socket. */
+const FIRST_BYTES = 4;
+
 /**
  * Passes everything that a socket receives to `onData`, when the thread's InputQueue admits it.
+ * The bytes are valid only during that call.
  *
  * The bytes skip the stream, unless the socket is paused or the stream still has bytes from a
  * pause. The end of the input and a reset by the client wait for the thread's SocketCloser.
@@ -22,6 +28,9 @@ export class SocketInput implements SocketHooks {
   readonly #onData: (chunk: Buffer) => void;
   /** Input that waits in the queue; null if there is none. */
   #waiting: Chunk[] | null = null;
+  #receivedBytes = 0;
+  /** Whose memory the socket reads into; `ended` after `end`. */
+  #memory: 'own' | 'lent' | 'ended' = 'own';
 
   constructor(socket: Socket, turns: SocketTurns, onData: (chunk: Buffer) => void) {
     this.#socket = socket;
@@ -34,8 +43,10 @@ export class SocketInput implements SocketHooks {
     socket.on('error', this.#passWaiting);
   }
 
-  /** Leaves further input in the stream of the socket. */
+  /** Leaves further input in the stream of the socket. Only possible with its first bytes. */
   end(): void {
+    assert(this.#memory !== 'lent', 'a socket is handed over before it shares memory');
+    this.#memory = 'ended';
     const socket = this.#socket;
     socket.off('data', this.#onData);
     socket.off('error', this.#passWaiting);
@@ -47,20 +58,40 @@ export class SocketInput implements SocketHooks {
   }
 
   onPush(chunk: Chunk): boolean {
-    if (chunk !== null) this.#turns.garbage.onInput(chunk.length);
+    if (chunk === null) return this.#keep(null);
+    this.#turns.garbage.onInput(chunk.length);
+    this.#receivedBytes += chunk.length;
+    if (!this.#mayPass()) return this.#keep(chunk);
+    this.#onData(chunk);
+    if (this.#memory === 'own' && this.#receivedBytes >= FIRST_BYTES) {
+      this.#memory = 'lent';
+      lendInput(this.#socket, this.#turns.readBuffer);
+    }
+    return true;
+  }
+
+  onLent(chunk: Buffer): boolean {
+    this.#turns.garbage.onInput(chunk.length);
+    if (!this.#mayPass()) return this.#keep(Buffer.from(chunk));
+    this.#onData(chunk);
+    return true;
+  }
+
+  /** Whether a chunk may be passed on at once. */
+  #mayPass(): boolean {
+    return this.#waiting === null && this.#isFlowing() && this.#turns.inputs.admit();
+  }
+
+  /** Keeps input for later. Returns whether Node.js may read on. */
+  #keep(chunk: Chunk): boolean {
     if (this.#waiting !== null) {
       // Further bytes stay with the system, which limits them.
       this.#waiting.push(chunk);
       return false;
     }
     if (chunk === null || !this.#isFlowing()) return this.#toStream(chunk);
-    const { inputs } = this.#turns;
-    if (inputs.admit()) {
-      this.#onData(chunk);
-    } else {
-      this.#waiting = [chunk];
-      inputs.add(this.#passWaiting);
-    }
+    this.#waiting = [chunk];
+    this.#turns.inputs.add(this.#passWaiting);
     return true;
   }
 

@@ -10,13 +10,19 @@ export type SocketTurns = {
   readonly inputs: InputQueue;
   readonly closer: SocketCloser;
   readonly garbage: InputGarbage;
+  /** Memory for the current read from a socket. */
+  readonly readBuffer: Buffer;
 };
+
+/** As much as Node.js reads at a time. */
+const READ_BYTES = 64 << 10;
 
 export function createSocketTurns(log: Pick<Log, 'error'>): SocketTurns {
   return {
     inputs: new InputQueue(new SystemClock()),
     closer: new SocketCloser(log),
     garbage: createInputGarbage(),
+    readBuffer: Buffer.allocUnsafeSlow(READ_BYTES),
   };
 }
 

@@ -36,7 +36,7 @@ export class ConnectionStream extends Duplex implements ConnectionEvents {
 
   onData(chunk: Buffer): void {
     this.#timer?.refresh();
-    if (!this.push(chunk)) this.#transport.pause();
+    if (!this.push(Buffer.from(chunk))) this.#transport.pause();
   }
 
   onReads(): void {

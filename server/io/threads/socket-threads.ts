@@ -165,8 +165,10 @@ class ThreadHandle implements ReaderThread {
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEGABYTES },
       workerData: { toMain, fromMain, acceptWindow, maxRequestBytes } satisfies SocketThreadData,
     });
+    const inbound = new ByteRing(toMain);
     this.#link = new ThreadLink({
-      inbound: new ByteRing(toMain),
+      inbound,
+      buffer: Buffer.allocUnsafeSlow(inbound.maxRecordBytes),
       outbound: new ByteRing(fromMain),
       wake: () => this.#worker.postMessage(0),
       // The replies of a turn are written in one call.

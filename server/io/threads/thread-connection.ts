@@ -8,6 +8,7 @@ import type { ThreadLink } from './thread-link.ts';
 
 /** Receives what a socket thread reports about a connection. */
 export interface ConnectionEvents {
+  /** As in TransportHandler. */
   onData(chunk: Buffer): void;
   /** The client has closed its side. */
   onEnd(): void;

@@ -1,4 +1,5 @@
 import { Fifo } from '../../../lib/fifo.ts';
+import { overwrite } from '../../../lib/reused-buffers.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { ByteRing } from './byte-ring.ts';
 
@@ -16,8 +17,10 @@ export type ThreadLinkParts = {
   readonly afterBatch: (run: () => void) => void;
   /** Calls `run` in the next pass of the event loop. */
   readonly afterTurn: (run: () => void) => void;
-  /** Receives the records in order. `bytes` belong to the receiver. */
+  /** Receives the records in order. `bytes` belong to the receiver, unless there is a `buffer`. */
   readonly onRecord: (id: number, kind: number, bytes: Buffer) => void;
+  /** Memory for the records that are received. It is overwritten after each `onRecord`. */
+  readonly buffer?: Buffer;
   /** Called when `isCongested` has become false. */
   readonly onSpace: () => void;
 };
@@ -119,14 +122,17 @@ export class ThreadLink {
 
   /** Passes the current record on. */
   #receiveRecord(): void {
-    const { inbound, onRecord } = this.#parts;
+    const { inbound, onRecord, buffer } = this.#parts;
     const { id, kind, start, end } = inbound;
-    let content = EMPTY;
-    if (end > start) {
-      content = Buffer.allocUnsafe(end - start);
-      inbound.bytes.copy(content, 0, start, end);
+    const length = end - start;
+    if (length === 0) {
+      onRecord(id, kind, EMPTY);
+      return;
     }
+    const content = buffer?.subarray(0, length) ?? Buffer.allocUnsafe(length);
+    inbound.bytes.copy(content, 0, start, end);
     onRecord(id, kind, content);
+    if (buffer !== undefined) overwrite(buffer, length);
   }
 
   /** Moves waiting records into the ring. Returns whether none is left. */

@@ -30,7 +30,7 @@ export class WordAfterReports extends ClientEvents {
     const whenReported = this.#whenReported;
     this.#whenReported = null;
     if (whenReported !== null && beginsWithWord(chunk)) {
-      this.#word = chunk;
+      this.#word = Buffer.from(chunk);
       void whenReported().then(() => this.#passWord());
       return;
     }

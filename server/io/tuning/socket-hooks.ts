@@ -1,4 +1,6 @@
 import { Socket } from 'node:net';
+import { overwrite } from '../../../lib/reused-buffers.ts';
+import { type OnRead, readInto } from './read-buffer.ts';
 
 /** Receives the input of a socket before its stream does. */
 export interface SocketHooks {
@@ -7,6 +9,8 @@ export interface SocketHooks {
    * continue to read; after false, {@link pushToStream} lets the stream resume.
    */
   onPush(chunk: Buffer | null): boolean;
+  /** Like `onPush`, after {@link lendInput}. The bytes are overwritten after the call. */
+  onLent(chunk: Buffer): boolean;
   /** Called when a read has failed, usually by a reset. The socket is open until `destroy` runs. */
   onReadError(destroy: () => void): void;
 }
@@ -36,7 +40,12 @@ export function hookSocket(socket: Socket, hooks: SocketHooks): void {
   socket.destroy = hookedDestroy;
 }
 
-/** Restores the methods that {@link hookSocket} has replaced. */
+/** Passes further input of a hooked socket to `onLent`, in `buffer`; see {@link readInto}. */
+export function lendInput(socket: Socket, buffer: Buffer): void {
+  readInto(socket, buffer, hookedRead as OnRead);
+}
+
+/** Restores the methods that {@link hookSocket} has replaced. Not after {@link lendInput}. */
 export function unhookSocket(socket: Socket): void {
   socket.push = push;
   socket.destroy = destroy;
@@ -52,6 +61,12 @@ export function pushToStream(socket: Socket, chunk: Buffer | null): boolean {
 
 function hookedPush(this: Hooked, chunk: Buffer | null): boolean {
   return this[HOOKS].onPush(chunk);
+}
+
+function hookedRead(this: Hooked, length: number, buffer: Buffer): boolean {
+  const readsOn = this[HOOKS].onLent(buffer.subarray(0, length));
+  overwrite(buffer, length);
+  return readsOn;
 }
 
 function hookedDestroy(this: Hooked, ...args: [NodeJS.ErrnoException?]): Socket {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, Socket } from 'node:net';
 import { test } from 'node:test';
+import { RELEASED_BYTE } from '../../../../../lib/reused-buffers.ts';
 import { InputQueue } from '../../../../../server/io/sockets/input-queue.ts';
 import type { SocketCloser } from '../../../../../server/io/sockets/socket-closer.ts';
 import { SocketInput } from '../../../../../server/io/sockets/socket-input.ts';
@@ -23,7 +24,7 @@ async function receive(
   const server = createServer((socket) => {
     prepare(socket);
     new SocketInput(socket, turns, (chunk) => {
-      received.push(chunk);
+      received.push(Buffer.from(chunk));
       if (!random.chance(60)) return;
       socket.pause();
       setImmediate(() => socket.resume());
@@ -51,6 +52,14 @@ test('a socket passes its input in order, with and without a pause, mostly witho
   assert.equal(text, WRITES.join(''));
   assert.ok(eventCount > 0, 'a paused socket keeps its input for an event');
   assert.ok(eventCount < WRITES.length / 2, `${eventCount} events`);
+});
+
+test('a socket reads into the buffer of its thread, which is overwritten after each read', async () => {
+  const turns = createSocketTurns(NO_ERRORS);
+  turns.readBuffer.fill(0);
+  await receive(WRITES, () => {}, turns);
+  assert.equal(turns.readBuffer[0], RELEASED_BYTE);
+  assert.ok(turns.readBuffer.every((byte) => byte === RELEASED_BYTE || byte === 0));
 });
 
 test('a socket passes its input also if Node.js does not call push', async () => {

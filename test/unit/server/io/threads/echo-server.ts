@@ -36,7 +36,7 @@ export class EchoConnection implements TransportHandler {
 
   onData(chunk: Buffer): void {
     if (this.#isOver) return;
-    this.#write(chunk);
+    this.#write(Buffer.from(chunk));
     const { kind, afterBytes } = this.plan;
     if (kind === 'echo' || this.echoedBytes < afterBytes) return;
     this.#isOver = true;

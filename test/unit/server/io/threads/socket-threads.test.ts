@@ -65,7 +65,8 @@ test('SocketThreads moves the bytes of clients unchanged, however they behave', 
 
 test('SocketThreads sends the replies of the turn in which the client closes its side', async (t) => {
   const accept = (transport: Transport): TransportHandler => ({
-    onData: (chunk) => void setImmediate(() => transport.write(chunk, () => {})),
+    onData: (chunk) =>
+      void setImmediate((copy) => transport.write(copy, () => {}), Buffer.from(chunk)),
     onClose() {},
     onReads() {},
     onHandedOver() {},

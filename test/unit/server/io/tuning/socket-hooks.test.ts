@@ -24,6 +24,10 @@ async function open(t: TestContext, { readsOn }: { readonly readsOn: boolean }) 
       calls.push(`push ${chunk}`);
       return readsOn;
     },
+    onLent(chunk) {
+      calls.push(`lent ${chunk}`);
+      return readsOn;
+    },
     onReadError(destroy) {
       calls.push('read error');
       destroys.push(destroy);

@@ -13,6 +13,7 @@ export type Layer =
   | 'interop'
   | 'differential'
   | 'fault'
+  | 'soak'
   | 'package'
   | 'console'
   | 'sim'
@@ -23,7 +24,7 @@ type LayerFacts = {
   readonly concurrency: number;
   /** Time after which a process counts as hung, in ms. */
   readonly timeoutMs: number;
-  /** Socket threads of its servers, on any machine; null if it starts no server processes. */
+  /** Socket threads of its servers, on any machine; null if it starts none, or sets them. */
   readonly socketThreads: number | null;
 };
 
@@ -37,6 +38,7 @@ export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   interop: SERVERS,
   differential: { ...SERVERS, timeoutMs: 900_000 },
   fault: SERVERS,
+  soak: { ...SERVERS, timeoutMs: 900_000, socketThreads: null },
   package: { ...SERVERS, socketThreads: 0 },
   console: SERVERS,
   // In CI these get only the CPU time that the other layers leave.

@@ -55,7 +55,7 @@ export function untilFilesAreFreed(members: Members, start: readonly OpenFiles[]
   });
 }
 
-/** Throws unless each member has its socket threads, and some have answered reads. */
+/** Returns the reads that socket threads have answered. Throws if a member lacks threads. */
 export async function countThreadReads(members: Members, socketThreads: number): Promise<number> {
   let count = 0;
   for (const member of members.all) {

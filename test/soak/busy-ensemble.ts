@@ -200,6 +200,9 @@ export class BusyEnsemble {
         this.#working.size === 0 ? null : `${[...this.#working].join(', ')} cannot finish`,
       );
       const threadReads = await countThreadReads(members, this.#socketThreads);
+      if (this.#socketThreads > 0 && threadReads === 0) {
+        throw new Violation('Progress', 'no socket thread has answered a read');
+      }
       const memory = members.all.map((member) => this.#judgeMemoryOf(member));
       await Promise.all(this.#clients.map((client) => client.close()));
       await untilAtRest(members);

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { SoakFailure } from './busy-ensemble.ts';
 import { INCIDENTS, type IncidentName } from './incidents/table.ts';
+import { PLANTED, programWith } from './planted-faults.ts';
 import { type SoakOptions, soak } from './soak.ts';
 
 const USAGE = `usage: npm run soak -- [options]
@@ -12,6 +13,7 @@ const USAGE = `usage: npm run soak -- [options]
   --socket-threads N        of each server; default: 4
   --load N                  strength of the load, from 0.01 to 1; default: 1
   --incidents LIST          some of ${Object.keys(INCIDENTS).join()}, or none; default: all
+  --plant NAME              plants ${Object.keys(PLANTED).join(', ')}; the run must fail
   --main FILE               dist/cli/main.js of another build`;
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -27,6 +29,7 @@ function readOptions(): SoakOptions {
       load: text,
       incidents: text,
       main: text,
+      plant: text,
     },
   });
   const numberOf = (name: keyof typeof values, min: number, max: number): number | undefined => {
@@ -46,12 +49,18 @@ function readOptions(): SoakOptions {
   const main = values.main && path.resolve(process.env['INIT_CWD'] ?? '.', values.main);
   if (main !== undefined && !existsSync(main))
     throw new Error(`--main: there is no file '${main}'`);
+  const { plant } = values;
+  if (plant !== undefined && !Object.hasOwn(PLANTED, plant))
+    throw new Error(`there is no planted fault '${plant}'`);
+  if (plant !== undefined && main !== undefined)
+    throw new Error('--plant and --main exclude each other');
+  const program = plant === undefined ? main && [main] : programWith(plant);
   const given = {
     seed: numberOf('seed', 0, 2 ** 31 - 1),
     socketThreads: numberOf('socket-threads', 0, 64),
     load: numberOf('load', 0.01, 1),
     incidents: incidents as IncidentName[] | undefined,
-    program: main === undefined ? undefined : [main],
+    program,
   };
   return {
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),

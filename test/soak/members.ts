@@ -20,12 +20,14 @@ export type MembersOptions = Pick<MemberOptions, 'program' | 'expectedErrors' | 
 export const PATIENCE_MS = 120_000;
 const PROBE_INTERVAL_MS = 100;
 
-/** Limits on connections keep their defaults, because they are a part of what is tested. */
+/** Other limits on connections keep their defaults, because they are a part of what is tested. */
 const CONFIG = {
   tickTime: '1000',
   initLimit: '60',
   syncLimit: '15',
   maxSessionTimeout: '120000',
+  // It bounds the connections of a flood that only the system knows.
+  clientPortListenBacklog: '256',
   clientPortAddress: HOST,
   secureClientPortAddress: HOST,
   'admin.enableServer': 'false',

@@ -10,6 +10,7 @@ import { Violation } from './violation.ts';
  */
 export class CatalogView {
   readonly #lastStats = new Map<Znode, Stat>();
+  readonly #lastListings = new Map<Znode, { readonly bytes: Buffer; readonly cversion: number }>();
 
   onError(znode: Znode, code: number): void {
     const { kind, path } = znode;
@@ -42,6 +43,27 @@ export class CatalogView {
   onData(znode: Znode, data: Buffer | null, stat: Stat, zxid: number): void {
     this.onStat(znode, stat, zxid);
     checkValue(znode, stat.version, data);
+  }
+
+  /**
+   * Takes a listing that is not decoded. If its bytes are those of the last one, which was right,
+   * only its Stat needs a check.
+   */
+  onEncodedListing(
+    znode: Znode,
+    listing: { readonly bytes: Buffer; readonly decode: () => readonly string[] },
+    stat: Stat | null,
+    zxid: number,
+  ): void {
+    const last = this.#lastListings.get(znode);
+    if (last?.bytes.equals(listing.bytes) && (stat === null || stat.cversion === last.cversion)) {
+      if (stat !== null) this.onStat(znode, stat, zxid);
+      return;
+    }
+    this.onListing(znode, listing.decode(), stat, zxid);
+    const bytes = Buffer.allocUnsafeSlow(listing.bytes.length);
+    listing.bytes.copy(bytes);
+    this.#lastListings.set(znode, { bytes, cversion: stat?.cversion ?? -1 });
   }
 
   /** @param stat null for getChildren, which has none */

@@ -44,16 +44,20 @@ export function checkReadReply(view: CatalogView, read: Read, reply: Reply): voi
     view.onData(znode, bytes.subarray(start + 4, statAt), readStat(bytes, statAt), zxid);
     return;
   }
-  const names: string[] = [];
-  let at = start + 4;
-  while (at + 4 <= statAt) {
-    const next = at + 4 + bytes.readUInt32BE(at);
-    if (next > statAt) break;
-    names.push(bytes.toString('utf8', at + 4, next));
-    at = next;
-  }
-  if (at !== statAt || names.length !== count) throw malformed(read, reply);
-  view.onListing(znode, names, op === OpCode.getChildren ? null : readStat(bytes, statAt), zxid);
+  const decode = (): string[] => {
+    const names: string[] = [];
+    let at = start + 4;
+    while (at + 4 <= statAt) {
+      const next = at + 4 + bytes.readUInt32BE(at);
+      if (next > statAt) break;
+      names.push(bytes.toString('utf8', at + 4, next));
+      at = next;
+    }
+    if (at !== statAt || names.length !== count) throw malformed(read, reply);
+    return names;
+  };
+  const stat = op === OpCode.getChildren ? null : readStat(bytes, statAt);
+  view.onEncodedListing(znode, { bytes: bytes.subarray(start, statAt), decode }, stat, zxid);
 }
 
 function malformed({ op, znode }: Read, { code, bytes, start, end }: Reply): Violation {

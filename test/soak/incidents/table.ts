@@ -1,11 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { flood } from './flood.ts';
 import { outage } from './outage.ts';
 import type { Incident, Scene } from './scene.ts';
 
-export type IncidentName = 'kill' | 'freeze' | 'outage';
+export type IncidentName = 'flood' | 'kill' | 'freeze' | 'outage';
 
 /** In the order of a round. */
-export const INCIDENTS: Readonly<Record<IncidentName, Incident>> = { kill, freeze, outage };
+export const INCIDENTS: Readonly<Record<IncidentName, Incident>> = { flood, kill, freeze, outage };
 
 /** Kills the leader, unless that is the veteran, or now and then a follower. */
 async function kill({ members, veteran, random, ms }: Scene): Promise<string> {

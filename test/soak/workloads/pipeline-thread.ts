@@ -15,9 +15,14 @@ type Request = Read & { readonly bytes: Buffer };
 
 /** Two plain connections and one with TLS for each member. */
 const CONNECTION_COUNT = 9;
-const MAX_BATCH = 1000;
+/** After a read that meets a change, the main thread gets the rest of a batch. So few are deep. */
+const MAX_BATCH = 200;
+const MAX_DEEP_BATCH = 1000;
+const DEEP_PERCENT = 5;
+/** Batches that keep a socket thread in the listings whose children are replaced all the time. */
+const RACING_PERCENT = 40;
 /** Batches with a long reply, which sends them to the main thread. */
-const HEAVY_PERCENT = 3;
+const HEAVY_PERCENT = 1;
 const SESSION_TIMEOUT_MS = 10_000;
 /** A connection is replaced after so many batches, so that it meets each thread of its server. */
 const BATCHES_FOR_A_CONNECTION = 2000;
@@ -44,6 +49,13 @@ const LIGHT: readonly (readonly Request[])[] = (
     [1, requestsOf(catalog.wide[0]!.children.slice(0, 5000), getData)],
   ] as const
 ).flatMap(([weight, requests]) => Array.from({ length: weight }, () => requests));
+const RACING: readonly (readonly Request[])[] = [
+  requestsOf(catalog.heartbeats, getData),
+  requestsOf(
+    catalog.moves.map(([long]) => long),
+    getChildren2,
+  ),
+];
 const HEAVY: readonly (readonly Request[])[] = [
   requestsOf(catalog.blobs, getData),
   requestsOf(catalog.wide, getChildren, getChildren2),
@@ -92,8 +104,10 @@ async function readFrom(index: number): Promise<void> {
 }
 
 async function readBatch(connection: RawConnection, view: CatalogView): Promise<void> {
-  const length = random.between(1, Math.ceil(MAX_BATCH * load));
-  const batch = Array.from({ length }, () => random.pick(random.pick(LIGHT)));
+  const length = random.between(1, random.chance(DEEP_PERCENT) ? MAX_DEEP_BATCH : MAX_BATCH);
+  const rows = random.chance(RACING_PERCENT) ? RACING : LIGHT;
+  const batch: Request[] = [];
+  while (batch.length < length) batch.push(random.pick(random.pick(rows)));
   if (random.chance(HEAVY_PERCENT)) batch[random.below(length)] = random.pick(random.pick(HEAVY));
   await connection.ask(
     batch.map(({ bytes }) => bytes),
@@ -103,7 +117,7 @@ async function readBatch(connection: RawConnection, view: CatalogView): Promise<
   const [event] = connection.events;
   if (event !== undefined)
     throw new Violation('Watch', `an event of ${event} came without a watch`);
-  if (load < 1) await delay(10 / load - 10);
+  if (load < 1) await delay(5 / load ** 2 - 5);
 }
 
 function requestsOf(znodes: readonly Znode[], ...ops: readonly ReadOp[]): Request[] {

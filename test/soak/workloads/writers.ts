@@ -166,7 +166,7 @@ export function multis(stage: Stage): Promise<void> {
       const data = valueAt(guard, version + 1);
       const ops: MultiOp[] = [{ kind: 'setData', path: guard.path, data, version }];
       while (from.childCount > 0) ops.push(from.nextDelete());
-      const count = random.between(1, random.chance(10) ? WINDOW_CHILD_COUNT : 16);
+      const count = random.between(1, WINDOW_CHILD_COUNT);
       while (to.childCount < count) ops.push(to.nextCreate());
       if (random.chance(5)) await failLast(client, ops);
       const results = await insist(client, () => client.multi(ops), BADVERSION);

@@ -16,6 +16,7 @@ export type Layer =
   | 'soak'
   | 'package'
   | 'console'
+  | 'apps'
   | 'sim'
   | 'cost';
 
@@ -41,6 +42,7 @@ export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   soak: { ...SERVERS, timeoutMs: 900_000, socketThreads: null },
   package: { ...SERVERS, socketThreads: 0 },
   console: SERVERS,
+  apps: { ...SERVERS, timeoutMs: 1_200_000 },
   // In CI these get only the CPU time that the other layers leave.
   sim: { concurrency: 2, timeoutMs: 2_100_000, socketThreads: null },
   cost: { concurrency: 1, timeoutMs: 2_100_000, socketThreads: null },

@@ -79,7 +79,7 @@ const NO_JAVA: ApacheInstallation = {
 };
 
 /** Returns the java command; null if there is none. */
-function findJava(): string | null {
+export function findJava(): string | null {
   const { JAVA_HOME } = process.env;
   const java = JAVA_HOME === undefined ? 'java' : path.join(JAVA_HOME, 'bin/java');
   return spawnSync(java, ['-version'], { stdio: 'ignore' }).status === 0 ? java : null;

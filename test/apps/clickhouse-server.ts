@@ -1,0 +1,83 @@
+/** A server of Debian's `clickhouse-server`, with a configuration and a directory of its own. */
+import { existsSync } from 'node:fs';
+import { skipUnless } from '../interop/program.ts';
+import { freePort } from '../support/free-port.ts';
+import { type AppProcess, post, startProcess } from './app-process.ts';
+
+const PROGRAM = '/usr/sbin/clickhouse-server';
+
+export type ClickHouseOptions = {
+  readonly connectString: string;
+  /** Value of the macro `{replica}`. Each server of a replicated table needs its own. */
+  readonly replica: string;
+};
+
+export type ClickHouseServer = AppProcess & {
+  /** Resolves with the rows, as lines of values that tabs separate. Rejects with the error. */
+  query(sql: string): Promise<string>;
+};
+
+/** Returns the `skip` option of a test that needs ClickHouse. */
+export function skipWithoutClickHouse(): string | false {
+  return skipUnless(existsSync(PROGRAM), "Debian's clickhouse-server is not installed");
+}
+
+/** Starts a server. The test file must have called `enterLoopbackOnly`. */
+export async function startClickHouse(options: ClickHouseOptions): Promise<ClickHouseServer> {
+  const ports = { http: await freePort(), tcp: await freePort(), interserver: await freePort() };
+  const started = await startProcess({
+    name: `clickhouse-${options.replica}`,
+    command: [PROGRAM, '--config-file=config.xml'],
+    files: { 'config.xml': configOf(options, ports), 'users.xml': USERS },
+    ready: /Ready for connections/,
+  });
+  return { ...started, query: (sql) => post(ports.http, '/', sql) };
+}
+
+const USERS = `<yandex>
+  <profiles><default><background_pool_size>4</background_pool_size></default></profiles>
+  <quotas><default/></quotas>
+  <users>
+    <default>
+      <password/>
+      <networks><ip>127.0.0.1</ip></networks>
+      <profile>default</profile>
+      <quota>default</quota>
+    </default>
+  </users>
+</yandex>
+`;
+
+function configOf(
+  { connectString, replica }: ClickHouseOptions,
+  ports: Readonly<Record<'http' | 'tcp' | 'interserver', number>>,
+): string {
+  const nodes = connectString.split(',').map((address) => {
+    const [host, port] = address.split(':');
+    return `<node><host>${host}</host><port>${port}</port></node>`;
+  });
+  return `<yandex>
+  <logger><level>information</level><console>1</console></logger>
+  <listen_host>127.0.0.1</listen_host>
+  <http_port>${ports.http}</http_port>
+  <tcp_port>${ports.tcp}</tcp_port>
+  <interserver_http_host>127.0.0.1</interserver_http_host>
+  <interserver_http_port>${ports.interserver}</interserver_http_port>
+  <path>./data/</path>
+  <tmp_path>./tmp/</tmp_path>
+  <users_config>users.xml</users_config>
+  <timezone>UTC</timezone>
+  <mark_cache_size>67108864</mark_cache_size>
+  <macros><replica>${replica}</replica></macros>
+  <zookeeper>
+    ${nodes.join('')}
+    <!-- The client abandons its session with each connection. That one lasts for this time. -->
+    <session_timeout_ms>10000</session_timeout_ms>
+  </zookeeper>
+  <merge_tree>
+    <!-- By default, a table that has lost its session can be read-only for a minute. -->
+    <zookeeper_session_expiration_check_period>1</zookeeper_session_expiration_check_period>
+  </merge_tree>
+</yandex>
+`;
+}

@@ -1,0 +1,41 @@
+import { test } from 'node:test';
+import { numbersIn, skipWithoutModule } from './app-process.ts';
+import { writeThroughKills } from './app-scenario.ts';
+import { type KafkaClients, startBroker, startClients } from './kafka-broker.ts';
+import { enterLoopbackOnly } from './loopback-only.ts';
+import { eventually, type RecordStore } from './numbered-records.ts';
+
+const skip = skipWithoutModule('kafka') || enterLoopbackOnly();
+
+test('Kafka keeps each acknowledged record while leaders are killed', { skip }, (t) =>
+  writeThroughKills(t, async (connectString, own) => {
+    const brokers = await Promise.all([0, 1].map((id) => own(startBroker(connectString, id))));
+    const clients = await own(startClients(brokers));
+    return {
+      create: (name) => createTopic(clients, name),
+      killLeaderOf: async ({ name }) => {
+        // So the other broker must become the controller before it can lead the partition.
+        const controller = await eventually(async () => {
+          const id = Number(await clients.run('controller'));
+          await clients.run('lead', name, id);
+          return id;
+        });
+        await brokers[controller]!.child.kill('SIGKILL');
+        return 1 - controller;
+      },
+    };
+  }),
+);
+
+async function createTopic(clients: KafkaClients, name: string): Promise<RecordStore> {
+  await clients.run('create', name);
+  return {
+    name,
+    write: (record) => clients.run('write', name, record),
+    read: async (replica) => {
+      // Consumers read from the leader, which the controller changes in the ensemble.
+      await clients.run('lead', name, replica);
+      return numbersIn(await clients.run('read', name));
+    },
+  };
+}

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type ServerOptions, startServer, type TestServer } from './test-server.ts';
@@ -80,9 +81,14 @@ const NO_JAVA: ApacheInstallation = {
 
 /** Returns the java command; null if there is none. */
 export function findJava(): string | null {
-  const { JAVA_HOME } = process.env;
+  const { JAVA_HOME, PATH = '' } = process.env;
   const java = JAVA_HOME === undefined ? 'java' : path.join(JAVA_HOME, 'bin/java');
-  return spawnSync(java, ['-version'], { stdio: 'ignore' }).status === 0 ? java : null;
+  // macOS has this command also without Java. Elsewhere, the start of a JVM can be saved.
+  const isFound =
+    process.platform === 'linux'
+      ? PATH.split(path.delimiter).some((folder) => existsSync(path.resolve(folder, java)))
+      : spawnSync(java, ['-version'], { stdio: 'ignore' }).status === 0;
+  return isFound ? java : null;
 }
 
 /**
@@ -129,7 +135,7 @@ export function startApache(options: ApacheOptions = {}): Promise<TestServer> {
       name: 'Apache ZooKeeper',
       program: found.java,
       args: (configFile) => [
-        ...jvmOptions(path.dirname(configFile), options.heapMb),
+        ...jvmOptions(path.dirname(configFile), found.classpath, options.heapMb),
         ...properties.map(([key, value]) => `-D${key}=${value}`),
         '-cp',
         found.classpath,
@@ -150,14 +156,25 @@ const LOG_FILES: Readonly<Record<string, string>> = { [LOGBACK_FILE]: LOGBACK };
  * Options of a JVM. A small heap and the fast compiler are sufficient, because these servers run
  * for seconds and on few cores.
  */
-function jvmOptions(folder: string, heapMb = 256): readonly string[] {
+function jvmOptions(folder: string, classpath: string, heapMb = 256): readonly string[] {
+  const archive = classArchiveOf(classpath);
   return [
     `-Xmx${heapMb}m`,
     '-XX:+UseSerialGC',
     '-XX:TieredStopAtLevel=1',
+    ...(existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`] : []),
     '-Dzookeeper.jmx.log4j.disable=true',
     `-Dlogback.configurationFile=${path.join(folder, LOGBACK_FILE)}`,
   ];
+}
+
+/**
+ * Returns the file with the parsed classes of a server, if `write-class-archives.ts` has written
+ * it. The JVM ignores it when a jar has changed.
+ */
+export function classArchiveOf(classpath: string): string {
+  const name = createHash('sha256').update(classpath).digest('hex').slice(0, 16);
+  return path.join(REPOSITORY, 'dist', `.apache-${name}.jsa`);
 }
 
 /**
@@ -171,7 +188,14 @@ export function apacheMemberCommand(configFile: string): readonly string[] {
   for (const [name, text] of Object.entries(LOG_FILES))
     writeFileSync(path.join(folder, name), text);
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
-  return [found.java, ...jvmOptions(folder), '-cp', found.classpath, main, configFile];
+  return [
+    found.java,
+    ...jvmOptions(folder, found.classpath),
+    '-cp',
+    found.classpath,
+    main,
+    configFile,
+  ];
 }
 
 function isZooKeeperJar(fileName: string): boolean {

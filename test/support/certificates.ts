@@ -57,6 +57,8 @@ subjectKeyIdentifier = hash
 `;
 /** Alias of the entry in PKCS12 and JKS files. */
 const ALIAS = 'okapi';
+/** Options of keytool's JVM, which runs for less than a second. */
+const QUICK_START = ['-J-XX:+UseSerialGC', '-J-XX:TieredStopAtLevel=1'];
 
 const run = promisify(execFile);
 
@@ -162,5 +164,5 @@ async function openssl(...args: readonly (readonly string[])[]): Promise<void> {
 }
 
 async function keytool(...args: readonly (readonly string[])[]): Promise<void> {
-  await run('keytool', [...args.flat(), '-noprompt']);
+  await run('keytool', [...QUICK_START, ...args.flat(), '-noprompt']);
 }

@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { SMALL_JVM } from '../../interop/java-side.ts';
 import type { AddressNetwork } from './address-network.ts';
 import { OKAPI, type VipPrograms } from './vip-programs.ts';
 
@@ -21,7 +22,7 @@ function apacheCommand({ java, classpath }: ApacheClasses, folder: string): read
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
   // With the logger of Debian's package, the log is on standard error.
   const merged = ['sh', '-c', 'exec "$@" 2>&1', 'sh'];
-  return [...merged, java, '-Xmx64m', log, '-cp', classpath, main, `${folder}/zoo.cfg`];
+  return [...merged, java, ...SMALL_JVM, log, '-cp', classpath, main, `${folder}/zoo.cfg`];
 }
 
 /** A server on each of three machines, as `okapi vip witness --open` sets them up. */

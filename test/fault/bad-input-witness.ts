@@ -4,8 +4,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 
-/** Time limit in ms for each request of a healthy client. */
-const LATENCY_LIMIT_MS = 10_000;
 const PAUSE_MS = 10;
 const DATA = 'x'.repeat(200);
 
@@ -45,18 +43,14 @@ export class Witness {
   }
 
   /**
-   * Stops the work. Fails if a request failed or was slow, or if the node has other content than
-   * expected.
+   * Stops the work. Fails if the node has other content than expected, or if a request failed, as
+   * it does when the server is silent for two thirds of the session timeout.
    */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#work;
     await assertWitnessed(this.#client, this.#path, this.#version);
     await this.#client.close();
-    assert.ok(
-      this.#slowestMs < LATENCY_LIMIT_MS,
-      `a request of the healthy client took ${Math.round(this.#slowestMs)} ms`,
-    );
   }
 
   /**

@@ -18,7 +18,9 @@ const KINDS: readonly { readonly kind: SmallDiskKind; readonly mib: number }[] =
 const NODE_BYTES = 20_000;
 const KIB = 1024;
 /** Time limit in ms for each wait. */
-const PATIENCE_MS = 30_000;
+const PATIENCE_MS = 120_000;
+/** Timeout of a session that must outlast a full disk. Its client tolerates a pause of 4 s. */
+const SESSION_MS = 6000;
 
 function openTo(
   t: TestContext,
@@ -106,7 +108,7 @@ for (const { kind, mib } of KINDS) {
     const run = await OkapiRun.start(t, place);
     await run.whenServing();
     const { port } = place;
-    const reader = openTo(t, port, { sessionTimeoutMs: 1000 });
+    const reader = openTo(t, port, { sessionTimeoutMs: SESSION_MS });
     await reader.create('/before', Buffer.from('here'));
     const states: string[] = [];
     reader.onState((state) => states.push(state));
@@ -119,9 +121,14 @@ for (const { kind, mib } of KINDS) {
       'the log waits for room',
       async () => (await metric(port, 'zk_txn_log_held_count')) > 0,
     );
-    const answered = writer.acknowledged.size;
-    // This is twice the session timeout of the reader, which would expire without pings.
-    for (const end = performance.now() + 2000; performance.now() < end; await delay(50)) {
+    // Replies to these may still be on their way.
+    const answered = (await reader.getChildren('/')).filter((name) => name.startsWith('n-')).length;
+    // Meanwhile the session of the reader would expire if its requests did not count.
+    for (
+      const end = performance.now() + SESSION_MS + 1000;
+      performance.now() < end;
+      await delay(50)
+    ) {
       equal((await reader.getData('/before')).data?.toString(), 'here');
       equal(await fourLetterWord(port, 'ruok'), 'imok');
       await reader.sync('/before');
@@ -248,6 +255,8 @@ test('okapi server stops within seconds when the disk is full, and logs what was
   await until('some writes are answered', () => writer.acknowledged.size > 20);
   disk.leave(0);
   await until('the log waits', async () => (await metric(place.port, 'zk_txn_log_held_count')) > 0);
+  const outstanding = (): Promise<number> => metric(place.port, 'zk_outstanding_requests');
+  await until('all writes wait', async () => (await outstanding()) === 4);
   const ended = writer.end().then(
     () => null,
     (error: Error) => error,

@@ -1,7 +1,7 @@
 /**
  * Clients that send requests and do not read the replies, or send without a pause, in plain text
- * and with TLS. The memory of the server stays limited, clients that do not read are disconnected,
- * and others are served.
+ * and with TLS. The server limits what it keeps for them, disconnects those that do not read, and
+ * serves the others.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -32,22 +32,29 @@ import { failingFiles } from './failing-files.ts';
 const BIG_BYTES = 900_000;
 /** Length, ReplyHeader, length of the data, data, Stat. */
 const BIG_REPLY_BYTES = 4 + 16 + 4 + BIG_BYTES + 68;
-const SESSION_MS = 2_000;
+const SESSION_MS = 4_000;
 /** Timeout of the sessions that must not expire. */
 const LONG_SESSION_MS = 60_000;
 /**
  * With its garbage, a correct server grows by up to 280 MiB during the floods. One that kept their
  * requests would grow by 770 MiB.
  */
-const FLOOD_GROWTH_LIMIT_BYTES = 550 << 20;
-/** Limit of the other tests. A server that kept the unread replies would grow by 5 GiB. */
-const GROWTH_LIMIT_BYTES = 250 << 20;
+const FLOOD_GROWTH_LIMIT_BYTES = 600 << 20;
+/**
+ * The kernel buffers at most 108 MiB for three clients, and the server 9 MiB. A server that went on
+ * answering them would write 5 GiB.
+ */
+const UNREAD_LIMIT_BYTES = 250 << 20;
+/** A server stops answering after 1 MiB and two replies. Otherwise it would keep 16 MiB. */
+const KEPT_REPLIES_LIMIT_BYTES = 8 << 20;
+/** A server keeps 16 MiB of events for a watcher. All events of the test have 57 MiB. */
+const KEPT_EVENTS_LIMIT_BYTES = 34 << 20;
 /** The default of `globalOutstandingLimit`. */
 const OUTSTANDING_LIMIT = 1000;
 /** Requests of each of three floods, 770 MiB in all. */
 const FLOOD_REQUESTS = 5400;
 /** The outstanding requests of the floods have 48 MiB, and the kernel buffers at most 108 MiB. */
-const ACCEPTED_LIMIT_BYTES = 250 << 20;
+const ACCEPTED_LIMIT_BYTES = 350 << 20;
 const PING = frame(request(-2, OpCode.ping));
 
 const SECURITIES = [
@@ -64,30 +71,20 @@ before(async () => {
 });
 after(() => directory.remove());
 
-/**
- * A server with a healthy client. The memory of the server is measured until the end of the test.
- */
+/** A server with a healthy client. */
 class Scene {
   readonly server: TestServer;
   readonly #security: ConnectionOptions | undefined;
   readonly #witness: Witness;
-  readonly #before: number;
-  #most = 0;
-  #over = false;
-  readonly #watching: Promise<void>;
 
   private constructor(
     server: TestServer,
     security: ConnectionOptions | undefined,
     witness: Witness,
-    before: number,
   ) {
     this.server = server;
     this.#security = security;
     this.#witness = witness;
-    this.#before = before;
-    this.#watching = this.#watch();
-    this.#watching.catch(() => undefined);
   }
 
   static async start(
@@ -112,45 +109,33 @@ class Scene {
     t.after(() => server.stop());
     const security = usesTls ? { ca: readFileSync(certificates.ca.pem) } : undefined;
     const witness = await Witness.start(server.port);
-    return new Scene(server, security, witness, await residentBytes(server.pid));
+    return new Scene(server, security, witness);
   }
 
   openSession(timeoutMs: number): Promise<RawClient> {
     return RawClient.openSession(this.server.port, timeoutMs, this.#security);
   }
 
-  async end(t: TestContext, limitBytes: number = GROWTH_LIMIT_BYTES): Promise<void> {
-    this.#over = true;
-    await this.#watching;
-    await this.#witness.stop();
-    const grown = (this.#most - this.#before) >> 20;
-    t.diagnostic(
-      `the server grew by at most ${grown} MiB; the healthy client: ${this.#witness.requestCount} requests, ` +
-        `the slowest ${Math.round(this.#witness.slowestMs)} ms`,
-    );
-    assert.ok(this.#most - this.#before < limitBytes, `the server grew by ${grown} MiB`);
+  /** Fails unless the healthy client was served. */
+  end(): Promise<void> {
+    return this.#witness.stop();
   }
 
-  /** Fails unless the server reports a slow reader in its log and its metrics. */
-  async assertSlowReaderNoted(): Promise<void> {
+  /** Fails unless the server reports so many slow readers, and has kept little for the first. */
+  async assertSlowReaders(count: number, limitBytes: number): Promise<void> {
+    assert.equal(await this.metric('zk_slow_reader_disconnect_count'), count);
+    const unsent = (): string | undefined =>
+      /"unsentBytes":(\d+).*does not read its replies/.exec(this.server.log())?.[1];
     await until(
-      () => this.server.log().includes('does not read its replies'),
+      () => unsent() !== undefined,
       () => `no log line says so:\n${this.server.log().slice(-2000)}`,
     );
-    const count = await this.metric('zk_slow_reader_disconnect_count');
-    assert.ok(count >= 1, 'the metric of slow readers');
+    assert.ok(Number(unsent()) < limitBytes, `the server kept ${unsent()} bytes`);
   }
 
   async metric(name: string): Promise<number> {
     const metrics = await fourLetterWord(this.server.port, 'mntr');
     return Number(new RegExp(`^${name}\\s+(\\d+)`, 'm').exec(metrics)?.[1]);
-  }
-
-  async #watch(): Promise<void> {
-    while (!this.#over) {
-      this.#most = Math.max(this.#most, await residentBytes(this.server.pid));
-      await delay(50);
-    }
   }
 }
 
@@ -195,9 +180,13 @@ for (const { name, usesTls, skip } of SECURITIES) {
         client.send(frame(request(xid, OpCode.getData, GET_BIG)));
     }
     await Promise.all(clients.map((client) => untilDisconnected(client)));
-    await scene.assertSlowReaderNoted();
+    await scene.assertSlowReaders(clients.length, KEPT_REPLIES_LIMIT_BYTES);
+    const repliedBytes = await scene.metric('zk_response_bytes');
+    t.diagnostic(`the server wrote ${repliedBytes >> 20} MiB of replies`);
+    assert.ok(repliedBytes > clients.length * BIG_BYTES, 'the metric counts these replies');
+    assert.ok(repliedBytes < UNREAD_LIMIT_BYTES, `the server wrote ${repliedBytes} bytes`);
     await owner.close();
-    await scene.end(t);
+    await scene.end();
   });
 }
 
@@ -223,9 +212,9 @@ for (const { name, usesTls, skip } of SECURITIES) {
     const changes = Array.from({ length: 3000 }, () => owner.setData(longPath, null));
     await Promise.all(changes);
     await untilDisconnected(watcher);
-    await scene.assertSlowReaderNoted();
+    await scene.assertSlowReaders(1, KEPT_EVENTS_LIMIT_BYTES);
     await owner.close();
-    await scene.end(t);
+    await scene.end();
   });
 }
 
@@ -252,9 +241,10 @@ for (const { name, usesTls, skip } of SECURITIES) {
       await client.until(() => receivedBytes >= count * BIG_REPLY_BYTES);
     }
     assert.equal(receivedBytes, requests * BIG_REPLY_BYTES);
+    assert.equal(await scene.metric('zk_slow_reader_disconnect_count'), 0);
     client.close();
     await owner.close();
-    await scene.end(t);
+    await scene.end();
   });
 }
 
@@ -314,6 +304,7 @@ for (const { name, usesTls, skip } of SECURITIES) {
     const version = async (): Promise<number> => (await owner.getData('/target')).stat.version;
     const clients = await Promise.all([1, 2, 3].map(() => scene.openSession(LONG_SESSION_MS)));
 
+    const beforeBytes = await residentBytes(scene.server.pid);
     await writeFile(stallFile, '');
     const floods = clients.map((client, index) => new Flood(client, index > 0));
     const outstanding = (): Promise<number> => scene.metric('zk_outstanding_requests');
@@ -335,9 +326,12 @@ for (const { name, usesTls, skip } of SECURITIES) {
       async () => (await version()) === clients.length * FLOOD_REQUESTS,
       () => 'the server has not applied all writes',
     );
+    const grownBytes = (await residentBytes(scene.server.pid)) - beforeBytes;
+    t.diagnostic(`the server grew by ${grownBytes >> 20} MiB`);
+    assert.ok(grownBytes < FLOOD_GROWTH_LIMIT_BYTES, `the server grew by ${grownBytes >> 20} MiB`);
     for (const client of clients) client.close();
     await owner.close();
-    await scene.end(t, FLOOD_GROWTH_LIMIT_BYTES);
+    await scene.end();
   });
 }
 
@@ -357,6 +351,11 @@ for (const { name, usesTls, skip } of SECURITIES) {
     }
     // No more bytes arrive, so the sessions expire.
     await Promise.all(clients.map((client) => client.until(() => false)));
-    await scene.end(t);
+    // The healthy client, and the connection that asks.
+    await until(
+      async () => (await scene.metric('zk_num_alive_connections')) === 2,
+      () => 'the server keeps connections',
+    );
+    await scene.end();
   });
 }

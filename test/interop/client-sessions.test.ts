@@ -154,10 +154,10 @@ for (const kind of SERVERS) {
     });
 
     test('pings keep an idle session alive, and a session without a connection expires', async () => {
-      const idle = await open({ sessionTimeoutMs: 1500, servers: `127.0.0.1:${server.port}` });
+      const idle = await open({ sessionTimeoutMs: 4000, servers: `127.0.0.1:${server.port}` });
       await idle.create('/idle', null, EPHEMERAL);
       const { id } = idle.session ?? {};
-      const stalled = await open({ sessionTimeoutMs: 3000 });
+      const stalled = await open({ sessionTimeoutMs: 5000 });
       await stalled.create('/stalled', null, EPHEMERAL);
       proxy.stall();
       await isGone(witness, '/stalled');
@@ -245,7 +245,7 @@ for (const kind of SERVERS) {
     });
 
     test('a request fails when there is no reply in time, and the session continues', async () => {
-      const client = await open({ requestTimeoutMs: 1000 });
+      const client = await open({ requestTimeoutMs: 3000 });
       proxy.stall('toClient');
       await assert.rejects(client.sync('/'), { code: ErrorCode.REQUESTTIMEOUT });
       proxy.resume();
@@ -293,7 +293,7 @@ for (const kind of SERVERS) {
 
     test('connect fails in time with a reason when no server replies', async () => {
       const dead = await freePort();
-      const refused = connect({ servers: `127.0.0.1:${dead}`, connectTimeoutMs: 200 });
+      const refused = connect({ servers: `127.0.0.1:${dead}`, connectTimeoutMs: 1500 });
       await assert.rejects(refused, {
         code: ErrorCode.CONNECTIONLOSS,
         cause: /ECONNREFUSED/,
@@ -303,7 +303,7 @@ for (const kind of SERVERS) {
       proxy.stall();
       const silent = connect({
         servers: proxy.address,
-        connectTimeoutMs: 200,
+        connectTimeoutMs: 1500,
         sessionTimeoutMs: 100,
       });
       await assert.rejects(silent, { cause: /no reply to the handshake/ });

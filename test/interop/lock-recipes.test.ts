@@ -244,7 +244,7 @@ for (const kind of SERVERS.slice(0, 2)) {
     });
 
     test('a holder that is cut off is aborted before the next one enters', async () => {
-      const [client, proxy] = await openProxied({ sessionTimeoutMs: 1500 });
+      const [client, proxy] = await openProxied({ sessionTimeoutMs: 4000 });
       const held = await new Lock(client, path).acquire();
       const { signal } = held;
       proxy.stall();

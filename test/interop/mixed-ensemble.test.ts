@@ -152,9 +152,9 @@ for (const { name, plans, absent } of MIXES) {
     });
 
     test('a session expires when its client has disconnected from any member', async () => {
-      for (const member of ensemble.running) {
+      const expire = async (member: EnsembleMember): Promise<void> => {
         const mine = `/expires-${member.sid}`;
-        const identity = { id: { hi: 0, lo: 0 }, password: Buffer.alloc(16), timeoutMs: 1000 };
+        const identity = { id: { hi: 0, lo: 0 }, password: Buffer.alloc(16), timeoutMs: 6000 };
         const session = await WireSession.open(addressOf(member), identity);
         await session.get(create({ path: mine, data: null, mode: CreateMode.EPHEMERAL }));
         const events = new EventQueue<string>();
@@ -165,7 +165,8 @@ for (const { name, plans, absent } of MIXES) {
         );
         session.disconnect();
         assert.equal(await events.next(), 'NodeDeleted');
-      }
+      };
+      await Promise.all(ensemble.running.map(expire));
     });
 
     for (const sid of absent) {

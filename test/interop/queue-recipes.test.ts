@@ -181,7 +181,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       t.after(() => proxy.stop());
       const queue = new Queue(await open(t), '/q/cut');
       await queue.put('x');
-      const cutOff = await open(t, { servers: proxy.address, sessionTimeoutMs: 2000 });
+      const cutOff = await open(t, { servers: proxy.address, sessionTimeoutMs: 4000 });
       const item = await new Queue(cutOff, '/q/cut').take();
       proxy.stall();
       const next = await queue.take();

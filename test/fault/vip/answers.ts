@@ -6,6 +6,8 @@ type Answer = { readonly machine: string | null; readonly atMs: number };
 
 /** Number of questions after a change in which nobody else may answer. */
 const QUESTIONS_AFTER = 30;
+/** Number of unanswered questions in a row that are a gap. */
+const GAP_QUESTIONS = 5;
 const HISTORY_LENGTH = 50;
 
 /**
@@ -18,6 +20,7 @@ export class Answers {
   #wake: () => void = () => {};
   /** The last answers with their times, for failures. */
   #history: string[] = [];
+  #gapCount = 0;
 
   constructor(surroundings: Surroundings, network: AddressNetwork, ip: string) {
     void this.#read(surroundings, network, ip);
@@ -54,6 +57,30 @@ export class Answers {
       else assert.equal(machine, owner, this.#explain(`${machine} answers beside ${owner}`));
     }
     return silentCount;
+  }
+
+  /**
+   * Reads the answers to the next questions, which must come from one machine without a gap. A
+   * single answer can be late, because a busy machine interrupts the client.
+   */
+  async stayWithoutGap(owner: string, questionCount: number): Promise<void> {
+    for (let left = this.#waiting.length + questionCount; left > 0; left--) {
+      const gapCount = await this.#gapCountAfterNext(owner);
+      assert.ok(gapCount < GAP_QUESTIONS, this.#explain('nobody answers'));
+    }
+  }
+
+  /** Reads answers, which may only come from one machine, until there is a gap. */
+  async untilGap(owner: string): Promise<void> {
+    while ((await this.#gapCountAfterNext(owner)) < GAP_QUESTIONS);
+  }
+
+  /** Reads an answer, and returns the number of unanswered questions since the last answer. */
+  async #gapCountAfterNext(owner: string): Promise<number> {
+    const { machine } = await this.#next();
+    assert.equal(machine ?? owner, owner, this.#explain(`${machine} answers beside ${owner}`));
+    this.#gapCount = machine === null ? this.#gapCount + 1 : 0;
+    return this.#gapCount;
   }
 
   async #read(surroundings: Surroundings, network: AddressNetwork, ip: string): Promise<void> {

@@ -10,20 +10,26 @@ import { AddressNetwork } from './address-network.ts';
 import { Answers } from './answers.ts';
 import { OKAPI, VIP, VIP6, VipPrograms } from './vip-programs.ts';
 
+/** For tests in which no lease may end: one of 6 s outlasts a pause of the machine of 4 s. */
+const LONG_LEASE = { advertSeconds: 2 } as const;
+/** Questions in the time of two such leases. */
+const TWO_LEASES = 1300;
+
 test('okapi vip moves an address only when it must', async (t) => {
   const network = AddressNetwork.make(t, ['a', 'b']);
   if (network === null) return;
   const programs = new VipPrograms(t, network);
   await programs.startServer();
-  let agentA = await programs.startAgent('a', { priority: 150, sign: /Entering MASTER STATE/ });
-  await programs.startAgent('b', { priority: 100, sign: /Entering BACKUP STATE/ });
+  const a = { ...LONG_LEASE, priority: 150 };
+  let agentA = await programs.startAgent('a', { ...a, sign: /Entering MASTER STATE/ });
+  await programs.startAgent('b', { ...LONG_LEASE, priority: 100, sign: /Entering BACKUP STATE/ });
   const answers = new Answers(t, network, VIP);
   await answers.untilFrom('a', null);
 
   await t.test('an agent that is killed and starts again goes on, and nothing moves', async () => {
     agentA.kill('SIGKILL');
     let isMaster = false;
-    const started = programs.startAgent('a', { priority: 150, sign: /Entering MASTER STATE/ });
+    const started = programs.startAgent('a', { ...a, sign: /Entering MASTER STATE/ });
     const master = started.then(() => {
       isMaster = true;
     });
@@ -55,7 +61,7 @@ test('okapi vip moves an address only when it must', async (t) => {
   await t.test('a reload adds and removes an address, and the others do not move', async (t) => {
     const more = '192.0.2.101';
     const reload = (facts: { readonly more?: string }): void => {
-      programs.agentCommand('a', { priority: 150, ...facts });
+      programs.agentCommand('a', { ...a, ...facts });
       agentA.kill('SIGHUP');
     };
     reload({ more });
@@ -117,9 +123,6 @@ async function untilLearned(network: AddressNetwork, ip: string, owner: string):
 
 const WITHOUT_NFT = 'mount --bind /dev/null $(command -v nft)';
 
-/** Questions in the time of two leases. */
-const TWO_LEASES = 700;
-
 /** Prints both outputs of a command and its exit code. */
 const PRINT = ['sh', '-c', '"$@" 2>&1; echo "exit code $?"', 'sh'];
 
@@ -171,18 +174,17 @@ test('with ask_peers, an address survives its ensemble as long as the other mach
       unicast_peer {\n ${network.addressOf(other)}\n }`;
     const settings = '@okapi on_ensemble_loss ask_peers';
     const priority = machine === 'a' ? 150 : 100;
-    return programs.startAgent(machine, { priority, settings, lines, sign });
+    return programs.startAgent(machine, { ...LONG_LEASE, priority, settings, lines, sign });
   };
   await start('a', 'b', /Entering MASTER/);
   const b = await start('b', 'a', /Entering BACKUP/);
   const answers = new Answers(t, network, VIP);
   await answers.untilFrom('a', null);
   server.kill('SIGKILL');
-  const silentCount = await answers.stayWith('a', TWO_LEASES);
-  assert.equal(silentCount, 0);
+  await answers.stayWithoutGap('a', TWO_LEASES);
   // Nobody can promise for a machine that does not reply.
   b.kill('SIGSTOP');
-  while ((await answers.stayWith('a', 1)) === 0);
+  await answers.untilGap('a');
   b.kill('SIGCONT');
   await programs.startServer();
   await answers.untilFrom('a', null);

@@ -27,6 +27,8 @@ export type AgentFacts = {
   /** Name of the instance; VI_1 by default. */
   readonly instance?: string;
   readonly password?: string;
+  /** `advert_int`, which is a third of the lease; 1 by default. */
+  readonly advertSeconds?: number;
   /** Further lines of the instance. */
   readonly lines?: string;
   /** A third address. */
@@ -89,7 +91,7 @@ export class VipPrograms {
     const file = this.pathOf(`${machine}.conf`);
     const config = this.#configOf(machine, servers, priority)
       .replace(VIP6, `${more}\n${VIP6}`)
-      .replace('advert_int 1', `advert_int 1\n${facts.lines ?? ''}`)
+      .replace('advert_int 1', `advert_int ${facts.advertSeconds ?? 1}\n${facts.lines ?? ''}`)
       .replace('VI_1', instance)
       .replace('auth_pass secret', `auth_pass ${password}`);
     writeFileSync(file, `${settings}\n${config}`);

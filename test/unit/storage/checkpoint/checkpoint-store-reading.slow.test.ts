@@ -55,16 +55,20 @@ async function checkNodes(store: LmdbCheckpointStore, generation: number): Promi
   equal(count, RECORD_COUNT);
 }
 
-test('a reader sees the checkpoint that it opened when a server commits others meanwhile', async () => {
+test('a reader sees the checkpoint that it opened when a server commits others meanwhile', async (t) => {
   const directory = path.join(temp.path, 'beside');
   await mkdir(directory);
   const writer = startWriter(directory);
+  // After a failure, these would keep the process from ending and reporting it.
+  t.after(() => writer.kill('SIGKILL'));
   await commit(writer, 1);
   const early = new LmdbCheckpointStore(directory, 'read');
+  t.after(() => early.close());
   equal((await early.open())?.toString(), 'meta 1');
   // There are enough commits to reuse all pages that no reader sees.
   for (let generation = 2; generation <= 8; generation++) await commit(writer, generation);
   const late = new LmdbCheckpointStore(directory, 'read');
+  t.after(() => late.close());
   equal((await late.open())?.toString(), 'meta 8');
   await Promise.all([checkNodes(early, 1), checkNodes(late, 8)]);
   await commit(writer, 9);

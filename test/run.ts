@@ -1,16 +1,17 @@
 /** The command line of the test runner; docs/testing.md describes it. */
 import { parseArgs } from 'node:util';
 import { filesOf, isLayer, LAYERS, testFileAt, UsageError } from './runner/layers.ts';
-import { type Plan, planOf, planOfAll } from './runner/plan.ts';
+import { type Plan, planOf, planOfAll, planOfGate } from './runner/plan.ts';
 import { runPlan } from './runner/run-plan.ts';
 import { onEachBuild } from './runner/watch.ts';
 
 const USAGE = `usage: node dist/test/run.js LAYER [PART | !PART]  files of a layer, by part of their path
        node dist/test/run.js FILE...               test files, by the path of their source
        node dist/test/run.js all                   all layers except unit
+       node dist/test/run.js gate                  unit, and a few files of other layers
   --watch   compile and run again after each edit
   --resume  leave out the files that have passed since the last run without this option
-  --socket-threads N  socket threads of the servers, in place of those of the layer; not for all
+  --socket-threads N  socket threads of the servers, in place of those of the layer
 layers: ${Object.keys(LAYERS).join(', ')}`;
 
 /** An empty run must never look like a pass. */
@@ -26,9 +27,9 @@ type Request = {
 function planFor({ operands, socketThreads }: Request): Plan {
   const [first, filter] = operands;
   if (first === undefined) throw new UsageError('no tests are named');
-  if (first === 'all' && operands.length === 1) {
-    if (socketThreads === undefined) return planOfAll();
-    throw new UsageError('all has its own numbers of socket threads; name a layer or files');
+  if ((first === 'all' || first === 'gate') && operands.length === 1) {
+    if (socketThreads === undefined) return first === 'all' ? planOfAll() : planOfGate();
+    throw new UsageError(`${first} has its own numbers of socket threads; name a layer or files`);
   }
   const isOfLayer = isLayer(first) && operands.length <= 2;
   const files = isOfLayer ? filesOf(first, filter) : operands.map(testFileAt);

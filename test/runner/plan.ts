@@ -1,10 +1,12 @@
 /** Decides which files run when, and beside which others. */
-import { filesOf, LAYERS, type TestFile } from './layers.ts';
+import { filesOf, LAYERS, type Layer, type TestFile } from './layers.ts';
 
 export type Stage = {
   readonly files: readonly TestFile[];
   /** Number of processes that run at once. */
   readonly concurrency: number;
+  /** Further files, of which only one runs at a time. They count for `concurrency`. */
+  readonly serial?: readonly TestFile[];
 };
 
 export type Plan = {
@@ -37,6 +39,7 @@ const WITHOUT_THREADS = {
   fault: [
     'bad-input',
     'bad-input-fuzz',
+    'crowded-leader',
     'ensemble/sessions',
     'idle-sockets',
     'loading',
@@ -54,6 +57,11 @@ const SOME_SEEDS_WITHOUT_THREADS: TestFile = {
   env: { OKAPI_DIFFERENTIAL_SEEDS: '25' },
 };
 
+const SHORT_SOAK: TestFile = { ...fileOf('soak', 'soak'), env: { OKAPI_SOAK_SECONDS: '30' } };
+
+/** A file for each stock client, and for Okapi's own. */
+const CLIENTS = ['curator', 'zkcli', 'kazoo', 'go-zookeeper', 'c-client', 'client-operations'];
+
 /** Returns a plan that runs the files layer by layer. */
 export function planOf(files: readonly TestFile[]): Plan {
   const stages = [...new Set(files.map(({ layer }) => layer))].map((layer) => ({
@@ -63,10 +71,13 @@ export function planOf(files: readonly TestFile[]): Plan {
   return { stages, background: [] };
 }
 
-/** Returns a plan for all layers except `unit` that keeps two cores busy. */
+/**
+ * Returns a plan for all layers except `unit` that keeps two cores busy. A test of servers waits
+ * for about half of its time, so three run at once.
+ */
 export function planOfAll(): Plan {
   // The layer with the shortest files is last, so that no long file runs alone at the end.
-  const paired = [
+  const files = [
     ...filesOf('differential'),
     ...filesOf('fault', 'vip/'),
     ...filesOf('console'),
@@ -77,21 +88,36 @@ export function planOfAll(): Plan {
     ...withoutThreads('interop'),
     ...filesOf('slow'),
   ];
-  // These load servers to their limits. `npm pack` can write the bundle that the others run.
-  const single = [...filesOf('fault', '!vip/'), ...withoutThreads('fault'), ...filesOf('package')];
+  // These load servers to their limits.
+  const serial = [...filesOf('fault', '!vip/'), ...withoutThreads('fault')];
+  // The busy ensemble needs both cores. `npm pack` can write the bundle that the others run.
+  const alone = [...filesOf('soak'), fileOf('apps', 'clickhouse'), ...filesOf('package')];
   return {
     stages: [
-      { files: paired, concurrency: 2 },
-      { files: single, concurrency: 1 },
+      { files, serial, concurrency: 3 },
+      { files: alone, concurrency: 1 },
     ],
-    background: [...filesOf('sim'), ...filesOf('cost')],
+    background: [...filesOf('cost'), ...filesOf('sim')],
+  };
+}
+
+/** Returns the plan of `npm run gate`: the unit tests, and a little of what they cannot show. */
+export function planOfGate(): Plan {
+  const clients = CLIENTS.map((name) => fileOf('interop', name));
+  return {
+    stages: [
+      ...planOf(filesOf('unit')).stages,
+      { files: [fileOf('sim', 'main'), ...clients], concurrency: 3 },
+      { files: [SHORT_SOAK], concurrency: 1 },
+    ],
+    background: [],
   };
 }
 
 function withoutThreads(layer: keyof typeof WITHOUT_THREADS): TestFile[] {
-  return WITHOUT_THREADS[layer].map((name) => ({
-    layer,
-    source: `test/${layer}/${name}.test.ts`,
-    socketThreads: 0,
-  }));
+  return WITHOUT_THREADS[layer].map((name) => ({ ...fileOf(layer, name), socketThreads: 0 }));
+}
+
+function fileOf(layer: Layer, name: string): TestFile {
+  return { layer, source: `test/${layer}/${name}.test.ts` };
 }

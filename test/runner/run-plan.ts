@@ -1,4 +1,4 @@
-/** Runs the files of a plan, each once, and prints reports, failures and the summary. */
+/** Runs the files of a plan, each once, and prints reports, times, failures and the summary. */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { ALL_SEEDS } from '../support/seed-count.ts';
@@ -6,7 +6,7 @@ import { variablesForThreads } from '../support/socket-threads.ts';
 import { compiledPathOf, LAYERS, ROOT, type TestFile } from './layers.ts';
 import type { Plan, Stage } from './plan.ts';
 import { type ProcessResult, runProcess } from './run-process.ts';
-import { failureOf, summaryOf, withoutSummary } from './summary.ts';
+import { type FileTime, failureOf, slowestOf, summaryOf, withoutSummary } from './summary.ts';
 
 /** Files of one layer that share a process. */
 type Job = readonly [TestFile, ...TestFile[]];
@@ -33,12 +33,18 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
   const foreground = async (): Promise<void> => {
     for (const stage of plan.stages) {
       const queue = queueOf(stage);
-      await Promise.all(Array.from({ length: stage.concurrency }, () => run.work(queue)));
+      const serial = queueOf({ files: stage.serial ?? [], concurrency: 1 });
+      await Promise.all([
+        run.work(serial).then(() => run.work(queue)),
+        ...Array.from({ length: stage.concurrency - 1 }, () => run.work(queue)),
+      ]);
     }
     await run.work(background);
   };
   await Promise.all([run.work(background), foreground()]);
 
+  const times = [...run.results].flatMap(([job, result]) => timesOf(job, result));
+  if (times.length > 1) say('the slowest files', slowestOf(times));
   const failed = [...run.results].filter(([, { hasPassed }]) => !hasPassed);
   // The only report of a run ends with its failures already.
   if (run.results.size > 1 || resume) {
@@ -62,7 +68,10 @@ class Run {
 
   constructor({ stages, background }: Plan) {
     this.#background = background;
-    const isSerial = stages.every((stage) => stage.concurrency === 1 || stage.files.length === 1);
+    const isSerial = stages.every(
+      ({ concurrency, files, serial = [] }) =>
+        concurrency === 1 || files.length + serial.length === 1,
+    );
     if (isSerial && background.length === 0) this.#output = 'lines';
     else this.#output = process.stdout.isTTY ? 'count' : 'reports';
   }
@@ -122,6 +131,14 @@ function jobsOf({ files, concurrency }: Stage): Job[] {
   const count = concurrency * Math.ceil(files.length / UNIT_FILES_PER_PROCESS / concurrency);
   const filesOfJob = (job: number): TestFile[] => files.filter((_file, i) => i % count === job);
   return Array.from({ length: count }, (_, job) => filesOfJob(job)).filter(isJob);
+}
+
+function timesOf(job: Job, { durationMs, durationsMs }: ProcessResult): FileTime[] {
+  if (job.length === 1) return [{ name: nameOf(job), durationMs }];
+  return job.flatMap((file) => {
+    const ownMs = durationsMs[compiledPathOf(file.source)];
+    return ownMs === undefined ? [] : [{ name: nameOf([file]), durationMs: ownMs }];
+  });
 }
 
 function isJob(files: readonly TestFile[]): files is [TestFile, ...TestFile[]] {

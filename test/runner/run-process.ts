@@ -24,6 +24,8 @@ export type ProcessResult = {
   /** Output of Node's runner. */
   readonly report: string;
   readonly durationMs: number;
+  /** Time for each file that has ended, if the files have shared the process; in ms. */
+  readonly durationsMs: Progress['durationsMs'];
   /** Files whose tests had not begun when the process ended early. */
   readonly notBegun: readonly string[];
 };
@@ -42,7 +44,7 @@ export function runProcess(
     const startMs = performance.now();
     const progressFile = path.join(folder, 'progress.json');
     const isShared = files.length > 1;
-    const start: Progress = { current: null, waiting: isShared ? files : [] };
+    const start: Progress = { current: null, waiting: isShared ? files : [], durationsMs: {} };
     await writeFile(progressFile, JSON.stringify(start));
     let report = '';
     const onLine = (line: string): void => {
@@ -53,11 +55,13 @@ export function runProcess(
     const code = await runNode(isShared ? SHARED_PROCESS : files[0]!, { ...options, env, onLine });
     const durationMs = performance.now() - startMs;
     if (code === null) onLine(`✖ killed after ${Math.round(durationMs)} ms\n`);
-    const { current, waiting } = JSON.parse(await readFile(progressFile, 'utf8')) as Progress;
+    const progress = await readFile(progressFile, 'utf8');
+    const { current, waiting, durationsMs } = JSON.parse(progress) as Progress;
     if (current !== null) onLine(`✖ the process ended in ${current}\n`);
     const hasPassed = code === 0 && current === null && waiting.length === 0;
     // A process that has not reached its first file would not reach it the next time.
-    return { hasPassed, report, durationMs, notBegun: current === null ? [] : waiting };
+    const notBegun = current === null ? [] : waiting;
+    return { hasPassed, report, durationMs, durationsMs, notBegun };
   });
 }
 

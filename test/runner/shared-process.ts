@@ -13,18 +13,28 @@ export type Progress = {
   readonly current: string | null;
   /** Other files whose tests have not begun. All paths are absolute. */
   readonly waiting: readonly string[];
+  /** Time for the tests of each file that has ended, in ms. */
+  readonly durationsMs: Readonly<Record<string, number>>;
 };
 
 const PROGRESS_FILE = process.env['OKAPI_TEST_PROGRESS']!;
 const files = (JSON.parse(readFileSync(PROGRESS_FILE, 'utf8')) as Progress).waiting;
 
-function record(progress: Progress): void {
-  writeFileSync(PROGRESS_FILE, JSON.stringify(progress));
+type Position = Omit<Progress, 'durationsMs'>;
+
+const durationsMs: Record<string, number> = {};
+const last = { file: null as string | null, sinceMs: 0 };
+
+function record(position: Position): void {
+  const nowMs = performance.now();
+  if (last.file !== null) durationsMs[last.file] = nowMs - last.sinceMs;
+  Object.assign(last, { file: position.current, sinceMs: nowMs });
+  writeFileSync(PROGRESS_FILE, JSON.stringify({ ...position, durationsMs } satisfies Progress));
 }
 
 /** Registers an empty suite, which is a heading in the report and records when it is reached. */
-function mark(title: string, progress: Progress): void {
-  describe(title, () => before(() => record(progress)));
+function mark(title: string, position: Position): void {
+  describe(title, () => before(() => record(position)));
 }
 
 async function load(): Promise<void> {

@@ -7,6 +7,10 @@ const COUNTS = ['tests', 'suites', 'pass', 'fail', 'cancelled', 'skipped', 'todo
 const SUMMARY_LINE = new RegExp(`^ℹ (?:${COUNTS.join('|')}|duration_ms) [\\d.]+\\n`, 'gm');
 /** Number of lines of a failure that are repeated at the end of a run. */
 const FAILURE_LINES = 200;
+/** Number of files in the list of the slowest. */
+const SLOWEST_COUNT = 20;
+
+export type FileTime = { readonly name: string; readonly durationMs: number };
 
 /** Returns a report without its summary. */
 export function withoutSummary(report: string): string {
@@ -19,6 +23,15 @@ export function failureOf(report: string): string {
   const start = lines.indexOf('✖ failing tests:');
   const shown = start < 0 ? lines.slice(-FAILURE_LINES) : lines.slice(start, start + FAILURE_LINES);
   return `${shown.join('\n')}\n`;
+}
+
+/** Returns a line for each of the slowest files, the slowest first. */
+export function slowestOf(files: readonly FileTime[]): string {
+  return files
+    .toSorted((a, b) => b.durationMs - a.durationMs)
+    .slice(0, SLOWEST_COUNT)
+    .map(({ name, durationMs }) => `${(durationMs / 1000).toFixed(1).padStart(7)} s  ${name}\n`)
+    .join('');
 }
 
 /** Returns the summary of all results. A process that fails without a failed test counts as one. */

@@ -1,11 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { filesOf, testFileAt } from '../../runner/layers.ts';
-import { planOfAll } from '../../runner/plan.ts';
+import { filesOf, LAYERS, type TestFile, testFileAt } from '../../runner/layers.ts';
+import { type Plan, planOfAll, planOfGate } from '../../runner/plan.ts';
 import { variablesOf } from '../../runner/run-plan.ts';
 import { USUAL_THREADS } from '../../support/socket-threads.ts';
 
-const files = planOfAll().stages.flatMap((stage) => stage.files);
+function filesIn({ stages, background }: Plan): TestFile[] {
+  return [...stages.flatMap(({ files, serial = [] }) => [...files, ...serial]), ...background];
+}
+
+const files = filesIn(planOfAll());
+
+test('all has each layer except unit', () => {
+  const layers = new Set(['unit', ...files.map(({ layer }) => layer)]);
+  assert.deepEqual(layers, new Set(Object.keys(LAYERS)));
+});
+
+test('each file of the gate exists, in its layer', () => {
+  for (const { layer, source } of filesIn(planOfGate())) {
+    assert.equal(testFileAt(source).layer, layer);
+  }
+});
 
 for (const layer of ['interop', 'differential', 'fault', 'console'] as const) {
   test(`all runs each file of ${layer} with socket threads, and some also without`, () => {

@@ -1,4 +1,4 @@
-import { deepEqual, equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -33,6 +33,13 @@ test('files that share a process pass together', async () => {
   const { hasPassed, report, notBegun } = await runFiles([testWith(''), testWith('')]);
   deepEqual([hasPassed, notBegun], [true, []], report);
   match(report, /^ℹ pass 2$/m);
+});
+
+test('each file of a shared process has the time of its own tests', async () => {
+  const waits = testWith(`await require('node:timers/promises').setTimeout(300);`);
+  const { durationsMs } = await runFiles([testWith(''), waits]);
+  deepEqual(namesOf(Object.keys(durationsMs)), ['0.test.cjs', '1.test.cjs']);
+  ok(Object.values(durationsMs)[1]! > 150);
 });
 
 test('a file that cannot be loaded fails, and the other files of its process run', async () => {

@@ -1,6 +1,6 @@
-import { equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { summaryOf, withoutSummary } from '../../runner/summary.ts';
+import { slowestOf, summaryOf, withoutSummary } from '../../runner/summary.ts';
 
 const reportOf = (pass: number, fail: number): string =>
   `✔ a test\nℹ a remark\nℹ tests ${pass + fail}\nℹ pass ${pass}\nℹ fail ${fail}\nℹ duration_ms 1.5\n`;
@@ -16,6 +16,12 @@ test('summaryOf adds the counts of all files', () => {
 test('summaryOf counts a failure when a file was killed before its summary', () => {
   const summary = summaryOf([{ hasPassed: false, report: '✔ a test\n' }], 7);
   match(summary, /^ℹ fail 1$/m);
+});
+
+test('slowestOf lists twenty files, the slowest first', () => {
+  const files = Array.from({ length: 30 }, (_, i) => ({ name: `f${i}`, durationMs: 500 * i }));
+  const lines = slowestOf(files).trimEnd().split('\n');
+  deepEqual([lines.length, lines[0], lines[19]], [20, '   14.5 s  f29', '    5.0 s  f10']);
 });
 
 test('withoutSummary keeps the tests and their remarks', () => {

@@ -1,0 +1,27 @@
+/** `npm run sim` with a few seeds of each simulation. `npm run gate` runs this file. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import path from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+
+const MAIN = path.join(import.meta.dirname, 'main.js');
+
+/** Options that select a simulation, and its number of seeds. */
+const RUNS = [
+  ['storage', [], 10],
+  ['elections', ['--filter', 'election-all'], 20],
+  ['ensembles', ['--filter', 'ensemble'], 5],
+  ['ensembles with wrong elections', ['--filter', 'zab'], 3],
+  ['leases', ['--filter', 'failover'], 5],
+  ['recipes', ['--filter', 'recipes'], 5],
+  ['socket threads', ['--filter', 'threads'], 10],
+] as const;
+
+for (const [name, options, seeds] of RUNS) {
+  test(`${seeds} seeds of the simulation of ${name} violate nothing`, async () => {
+    const args = [MAIN, ...options, '--seeds', String(seeds)];
+    const { stdout } = await promisify(execFile)(process.execPath, args);
+    assert.match(stdout, new RegExp(`^${seeds} seeds in .*":[1-9]`));
+  });
+}

@@ -1,6 +1,6 @@
 import { QuorumConfig, QuorumConfigError } from '../../election/quorum-config.ts';
 import { compareInt64, equalInt64, INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
-import type { Findings } from './config-error.ts';
+import { Findings } from './config-error.ts';
 import type { EnsembleConfig } from './config-type.ts';
 import { nextFileOf } from './dynamic-config.ts';
 import { type Members, readMembers } from './read-members.ts';
@@ -108,10 +108,11 @@ function fromFile(
 ): ChosenMembers {
   const chosen = { servers, quorum, proposed: null, stored, overridden: null };
   if (quorum === null || !settings.boolean('reconfigEnabled')) return chosen;
-  // The file beside zoo.cfg can be outdated if its directory has become read-only.
   const isStoredCurrent = stored !== null && isOf(stored, quorum);
-  const pending = stored?.proposed ?? (isStoredCurrent ? null : readProposed(sources, findings));
-  const proposed = laterThan(quorum, pending);
+  const inNextFile =
+    isStoredCurrent || stored?.proposed ? readUnlogged(sources) : readProposed(sources, findings);
+  const ofData = laterThan(quorum, stored?.proposed ?? null);
+  const proposed = laterThan(ofData ?? quorum, inNextFile) ?? ofData;
   if (settings.text('dynamicConfigFile') !== null) return { ...chosen, proposed };
   // The first leader has only given the server lines a version. As in Apache's server, other
   // differences do not count: an operator has changed the lines since.
@@ -121,6 +122,17 @@ function fromFile(
 /** Whether the stored members have the version of `quorum`. */
 function isOf({ committed }: StoredMembers, quorum: QuorumConfig): boolean {
   return committed !== null && equalInt64(committed.version, quorum.version);
+}
+
+/**
+ * Returns the change in `zoo.cfg.dynamic.next` for a server whose stored members are current.
+ * Apache's server may have written the file since, but it can also be outdated, if its directory
+ * has become read-only. For the change of a transaction, the log decides that (see Membership). So
+ * the file counts only if it has no transaction.
+ */
+function readUnlogged(sources: MemberSources): QuorumConfig | null {
+  const proposed = readProposed(sources, new Findings());
+  return isResultOfChange(proposed) ? null : proposed;
 }
 
 function readProposed(

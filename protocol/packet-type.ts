@@ -61,6 +61,11 @@ export const PacketType = {
    * learner's profile. L→Ld: its ports for clients, and the settings that must be equal.
    */
   PROFILE: 1010,
+  /**
+   * Ld→L: before the history, without data: the leader is there, and wants reports. L→Ld: the
+   * synchronization has advanced; a text for the log says how far.
+   */
+  PROGRESS: 1011,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 

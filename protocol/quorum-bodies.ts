@@ -89,6 +89,8 @@ export type EpochAck = {
   readonly storesHistory: boolean;
   /** Whether it knows the packet PROFILE. */
   readonly knowsProfiles: boolean;
+  /** Whether it knows the packet PROGRESS. */
+  readonly knowsProgress: boolean;
 };
 
 const TRUNCATES_EXACTLY = 1;
@@ -98,6 +100,7 @@ const KNOWS_HAND_OVER = 4;
 const IS_WITNESS = 8;
 const STORES_HISTORY = 16;
 const KNOWS_PROFILES = 32;
+const KNOWS_PROGRESS = 256;
 
 /**
  * ACKEPOCH:
@@ -113,6 +116,7 @@ export function encodeEpochAck(ack: EpochAck): Buffer {
     (ack.knowsHandOver ? KNOWS_HAND_OVER : 0) |
     (ack.isWitness ? IS_WITNESS : 0) |
     (ack.knowsProfiles ? KNOWS_PROFILES : 0) |
+    (ack.knowsProgress ? KNOWS_PROGRESS : 0) |
     (ack.storesHistory ? STORES_HISTORY : 0);
   if (abilities === 0) return encodeInt(ack.currentEpoch);
   return Buffer.concat([encodeInt(ack.currentEpoch), encodeInt(abilities)]);
@@ -130,6 +134,7 @@ export function decodeEpochAck(data: Buffer | null): EpochAck {
     isWitness: (abilities & IS_WITNESS) !== 0,
     storesHistory: (abilities & STORES_HISTORY) !== 0,
     knowsProfiles: (abilities & KNOWS_PROFILES) !== 0,
+    knowsProgress: (abilities & KNOWS_PROGRESS) !== 0,
   };
 }
 

@@ -128,6 +128,12 @@ export class ConnectedLearners {
     this.disconnectSlow();
   }
 
+  /** Keeps the learners connected that wait while another one is being synchronized. */
+  keepWaiting(): void {
+    if (![...this.#all].some(({ state }) => state === 'synchronizing')) return;
+    for (const learner of this.#all) learner.keepWaiting();
+  }
+
   #forward(learner: LearnerHandler, packets: Buffer): void {
     if (this.mayForward(learner)) learner.send(packets);
   }

@@ -37,6 +37,8 @@ export class LeaderStart {
   readonly #votes: Establishment;
   /** Voters whose history is later than that of this server. */
   readonly #ahead = new Set<ServerId>();
+  /** Voters that were being synchronized when `initLimit` ended; null before that. */
+  #late: readonly LearnerHandler[] | null = null;
   #nextAnonymousSid = -1;
 
   constructor(parts: LeaderStartParts) {
@@ -59,9 +61,25 @@ export class LeaderStart {
     return withEpochId(epochIds, this.epoch, newEpochId);
   }
 
-  /** Counts half a tick. Returns the number of half ticks in this phase. */
-  onHalfTick(): number {
-    return this.#votes.onHalfTick();
+  /** Voters that are receiving the history, or wait for their turn. */
+  get synchronizing(): readonly LearnerHandler[] {
+    if (this.phase !== 'synchronization') return [];
+    const all = [...this.#parts.learners.all];
+    return all.filter((learner) => lacksHistory(learner) && this.#voterOf(learner) !== null);
+  }
+
+  /**
+   * Counts half a tick. Returns whether this phase has taken too long: `initLimit`, and after it as
+   * long as voters are being synchronized that were so then. Each of them is disconnected after
+   * `initLimit` without progress. Later connections do not count, so that servers that fail again
+   * and again cannot keep this one from a new election.
+   *
+   * deviates: Apache's leader ends after `initLimit` in any case.
+   */
+  onHalfTick(): boolean {
+    if (this.#votes.onHalfTick() <= 2 * this.#parts.options.initLimitTicks) return false;
+    this.#late ??= this.synchronizing;
+    return !this.#late.some(lacksHistory);
   }
 
   /** An ensemble of one server has its quorum immediately. */
@@ -232,4 +250,8 @@ export class LeaderStart {
         learners.refuse(learner, 'it has opened another connection');
     }
   }
+}
+
+function lacksHistory({ state }: LearnerHandler): boolean {
+  return state === 'accepted' || state === 'synchronizing';
 }

@@ -53,7 +53,7 @@ export class LeaderStream {
   }
 
   onBytes(chunk: Buffer): void {
-    this.#learner.onBytes();
+    this.#learner.onBytes(chunk.length);
     this.#reader.push(chunk);
     this.proceed();
   }

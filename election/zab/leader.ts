@@ -136,6 +136,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return this.#start.phase === 'discovery';
   }
 
+  /** Whether this leader waits for voters that are receiving its history. */
+  get isSynchronizing(): boolean {
+    return this.#start.synchronizing.length > 0;
+  }
+
   get isEstablished(): boolean {
     return !this.#hasEnded && this.#start.phase === 'broadcast';
   }
@@ -390,9 +395,9 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   #onHalfTick(): void {
     this.#halfTicks++;
+    this.#learners.keepWaiting();
     if (!this.isEstablished) {
-      const halfTicks = this.#start.onHalfTick();
-      if (halfTicks > 2 * this.#options.initLimitTicks) this.end('no quorum connected in time');
+      if (this.#start.onHalfTick()) this.end('no quorum connected in time');
     } else if (this.isLeaving) {
       // At the first, the packets that name the next leader may not be sent yet.
       if (++this.#leavingHalfTicks > 1) this.end(this.#whyLeaving);

@@ -114,6 +114,8 @@ export class LearnerHandler {
   #isWitness = false;
   #storesHistory = false;
   #knowsProfiles = false;
+  #knowsProgress = false;
+  #reportedProgress: string | null = null;
   #epoch = 0;
   #silentHalfTicks = 0;
   /** Number of calls of `onStep` since anything was received. */
@@ -187,6 +189,11 @@ export class LearnerHandler {
     return this.#knowsProfiles;
   }
 
+  /** What the learner has last said about its synchronization; null if it has said nothing. */
+  get reportedProgress(): string | null {
+    return this.#reportedProgress;
+  }
+
   /** Zxid of the last proposal that was sent to the learner; −1 if there was none. */
   get lastProposed(): Zxid {
     return this.#lastProposed;
@@ -248,7 +255,8 @@ export class LearnerHandler {
         this.#onEpochAck(packet);
         break;
       case 'synchronizing':
-        this.#onNewLeaderAck(packet);
+        if (packet.type === PacketType.PROGRESS) this.#onProgress(packet);
+        else this.#onNewLeaderAck(packet);
         break;
       case 'synchronized':
       case 'active':
@@ -300,6 +308,17 @@ export class LearnerHandler {
   /** Starts synchronization. The history follows in the queue. */
   synchronize(): void {
     this.#state = 'synchronizing';
+    if (this.#knowsProgress) this.send(PROGRESS);
+  }
+
+  /**
+   * Keeps a learner connected that waits for the synchronization of another one: for its own turn,
+   * or for UPTODATE. All learners ignore a PING after NEWLEADER, but Apache's server exits at an
+   * unexpected packet before its history.
+   */
+  keepWaiting(): void {
+    if (this.#state === 'synchronized') this.send(EMPTY_PING);
+    else if (this.#state === 'accepted' && this.#knowsProgress) this.send(PROGRESS);
   }
 
   /** Lets the learner serve clients, because it belongs to the established quorum. */
@@ -367,7 +386,7 @@ export class LearnerHandler {
    * Counts half a tick. Returns the reason if the learner has timed out; else null.
    *
    * deviates: Apache's server disconnects a learner that has not answered within initLimit, even if
-   * the learner is still reading a snapshot.
+   * the learner is still reading a snapshot, or reports that it is storing one.
    */
   onHalfTick(limits: {
     readonly initHalfTicks: number;
@@ -423,8 +442,13 @@ export class LearnerHandler {
     this.#isWitness = ack.isWitness;
     this.#storesHistory = ack.storesHistory;
     this.#knowsProfiles = ack.knowsProfiles;
+    this.#knowsProgress = ack.knowsProgress;
     this.#state = 'accepted';
     this.#master.onEpochAck(this, ack.currentEpoch);
+  }
+
+  #onProgress({ data }: QuorumPacket): void {
+    this.#reportedProgress = asBuffer(data)?.toString('utf8', 0, MAX_REPORT_BYTES) ?? null;
   }
 
   #onNewLeaderAck(packet: QuorumPacket): void {
@@ -485,4 +509,8 @@ export class LearnerHandler {
   }
 }
 
+/** Longest part of a learner's report that is logged. */
+const MAX_REPORT_BYTES = 200;
+const PROGRESS: Buffer = encodePacket(PacketType.PROGRESS, INT64_MINUS_ONE, null);
+const EMPTY_PING: Buffer = encodePacket(PacketType.PING, INT64_MINUS_ONE, null);
 const UPTODATE: Buffer = encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, null);

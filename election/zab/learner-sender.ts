@@ -36,11 +36,17 @@ export class LearnerSender {
   readonly #history: HistorySource;
   #source: { readonly bytes: ByteSource; readonly isSnapshot: boolean } | null = null;
   #isClosed = false;
+  #sentBytes = 0;
 
   constructor(queue: LearnerQueue, link: QuorumLink, history: HistorySource) {
     this.#queue = queue;
     this.#link = link;
     this.#history = history;
+  }
+
+  /** Number of bytes that were passed to the connection. */
+  get sentBytes(): number {
+    return this.#sentBytes;
   }
 
   /**
@@ -66,6 +72,7 @@ export class LearnerSender {
     if (item === undefined) return false;
     if (item instanceof Uint8Array) {
       this.#link.send(item);
+      this.#sentBytes += item.length;
     } else if (item === 'snapshot') {
       this.#source = { bytes: this.#history.openSnapshot(this.pump), isSnapshot: true };
     } else {
@@ -91,6 +98,7 @@ export class LearnerSender {
       return true;
     }
     this.#link.send(piece);
+    this.#sentBytes += piece.length;
     this.#queue.onProgress();
     return true;
   }

@@ -32,6 +32,7 @@ import type { LearnerEffects, LearnerOptions, Rejection } from './learner-effect
 import { ReceivedHistory } from './received-history.ts';
 import { LeaderSilence } from './silence.ts';
 import { CANNOT_TRUNCATE } from './sync-plan.ts';
+import { SyncProgress } from './sync-progress.ts';
 
 /** Processing of the leader's stream that the learner needs next. */
 export type LearnerWants =
@@ -69,6 +70,15 @@ const WANTS = {
 
 type State = keyof typeof WANTS;
 
+/** States between the start of the leader's history and the ACK of NEWLEADER. */
+const SYNCHRONIZING: ReadonlySet<State> = new Set([
+  'truncating',
+  'receiving a snapshot',
+  'synchronizing',
+  'syncing the history',
+  'writing the current epoch',
+]);
+
 /**
  * A server that is connected to a leader, as follower or observer. It accepts the leader's epoch,
  * receives its history, and then its transactions. A state machine without I/O; see LearnerEffects.
@@ -79,6 +89,8 @@ type State = keyof typeof WANTS;
  * it loads its database from disk.
  */
 export class Learner {
+  /** The driver reports here how far it is with `truncate`, or with storing a snapshot. */
+  readonly progress: SyncProgress = new SyncProgress();
   readonly #options: LearnerOptions;
   readonly #effects: LearnerEffects;
   readonly #history: ReceivedHistory;
@@ -90,6 +102,8 @@ export class Learner {
   #deadlineMs: number;
   readonly #silence: LeaderSilence;
   #hasLeftSilentLeader = false;
+  /** Whether the leader knows the packet PROGRESS. */
+  #isProgressWanted = false;
   /** First packet of the synchronization, while it waits for the epoch ids; see `#mayBeRival`. */
   #syncStart: QuorumPacket | null = null;
 
@@ -130,6 +144,11 @@ export class Learner {
     return this.#state === 'greeting';
   }
 
+  /** Whether this server is receiving or storing the history of the leader. */
+  get isSynchronizing(): boolean {
+    return SYNCHRONIZING.has(this.#state);
+  }
+
   get isServing(): boolean {
     return this.#state === 'serving';
   }
@@ -163,8 +182,9 @@ export class Learner {
    * Records received bytes of a snapshot or packet. They show that the leader is alive, even if the
    * rest takes long.
    */
-  onBytes(): void {
+  onBytes(count: number): void {
     this.#silence.end();
+    if (this.#state !== 'serving') this.progress.onReceived(count);
   }
 
   // -- completions --------------------------------------------------------------------------------
@@ -190,6 +210,7 @@ export class Learner {
   onDurable(zxid: Zxid): void {
     if (this.#state === 'ended') return;
     this.#history.onDurable(zxid);
+    if (this.#state !== 'serving') this.progress.onLogged(zxid);
     if (this.#state === 'syncing the history') this.#writeCurrentEpochIfDurable();
   }
 
@@ -233,7 +254,7 @@ export class Learner {
   }
 
   /** Sends a packet of Okapi's own, to a leader that knows it. */
-  tell(type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE', data: Buffer): void {
+  tell(type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS', data: Buffer): void {
     this.#effects.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
   }
 
@@ -241,6 +262,11 @@ export class Learner {
   onTimeout(nowMs: number): void {
     const { initLimitTicks, syncLimitTicks } = this.#options;
     this.#deadlineMs = nowMs + this.#silence.stepMs;
+    if (this.isSynchronizing && this.progress.takeNews()) {
+      // The leader is not read while a snapshot is being stored.
+      if (this.wants === 'snapshot' && this.progress.hasUsedDisk) this.#silence.end();
+      if (this.#isProgressWanted) this.tell('PROGRESS', Buffer.from(this.progress.text));
+    }
     // The connection is not read in this state, so the leader is not silent.
     if (this.wants === 'nothing') return;
     const limitTicks = this.#state === 'serving' ? syncLimitTicks : initLimitTicks;
@@ -266,7 +292,8 @@ export class Learner {
         this.#onLeaderInfo(packet);
         break;
       case 'accepted':
-        this.#onSyncStart(packet);
+        if (packet.type === PacketType.PROGRESS) this.#isProgressWanted = true;
+        else this.#onSyncStart(packet);
         break;
       case 'synchronizing':
         if (packet.type === PacketType.NEWLEADER) this.#onNewLeader(packet);
@@ -349,6 +376,7 @@ export class Learner {
       knowsSilenceLimit: this.#options.servesObservers !== true,
       knowsHandOver: true,
       knowsProfiles: true,
+      knowsProgress: true,
       isWitness: this.#isWitness,
       storesHistory: this.#options.isLogging,
     };

@@ -8,6 +8,7 @@ import {
   type CheckpointStore,
   type Disk,
   type Garbage,
+  type Progress,
   SILENT_PROGRESS,
 } from '../../storage/ports.ts';
 import {
@@ -38,6 +39,13 @@ export type HistoryFilesPorts = {
   readonly memory?: Garbage | null;
   /** Called when the disk is full. The operation is retried until there is free space. */
   readonly onDiskFull: (error: Error) => void;
+};
+
+/** What a replacement of the files tells others. */
+export type ReplacementReport = {
+  /** For people who find the folder with the previous files. */
+  readonly reason: string;
+  readonly progress: Progress;
 };
 
 const DAY_MS = 24 * 3_600_000;
@@ -104,9 +112,9 @@ export class HistoryFiles {
    * @param lastZxid zxid of the last transaction in the log
    * @throws TruncateError; RecoveryError; the disk's errors
    */
-  async truncate(zxid: Zxid, lastZxid: Zxid): Promise<LoadedDatabase> {
+  async truncate(zxid: Zxid, lastZxid: Zxid, progress: Progress): Promise<LoadedDatabase> {
     const keep = await this.#keepAs(TRUNC, lastZxid);
-    const ports = { ...this.#ports, progress: SILENT_PROGRESS };
+    const ports = { ...this.#ports, progress };
     const loaded = await truncateHistory({ ...this.#loadOptions, zxid, keep }, ports);
     this.#replaced.filled();
     return loaded;
@@ -118,14 +126,22 @@ export class HistoryFiles {
    * @param checkpoint zxid of the checkpoint; null if there is none
    * @throws as `truncate`
    */
-  async truncateLog(zxid: Zxid, lastZxid: Zxid, checkpoint: Zxid | null): Promise<void> {
+  async truncateLog(
+    zxid: Zxid,
+    lastZxid: Zxid,
+    checkpoint: Zxid | null,
+    progress: Progress,
+  ): Promise<void> {
     if (compareInt64(lastZxid, zxid) <= 0) return;
     const { directories } = this.#loadOptions;
     const { snapshots } = await findDataFiles(directories, this.#ports.disk);
     const states = [...snapshots.map((file) => file.zxid), ...(checkpoint ? [checkpoint] : [])];
     const hasStateAt = states.some((state) => equalInt64(state, zxid));
     const keep = await this.#keepAs(TRUNC, lastZxid);
-    await truncateUncommitted({ directories, zxid, hasStateAt, keep }, this.#ports);
+    await truncateUncommitted(
+      { directories, zxid, hasStateAt, keep },
+      { ...this.#ports, progress },
+    );
     this.#replaced.filled();
   }
 
@@ -133,14 +149,13 @@ export class HistoryFiles {
    * Replaces all files by a snapshot of the leader's database. The previous files are moved to a
    * folder, unless the leader is known to have everything that they contain.
    *
-   * @param reason for people who find the folder
    * @throws the disk's errors
    */
   async replace(
     database: Database,
     own: OwnHistory | HistoryTrace,
     leaderEpoch: number,
-    reason: string,
+    { reason, progress }: ReplacementReport,
   ): Promise<void> {
     const { lastZxid } = own;
     const isKnown = continuesFrom(database, own, leaderEpoch);
@@ -151,7 +166,11 @@ export class HistoryFiles {
       lastZxid,
     };
     await retryWhileDiskFull(
-      () => replaceHistory(database, this.#loadOptions.directories, options, this.#ports),
+      () =>
+        replaceHistory(database, this.#loadOptions.directories, options, {
+          ...this.#ports,
+          progress,
+        }),
       this.#ports.clock,
       this.#ports.onDiskFull,
     );

@@ -12,6 +12,7 @@ import { Database } from '../../storage/database.ts';
 import { type DataDirectories, dataDirectories } from '../../storage/files/data-directories.ts';
 import { GarbageBudget } from '../../storage/garbage-budget.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
+import { type Progress, SILENT_PROGRESS } from '../../storage/ports.ts';
 import { type HistoryTrace, keepTrace } from '../../storage/recovery/continues-from.ts';
 import type { LoadedDatabase } from '../../storage/recovery/load-database.ts';
 import { recoveredCheckpoint } from '../../storage/recovery/recovery.ts';
@@ -26,7 +27,7 @@ import type { Config } from '../config/config-type.ts';
 import { isWitness } from '../config/read-witnesses.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { DiskSpaceGuard } from './disk-space-guard.ts';
-import { HistoryFiles } from './history-files.ts';
+import { HistoryFiles, type ReplacementReport } from './history-files.ts';
 import { HistoryLog } from './history-log.ts';
 import type { HistoryPorts, HistoryStart } from './history-ports.ts';
 import { keepStorage } from './keep-storage.ts';
@@ -290,14 +291,14 @@ export class History {
    *
    * @throws TruncateError; RecoveryError; the disk's errors
    */
-  truncate(zxid: Zxid): Promise<boolean> {
+  truncate(zxid: Zxid, progress: Progress = SILENT_PROGRESS): Promise<boolean> {
     return this.#change(async () => {
       const checkpoint = this.#storage.checkpointer?.zxid ?? null;
       const last = await despitePurge(() =>
-        placeToCut(zxid, checkpoint, this.#directories, this.#ports.disk),
+        placeToCut(zxid, checkpoint, this.#directories, { disk: this.#ports.disk, progress }),
       );
       this.#mustReceiveSnapshot = last === null;
-      if (last !== null) await this.#truncate(last);
+      if (last !== null) await this.#truncate(last, progress);
       return last !== null;
     });
   }
@@ -308,14 +309,18 @@ export class History {
    *
    * @throws the disk's errors
    */
-  replace(database: Database, epochs: LeaderEpochs): Promise<void> {
+  replace(
+    database: Database,
+    epochs: LeaderEpochs,
+    progress: Progress = SILENT_PROGRESS,
+  ): Promise<void> {
     const released = this.#released;
     this.#released = null;
     this.#isReloading = released !== null;
     const before = this.#changed;
     return this.#change(async () => {
       if (released !== null) await before;
-      await this.#replace(database, epochs, released);
+      await this.#replace(database, epochs, released, { reason: SNAP, progress });
     });
   }
 
@@ -329,12 +334,10 @@ export class History {
   replaceByOperator(database: Database): Promise<void> {
     return this.#change(async () => {
       database.lastProcessedZxid = incrementInt64(this.lastZxid);
-      await this.#replace(
-        database,
-        NO_COMMON_EPOCH,
-        null,
-        'replaced by a snapshot that was restored by HTTP',
-      );
+      await this.#replace(database, NO_COMMON_EPOCH, null, {
+        reason: 'replaced by a snapshot that was restored by HTTP',
+        progress: SILENT_PROGRESS,
+      });
     });
   }
 
@@ -410,7 +413,7 @@ export class History {
     return changed;
   }
 
-  async #truncate(zxid: Zxid): Promise<void> {
+  async #truncate(zxid: Zxid, progress: Progress): Promise<void> {
     this.live.forgetAbove(zxid);
     const { lastZxid } = this.#log;
     await this.#log.pause();
@@ -420,12 +423,12 @@ export class History {
       this.#isReloading = true;
       this.#dropDatabase();
       this.#ports.memory?.collectGarbage('always');
-      const loaded = await this.#files.truncate(zxid, lastZxid);
+      const loaded = await this.#files.truncate(zxid, lastZxid, progress);
       this.#log.resume(zxid);
       this.#begin(startOf(loaded));
     } else {
       const checkpoint = this.#storage.checkpointer?.zxid ?? null;
-      await this.#files.truncateLog(zxid, lastZxid, checkpoint);
+      await this.#files.truncateLog(zxid, lastZxid, checkpoint, progress);
       this.#log.resume(zxid);
     }
   }
@@ -440,7 +443,7 @@ export class History {
     database: Database,
     epochs: LeaderEpochs,
     released: HistoryTrace | null,
-    reason = SNAP,
+    report: ReplacementReport,
   ): Promise<void> {
     const { lastZxid } = this.#log;
     const currentEpoch = epochs.current;
@@ -451,7 +454,7 @@ export class History {
       await this.#log.pause();
       await this.#storage.abort();
     }
-    if (this.#isLogging) await this.#files.replace(database, own, epochs.leader, reason);
+    if (this.#isLogging) await this.#files.replace(database, own, epochs.leader, report);
     await this.#ports.checkpoints?.open();
     this.#log.resume(database.lastProcessedZxid);
     this.#begin(withoutCheckpoint(database));

@@ -1,8 +1,9 @@
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import { reportingReads } from '../../storage/disk/reported-reads.ts';
 import { type DataDirectories, findDataFiles } from '../../storage/files/data-directories.ts';
 import { lastLogged } from '../../storage/log/log-search.ts';
-import type { Disk } from '../../storage/ports.ts';
+import type { Disk, Progress } from '../../storage/ports.ts';
 
 /**
  * Returns the zxid of the last transaction that remains if everything after `zxid` is truncated.
@@ -17,12 +18,12 @@ export async function placeToCut(
   zxid: Zxid,
   checkpoint: Zxid | null,
   directories: DataDirectories,
-  disk: Disk,
+  { disk, progress }: { readonly disk: Disk; readonly progress: Progress },
 ): Promise<Zxid | null> {
   const { logs, snapshots } = await findDataFiles(directories, disk);
   const places = snapshots.map((file) => file.zxid);
   if (checkpoint !== null) places.push(checkpoint);
-  const logged = await lastLogged(logs, zxid, disk);
+  const logged = await lastLogged(logs, zxid, reportingReads(disk, progress, 'searching'));
   if (logged !== null) places.push(logged);
   const last = places
     .filter((place) => compareInt64(place, zxid) <= 0)

@@ -1,8 +1,8 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { mayFollow } from '../../protocol/zxid.ts';
+import type { ReadingDisk } from '../disk/reported-reads.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
-import type { Disk } from '../ports.ts';
 import { TXN_ZXID_OFFSET } from './txn-log-format.ts';
 import { TxnLogReader } from './txn-log-reader.ts';
 
@@ -54,7 +54,7 @@ export type LogSearch = {
 export async function findLogged(
   zxid: Int64,
   { logs, snapshots, last, limitBytes }: LogSearch,
-  disk: Disk,
+  disk: ReadingDisk,
 ): Promise<LoggedNeighbours | null> {
   const found = { previous: null as Int64 | null, hasZxid: false, next: null as Int64 | null };
   let reached: Int64 | null = null;
@@ -103,7 +103,7 @@ function isGap(last: Int64, next: Int64, snapshots: readonly Int64[]): boolean {
 export async function lastLogged(
   logs: readonly ZxidFile[],
   zxid: Int64,
-  disk: Disk,
+  disk: ReadingDisk,
 ): Promise<Int64 | null> {
   let last: Int64 | null = null;
   for await (const txn of readTxns(logsFrom(logs, zxid), disk)) {
@@ -124,7 +124,7 @@ export async function lastLogged(
 export async function* readLogged(
   logs: readonly ZxidFile[],
   range: { readonly after: Int64; readonly before: Int64 },
-  disk: Disk,
+  disk: ReadingDisk,
 ): AsyncGenerator<Buffer> {
   let last = range.after;
   for await (const txn of readTxns(logsFrom(logs, range.after), disk)) {
@@ -137,7 +137,7 @@ export async function* readLogged(
   }
 }
 
-async function* readTxns(files: readonly ZxidFile[], disk: Disk): AsyncGenerator<Buffer> {
+async function* readTxns(files: readonly ZxidFile[], disk: ReadingDisk): AsyncGenerator<Buffer> {
   for (const { path } of files) {
     const options = { afterZxid: INT64_MINUS_ONE, chunkBytes: CHUNK_BYTES };
     const reader = await TxnLogReader.open(path, disk, options);

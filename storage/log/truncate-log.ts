@@ -5,8 +5,9 @@ import { zxidToString } from '../../protocol/zxid.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../disk/new-file.ts';
 import { temporaryPath } from '../disk/replace-file.ts';
+import { type ReadingDisk, reportingReads } from '../disk/reported-reads.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
-import type { Disk } from '../ports.ts';
+import { type Disk, type Progress, SILENT_PROGRESS } from '../ports.ts';
 import { LOG_HEADER_BYTES, TXN_ZXID_OFFSET } from './txn-log-format.ts';
 import { TxnLogReader } from './txn-log-reader.ts';
 
@@ -66,17 +67,22 @@ export type PreparedCut = {
  */
 export async function prepareCut(
   { logs, zxid, hasStateAt }: TruncateLogOptions,
-  { disk, log }: { readonly disk: Disk; readonly log: Log },
+  {
+    disk,
+    log,
+    progress = SILENT_PROGRESS,
+  }: { readonly disk: Disk; readonly log: Log; readonly progress?: Progress },
 ): Promise<PreparedCut> {
   const last = logs.findLastIndex((file) => compareInt64(file.zxid, zxid) <= 0);
-  const place = last < 0 ? null : await findCut(logs[last]!, zxid, disk);
+  const checking = reportingReads(disk, progress, 'checking');
+  const place = last < 0 ? null : await findCut(logs[last]!, zxid, checking);
   if (!hasStateAt && (place === null || !equalInt64(place.lastZxid, zxid))) {
     throw new TruncateError(
       `cannot truncate the log after ${zxidToString(zxid)}: ${describeLogs(logs, place)}`,
     );
   }
   const isWhole = place === null || place.offset === place.fileBytes;
-  if (!isWhole) await copyBeginning(place.path, place.offset, disk);
+  if (!isWhole) await copyBeginning(place.path, place.offset, disk, progress);
   const carryOut = async (): Promise<TruncatedLog> => {
     const removed: string[] = [];
     for (const file of logs.slice(last + 1).toReversed()) {
@@ -106,14 +112,19 @@ export async function prepareCut(
  * @throws the disk's errors
  */
 export async function keepBeginning(path: string, bytes: number, disk: Disk): Promise<void> {
-  await copyBeginning(path, bytes, disk);
+  await copyBeginning(path, bytes, disk, SILENT_PROGRESS);
   await disk.rename(temporaryPath(path), path);
 }
 
-async function copyBeginning(path: string, bytes: number, disk: Disk): Promise<void> {
+async function copyBeginning(
+  path: string,
+  bytes: number,
+  disk: Disk,
+  progress: Progress,
+): Promise<void> {
   const temporary = temporaryPath(path);
   await removeIfThere(disk, temporary);
-  const file = await disk.openForReading(path);
+  const file = await reportingReads(disk, progress, 'copying').openForReading(path);
   try {
     await writeNewFile(temporary, firstBytes(file, bytes), disk, path);
   } finally {
@@ -130,7 +141,7 @@ type Cut = {
   readonly lastZxid: Int64;
 };
 
-async function findCut(file: ZxidFile, zxid: Int64, disk: Disk): Promise<Cut> {
+async function findCut(file: ZxidFile, zxid: Int64, disk: ReadingDisk): Promise<Cut> {
   const { path } = file;
   // Damage after the zxid does not matter any more. Damage before it is detected by the entries
   // that follow.

@@ -1,7 +1,8 @@
 import type { Int64 } from 'jute-ts';
 import { viewOf } from '../../lib/view-of.ts';
 import { adler32Of } from '../adler32.ts';
-import type { Disk, ReadableFile } from '../ports.ts';
+import type { ReadingDisk } from '../disk/reported-reads.ts';
+import type { ReadableFile } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import {
   ENTRY_END,
@@ -96,7 +97,11 @@ export class TxnLogReader {
    *
    * @throws RecoveryError BAD_LOG_HEADER, DAMAGED_LOG; the disk's errors
    */
-  static async open(path: string, disk: Disk, options: TxnLogReaderOptions): Promise<TxnLogReader> {
+  static async open(
+    path: string,
+    disk: ReadingDisk,
+    options: TxnLogReaderOptions,
+  ): Promise<TxnLogReader> {
     const file = await disk.openForReading(path);
     const reader = new TxnLogReader(path, file, options);
     try {

@@ -13,7 +13,7 @@ import {
   replacedFolder,
   restoreCommand,
 } from '../files/replaced-folder.ts';
-import type { CheckpointStore, Disk, LogClock } from '../ports.ts';
+import type { CheckpointStore, Disk, LogClock, Progress } from '../ports.ts';
 import {
   type SnapshotFileOptions,
   type SnapshotFilePorts,
@@ -42,7 +42,8 @@ type CompletionPorts = {
   readonly checkpoints: CheckpointStore | null;
 };
 
-export type ReplaceHistoryPorts = SnapshotFilePorts & CompletionPorts;
+export type ReplaceHistoryPorts = SnapshotFilePorts &
+  CompletionPorts & { readonly progress?: Progress };
 
 /**
  * File that records which files are being replaced. It exists only during the replacement. Apache's

@@ -25,6 +25,9 @@ export type TruncatePorts = LoadPorts & {
   readonly onDiskFull: (error: Error) => void;
 };
 
+type CutPorts = Pick<TruncatePorts, 'disk' | 'clock' | 'log' | 'onDiskFull'> &
+  Partial<Pick<TruncatePorts, 'progress'>>;
+
 /**
  * Removes the transactions above a zxid from a data directory, durably: from the log, and with the
  * states that contain them (snapshots and the checkpoint). Returns the database at that zxid,
@@ -71,7 +74,7 @@ export async function truncateUncommitted(
   options: Pick<TruncateHistoryOptions, 'directories' | 'zxid' | 'keep'> & {
     readonly hasStateAt: boolean;
   },
-  ports: Pick<TruncatePorts, 'disk' | 'clock' | 'log' | 'onDiskFull'>,
+  ports: CutPorts,
 ): Promise<void> {
   const cut = await prepare(options, options.hasStateAt, ports);
   await cut.carryOut();
@@ -98,11 +101,12 @@ function warn(
 function prepare(
   { directories, zxid, keep }: Pick<TruncateHistoryOptions, 'directories' | 'zxid' | 'keep'>,
   hasStateAt: boolean,
-  { disk, clock, log, onDiskFull }: Pick<TruncatePorts, 'disk' | 'clock' | 'log' | 'onDiskFull'>,
+  ports: CutPorts,
 ): Promise<PreparedCut> {
+  const { disk, clock, onDiskFull } = ports;
   const attempt = async (): Promise<PreparedCut> => {
     const { logs } = await findDataFiles(directories, disk);
-    const cut = await prepareCut({ logs, zxid, hasStateAt }, { disk, log });
+    const cut = await prepareCut({ logs, zxid, hasStateAt }, ports);
     await keepHistory({ ...keep, directories, zxid }, disk);
     return cut;
   };

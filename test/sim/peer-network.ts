@@ -44,6 +44,7 @@ export class SimPeerNetwork {
   readonly #unresolvable = new Set<string>();
   readonly #listenDelays = new Map<string, number>();
   readonly #pipes = new Set<Pipe>();
+  readonly #rates = new Map<string, number>();
 
   constructor(options: PeerNetworkOptions) {
     const { clock, random, latencyMs = [1, 5], retransmitMs = 500 } = options;
@@ -86,6 +87,16 @@ export class SimPeerNetwork {
 
   listenDelayOf(name: string): number {
     return this.#listenDelays.get(name) ?? 0;
+  }
+
+  /** Limits what each connection carries to a host, in bytes per ms. */
+  throttle(to: string, bytesPerMs: number): void {
+    this.#rates.set(to, bytesPerMs);
+  }
+
+  /** Returns the time that bytes take on their way to a host, besides the latency. */
+  transferMs(to: string, byteCount: number): number {
+    return Math.floor(byteCount / (this.#rates.get(to) ?? Infinity));
   }
 
   isBlocked(from: string, to: string): boolean {
@@ -442,6 +453,8 @@ class Pipe {
     const { clock } = this.#network;
     const delayMs = this.#network.latency();
     this.#lastAtMs = Math.max(this.#lastAtMs, clock.monotonicMs() + delayMs);
+    if (item.kind === 'bytes')
+      this.#lastAtMs += this.#network.transferMs(this.to, item.bytes.length);
     this.#items.push({ item, atMs: this.#lastAtMs });
     this.#later(this.#lastAtMs - clock.monotonicMs());
   }

@@ -30,7 +30,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   used(
     'initLimit',
     integer(null, { min: 0 }),
-    'ticks in which a follower must connect to the leader and synchronize',
+    'ticks in which a follower must connect to the leader, and for which its synchronization may make no progress',
   ),
   used('syncLimit', integer(null, { min: 0 }), 'ticks that a follower can lag behind the leader'),
   used(

@@ -131,6 +131,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       () => this.#leader.deadlineMs,
       (nowMs) => {
         this.#leader.onTimeout(nowMs);
+        this.#connections.logProgress();
         this.#followers.update(this.#leader.learners);
       },
     );
@@ -218,7 +219,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
    */
   onVoterLooking(): void {
     const { maxTimeToWaitForEpochMs } = this.#parts.ensemble;
-    if (this.#leader.isEstablished || maxTimeToWaitForEpochMs === null) return;
+    const { isEstablished, isSynchronizing } = this.#leader;
+    if (isEstablished || isSynchronizing || maxTimeToWaitForEpochMs === null) return;
     const nowMs = this.#parts.clock.monotonicMs();
     this.#disloyalSinceMs ??= nowMs;
     if (nowMs - this.#disloyalSinceMs < maxTimeToWaitForEpochMs) return;

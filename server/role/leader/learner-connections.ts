@@ -10,12 +10,14 @@ import type { QuorumLink, QuorumLinkHandler } from '../../../election/zab/quorum
 import type { Log } from '../../../lib/log.ts';
 import { MAX_PACKET_DATA_BYTES } from '../../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
+import { expectedSnapshotBytes } from '../../../storage/snapshot/snapshot-file.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
 import type { History } from '../../history/history.ts';
 import type { MemoryGuard } from '../../memory/memory-guard.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Summary } from '../../metrics/summary.ts';
 import type { Clock } from '../../ports.ts';
+import { SyncLog } from '../sync-log.ts';
 import { SnapshotSource } from './snapshot-source.ts';
 
 /**
@@ -41,6 +43,7 @@ type Connection = {
   /** Wall-clock time in ms. */
   readonly establishedAtMs: number;
   readonly sender: LearnerSender;
+  readonly syncLog: SyncLog;
   snapshot: SnapshotSource | null;
   /** Numbers of packets that waited; null until the learner receives transactions. */
   queueLengths: Summary | null;
@@ -97,6 +100,7 @@ export class LearnerConnections {
       remote,
       establishedAtMs: clock.wallMs(),
       sender,
+      syncLog: new SyncLog(this.#parts),
       snapshot: null,
       queueLengths: null,
     });
@@ -109,6 +113,21 @@ export class LearnerConnections {
         this.#forget(learner);
       },
     };
+  }
+
+  /** Logs how far long synchronizations are. Must be called at least twice in each tick. */
+  logProgress(): void {
+    for (const [learner, { sender, snapshot, syncLog }] of this.#connections) {
+      if (learner.state !== 'synchronizing') continue;
+      const { database } = this.#parts.history;
+      const { name, reportedProgress } = learner;
+      syncLog.logIfDue('still synchronizing a learner', {
+        learner: name,
+        sentBytes: sender.sentBytes,
+        ...(snapshot === null ? {} : { snapshotBytes: expectedSnapshotBytes(database) }),
+        ...(reportedProgress === null ? {} : { learnerIs: reportedProgress }),
+      });
+    }
   }
 
   /** Called when the learner's queue contains packets. */

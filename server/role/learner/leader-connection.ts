@@ -8,6 +8,7 @@ import { DeadlineTimer } from '../../../lib/deadline-timer.ts';
 import { MAX_PACKET_DATA_BYTES } from '../../../protocol/quorum-packet.ts';
 import type { Clock } from '../../ports.ts';
 import type { RoleParts } from '../role.ts';
+import { SyncLog } from '../sync-log.ts';
 import { LeaderDial } from './leader-dial.ts';
 
 /** A server that sends transactions, and the address where it listens for learners. */
@@ -31,7 +32,7 @@ export class LeaderConnection {
    * @param onFailed called if none can be reached; the end of a connection ends the learner
    */
   constructor(
-    { config, ensemble, network, clock, host }: RoleParts,
+    { config, ensemble, network, clock, host, log }: RoleParts,
     masters: readonly LearnerMasterAddress[],
     learner: Learner,
     onFailed: (why: string) => void,
@@ -39,10 +40,16 @@ export class LeaderConnection {
     this.#masters = masters;
     this.#learner = learner;
     this.#clock = clock;
+    const syncLog = new SyncLog({ clock, log });
     this.#timer = new DeadlineTimer(
       clock,
       () => learner.deadlineMs,
-      (nowMs) => learner.onTimeout(nowMs),
+      (nowMs) => {
+        learner.onTimeout(nowMs);
+        if (!learner.isSynchronizing) return;
+        const fields = { server: this.masterId, progress: learner.progress.text };
+        syncLog.logIfDue('still synchronizing with the leader', fields);
+      },
     );
     this.#dial = new LeaderDial(
       {

@@ -156,7 +156,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
           { zxid: zxidToString(zxid), last: zxidToString(history.lastZxid) },
           'the leader does not have the last transactions of this server: truncating them',
         );
-        history.truncate(zxid).then((isDone) => {
+        history.truncate(zxid, this.#learner.progress).then((isDone) => {
           if (isDone) host.membership.onTruncated(zxid);
           if (isDone) this.#connection.complete(() => this.#learner.onTruncated());
           else if (!this.#isOver)
@@ -169,6 +169,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         const snapshot = {
           zxid,
           epochs: { leader: this.#learner.epoch, current: epochs.current },
+          progress: this.#learner.progress,
         };
         const { memory } = serviceParts();
         if (memory !== null && !memory.hasSpaceForSecondTree) {

@@ -86,7 +86,10 @@ export class ObserverMasterPort {
     this.#timer = new DeadlineTimer(
       clock,
       () => host.deadlineMs,
-      (nowMs) => host.onTimeout(nowMs),
+      (nowMs) => {
+        host.onTimeout(nowMs);
+        this.connections.logProgress();
+      },
     );
     const { memory } = parts.serviceParts();
     this.connections = new LearnerConnections({ ...parts, host, memory });

@@ -1,5 +1,6 @@
 import type { SnapshotReceiver } from '../../../election/zab/leader-stream.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
+import type { Progress } from '../../../storage/ports.ts';
 import {
   findUnresolvedAcl,
   type SnapshotLoad,
@@ -20,16 +21,22 @@ export class DatabaseReceiver implements SnapshotReceiver {
   readonly #database: ReturnType<History['emptyDatabase']>;
   readonly #loader: SnapshotLoader;
   readonly #epochs: LeaderEpochs;
+  readonly #progress: Progress;
   readonly #onStored: (error: Error | null) => void;
   #load: SnapshotLoad | null = null;
 
   constructor(
     history: History,
-    { zxid, epochs }: { readonly zxid: Zxid; readonly epochs: LeaderEpochs },
+    {
+      zxid,
+      epochs,
+      progress,
+    }: { readonly zxid: Zxid; readonly epochs: LeaderEpochs; readonly progress: Progress },
     onStored: (error: Error | null) => void,
   ) {
     this.#history = history;
     this.#epochs = epochs;
+    this.#progress = progress;
     this.#onStored = onStored;
     this.#database = history.emptyDatabase();
     this.#database.isConsistent = false;
@@ -47,7 +54,7 @@ export class DatabaseReceiver implements SnapshotReceiver {
 
   store(): void {
     this.#load = this.#loader.end();
-    this.#history.replace(this.#database, this.#epochs).then(
+    this.#history.replace(this.#database, this.#epochs, this.#progress).then(
       () => this.#onStored(null),
       (error: Error) => this.#onStored(error),
     );

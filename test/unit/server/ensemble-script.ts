@@ -61,6 +61,11 @@ export class EnsembleScript {
     return this.#world.clock;
   }
 
+  /** The last events, with the logs of the servers. */
+  get narrative(): readonly string[] {
+    return this.#world.narrative.lines;
+  }
+
   get sids(): readonly number[] {
     return this.ensemble.members.map(({ sid }) => sid);
   }

@@ -179,6 +179,7 @@ export class LeaderScript {
       knowsSilenceLimit: isOkapi,
       knowsHandOver: isOkapi,
       knowsProfiles: isOkapi,
+      knowsProgress: false,
       isWitness,
       storesHistory: isOkapi && !isWitness,
     };

@@ -428,8 +428,39 @@ test('the leader resigns when there is no quorum in time for the epoch or for th
   second.leader.onAcceptedEpochWritten();
   second.acksEpoch(2, 1, '1:1');
   second.take();
-  second.halfTicks(11);
+  // The follower has read its history in the first of them.
+  second.halfTicks(12);
   assert.deepEqual(second.take().at(-1), 'ended: no quorum connected in time');
+});
+
+test('after initLimit, a leader waits only for the followers that it was synchronizing then', () => {
+  const script = new LeaderScript({ history: '1:1' });
+  script.greets(2, 1);
+  script.leader.onAcceptedEpochWritten();
+  script.acksEpoch(2, 1, '1:1');
+  script.leader.onCurrentEpochWritten();
+  for (let i = 0; i < 5; i++) {
+    script.halfTicks(9);
+    script.says(2, PacketType.PROGRESS, '0:0', Buffer.from('x'.repeat(1000)));
+  }
+  assert.equal(script.learner(2).reportedProgress, 'x'.repeat(200));
+  assert.equal(script.leader.isSynchronizing, true);
+  script.greets(2, 2);
+  script.acksEpoch(2, -1, '1:1');
+  script.take();
+  script.halfTicks(1);
+  assert.equal(script.take().at(-1), 'ended: no quorum connected in time');
+});
+
+test('learners that wait for another one get only packets that Apache ignores', () => {
+  const script = new LeaderScript({ history: '1:1', voters: 5, maxConcurrentDiffSyncs: 1 });
+  for (const sid of [2, 3, 4]) script.greets(sid, 1);
+  script.leader.onAcceptedEpochWritten();
+  for (const sid of [2, 3, 4]) script.acksEpoch(sid, 1, '1:1', false);
+  script.acks(2, '2:0');
+  script.take();
+  script.halfTicks(1);
+  assert.match(script.take().join(), /^to 2: PING[^,]*$/);
 });
 
 test('the leader disconnects a learner when too many bytes are queued for it', () => {

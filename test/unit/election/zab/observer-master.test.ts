@@ -152,6 +152,7 @@ function epochAck(currentEpoch: number): Buffer {
     isWitness: false,
     storesHistory: true,
     knowsProfiles: true,
+    knowsProgress: false,
   });
 }
 

@@ -3,6 +3,11 @@ import type { AnsweredReads } from '../../ports.ts';
 
 const HEAD_BYTES = 20;
 
+/** Returns the length of the longest request with which the record READS is not divided. */
+export function longestReportedRequest(maxRecordBytes: number): number {
+  return maxRecordBytes - HEAD_BYTES;
+}
+
 /**
  * Content of the record READS, which a socket thread sends to the main thread:
  *

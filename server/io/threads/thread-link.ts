@@ -51,6 +51,11 @@ export class ThreadLink {
     return this.#waiting.count > 0;
   }
 
+  /** Length above which `send` divides its bytes. */
+  get maxRecordBytes(): number {
+    return this.#parts.outbound.maxRecordBytes;
+  }
+
   /** Sends `bytes[start, end)`, which is copied; as several records if it is long. */
   send(
     id: number,

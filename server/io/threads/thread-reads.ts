@@ -7,7 +7,7 @@ import { TreeView } from '../../../storage/tree/tree-view.ts';
 import type { AnsweredReads } from '../../ports.ts';
 import { type GrantedClient, ViewRead } from '../../request/read/view-read.ts';
 import type { TcpTransport } from '../sockets/tcp-transport.ts';
-import { encodeReads } from './answered-reads.ts';
+import { encodeReads, longestReportedRequest } from './answered-reads.ts';
 import { ReadExecutor } from './read-executor.ts';
 import { ReadGrants } from './read-grants.ts';
 import { RecordKind } from './record-kind.ts';
@@ -46,7 +46,7 @@ export class ThreadReads {
   /** @param maxRequestBytes length above which the main thread rejects a request */
   constructor(link: ThreadLink, maxRequestBytes: number) {
     this.#link = link;
-    this.#maxRequestBytes = maxRequestBytes;
+    this.#maxRequestBytes = Math.min(maxRequestBytes, longestReportedRequest(link.maxRecordBytes));
   }
 
   // -- the tree -----------------------------------------------------------------------------------

@@ -1,4 +1,10 @@
 import type { MonotonicClock } from '../../lib/clock.ts';
+import type { Config } from '../config/config-type.ts';
+
+/** Returns the time from the signal until a stop has exceeded its limit, in ms. */
+export function stopLimitMsOf({ stopDelayMs, stopTimeoutMs }: Config): number {
+  return stopDelayMs + stopTimeoutMs;
+}
 
 /** The time that a stop has left, and what it waits for. */
 export class StopLimit {

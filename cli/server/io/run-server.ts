@@ -6,7 +6,7 @@ import { settledInTime } from '../../../lib/settled-in-time.ts';
 import { type LogLevel, toggleDebug, toLogLevel } from '../../../server/admin/log-level.ts';
 import { ConfigError } from '../../../server/config/config.ts';
 import type { Config } from '../../../server/config/config-type.ts';
-import { StopLimit } from '../../../server/history/stop-limit.ts';
+import { StopLimit, stopLimitMsOf } from '../../../server/history/stop-limit.ts';
 import { limitExit } from '../../../server/io/limit-exit.ts';
 import { openLog } from '../../../server/io/log/log.ts';
 import {
@@ -129,7 +129,7 @@ async function serve(
     if (logFormat === 'text') output.write(welcomeText(config, server.port));
     const stop = (signal: NodeJS.Signals): void => {
       if (stopLimit !== null) return;
-      const limit = new StopLimit(config.stopDelayMs + config.stopTimeoutMs, clock);
+      const limit = new StopLimit(stopLimitMsOf(config), clock);
       stopLimit = limit;
       log.info({ signal }, 'stopping');
       settledInTime(server.stop(limit), limit.leftMs(), clock).then(

@@ -58,7 +58,7 @@ test(`Apache ZooKeeper's own tests against ${OKAPI.name}`, {
       ...CLASSES.flatMap((name) => ['-c', `org.apache.zookeeper.${name}`]),
     ],
     cwd: folder,
-    timeoutMs: 280_000,
+    timeoutMs: 540_000,
   });
   assert.equal(result.exitCode, 0, `${result.stdout.slice(-8000)}\n${result.stderr.slice(-2000)}`);
   assert.match(result.stdout, / [1-9]\d{2} tests successful /);

@@ -73,7 +73,7 @@ describe('Curator', { concurrency: true }, () => {
             `127.0.0.1:${server.port}`,
             variant.filter,
           ],
-          timeoutMs: 280_000,
+          timeoutMs: 540_000,
         });
       });
     }

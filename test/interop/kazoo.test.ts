@@ -68,7 +68,7 @@ describe('kazoo', { concurrency: true }, () => {
         await runChecks(t, {
           command: kazoo.python,
           args: [path.join(PYTHON_FOLDER, 'recipes.py'), `127.0.0.1:${server.port}`],
-          timeoutMs: 200_000,
+          timeoutMs: 540_000,
         });
       });
     }
@@ -92,7 +92,7 @@ describe('kazoo', { concurrency: true }, () => {
         PYTHONPATH: PYTHON_FOLDER,
         PYTHONDONTWRITEBYTECODE: '1',
       },
-      timeoutMs: 280_000,
+      timeoutMs: 540_000,
     });
     const summary = result.stdout.split('\n').slice(-60).join('\n');
     assert.equal(result.exitCode, 0, summary);

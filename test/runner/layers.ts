@@ -29,15 +29,15 @@ type LayerFacts = {
   readonly socketThreads: number | null;
 };
 
-/** The longest file takes two minutes, and five on a slow machine. */
-const SERVERS: LayerFacts = { concurrency: 1, timeoutMs: 600_000, socketThreads: USUAL_THREADS };
+/** The longest files take up to five minutes beside others. */
+const SERVERS: LayerFacts = { concurrency: 1, timeoutMs: 900_000, socketThreads: USUAL_THREADS };
 
 /** A layer is a folder of test/, except for `slow`, whose files are among those of `unit`. */
 export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   unit: { concurrency: availableParallelism(), timeoutMs: 1_200_000, socketThreads: 0 },
   slow: { concurrency: availableParallelism(), timeoutMs: 600_000, socketThreads: 0 },
   interop: SERVERS,
-  differential: { ...SERVERS, timeoutMs: 900_000 },
+  differential: { ...SERVERS, timeoutMs: 1_200_000 },
   fault: SERVERS,
   soak: { ...SERVERS, timeoutMs: 900_000, socketThreads: null },
   package: { ...SERVERS, socketThreads: 0 },

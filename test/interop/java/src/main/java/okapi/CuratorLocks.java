@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.locks.InterProcessLock;
 import org.apache.curator.framework.recipes.locks.InterProcessMultiLock;
@@ -78,17 +79,25 @@ final class CuratorLocks {
         CuratorFramework[] clients = {site.patient(proxy.address()), site.patient(proxy.address()), site.client()};
         AtomicInteger inside = new AtomicInteger();
         AtomicInteger done = new AtomicInteger();
+        AtomicIntegerArray roundsLeft = new AtomicIntegerArray(new int[] {ROUNDS / 2, ROUNDS / 2, ROUNDS / 2});
         inThreads(clients.length + 1, index -> {
             if (index == clients.length) {
                 while (done.get() < clients.length) {
                     Thread.sleep(200);
                     proxy.cut();
+                    // Curator's lock can fail with a NullPointerException if one create meets several cuts.
+                    for (int i = 0; i < 2; i++) {
+                        int client = i;
+                        clients[client].checkExists().forPath("/lock");
+                        int left = Math.max(1, roundsLeft.get(client));
+                        eventually(() -> roundsLeft.get(client) < left, "a round ends after a cut");
+                    }
                 }
                 return;
             }
             // withProtection inside the recipe must find the node that a cut connection has left behind.
             InterProcessMutex lock = new InterProcessMutex(clients[index], "/lock");
-            for (int round = 0; round < ROUNDS / 2; round++) {
+            for (; roundsLeft.get(index) > 0; roundsLeft.decrementAndGet(index)) {
                 require(lock.acquire(Site.PATIENCE_MS, TimeUnit.MILLISECONDS), "the lock comes");
                 equal(inside.incrementAndGet(), 1);
                 Thread.sleep(5);

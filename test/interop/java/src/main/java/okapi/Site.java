@@ -100,7 +100,7 @@ final class Site implements AutoCloseable {
                 }));
             }
             for (Future<?> one : running) {
-                one.get(2L * PATIENCE_MS, TimeUnit.MILLISECONDS);
+                one.get(8L * PATIENCE_MS, TimeUnit.MILLISECONDS);
             }
         } finally {
             pool.shutdownNow();

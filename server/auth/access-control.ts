@@ -59,14 +59,19 @@ export class AccessControl {
 
   /**
    * Returns the authenticated users as `scheme:user`, without the hashes of their passwords. The
-   * address of a client is no user.
+   * address of a client is no user. Digest credentials without a colon are a password as a whole,
+   * and would be their own user name, so that name is omitted.
    */
   usersOf(ids: readonly Id[]): string[] {
     return ids
       .filter(({ scheme }) => scheme !== 'ip')
       .map(({ scheme, id }) => {
         const user = this.provider(scheme)?.userName(id ?? '') ?? (id ?? '').split(':', 1)[0];
-        return user === '' ? `${scheme}` : `${scheme}:${shortened(user ?? '', MAX_USER_LENGTH)}`;
+        const isPassword =
+          scheme === 'digest' &&
+          this.provider(scheme)?.authenticate(Buffer.from(user ?? ''), '')?.at(-1)?.id === id;
+        if (user === '' || isPassword) return `${scheme}`;
+        return `${scheme}:${shortened(user ?? '', MAX_USER_LENGTH)}`;
       });
   }
 

@@ -75,7 +75,7 @@ export class Blame implements RequestObserver, ReplySampler {
 
   constructor(parts: BlameParts) {
     this.#parts = parts;
-    this.#clients = new KnownClients((ids) => usersWithoutSecrets(ids, parts.access));
+    this.#clients = new KnownClients((ids) => parts.access.usersOf(ids));
     this.#authors =
       parts.authors === null
         ? null
@@ -238,7 +238,7 @@ export class Blame implements RequestObserver, ReplySampler {
       sessions.push({
         session: connection.sessionHex,
         address: connection.remote,
-        users: usersWithoutSecrets(connection.ids, access),
+        users: access.usersOf(connection.ids),
         timeoutMs: session.timeoutMs,
         connectedAtMs: Math.floor(stats.establishedAtMs),
         requestCount: stats.requestCount,
@@ -318,7 +318,7 @@ export class Blame implements RequestObserver, ReplySampler {
       session: `0x${int64ToHex(session)}`,
       address: connection?.remote ?? knownAddress ?? null,
       users:
-        connection === null ? (known?.users ?? null) : usersWithoutSecrets(connection.ids, access),
+        connection === null ? (known?.users ?? null) : access.usersOf(connection.ids),
       place: this.#placeOf(session, connection),
     };
   }
@@ -338,18 +338,6 @@ export class Blame implements RequestObserver, ReplySampler {
 function addressOf(ids: readonly Id[]): string | null {
   for (const { scheme, id } of ids) if (scheme === 'ip') return id;
   return null;
-}
-
-/**
- * Returns the users of a client. Digest credentials without a colon are a password as a whole, and
- * would be their own user name, so that name is omitted.
- */
-function usersWithoutSecrets(ids: readonly Id[], access: AccessControl): string[] {
-  const digest = access.provider('digest');
-  const isBare = ({ scheme, id }: Id): boolean =>
-    scheme === 'digest' &&
-    digest?.authenticate(Buffer.from(digest.userName(id ?? '')), '')?.at(-1)?.id === id;
-  return access.usersOf(ids.map((id) => (isBare(id) ? { scheme: id.scheme, id: '' } : id)));
 }
 
 const NOBODY: Int64 = { hi: 0, lo: 0 };

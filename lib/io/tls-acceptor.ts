@@ -36,6 +36,8 @@ export type TlsAcceptorEvents = {
   readonly onFailed: (client: string, reason: string) => void;
   /** Called when a connection was closed because of `maxHandshakes` or `handshakeQuota`. */
   readonly onExceeded?: () => void;
+  /** Called when a client has begun its handshake, for which this thread computes a signature. */
+  readonly onHello?: () => void;
   /** Returns why a client with this trusted certificate is rejected; null if it is accepted. */
   readonly reject?: (socket: TLSSocket, certificate: X509Certificate) => Promise<string | null>;
 };
@@ -176,6 +178,7 @@ export class TlsAcceptor {
     if (first[0] === HANDSHAKE_RECORD) {
       // A client that leaves during the handshake would otherwise be noticed only by the timeout.
       socket.allowHalfOpen = false;
+      this.#events.onHello?.();
       this.#server.emit('connection', socket);
       return;
     }

@@ -27,6 +27,8 @@ export type SocketListenerEvents = {
   readonly onAccepted: () => void;
   /** Called when a client has connected. */
   readonly onSocket: (socket: Socket) => void;
+  /** Called when a client has begun a handshake of TLS. */
+  readonly onHello?: () => void;
   /** Called when a client was rejected because of TLS. */
   readonly onHandshakeFailed: (client: string, reason: string) => void;
   /** Called when a client was rejected because there are too many handshakes. */
@@ -47,7 +49,7 @@ export class SocketListener {
   constructor(
     options: SocketListenerOptions,
     log: Pick<Log, 'error'>,
-    { onAccepted, onSocket, onHandshakeFailed, onHandshakeExceeded }: SocketListenerEvents,
+    { onAccepted, onSocket, onHello, onHandshakeFailed, onHandshakeExceeded }: SocketListenerEvents,
   ) {
     const { tls } = options;
     this.#options = options;
@@ -61,6 +63,7 @@ export class SocketListener {
               socket.allowHalfOpen = true;
               onSocket(socket);
             },
+            onHello: () => onHello?.(),
             onFailed: onHandshakeFailed,
             onExceeded: onHandshakeExceeded,
             reject: (socket, certificate) => whyAddressRejected(socket, certificate, tls),

@@ -22,13 +22,28 @@ export type ReportingLink = {
 export class AcceptWindow {
   /** Number of reports that the main thread has not handled. */
   readonly #count: Int32Array;
+  readonly #steps: Int32Array;
 
   static allocate(): SharedArrayBuffer {
-    return new SharedArrayBuffer(4);
+    return new SharedArrayBuffer(8);
   }
 
   constructor(memory: SharedArrayBuffer) {
-    this.#count = new Int32Array(memory);
+    this.#count = new Int32Array(memory, 0, 1);
+    this.#steps = new Int32Array(memory, 4, 1);
+  }
+
+  /**
+   * A number that changes while the thread works on new connections. One turn can have thousands
+   * of handshakes, and no record.
+   */
+  get stepCount(): number {
+    return Atomics.load(this.#steps, 0);
+  }
+
+  /** Socket thread: changes `stepCount`. */
+  noteStep(): void {
+    Atomics.add(this.#steps, 0, 1);
   }
 
   /** Socket thread: waits until it may report a new connection, or a failed handshake. */
@@ -39,6 +54,7 @@ export class AcceptWindow {
       Atomics.wait(this.#count, 0, ACCEPT_WINDOW, limitMs);
     }
     Atomics.add(this.#count, 0, 1);
+    this.noteStep();
   }
 
   /** Main thread: called for each report. */

@@ -75,6 +75,7 @@ class SocketThread {
     const listener = new SocketListener(options, this.#log, {
       onAccepted: () => this.#turns.inputs.onAccepted(),
       onSocket: (socket) => this.#onSocket(socket),
+      onHello: () => this.#window.noteStep(),
       onHandshakeFailed: (client, reason) =>
         this.#reportRejected({ kind: 'handshakeFailed', client, reason }),
       onHandshakeExceeded: () => this.#reportRejected({ kind: 'handshakeExceeded' }),

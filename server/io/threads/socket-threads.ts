@@ -209,7 +209,7 @@ class ThreadHandle implements ReaderThread {
     };
     const onExit = (code: number): void => fail(`it has ended with the exit code ${code}`);
     const timer = setInterval(() => {
-      const { position } = this.#link;
+      const position = this.#link.position + this.#window.stepCount;
       const problem = watch.check({ position, returnedMarkCount: this.#marks.returnedCount });
       if (problem === null) void this.whenRead();
       else fail(problem);

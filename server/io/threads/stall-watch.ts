@@ -1,13 +1,13 @@
 /** Interval at which the main thread sends each socket thread a MARK, and looks at its progress. */
 export const CHECK_MS: number = 500;
-/** Time for which a thread may neither take nor send a record. */
+/** Time for which a thread may neither take nor send a record, nor begin a handshake. */
 export const STILL_MS: number = 5000;
 /** Time in which a thread that moves records must return a MARK. */
 export const MARK_MS: number = 60_000;
 
 /** Numbers that change while a socket thread works. */
 export type ThreadProgress = {
-  /** Changes with each record that either thread takes from the other. */
+  /** Changes with each record that either thread takes from the other, and with each handshake. */
   readonly position: number;
   readonly returnedMarkCount: number;
 };

@@ -43,7 +43,7 @@ export type ServerCommandsParts = {
   readonly random: () => number;
 };
 
-/** Time that `endSession` waits for the commit. */
+/** Time that `endSession` waits for the commit, after the leases of the session. */
 const END_SESSION_MS = 5000;
 
 /** Executes four-letter words and commands by HTTP. */
@@ -124,7 +124,9 @@ export class ServerCommands implements CommandHost {
         service?.mode === 'leader' || service?.mode === 'standalone' ? 'unknown' : 'notLeader',
       );
     });
-    await settledInTime(done, END_SESSION_MS, clock);
+    const hasLeases = !force && service?.mode === 'leader';
+    const leaseMs = hasLeases ? config.maxSessionTimeoutMs + config.tickTimeMs : 0;
+    await settledInTime(done, leaseMs + END_SESSION_MS, clock);
     const session = `0x${int64ToHex(id)}`;
     const audited =
       result === 'ended' ? 'success' : result === 'unconfirmed' ? 'invoked' : 'failure';

@@ -12,7 +12,7 @@ const REFUSALS = {
   notLeader: [409, 'this server does not lead, and the session is not one of its local ones'],
   unconfirmed: [
     504,
-    'the session has not ended yet: a server may still confirm it, or the quorum does not answer; it ends within its timeout unless the leader changes, so repeat the request then',
+    'the ensemble has not confirmed the end of the session; it may still end',
   ],
 } as const;
 

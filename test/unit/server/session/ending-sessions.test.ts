@@ -25,19 +25,31 @@ function cutOff({ ensemble }: EnsembleScript, sid: number): void {
   for (const { name } of ensemble.members) ensemble.network.block(name, ensemble.member(sid).name);
 }
 
-async function end(
-  script: EnsembleScript,
-  holder: ScriptClient,
-  options: { readonly force?: boolean } = {},
-): Promise<SessionEnd | null> {
+type Options = { readonly force?: boolean };
+
+/** Asks the leader to end a session. Returns a function that waits for its reply. */
+function beginEnd(script: EnsembleScript, holder: ScriptClient, options: Options = {}) {
   const { commands } = script.ensemble.member(script.inMode('leader')).peer!.http;
   let result: SessionEnd | null = null;
   const operator = { user: 'super', ip: '10.0.1.1' };
   void commands.endSession(holder.credentials.sessionId, operator, options).then((end) => {
     result = end;
   });
-  await script.until(() => result !== null);
-  return result;
+  return async (): Promise<SessionEnd | null> => {
+    await script.until(() => result !== null);
+    return result;
+  };
+}
+
+function end(script: EnsembleScript, holder: ScriptClient, options: Options = {}) {
+  return beginEnd(script, holder, options)();
+}
+
+/** Ends a session whose lease lasts. The operator gets the reply when it has ended. */
+async function endAfterLease(script: EnsembleScript, holder: ScriptClient): Promise<void> {
+  const reply = beginEnd(script, holder);
+  await takeOver(script, holder);
+  equal(await reply(), 'ended');
 }
 
 /** Takes the lock as soon as it is free, while `holder` reads. Then it must get no reply. */
@@ -76,8 +88,7 @@ for (const [where, observerMasterPort] of [
     const script = await EnsembleScript.start({ ...TIMINGS, observerCount: 1, settings });
     const holder = await lockOn(script, script.inMode(where));
     cutOff(script, script.inMode(where));
-    equal(await end(script, holder), 'unconfirmed');
-    await takeOver(script, holder);
+    await endAfterLease(script, holder);
   });
 }
 
@@ -86,8 +97,7 @@ test('the end waits for the lease on a server that has not heard of a move', asy
   const holder = await lockOn(script, OBSERVER);
   cutOff(script, OBSERVER);
   await script.session(script.inMode('follower'), { ...holder.credentials, timeOutMs: TIMEOUT_MS });
-  equal(await end(script, holder), 'unconfirmed');
-  await takeOver(script, holder);
+  await endAfterLease(script, holder);
 });
 
 test('the end waits for a lease that an earlier leader has given', async () => {
@@ -99,8 +109,7 @@ test('the end waits for a lease that an earlier leader has given', async () => {
   await script.until(() =>
     script.sids.some((id) => id !== before && script.modeOf(id) === 'leader'),
   );
-  equal(await end(script, holder), 'unconfirmed');
-  await takeOver(script, holder);
+  await endAfterLease(script, holder);
 });
 
 test('force ends a session at once, also one that waits', async () => {
@@ -108,8 +117,11 @@ test('force ends a session at once, also one that waits', async () => {
     const script = await EnsembleScript.start(TIMINGS);
     const holder = await lockOn(script, script.inMode('follower'));
     cutOff(script, script.inMode('follower'));
-    if (waits) equal(await end(script, holder), 'unconfirmed');
+    if (waits) beginEnd(script, holder);
+    await script.run(2000);
+    const startMs = script.nowMs;
     equal(await end(script, holder, { force: true }), 'ended');
+    ok(script.nowMs - startMs < TIMINGS.tickTimeMs);
     equal(await (await script.session(script.inMode('leader'))).errorOf(LOCK), ErrorCode.OK);
   }
 });

@@ -79,7 +79,8 @@ export class LeaderStart {
   onHalfTick(): boolean {
     if (this.#votes.onHalfTick() <= 2 * this.#parts.options.initLimitTicks) return false;
     this.#late ??= this.synchronizing;
-    return !this.#late.some(lacksHistory);
+    // One that only waits for its turn has no timeout while any other learner is synchronized.
+    return !this.#late.some(({ state }) => state === 'synchronizing');
   }
 
   /** An ensemble of one server has its quorum immediately. */

@@ -138,7 +138,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
 
   /** Whether this leader waits for voters that are receiving its history. */
   get isSynchronizing(): boolean {
-    return this.#start.synchronizing.length > 0;
+    return this.#start.synchronizing.some((learner) => learner.isAdvancing);
   }
 
   get isEstablished(): boolean {

@@ -189,6 +189,11 @@ export class LearnerHandler {
     return this.#knowsProfiles;
   }
 
+  /** Whether the learner has read or reported a part of its history within the last two ticks. */
+  get isAdvancing(): boolean {
+    return this.#state === 'synchronizing' && this.#silentHalfTicks <= 4;
+  }
+
   /** What the learner has last said about its synchronization; null if it has said nothing. */
   get reportedProgress(): string | null {
     return this.#reportedProgress;

@@ -220,6 +220,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   onVoterLooking(): void {
     const { maxTimeToWaitForEpochMs } = this.#parts.ensemble;
     const { isEstablished, isSynchronizing } = this.#leader;
+    if (isSynchronizing) this.#disloyalSinceMs = null;
     if (isEstablished || isSynchronizing || maxTimeToWaitForEpochMs === null) return;
     const nowMs = this.#parts.clock.monotonicMs();
     this.#disloyalSinceMs ??= nowMs;

@@ -69,7 +69,9 @@ export class AccessControl {
         const user = this.provider(scheme)?.userName(id ?? '') ?? (id ?? '').split(':', 1)[0];
         const isPassword =
           scheme === 'digest' &&
-          this.provider(scheme)?.authenticate(Buffer.from(user ?? ''), '')?.at(-1)?.id === id;
+          this.provider(scheme)
+            ?.authenticate(Buffer.from(user ?? ''), '')
+            ?.at(-1)?.id === id;
         if (user === '' || isPassword) return `${scheme}`;
         return `${scheme}:${shortened(user ?? '', MAX_USER_LENGTH)}`;
       });

@@ -317,8 +317,7 @@ export class Blame implements RequestObserver, ReplySampler {
     return {
       session: `0x${int64ToHex(session)}`,
       address: connection?.remote ?? knownAddress ?? null,
-      users:
-        connection === null ? (known?.users ?? null) : access.usersOf(connection.ids),
+      users: connection === null ? (known?.users ?? null) : access.usersOf(connection.ids),
       place: this.#placeOf(session, connection),
     };
   }

@@ -10,10 +10,7 @@ const NAME = 'end_session';
 const REFUSALS = {
   unknown: [404, 'there is no such session'],
   notLeader: [409, 'this server does not lead, and the session is not one of its local ones'],
-  unconfirmed: [
-    504,
-    'the ensemble has not confirmed the end of the session; it may still end',
-  ],
+  unconfirmed: [504, 'the ensemble has not confirmed the end of the session; it may still end'],
 } as const;
 
 /** Ends a session as if it had expired: `end_session?session=0x1f00`, optionally `&force=true`. */

@@ -452,6 +452,33 @@ test('after initLimit, a leader waits only for the followers that it was synchro
   assert.equal(script.take().at(-1), 'ended: no quorum connected in time');
 });
 
+test('a follower counts as synchronizing only for two ticks after its last progress', () => {
+  const script = new LeaderScript({ history: '1:1' });
+  script.greets(2, 1);
+  script.leader.onAcceptedEpochWritten();
+  script.acksEpoch(2, 1, '1:1');
+  script.halfTicks(6);
+  assert.equal(script.leader.isSynchronizing, false);
+  script.says(2, PacketType.PROGRESS, '0:0', Buffer.from('received 1 MB'));
+  assert.equal(script.leader.isSynchronizing, true);
+});
+
+test('after initLimit, a leader does not wait for a follower that waits behind an observer', () => {
+  const script = new LeaderScript({ history: '1:1', maxConcurrentDiffSyncs: 1 });
+  for (const sid of [9, 2]) script.greets(sid, 1);
+  script.leader.onAcceptedEpochWritten();
+  for (const sid of [9, 2]) script.acksEpoch(sid, 1, '1:1');
+  script.leader.onCurrentEpochWritten();
+  script.halfTicks(9);
+  assert.deepEqual(
+    [script.learner(9).state, script.learner(2).state],
+    ['synchronizing', 'accepted'],
+  );
+  script.says(9, PacketType.PROGRESS, '0:0', Buffer.from('received 1 MB'));
+  script.halfTicks(2);
+  assert.equal(script.take().at(-1), 'ended: no quorum connected in time');
+});
+
 test('learners that wait for another one get only packets that Apache ignores', () => {
   const script = new LeaderScript({ history: '1:1', voters: 5, maxConcurrentDiffSyncs: 1 });
   for (const sid of [2, 3, 4]) script.greets(sid, 1);

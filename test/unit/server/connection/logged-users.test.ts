@@ -6,7 +6,8 @@ import { auth, setData } from '../../../vectors/requests.ts';
 test('no line of the log has digest credentials without a colon, which are a password', async () => {
   const server = await InProcessServer.start();
   const client = server.session();
-  for (const credentials of ['alice:secret', 'secret']) client.send(auth('digest', credentials), -4);
+  for (const credentials of ['alice:secret', 'secret'])
+    client.send(auth('digest', credentials), -4);
   server.settle();
   client.send(setData('/a', 'x'.repeat(2 << 20)));
   server.settle();

@@ -188,6 +188,11 @@ export class ObserverMaster implements LearnerMaster {
     this.#forward(observer, SYNC);
   }
 
+  /** Passes on that a session has left this server and its observers, or is about to end. */
+  onMoved(sessionId: Int64): void {
+    for (const observer of this.#observers) observer.sessionMoved(sessionId);
+  }
+
   /** Disconnects all observers, because this server has stopped following. */
   end(why: string): void {
     for (const observer of this.#observers) this.refuse(observer, why);

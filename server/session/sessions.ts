@@ -11,7 +11,7 @@ import type { SessionPlace } from './session-tracker.ts';
  * What the end of a session waits for, if a learner has its client:
  *
  * - `answer`: that the learner has closed the connection, or else the end of its lease
- * - `lease`: the end of the lease, because the learner may have observers that it does not tell
+ * - `lease`: the end of the lease, because the learner may have observers that it cannot reach
  * - `none`: nothing, so that a learner that is cut off can still confirm the session
  */
 export type LeaseWait = 'answer' | 'lease' | 'none';

@@ -218,7 +218,10 @@ export class LearningRole implements Role, LogListener, CommitListener {
         if (target !== null) clients.moves.balance(target);
         else this.#learner.tell('CLIENTS', encodeInt(clients.moves.balancedCount));
       },
-      onMoved: (sessionId) => this.#running.sessions.onMoved(sessionId),
+      onMoved: (sessionId) => {
+        this.#running.sessions.onMoved(sessionId);
+        this.#observers?.onMoved(sessionId);
+      },
       rejected: (why) => host.rejected(why),
       ended: (why) => this.#end(why),
     };

@@ -157,6 +157,11 @@ export class ObserverMasterPort {
     return true;
   }
 
+  /** As in ObserverMaster. */
+  onMoved(sessionId: Int64): void {
+    this.#master.onMoved(sessionId);
+  }
+
   /** Called when a session was closed on all servers. */
   onSessionClosed(sessionId: Int64): void {
     this.#owners.delete(int64Key(sessionId));

@@ -125,3 +125,17 @@ test('force ends a session at once, also one that waits', async () => {
     equal(await (await script.session(script.inMode('leader'))).errorOf(LOCK), ErrorCode.OK);
   }
 });
+
+test('the end waits for an observer behind a follower that is cut off during the wait', async () => {
+  const settings = { observerMasterPort: 2191 };
+  const script = await EnsembleScript.start({ ...TIMINGS, observerCount: 1, settings });
+  const holder = await lockOn(script, OBSERVER);
+  const reply = beginEnd(script, holder);
+  for (let ms = 0; ms < TIMEOUT_MS - 2000; ms += 1000) {
+    await holder.errorOf(read(OpCode.exists, '/lock'));
+    await script.run(1000);
+  }
+  cutOff(script, OBSERVER);
+  await takeOver(script, holder);
+  equal(await reply(), 'ended');
+});

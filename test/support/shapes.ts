@@ -78,6 +78,24 @@ export function drawDepth(random: Random, max: number = MAX_DEPTH): number {
   return drawFrom(random, DEPTH_BANDS, { min: 1, max });
 }
 
+/** Draws a path of 1 to `maxDepth` names. */
+export function drawPath(random: Random, maxDepth: number = MAX_DEPTH): string {
+  return Array.from({ length: drawDepth(random, maxDepth) }, () => `/${drawName(random)}`).join('');
+}
+
+/** Draws `count` names that differ. */
+export function drawNames(random: Random, count: number): string[] {
+  const names = new Set<string>();
+  while (names.size < count) names.add(drawName(random));
+  return [...names];
+}
+
+/** Returns the paths that must be created for `path` in an empty tree, with itself as the last. */
+export function pathsDownTo(path: string): string[] {
+  const names = path.split('/');
+  return names.slice(1).map((_, i) => names.slice(0, i + 2).join('/'));
+}
+
 /** Draws the length of a value, from 0 to `max`. */
 export function drawValueBytes(random: Random, max: number = MAX_VALUE_BYTES): number {
   return drawFrom(random, VALUE_BANDS, { min: 0, max });
@@ -86,6 +104,32 @@ export function drawValueBytes(random: Random, max: number = MAX_VALUE_BYTES): n
 /** Draws the number of children of a parent, from 0 to `max`. */
 export function drawChildCount(random: Random, max: number = MAX_CHILD_COUNT): number {
   return drawFrom(random, CHILD_BANDS, { min: 0, max });
+}
+
+/**
+ * Draws the `max` of `drawValueBytes` for one run of a simulation. Few runs have the whole range,
+ * because each server copies and checks each byte many times.
+ */
+export function drawMaxValueBytes(random: Random): number {
+  return random.weighted([
+    [74, 256],
+    [16, 8192],
+    [10, MAX_VALUE_BYTES],
+  ]);
+}
+
+/** A case that tidy inputs do not have. The seeds of a simulation must reach each. */
+export type RareShape = 'long name' | 'name beyond ASCII' | 'deep path' | 'large value';
+
+/** Returns what is rare in a znode: more than 255 bytes of name, 12 names, or 64 KiB of data. */
+export function rareShapesOf(path: string, valueBytes: number): RareShape[] {
+  const names = path.split('/').slice(1);
+  const shapes: RareShape[] = [];
+  if (names.some((name) => Buffer.byteLength(name) > 255)) shapes.push('long name');
+  if (Buffer.byteLength(path) > path.length) shapes.push('name beyond ASCII');
+  if (names.length > 12) shapes.push('deep path');
+  if (valueBytes > 65_536) shapes.push('large value');
+  return shapes;
 }
 
 /** A lower `max` cuts the bands, and the weight of those above it goes to the highest one left. */

@@ -2,7 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { validatePath } from '../../../protocol/path.ts';
 import { Random } from '../../support/random.ts';
-import { drawChildCount, drawDepth, drawName, drawValueBytes } from '../../support/shapes.ts';
+import {
+  drawChildCount,
+  drawDepth,
+  drawName,
+  drawNames,
+  drawPath,
+  drawValueBytes,
+  pathsDownTo,
+  rareShapesOf,
+} from '../../support/shapes.ts';
 
 function draws<T>(draw: (random: Random) => T, count: number = 10_000): T[] {
   const random = new Random(1);
@@ -45,4 +54,14 @@ test('names are valid, and some are URL-encoded or not ASCII', () => {
       `no name matches ${kind}`,
     );
   assert.deepEqual(draws(drawName, 3000), names);
+});
+
+test('paths are valid, have each rare shape, and are created from the top', () => {
+  const paths = draws(drawPath, 500);
+  for (const path of paths) assert.equal(validatePath(path), null, path);
+  const shapes = new Set(paths.flatMap((path) => rareShapesOf(path, 0)));
+  assert.deepEqual([...shapes].sort(), ['deep path', 'long name', 'name beyond ASCII']);
+  assert.deepEqual(rareShapesOf('/a/b', 100_000), ['large value']);
+  assert.deepEqual(pathsDownTo('/a/b/c'), ['/a', '/a/b', '/a/b/c']);
+  assert.equal(new Set(drawNames(new Random(1), 1000)).size, 1000);
 });

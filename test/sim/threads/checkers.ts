@@ -1,5 +1,6 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { rareShapesOf } from '../../support/shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { type Call, type ClientHistory, count, type History } from './history.ts';
 import { OPEN, type Profile } from './profile.ts';
@@ -88,6 +89,15 @@ export class ReplyChecker {
     const expected = node === undefined ? '' : node.bodies[call.op];
     if (err !== (node === undefined ? ErrorCode.NONODE : ErrorCode.OK) || body !== expected) {
       fail('NoTornRead', `the tree had ${expected || 'no node'}`);
+    }
+    if (isOnThread && node !== undefined) {
+      for (const shape of rareShapesOf(call.path, 0)) count(this.#counts, shape);
+      if (call.op === OpCode.getChildren2) count(this.#counts, 'listing on a socket thread');
+    }
+    if (call.op === OpCode.getData) {
+      // See `fingerprint`.
+      const bodyBytes = Number(/^(\d+) bytes/.exec(body)?.[1] ?? 0);
+      for (const shape of rareShapesOf('/', bodyBytes)) count(this.#counts, shape);
     }
     if (isOnThread && this.#profile.requiresAuth) count(this.#counts, 'with required auth');
     if (node === undefined || mayRead([])) return;

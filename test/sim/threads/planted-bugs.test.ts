@@ -12,14 +12,17 @@ test('the edited code behaves as the original while no bug is enabled', async ()
   for (let seed = 1; seed <= 5; seed++) await simulation.run(seed);
 });
 
-for (const [name, { properties }] of Object.entries(PLANTED)) {
+for (const [name, { properties, sideEffects = [] }] of Object.entries(PLANTED)) {
   test(`the simulation finds that ${name}`, async (t) => {
     for (let seed = 1; seed <= MAX_SEEDS; seed++) {
       try {
         await simulation.run(seed, name);
       } catch (error) {
         if (!(error instanceof ThreadsRunFailure)) throw error;
-        ok(properties.includes(error.property), error.message);
+        if (!properties.includes(error.property)) {
+          ok(sideEffects.includes(error.property), error.message);
+          continue;
+        }
         t.diagnostic(`seed ${seed}: ${error.property}`);
         return;
       }

@@ -11,6 +11,8 @@ export type PlantedBug = {
   readonly edits: readonly Edit[];
   /** Properties that the bug may violate. */
   readonly properties: readonly string[];
+  /** Properties that the bug can violate in passing. The search continues after such a seed. */
+  readonly sideEffects?: readonly string[];
 };
 
 const RING = 'server/io/threads/byte-ring';
@@ -26,6 +28,8 @@ const SKIP = 'undefined';
 const TORN = ['NoTornRead', 'SessionOrder', 'FreshReads', 'EventFirst', 'AccessControl'];
 /** Properties that damaged bytes of a connection can violate. */
 const GARBLED = [...TORN, 'RecordsArrive', 'RepliesInOrder', 'NoLostWakeUp', 'NoCrash'];
+/** A long event takes several records, so a reply that is too early can also land within it. */
+const EARLY_REPLY = { properties: ['EventFirst'], sideEffects: GARBLED };
 
 export const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'a record is published before it is written': {
@@ -101,7 +105,7 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
   },
   'a thread reads before it has received the records of the main thread': {
     edits: [[THREAD_READS, '!this.#link.isCaughtUp', 'false']],
-    properties: ['EventFirst'],
+    ...EARLY_REPLY,
   },
   'a thread looks for records before it reads the sequence number': {
     edits: [
@@ -111,15 +115,15 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
         '!this.#link.isCaughtUp || !read.tree.begin()',
       ],
     ],
-    properties: ['EventFirst'],
+    ...EARLY_REPLY,
   },
   'the tree is opened before the events are sent': {
     edits: [[READERS, 'flush()', SKIP]],
-    properties: ['EventFirst'],
+    ...EARLY_REPLY,
   },
   'the tree is opened while events wait for space in a ring': {
     edits: [[READERS, 'thread.isCongested', 'false']],
-    properties: ['EventFirst'],
+    ...EARLY_REPLY,
   },
   'a thread answers a read before earlier requests have replies': {
     edits: [[CLIENT_READS, 'requests.begun === replies.ended', 'true']],

@@ -28,6 +28,11 @@ const LEAST: Readonly<Record<string, number>> = {
   'right after a write': 200,
   'after an event': 400,
   'shortly before the deadline': 5,
+  'listing on a socket thread': 200,
+  'long name': 100,
+  'name beyond ASCII': 100,
+  'deep path': 5,
+  'large value': 10,
 };
 
 const simulation = new ThreadsSimulation();

@@ -38,6 +38,11 @@ export class Counts {
   apacheViews = 0;
   /** Simulated starts by StopAnywhere. */
   stopsTried = 0;
+  /** Writes of each `RareShape`. */
+  'long name' = 0;
+  'name beyond ASCII' = 0;
+  'deep path' = 0;
+  'large value' = 0;
   /** Disk operations. */
   steps = 0;
 

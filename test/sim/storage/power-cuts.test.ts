@@ -1,11 +1,15 @@
 import { test } from 'node:test';
 import { mustReach, runSeeds } from './run-seeds.ts';
 
-test('after power cuts and kills at any moment, all that was acknowledged is there and nothing else (60 seeds)', async () => {
-  const total = await runSeeds('power', 60);
+test('after power cuts and kills at any moment, all that was acknowledged is there and nothing else (66 seeds)', async () => {
+  const total = await runSeeds('power', 66);
   mustReach(total, {
     powerCuts: 100,
     kills: 50,
+    'long name': 500,
+    'name beyond ASCII': 500,
+    'deep path': 20,
+    'large value': 3,
     diedInRecovery: 20,
     checkpoints: 300,
     snapshots: 120,

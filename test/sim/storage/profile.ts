@@ -1,5 +1,6 @@
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
 import type { Random } from '../../support/random.ts';
+import { drawMaxValueBytes } from '../../support/shapes.ts';
 import type { TearMode } from '../disk.ts';
 
 /** Kinds of faults in a run, besides the power failures and kills that end each life. */
@@ -21,6 +22,7 @@ export type Profile = {
   readonly tearMode: TearMode;
   readonly lives: number;
   readonly digestEnabled: boolean;
+  readonly maxValueBytes: number;
   readonly preAllocBytes: number;
   readonly sizeLimitBytes: number | null;
   readonly maxBatchCount: number | null;
@@ -71,5 +73,6 @@ export function drawProfile(random: Random, faults: Faults = random.pick(FAULTS)
     errorPercent: hasErrors ? 60 : 0,
     fullPercent: hasFullDisk ? 30 : 0,
     rotPercent: hasRot ? 60 : 0,
+    maxValueBytes: drawMaxValueBytes(random),
   };
 }

@@ -11,6 +11,7 @@ import { PAUSE_MS } from '../../../storage/time-slices.ts';
 import { Random } from '../../support/random.ts';
 import { checkApacheView, checkLogs } from '../checkers/apache-view.ts';
 import { History } from '../checkers/history.ts';
+import { rareShapesIn } from '../checkers/txn-shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { SimCheckpointStore } from '../checkpoint-store.ts';
 import { SimClock } from '../clock.ts';
@@ -215,10 +216,11 @@ export class StorageRun {
 
   async #work(stack: StorageStack, recovery: Recovery): Promise<void> {
     const random = this.#random;
-    const { digestEnabled } = this.profile;
+    const { digestEnabled, maxValueBytes } = this.profile;
     const workload = new Workload(random.fork(), this.history, {
       zxid: recovery.lastZxid,
       digestEnabled,
+      maxValueBytes,
     });
     if (random.chance(this.profile.errorPercent)) this.#planError();
     let mood: Mood = 'busy';
@@ -228,7 +230,9 @@ export class StorageRun {
       const what = random.weighted(ACTIONS[mood]);
       if (what === 'append') {
         for (let count = random.pick([1, 1, 2, 5]); count > 0; count--) {
-          stack.append(workload.next(this.#clock.wallMs()));
+          const logged = workload.next(this.#clock.wallMs());
+          for (const shape of rareShapesIn(logged.txn)) this.counts[shape]++;
+          stack.append(logged);
         }
         if (random.chance(60)) stack.txnLog.flush();
       } else if (what === 'disk') {

@@ -6,11 +6,6 @@ import { Random } from '../../support/random.ts';
 import { randomDatabaseTxn } from '../../unit/storage/checkpoint-fixtures.ts';
 import type { History, LoggedTxn } from '../checkers/history.ts';
 
-/**
- * Size of large data, in bytes. It exceeds most other data and most batches, but does not slow a
- * run down.
- */
-const LARGE_BYTES = 6000;
 /** Percentage of transactions with which a new epoch starts. */
 const NEW_EPOCH_PERCENT = 2;
 
@@ -24,6 +19,7 @@ export class Workload {
   readonly #history: History;
   readonly #proposed: Database;
   readonly #digestEnabled: boolean;
+  readonly #maxValueBytes: number;
   readonly #writer: JuteWriter = new JuteWriter({
     grow: (old, _used, needed) => Buffer.concat([old, Buffer.alloc(needed)]),
   });
@@ -33,7 +29,11 @@ export class Workload {
   constructor(
     random: Random,
     history: History,
-    start: { readonly zxid: Int64; readonly digestEnabled: boolean },
+    start: {
+      readonly zxid: Int64;
+      readonly digestEnabled: boolean;
+      readonly maxValueBytes: number;
+    },
   ) {
     this.#random = random;
     this.#txnRandom = Random.withState(random.next());
@@ -41,6 +41,7 @@ export class Workload {
     this.#proposed = history.replay();
     this.#zxid = start.zxid;
     this.#digestEnabled = start.digestEnabled;
+    this.#maxValueBytes = start.maxValueBytes;
   }
 
   /** Returns the next transaction and adds it to the history. */
@@ -53,7 +54,7 @@ export class Workload {
       this.#txnRandom,
       this.#history.txns.length + 1,
       this.#proposed,
-      LARGE_BYTES,
+      this.#maxValueBytes,
     );
     const time = int64FromNumber(Math.floor(wallMs));
     const txn = { ...made, header: { ...made.header, zxid, time } };

@@ -74,7 +74,7 @@ export function randomDatabaseTxn(
   random: Random,
   zxid: number,
   database: Database,
-  largeBytes?: number,
+  maxValueBytes?: number,
 ): Txn {
   const paths = pathsOf(database.tree).filter((path) => !path.startsWith('/zookeeper'));
   const kind = random.fraction();
@@ -85,7 +85,7 @@ export function randomDatabaseTxn(
     return make.txn(zxid, { type: OpCode.createSession, body }, random.pick(closed));
   }
   if (kind < 0.1) return make.txn(zxid, make.closeSession(null), random.pick(open));
-  return randomTxn(random, zxid, paths, open, largeBytes);
+  return randomTxn(random, zxid, paths, open, maxValueBytes);
 }
 
 /** Writes a checkpoint immediately. */

@@ -58,7 +58,7 @@ export class SourceServer {
   constructor(disk: SimDisk, seed: number) {
     this.disk = disk;
     this.#random = new Random(seed);
-    const start = { zxid: { hi: 0, lo: 0 }, digestEnabled: true };
+    const start = { zxid: { hi: 0, lo: 0 }, digestEnabled: true, maxValueBytes: 8192 };
     this.#workload = new Workload(this.#random.fork(), this.history, start);
   }
 

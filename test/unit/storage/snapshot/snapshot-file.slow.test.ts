@@ -102,7 +102,9 @@ for (const compression of COMPRESSIONS) {
   test(`a snapshot file (${compression}) has the state at its begin when the database changes meanwhile`, async () => {
     for (let seed = 1; seed <= 5; seed++) {
       const scene = new Scene(seed);
-      scene.change(300);
+      scene.change(299);
+      // A random txn may have an earlier zxid, as in a replay.
+      scene.fill(1, 10);
       const expected = describeDatabase(scene.database);
       const writer = scene.writer(compression);
       const written = writer.write();

@@ -1,5 +1,6 @@
 import { leaseMsOf } from '../../../failover/lease/lease-settings.ts';
 import type { Random } from '../../support/random.ts';
+import { drawNames, drawPath, MAX_DEPTH } from '../../support/shapes.ts';
 import { type Slowness, slownessesFor } from './progress.ts';
 import { REFUSALS, type Refusal } from './sim-kernel.ts';
 import type { MachineSettings } from './sim-machine.ts';
@@ -58,7 +59,9 @@ export function drawProfile(random: Random): FailoverProfile {
   const names = ['a', 'b', 'c'].slice(0, random.pick([2, 2, 3]));
   const leaseMs = leaseMsOf(random.pick([300, 1000, 1000, 2000]));
   const asksPeers = random.chance(50);
-  const paths = random.chance(30) ? ['/vip/1', '/vip/2'] : ['/vip/1'];
+  const shapes = random.fork();
+  const parent = drawPath(shapes, MAX_DEPTH - 1);
+  const paths = drawNames(shapes, shapes.chance(30) ? 2 : 1).map((name) => `${parent}/${name}`);
   const nopreempt = random.chance(25);
   const machines = names.map((name, index) => ({
     name,

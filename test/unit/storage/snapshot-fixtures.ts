@@ -18,6 +18,7 @@ import { SnapshotWriter } from '../../../storage/snapshot/snapshot-writer.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { dataOf, pathOf, snapshotNode, statOf } from '../../../storage/tree/node-record.ts';
 import type { Random } from '../../support/random.ts';
+import { drawName, drawValueBytes } from '../../support/shapes.ts';
 
 export const TREE_OPTIONS = {
   digestEnabled: true,
@@ -187,7 +188,7 @@ export function randomSnapshot(random: Random): PlainSnapshot {
   const paths = [''];
   const count = random.below(300) + 1;
   for (let i = 0; i < count; i++) {
-    if (i > 0) paths.push(`${random.pick(paths)}/${randomName(random)}${i}`);
+    if (i > 0) paths.push(`${random.pick(paths)}/${drawName(random)}${i}`);
     nodes.push({
       path: paths[i]!,
       data: randomData(random),
@@ -207,10 +208,6 @@ export function randomSnapshot(random: Random): PlainSnapshot {
   return { sessions, acls, nodes, trailer };
 }
 
-function randomName(random: Random): string {
-  return random.pick(['n', 'name-', 'ü', '中文', 'a.b', 'x'.repeat(random.below(300) + 1)]);
-}
-
 function randomData(random: Random): Buffer | null {
   switch (random.below(8)) {
     case 0:
@@ -218,7 +215,7 @@ function randomData(random: Random): Buffer | null {
     case 1:
       return Buffer.alloc(0);
     case 2:
-      return Buffer.alloc(random.below(5000), 'compressible ');
+      return Buffer.alloc(drawValueBytes(random), 'compressible ');
     default:
       return Buffer.from(Array.from({ length: random.below(200) }, () => random.below(256)));
   }

@@ -1,6 +1,7 @@
 /** Random writes of every kind that a client may send. Many of them are rejected. */
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Random } from '../../../support/random.ts';
+import { Random } from '../../../support/random.ts';
+import { drawNames, drawValueBytes } from '../../../support/shapes.ts';
 import {
   check,
   create,
@@ -13,14 +14,22 @@ import {
 } from '../../../vectors/requests.ts';
 import { READ_ONLY_ACL } from './write/prepare-fixture.ts';
 
+/** Many writes are sent together, and several of them share a request. */
+const MAX_VALUE_BYTES = 8192;
+
+/** The two longest of many names. */
+const [X, Z] = drawNames(new Random(1), 50).sort(
+  (a, b) => Buffer.byteLength(b) - Buffer.byteLength(a),
+);
+
 /** Paths of the writes. They are few, so that writes often conflict. */
 export const PATHS: readonly string[] = [
   '/a',
   '/b',
-  '/a/x',
+  `/a/${X}`,
   '/a/y',
-  '/a/x/1',
-  '/b/z',
+  `/a/${X}/1`,
+  `/b/${Z}`,
   '/zookeeper/q',
   '/zookeeper/q/1',
   '/zookeeper/q/2',
@@ -51,7 +60,7 @@ function randomPart(random: Random): Operation {
 
 function randomSingle(random: Random): Operation {
   const path = random.pick(PATHS);
-  const data = random.pick([null, '', 'x', 'a longer piece of data']);
+  const data = random.chance(25) ? null : 'x'.repeat(drawValueBytes(random, MAX_VALUE_BYTES));
   const version = random.pick([-1, -1, 0, 1]);
   switch (random.below(8)) {
     case 0:

@@ -22,6 +22,8 @@ const VICTIM_TIMEOUT_MS = 60_000;
 const MAX_OVERTAKERS = 4000;
 /** A pause of the server can delay one request, but not so many in a row. */
 const MAX_DELAYED_COUNT = 3;
+/** A slow machine floods longer, because fewer connections could not show such a queue. */
+const MIN_CONNECTIONS = 5 * MAX_OVERTAKERS;
 /** Thirty times the timeout of the dead client's session. */
 const LOCK_LIMIT_MS = 60_000;
 const ATTEMPT_COUNT = 10;
@@ -65,7 +67,9 @@ async function floodOnce({ members, veteran, random, ms }: Scene): Promise<strin
     let worst = { overtakers: 0, waitMs: 0 };
     let isLocked = true;
     let delayed: number[] = [];
-    while (isLocked || delayed.length > 0 || performance.now() < startedMs + ms) {
+    const isShort = (): boolean =>
+      performance.now() - startedMs < (counter[0]! < MIN_CONNECTIONS ? LOCK_LIMIT_MS : ms);
+    while (isLocked || delayed.length > 0 || isShort()) {
       await delay(20);
       const askedMs = performance.now();
       // The watch makes it a request for the main thread.

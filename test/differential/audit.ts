@@ -65,6 +65,15 @@ export async function openAdmin(lockstep: Lockstep): Promise<Difference | undefi
 }
 
 /**
+ * Renews the superuser's session, and returns false if it may have expired while other pairs ran.
+ * `cleanUp` would close the session that replaces it, and then lack the right to delete.
+ */
+export async function keepAdmin(lockstep: Lockstep): Promise<boolean> {
+  if (!lockstep.isOpen(ADMIN)) return false;
+  return (await lockstep.step(BECOME_SUPER)) === undefined && lockstep.isOpen(ADMIN);
+}
+
+/**
  * Compares every node's data, Stat, ACL and children, every session's ephemerals and watches, and
  * the gauges.
  */

@@ -2,7 +2,7 @@
  * Runs seeds on pairs of servers; a pair is used again as long as both servers are in the same,
  * empty state.
  */
-import { audit, cleanUp, openAdmin } from './audit.ts';
+import { audit, cleanUp, keepAdmin, openAdmin } from './audit.ts';
 import { generate, SLOTS } from './generate/generator.ts';
 import { type Difference, Lockstep, type LockstepOptions } from './lockstep.ts';
 import type { PairFactory, ServerPair } from './server-pair.ts';
@@ -74,7 +74,8 @@ export class Runner {
 
   async #pair(profile: Profile): Promise<Running> {
     const existing = this.#running.get(profile.name);
-    if (existing !== undefined) return existing;
+    if (existing !== undefined && (await keepAdmin(existing.lockstep))) return existing;
+    await this.#drop(profile);
     const pair = await this.#start(profile);
     const lockstep = await Lockstep.open(pair, this.#options);
     const running = { pair, lockstep, start: await openAdmin(lockstep) };

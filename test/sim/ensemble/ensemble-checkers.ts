@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import { int64Key } from '../../../protocol/int64.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
+import { rareShapesIn } from '../checkers/txn-shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { DirectoryView } from './checkers/directory-view.ts';
 import { type Proposal, Proposals } from './checkers/proposals.ts';
@@ -56,6 +57,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
         this.tree.apply(proposal.txn);
         this.life.onCommitted(proposal);
         this.writes.onCommitted(proposal.txn);
+        for (const shape of rareShapesIn(proposal.txn)) world.count(shape);
         for (const listener of this.#commitListeners) listener(proposal);
       },
     );

@@ -13,6 +13,7 @@ import { Faults } from './faults.ts';
 import { HandOvers } from './hand-overs.ts';
 import { MemberChanges } from './member-changes.ts';
 import { completeProfile, drawProfile, type Profile, ZAB } from './profile.ts';
+import { SessionEnds } from './session-ends.ts';
 import { SimClient } from './sim-client.ts';
 import type { SimMember } from './sim-member.ts';
 import { VolumeFaults } from './volume-faults.ts';
@@ -108,6 +109,7 @@ export class EnsembleRun {
   readonly #volumeFaults: VolumeFaults;
   readonly #memberChanges: MemberChanges | null;
   readonly #handOvers: HandOvers | null;
+  readonly #sessionEnds: SessionEnds | null;
   readonly #applications: Applications | null;
   #clients: SimClient[] = [];
   #clientCount = 0;
@@ -131,7 +133,7 @@ export class EnsembleRun {
     if (this.#profile.volumeFaults.length === 0)
       this.checkers.checkPromises(this.#profile.ensemble);
     this.ensemble = new Ensemble(this.#profile.ensemble, this.world, this.checkers);
-    this.#workload = new Workload(random.fork(), this.#profile.dataBytes);
+    this.#workload = new Workload(random.fork(), this.#profile.maxValueBytes);
     this.#volumeFaults = new VolumeFaults({
       world: this.world,
       ensemble: this.ensemble,
@@ -156,6 +158,7 @@ export class EnsembleRun {
     // Without changes, no random numbers are drawn for them, so that these seeds remain the same.
     this.#memberChanges = this.#profile.changesMembers ? new MemberChanges(changes) : null;
     this.#handOvers = this.#profile.handsOver ? new HandOvers(this.world, this.ensemble) : null;
+    this.#sessionEnds = this.#profile.endsSessions ? new SessionEnds(changes) : null;
     this.#applications = applications?.(this) ?? null;
     this.#filter = this.#applications?.filter ?? (profile === ZAB ? 'zab' : 'ensemble');
   }
@@ -181,12 +184,14 @@ export class EnsembleRun {
       await this.#volumeFaults.start();
       this.#memberChanges?.start();
       this.#handOvers?.start();
+      this.#sessionEnds?.start();
       this.#faults.start();
       this.#applications?.start();
       await this.world.run(this.#profile.faultyMs);
       this.#volumeFaults.end();
       this.#memberChanges?.end();
       this.#handOvers?.end();
+      this.#sessionEnds?.end();
       this.#applications?.endFaults();
       this.#faults.healAll();
       this.#isCalm = true;

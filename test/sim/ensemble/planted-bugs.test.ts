@@ -339,6 +339,23 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     profile: QUIET,
     seeds: 10,
   },
+  'end a session for an operator without waiting for its lease': {
+    sabotage: (peer) => {
+      onServe(peer, ({ sessions }) => {
+        const end = sessions.end.bind(sessions);
+        sessions.end = (sessionId, onEnded) => end(sessionId, onEnded, 'none');
+      });
+    },
+    properties: ['OneOwner'],
+    profile: {
+      ...SHORT_SESSIONS,
+      sessionTimeoutMs: 2000,
+      endsSessions: true,
+      faults: ['cut'],
+      faultMs: 300,
+    },
+    seeds: 40,
+  },
   'accept writes from a server that the client has left': {
     sabotage: (peer) => {
       onServe(peer, ({ sessions }) => {
@@ -415,8 +432,9 @@ function closeInParts({ pipeline, database: { tree } }: Service): void {
     if (slot === undefined || origin.owner !== origin.session?.owner || !origin.session.closing) {
       return submitWithoutConnection(origin, type, body, xid);
     }
-    const writer = new JuteWriter().reset(Buffer.alloc(100));
-    writeDeleteRequest(writer, { path: tree.path(slot), version: -1 });
+    const path = tree.path(slot);
+    const writer = new JuteWriter().reset(Buffer.alloc(100 + 3 * path.length));
+    writeDeleteRequest(writer, { path, version: -1 });
     const part = submitWithoutConnection(
       ownOrigin(),
       OpCode.delete,

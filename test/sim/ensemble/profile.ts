@@ -1,4 +1,5 @@
 import type { Random } from '../../support/random.ts';
+import { drawMaxValueBytes } from '../../support/shapes.ts';
 import type { EnsembleOptions } from './ensemble.ts';
 import { VOLUME_FAULTS, type VolumeFault } from './volume-faults.ts';
 
@@ -56,7 +57,7 @@ export type Profile = {
   readonly sessionTimeoutMs: number;
   /** Maximum time between two requests of a client, in ms. */
   readonly thinkMs: number;
-  readonly dataBytes: number;
+  readonly maxValueBytes: number;
   /** See SimClientOptions. */
   readonly restartsXids: boolean;
   /** Number of client actions out of 1000 in which the client moves to another server. */
@@ -69,6 +70,8 @@ export type Profile = {
   readonly changesMembers: boolean;
   /** Whether an operator changes the leader. */
   readonly handsOver: boolean;
+  /** Whether an operator ends sessions. */
+  readonly endsSessions: boolean;
   /** Whether the last voter is a witness. */
   readonly hasWitness: boolean;
   /** Duration of the phase with faults, in ms. */
@@ -109,6 +112,7 @@ export function drawProfile(random: Random): Profile {
     changesMembers: random.chance(30),
     handsOver: random.chance(50),
     hasWitness: random.chance(25),
+    endsSessions: random.chance(40),
     ensemble: { ...ensemble, settings, configVersions },
   };
 }
@@ -153,7 +157,13 @@ function drawAll(
   random: Random,
 ): Omit<
   Profile,
-  'restartsXids' | 'movesPermille' | 'volumeFaults' | 'changesMembers' | 'handsOver' | 'hasWitness'
+  | 'restartsXids'
+  | 'movesPermille'
+  | 'volumeFaults'
+  | 'changesMembers'
+  | 'handsOver'
+  | 'hasWitness'
+  | 'endsSessions'
 > {
   const tickTimeMs = random.pick([200, 500]);
   const isRare = random.chance(20);
@@ -189,7 +199,7 @@ function drawAll(
     // it can never connect.
     sessionTimeoutMs: Math.max(tickTimeMs * random.pick([2, 4]), 50 * latencyMs[1]),
     thinkMs: random.pick([60, 200, 400]),
-    dataBytes: random.pick([10, 2000]),
+    maxValueBytes: drawMaxValueBytes(random),
     faultMs: random.pick([300, 1000, 2000]),
     // Some runs have only one kind of fault, because frequent faults of all kinds leave little time
     // for other events.

@@ -15,14 +15,15 @@ import {
 import type { Timeline } from '../../../storage/timeline/timeline-types.ts';
 import { decodeTxn, type Txn } from '../../../storage/txn/txn-codec.ts';
 import { Random } from '../../support/random.ts';
+import { drawNames, drawValueBytes } from '../../support/shapes.ts';
 import { EnsembleScript, type ScriptClient } from '../../unit/server/ensemble-script.ts';
 import { PastModel } from '../../unit/storage/timeline/past-model.ts';
 import * as request from '../../vectors/requests.ts';
 import { SIM_GZIP } from '../sim-gzip.ts';
 
 const DIRECTORIES = dataDirectories({ dataDir: '/data', dataLogDir: '/data' });
-/** Few names, so that paths are used again. One is a prefix of another. */
-const NAMES = ['a', 'a-b', 'é'];
+/** Rows of the timeline have a limit of bytes, which is small in some runs. */
+const MAX_VALUE_BYTES = 512;
 /** Each list lets every client do everything, so that no write is refused for it. */
 const ACLS: readonly (readonly ACL[])[] = ['', 'ann:x', 'bob:y'].map((id) =>
   id === '' ? OPEN_ACL_UNSAFE : [...OPEN_ACL_UNSAFE, { perms: 1, id: { scheme: 'digest', id } }],
@@ -39,11 +40,15 @@ export class TimelineRun {
   readonly #proposals = new Map<string, { readonly txn: Txn; readonly previous: Zxid }>();
   readonly #caches = new Map<number, TimelineCache>();
   readonly #limits: TimelineLimits;
+  /** Few names, so that paths are used again. One is a prefix of another. */
+  readonly #names: readonly string[];
   #clients: ScriptClient[] = [];
 
   private constructor(seed: number) {
     const random = new Random(seed);
     this.random = random;
+    const [name, other] = drawNames(random, 2);
+    this.#names = [name!, `${name}-b`, other!];
     const settings = {
       extendedTypesEnabled: true,
       'znode.container.checkIntervalMs': 300,
@@ -178,11 +183,13 @@ export class TimelineRun {
 
   #path(): string {
     const length = this.random.pick([1, 1, 2, 2, 3]);
-    return Array.from({ length }, () => `/${this.random.pick(NAMES)}`).join('');
+    return Array.from({ length }, () => `/${this.random.pick(this.#names)}`).join('');
   }
 
   #data(): string | null {
-    return this.random.pick([null, '', `v${this.random.below(1000)}`, `${this.random.next()}`]);
+    const { random } = this;
+    const bytes = drawValueBytes(random, MAX_VALUE_BYTES);
+    return random.chance(20) ? null : ''.padEnd(bytes, `${random.next()}`);
   }
 
   async #snapshot(sid: number): Promise<void> {

@@ -75,7 +75,7 @@ export class VolumeFaults {
   #replace(member: SimMember, kind: VolumeFault): void {
     const { world, ensemble, checkers } = this.#parts;
     const last = checkers.proposals.committed.at(-1);
-    const hasData = checkers.tree.changesOf('/a').length > 0;
+    const hasData = checkers.tree.changesOf('/').length > 0;
     if (!member.isUp || last === undefined || !hasData) return;
     member.stop('kill');
     const others = ensemble.members.filter((each) => each !== member);

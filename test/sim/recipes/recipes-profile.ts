@@ -97,6 +97,7 @@ export function quietProfile(
       volumeFaults: [],
       changesMembers: false,
       handsOver: false,
+      endsSessions: false,
       hasWitness: false,
     },
     answersWithoutLease: false,

@@ -15,7 +15,7 @@ type Life = {
    */
   heardAtMs: number;
   timeoutMs: number;
-  /** Whether the client has closed the session. */
+  /** Whether the client or an operator has closed the session. */
   isClosing: boolean;
 };
 
@@ -47,10 +47,11 @@ export class SessionLife {
     }
   }
 
-  /** Records that the client is closing its session. */
+  /** Records that the client or an operator is closing a session. */
   onClosing(sessionId: Int64): void {
-    const life = this.#lives.get(int64Key(sessionId));
-    if (life !== undefined) life.isClosing = true;
+    const key = int64Key(sessionId);
+    const life = this.#lives.get(key) ?? { heardAtMs: 0, timeoutMs: 0 };
+    this.#lives.set(key, { ...life, isClosing: true });
   }
 
   onExpired(client: SimClient, sessionId: Int64): void {

@@ -2,6 +2,7 @@ import type { OkapiClient } from '../../../client/index.ts';
 import { int64Key } from '../../../protocol/int64.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { Random } from '../../support/random.ts';
+import { drawDepth, drawNames, MAX_DEPTH, rareShapesOf } from '../../support/shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { type Applications, EnsembleRun } from '../ensemble/ensemble-run.ts';
 import { CLIENT_PORT } from '../ensemble/sim-process.ts';
@@ -82,7 +83,9 @@ class Programs implements Applications {
     this.#profile = profile;
     this.#sabotage = sabotage;
     this.#random = run.world.random.fork();
-    this.#workload = WORKLOADS[profile.recipe](run, profile);
+    const path = drawRecipePath(this.#random);
+    for (const shape of rareShapesOf(path, 0)) run.world.count(`recipe at a ${shape}`);
+    this.#workload = WORKLOADS[profile.recipe](run, path, profile);
     this.#faults = new ClientFaults({
       run,
       faults: profile.clientFaults,
@@ -203,4 +206,12 @@ class Programs implements Applications {
 
 function named(programs: readonly Program[], what: string): string | null {
   return programs.length === 0 ? null : `${programs.map(({ name }) => name)} ${what}`;
+}
+
+/** Draws a path that the other clients do not use, with room for three names below it. */
+function drawRecipePath(random: Random): string {
+  const maxDepth = MAX_DEPTH - 4;
+  // A run has only one path, and the test has few runs.
+  const depth = random.chance(20) ? maxDepth : drawDepth(random, maxDepth);
+  return ['/programs', ...drawNames(random, depth)].join('/');
 }

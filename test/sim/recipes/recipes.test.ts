@@ -21,6 +21,10 @@ const LEAST: Readonly<Record<string, number>> = {
   'double barrier left': 2,
   'cache reports stale': 1,
   'instance registered': 3,
+  'recipe at a long name': 1,
+  'recipe at a name beyond ASCII': 1,
+  'recipe at a deep path': 1,
+  'large value': 1,
 };
 
 /** Number of seeds in which the cases must be reached. */

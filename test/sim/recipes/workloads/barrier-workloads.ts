@@ -5,25 +5,25 @@ import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
 import { childrenOf, isOwnedBy, nodeOf, type Workload, wasEver } from './workload.ts';
 
-const PATH = '/barriers/start';
-
 /** The first program sets and removes a barrier, and the others wait at it. */
 export class BarrierWorkload implements Workload {
   readonly #tree: ReferenceTree;
+  readonly #path: string;
 
-  constructor(tree: ReferenceTree) {
+  constructor(tree: ReferenceTree, path: string) {
     this.#tree = tree;
+    this.#path = path;
   }
 
   async step(program: Program): Promise<void> {
-    const barrier = new Barrier(program.client, PATH);
+    const barrier = new Barrier(program.client, this.#path);
     if (program.index === 0) {
       await this.#expect('set', true, () => barrier.set(program.waiting()));
       await program.work();
       await this.#expect('remove', false, () => barrier.remove(program.waiting()));
       return;
     }
-    const wasSet = nodeOf(this.#tree, PATH) !== null;
+    const wasSet = nodeOf(this.#tree, this.#path) !== null;
     await this.#expect('wait', false, () => barrier.wait(program.waiting()));
     program.note(wasSet ? 'barrier passed after waiting' : 'open barrier passed');
   }
@@ -33,7 +33,8 @@ export class BarrierWorkload implements Workload {
     const tree = this.#tree;
     const since = tree.count;
     await call();
-    if (wasEver(tree, since, (count) => (tree.nodeAt(PATH, count) !== null) === isSet)) return;
+    if (wasEver(tree, since, (count) => (tree.nodeAt(this.#path, count) !== null) === isSet))
+      return;
     const state = isSet ? 'not set' : 'set';
     throw new Violation('BarrierHolds', `${method} resolves, and the barrier was ${state}`);
   }
@@ -42,25 +43,27 @@ export class BarrierWorkload implements Workload {
 /** Programs enter and leave a double barrier in rounds. One program more than a round has runs. */
 export class DoubleBarrierWorkload implements Workload {
   readonly #tree: ReferenceTree;
+  readonly #path: string;
   readonly #memberCount: number;
 
-  constructor(tree: ReferenceTree, programCount: number) {
+  constructor(tree: ReferenceTree, path: string, programCount: number) {
     this.#tree = tree;
+    this.#path = path;
     this.#memberCount = programCount - 1;
   }
 
   async step(program: Program): Promise<void> {
     const tree = this.#tree;
-    const barrier = new DoubleBarrier(program.client, PATH, this.#memberCount);
+    const barrier = new DoubleBarrier(program.client, this.#path, this.#memberCount);
     const since = tree.count;
     await barrier.enter(program.waiting());
     const isFull = (count: number): boolean =>
-      (tree.nodeAt(PATH, count)?.children.length ?? 0) >= this.#memberCount;
+      (tree.nodeAt(this.#path, count)?.children.length ?? 0) >= this.#memberCount;
     if (!wasEver(tree, since, isFull)) {
       throw new Violation('BarrierHolds', `${program.name} enters with too few members`);
     }
     const session = program.client.sessionSignal;
-    const members = (): ReturnType<typeof childrenOf> => childrenOf(tree, PATH);
+    const members = (): ReturnType<typeof childrenOf> => childrenOf(tree, this.#path);
     const own = [...members().values()].findLast((it) => isOwnedBy(it, program.client.session?.id));
     await program.work();
     try {

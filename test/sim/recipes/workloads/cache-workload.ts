@@ -2,14 +2,13 @@ import { ErrorCode, isZkError } from '../../../../client/index.ts';
 import { TreeCache, type TreeEvent } from '../../../../client/recipes/index.ts';
 import { isTransient } from '../../../../client/recipes/requests.ts';
 import { zxidToString } from '../../../../protocol/zxid.ts';
+import type { Random } from '../../../support/random.ts';
+import { drawNames, pathsDownTo } from '../../../support/shapes.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
-import { differing, nodeOf, type Workload } from './workload.ts';
+import { differing, nodeOf, paddedValue, type Workload } from './workload.ts';
 
-const ROOT = '/config';
-/** Few paths, so that programs change the same znodes. Some others are written only once. */
-const PATHS = ['', '/a', '/b', '/a/x', '/a/y', '/a/x/1'].map((path) => ROOT + path);
 const CONFLICTS: readonly number[] = [ErrorCode.NONODE, ErrorCode.NODEEXISTS, ErrorCode.NOTEMPTY];
 
 /** A cache, and the data by path that results from its events. */
@@ -18,11 +17,21 @@ type Follower = { readonly cache: TreeCache; readonly mirror: Map<string, string
 /** Each program changes a tree, and follows it with a cache. */
 export class CacheWorkload implements Workload {
   readonly #tree: ReferenceTree;
+  readonly #root: string;
+  /** Few paths, so that programs change the same znodes. */
+  readonly #paths: readonly string[];
+  /** Parent of znodes that are written only once. */
+  readonly #onceParent: string;
   readonly #followers = new Map<Program, Follower>();
   #writeCount = 0;
 
-  constructor(tree: ReferenceTree) {
+  constructor(tree: ReferenceTree, root: string, random: Random) {
     this.#tree = tree;
+    this.#root = root;
+    const [a, b, x, y] = drawNames(random, 4);
+    const below = ['', `/${a}`, `/${b}`, `/${a}/${x}`, `/${a}/${y}`, `/${a}/${x}/1`];
+    this.#paths = below.map((path) => root + path);
+    this.#onceParent = `${root}/${b}`;
   }
 
   async step(program: Program): Promise<void> {
@@ -36,7 +45,7 @@ export class CacheWorkload implements Workload {
   }
 
   difference(programs: readonly Program[]): string | null {
-    const paths = this.#subtree(ROOT);
+    const paths = this.#subtree(this.#root);
     const nodes = paths.map((path) => ({ path, ...nodeOf(this.#tree, path)! }));
     const expected = nodes.map(({ path, data, mzxid }) => `${path}=${data}@${zxidToString(mzxid)}`);
     const expectedData = nodes.map(({ path, data }) => `${path}=${data}`);
@@ -62,19 +71,25 @@ export class CacheWorkload implements Workload {
   }
 
   async #follow(program: Program): Promise<void> {
-    const cache = new TreeCache(program.client, ROOT);
+    const cache = new TreeCache(program.client, this.#root);
     const mirror = new Map<string, string>();
     cache.onChange((event) => onEvent(program, mirror, event));
     await cache.start(program.waiting());
     this.#followers.set(program, { cache, mirror });
   }
 
-  async #write({ client, random, isCalm }: Program): Promise<void> {
-    const path = random.pick(PATHS);
-    const data = String(++this.#writeCount);
+  async #write(program: Program): Promise<void> {
+    const { client, random, isCalm } = program;
+    const path = random.pick(this.#paths);
+    const number = ++this.#writeCount;
+    const data = paddedValue(program, number);
+    const missing = pathsDownTo(this.#root)
+      .slice(0, -1)
+      .filter((each) => nodeOf(this.#tree, each) === null);
     try {
+      if (missing.length > 0) await client.multi(missing.map((path) => ({ kind: 'create', path })));
       // No later change of such a znode makes up for a missed event.
-      if (!isCalm && random.chance(10)) await client.create(`${ROOT}/b/${data}`, data);
+      if (!isCalm && random.chance(10)) await client.create(`${this.#onceParent}/${number}`, data);
       else if (nodeOf(this.#tree, path) === null) await client.create(path, data);
       else if (random.chance(50)) await client.setData(path, data);
       else await client.delete(path);

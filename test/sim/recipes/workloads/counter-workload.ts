@@ -5,22 +5,22 @@ import { WriteLedger } from '../checkers/write-ledger.ts';
 import type { Program } from '../program.ts';
 import { nodeOf, type Workload } from './workload.ts';
 
-const PATH = '/counters/jobs';
-
 /** Programs add to a counter and read it. Each amount is unique, and identifies its addition. */
 export class CounterWorkload implements Workload {
   readonly #tree: ReferenceTree;
+  readonly #path: string;
   readonly #ledger = new WriteLedger();
   /** Committed value after each addition, by its amount. */
   readonly #results = new Map<number, bigint>();
   #value = 0n;
 
-  constructor(tree: ReferenceTree) {
+  constructor(tree: ReferenceTree, path: string) {
     this.#tree = tree;
+    this.#path = path;
   }
 
   async step(program: Program): Promise<void> {
-    const counter = new Counter(program.client, PATH);
+    const counter = new Counter(program.client, this.#path);
     await this.#ledger.write(program, async (amount) => {
       const result = await counter.add(amount, program.waiting());
       program.note('counter increased', `by ${amount} to ${result}`);
@@ -34,7 +34,7 @@ export class CounterWorkload implements Workload {
   }
 
   check(): void {
-    const value = BigInt(nodeOf(this.#tree, PATH)?.data ?? 0);
+    const value = BigInt(nodeOf(this.#tree, this.#path)?.data ?? 0);
     if (value === this.#value) return;
     const amount = Number(value - this.#value);
     this.#value = value;

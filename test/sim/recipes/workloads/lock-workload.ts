@@ -11,7 +11,7 @@ import { nodeOf, type Workload } from './workload.ts';
 /** A recipe that gives a `Held`. */
 export type LockKind = {
   /** Resolves with null if `tryAcquire` finds the lock taken. */
-  readonly acquire: (program: Program) => Promise<Grant | null>;
+  readonly acquire: (program: Program, path: string) => Promise<Grant | null>;
   /** Maximum number of holders that are not exclusive. */
   readonly limit?: number;
   readonly lockDelayMs?: number;
@@ -33,6 +33,7 @@ const CLOCK_TOLERANCE = 0.98;
 export class LockWorkload implements Workload {
   readonly #world: World;
   readonly #tree: ReferenceTree;
+  readonly #path: string;
   readonly #kind: LockKind;
   readonly #holds: Holds;
   readonly #lastTokens = { exclusive: -1, any: -1 };
@@ -46,7 +47,8 @@ export class LockWorkload implements Workload {
   #lastHolder: Program | null = null;
   #writeCount = 0;
 
-  constructor(world: World, tree: ReferenceTree, kind: LockKind) {
+  constructor(world: World, tree: ReferenceTree, path: string, kind: LockKind) {
+    this.#path = path;
     this.#world = world;
     this.#tree = tree;
     this.#kind = kind;
@@ -54,7 +56,7 @@ export class LockWorkload implements Workload {
   }
 
   async step(program: Program): Promise<void> {
-    const grant = await this.#kind.acquire(program);
+    const grant = await this.#kind.acquire(program, this.#path);
     if (grant === null) {
       program.note('lock was not free');
       return;

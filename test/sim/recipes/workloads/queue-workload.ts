@@ -4,9 +4,8 @@ import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import { Holds } from '../checkers/holds.ts';
 import { WriteLedger } from '../checkers/write-ledger.ts';
 import type { Program } from '../program.ts';
-import { childrenOf, type Workload } from './workload.ts';
+import { childrenOf, paddedValue, type Workload } from './workload.ts';
 
-const PATH = '/queues/jobs';
 /** The producer waits at this length, so that consumers compete for items. */
 const MAX_LENGTH = 3;
 
@@ -16,6 +15,7 @@ const MAX_LENGTH = 3;
  */
 export class QueueWorkload implements Workload {
   readonly #tree: ReferenceTree;
+  readonly #path: string;
   readonly #ledger = new WriteLedger();
   readonly #claims: Holds;
   readonly #queues = new Map<Program, Queue>();
@@ -28,24 +28,27 @@ export class QueueWorkload implements Workload {
   /** Paths of the items for which `ack` has resolved. */
   readonly #acknowledged = new Set<string>();
 
-  constructor(tree: ReferenceTree) {
+  constructor(tree: ReferenceTree, path: string) {
     this.#tree = tree;
+    this.#path = path;
     this.#claims = new Holds(tree);
   }
 
   async step(program: Program): Promise<void> {
-    const queue = this.#queues.get(program) ?? new Queue(program.client, PATH);
+    const queue = this.#queues.get(program) ?? new Queue(program.client, this.#path);
     this.#queues.set(program, queue);
     if (program.index > 0) await this.#consume(program, queue);
     else if (this.#queued.size < MAX_LENGTH) {
-      await this.#ledger.write(program, (id) => queue.put(String(id), program.waiting()));
+      await this.#ledger.write(program, (id) =>
+        queue.put(paddedValue(program, id), program.waiting()),
+      );
       program.note('item put');
     }
   }
 
   check(): void {
     this.#claims.check();
-    const entries = childrenOf(this.#tree, `${PATH}/entries`);
+    const entries = childrenOf(this.#tree, `${this.#path}/entries`);
     for (const [path, { data }] of entries) {
       if (this.#queued.has(path)) continue;
       this.#queued.add(path);
@@ -66,12 +69,12 @@ export class QueueWorkload implements Workload {
 
   async #consume(program: Program, queue: Queue): Promise<void> {
     const item = await queue.take(program.waiting());
-    const path = `${PATH}/entries/${item.id}`;
+    const path = `${this.#path}/entries/${item.id}`;
     program.note('item taken', path);
     if (this.#items.get(path) !== String(item.data)) {
       throw new Violation('NoItemInvented', `${path} with '${item.data}' was never put`);
     }
-    const claim = `${PATH}/taken/${item.id}`;
+    const claim = `${this.#path}/taken/${item.id}`;
     this.#claims.add({ program, signal: item.signal, path: claim, isExclusive: false });
     await program.work();
     if (item.signal.aborted || program.random.chance(20)) {

@@ -7,9 +7,6 @@ import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
 import { childrenOf, differing, isOwnedBy, nodeOf, type Workload } from './workload.ts';
 
-const PATH = '/services';
-const NAME = 'api';
-
 type Member = {
   readonly registry: ServiceRegistry;
   watch: ServiceWatch | null;
@@ -19,25 +16,30 @@ type Member = {
 /** Each program registers, updates and unregisters an instance, and watches those of all others. */
 export class RegistryWorkload implements Workload {
   readonly #tree: ReferenceTree;
+  readonly #path: string;
+  /** Of the service. */
+  readonly #name: string;
   readonly #members = new Map<Program, Member>();
   #port = 0;
 
-  constructor(tree: ReferenceTree) {
+  constructor(tree: ReferenceTree, path: string, name: string) {
     this.#tree = tree;
+    this.#path = path;
+    this.#name = name;
   }
 
   async step(program: Program): Promise<void> {
     const member = this.#members.get(program) ?? {
-      registry: new ServiceRegistry(program.client, PATH),
+      registry: new ServiceRegistry(program.client, this.#path),
       watch: null,
       registration: null,
     };
     this.#members.set(program, member);
-    member.watch ??= await member.registry.watch(NAME, program.waiting());
+    member.watch ??= await member.registry.watch(this.#name, program.waiting());
     const { registry, registration } = member;
     const port = ++this.#port;
     if (registration === null) {
-      const instance = { name: NAME, id: program.name, address: program.name, port };
+      const instance = { name: this.#name, id: program.name, address: program.name, port };
       member.registration = await registry.register(instance, program.waiting());
       program.note('instance registered');
     } else if (program.random.chance(30)) {
@@ -53,7 +55,7 @@ export class RegistryWorkload implements Workload {
   }
 
   difference(programs: readonly Program[]): string | null {
-    const records = [...childrenOf(this.#tree, `${PATH}/${NAME}`).values()];
+    const records = [...childrenOf(this.#tree, `${this.#path}/${this.#name}`).values()];
     const stored = records.map(({ data }) => describe(JSON.parse(data)));
     const registered: string[] = [];
     for (const program of programs) {

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { equalInt64 } from '../../../../protocol/int64.ts';
+import { drawValueBytes } from '../../../support/shapes.ts';
 import type { ReferenceNode, ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
 
@@ -15,6 +16,11 @@ export interface Workload {
   difference?(programs: readonly Program[]): string | null;
   /** Releases what a program has kept between its steps. */
   dispose?(program: Program): Promise<void>;
+}
+
+/** Returns a value of a random length that `Number` reads as `number`. */
+export function paddedValue({ random }: Program, number: number): string {
+  return String(number).padEnd(drawValueBytes(random));
 }
 
 /** Returns the committed state of a znode; null if it does not exist. */

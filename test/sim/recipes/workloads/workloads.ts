@@ -5,6 +5,7 @@ import {
   ReadWriteLock,
   Semaphore,
 } from '../../../../client/recipes/index.ts';
+import { drawName } from '../../../support/shapes.ts';
 import type { EnsembleRun } from '../../ensemble/ensemble-run.ts';
 import type { Program } from '../program.ts';
 import type { Recipe, RecipesProfile } from '../recipes-profile.ts';
@@ -16,47 +17,48 @@ import { QueueWorkload } from './queue-workload.ts';
 import { RegistryWorkload } from './registry-workload.ts';
 import type { Workload } from './workload.ts';
 
-type MakeWorkload = (run: EnsembleRun, profile: RecipesProfile) => Workload;
+/** @param path of the recipe, below which it needs at most three further names */
+type MakeWorkload = (run: EnsembleRun, path: string, profile: RecipesProfile) => Workload;
 
-const PATH = '/locks/report';
 const PERMITS = 2;
 const LOCK_DELAY_MS = 700;
 
 /** The workload of each recipe. */
 export const WORKLOADS: Readonly<Record<Recipe, MakeWorkload>> = {
-  lock: locking({ acquire: (it) => take(it, new Lock(it.client, PATH), 'exclusive') }),
+  lock: locking({ acquire: (it, path) => take(it, new Lock(it.client, path), 'exclusive') }),
   'lock with delay': locking({
-    acquire: (it) =>
-      take(it, new Lock(it.client, PATH, { lockDelayMs: LOCK_DELAY_MS }), 'exclusive'),
+    acquire: (it, path) =>
+      take(it, new Lock(it.client, path, { lockDelayMs: LOCK_DELAY_MS }), 'exclusive'),
     lockDelayMs: LOCK_DELAY_MS,
   }),
   'read-write lock': locking({
-    acquire: (it) => {
-      const { read, write } = new ReadWriteLock(it.client, PATH);
+    acquire: (it, path) => {
+      const { read, write } = new ReadWriteLock(it.client, path);
       return it.random.chance(60) ? take(it, read, 'shared') : take(it, write, 'exclusive');
     },
   }),
   semaphore: locking({
-    acquire: (it) => take(it, new Semaphore(it.client, PATH, PERMITS), 'shared'),
+    acquire: (it, path) => take(it, new Semaphore(it.client, path, PERMITS), 'shared'),
     limit: PERMITS,
   }),
   election: locking({
-    acquire: async (it) => {
-      const held = await new Election(it.client, PATH, { data: it.name }).campaign(it.waiting());
+    acquire: async (it, path) => {
+      const held = await new Election(it.client, path, { data: it.name }).campaign(it.waiting());
       return { held, isExclusive: true };
     },
   }),
-  queue: ({ checkers }) => new QueueWorkload(checkers.tree),
-  counter: ({ checkers }) => new CounterWorkload(checkers.tree),
-  barrier: ({ checkers }) => new BarrierWorkload(checkers.tree),
-  'double barrier': ({ checkers }, { processCount }) =>
-    new DoubleBarrierWorkload(checkers.tree, processCount),
-  'tree cache': ({ checkers }) => new CacheWorkload(checkers.tree),
-  'service registry': ({ checkers }) => new RegistryWorkload(checkers.tree),
+  queue: ({ checkers }, path) => new QueueWorkload(checkers.tree, path),
+  counter: ({ checkers }, path) => new CounterWorkload(checkers.tree, path),
+  barrier: ({ checkers }, path) => new BarrierWorkload(checkers.tree, path),
+  'double barrier': ({ checkers }, path, { processCount }) =>
+    new DoubleBarrierWorkload(checkers.tree, path, processCount),
+  'tree cache': ({ checkers, world }, path) => new CacheWorkload(checkers.tree, path, world.random),
+  'service registry': ({ checkers, world }, path) =>
+    new RegistryWorkload(checkers.tree, path, drawName(world.random)),
 };
 
 function locking(kind: LockKind): MakeWorkload {
-  return ({ world, checkers }) => new LockWorkload(world, checkers.tree, kind);
+  return ({ world, checkers }, path) => new LockWorkload(world, checkers.tree, path, kind);
 }
 
 async function take(

@@ -58,7 +58,9 @@ test('a witness takes the place of a server that stands still, and supports no s
   const tookMs = scenario.world.nowMs - startMs;
   ok(tookMs < 500, `${tookMs} ms`);
   leader.stop('crash');
-  follower.resume();
+  // If it only went on, it could still read the proposal from its socket.
+  follower.stop('kill');
+  follower.start();
   await scenario.world.run(20_000);
   equal(scenario.serves(follower), false);
   leader.start();

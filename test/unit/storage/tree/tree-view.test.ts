@@ -9,7 +9,8 @@ import { TreeView } from '../../../../storage/tree/tree-view.ts';
 import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { seedCount } from '../../../support/seed-count.ts';
-import { randomTxn } from '../random-txns.ts';
+import { drawMaxValueBytes } from '../../../support/shapes.ts';
+import { randomTxn, SESSIONS } from '../random-txns.ts';
 import * as make from '../tree-txns.ts';
 import { PAIR_COUNT, pairData, pairPath, type ReaderData } from './tree-view-reader.ts';
 
@@ -34,6 +35,7 @@ describe('TreeView', () => {
       });
       const view = new TreeView(sharing.shared);
       const paths = new Set(['/']);
+      const maxValueBytes = drawMaxValueBytes(random);
       assert.equal(view.begin(), false);
       for (let zxid = 1; zxid <= TXN_COUNT; zxid++) {
         const where = `seed ${seed}, zxid ${zxid}`;
@@ -53,6 +55,8 @@ describe('TreeView', () => {
           random,
           zxid,
           [...paths].filter((path) => tree.find(path) >= 0),
+          SESSIONS,
+          maxValueBytes,
         );
         if ('path' in (txn.body ?? {})) paths.add((txn.body as { path: string }).path);
         tree.apply(encoded(txn));

@@ -43,9 +43,10 @@ export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   package: { ...SERVERS, socketThreads: 0 },
   console: SERVERS,
   apps: { ...SERVERS, timeoutMs: 1_200_000 },
-  // In CI these get only the CPU time that the other layers leave.
-  sim: { concurrency: 2, timeoutMs: 2_100_000, socketThreads: null },
-  cost: { concurrency: 1, timeoutMs: 2_100_000, socketThreads: null },
+  // In CI these get only the CPU time that the other layers leave, which can be little until
+  // those have ended.
+  sim: { concurrency: 2, timeoutMs: 4_500_000, socketThreads: null },
+  cost: { concurrency: 1, timeoutMs: 4_500_000, socketThreads: null },
 };
 
 export type TestFile = {

@@ -41,7 +41,7 @@ async function metric(port: number, name: string): Promise<number> {
 }
 
 /** Creates nodes until the server rejects them. */
-async function fill(client: OkapiClient): Promise<void> {
+async function fill(client: OkapiClient, prefix = 'w'): Promise<void> {
   let isRefused = false;
   const attempt = async (write: () => Promise<unknown>): Promise<void> => {
     try {
@@ -53,7 +53,7 @@ async function fill(client: OkapiClient): Promise<void> {
   };
   const write = async (writer: number): Promise<void> => {
     for (let id = 0; !isRefused; id += MULTI_NODES) {
-      const parent = `/w${writer}-${Math.floor(id / PARENT_NODES)}`;
+      const parent = `/${prefix}${writer}-${Math.floor(id / PARENT_NODES)}`;
       if (id % PARENT_NODES === 0) await attempt(() => client.create(parent, Buffer.alloc(0)));
       if (isRefused) return;
       const transaction = client.transaction();
@@ -142,16 +142,19 @@ test('a full server runs and restarts within its memory limit, and so does a new
   deepEqual((await client.getData('/w0-0/n0000000')).data, DATA);
   await client.setData('/w0-0/n0000000', Buffer.alloc(DATA.length, 'y'));
   await openTo(t, port).whenConnected();
-  // These are two of about fifty parents.
-  await empty(client, '/w1-0');
-  await empty(client, '/w2-0');
+  // A full server is up to 12 MiB below its mark after a checkpoint. These nodes take 30 MiB.
+  for (let writer = 0; writer < WRITERS; writer++) {
+    for (const parent of [0, 1]) await empty(client, `/w${writer}-${parent}`);
+  }
   const endMs = performance.now() + PATIENCE_MS;
   while (!(await takesData(client))) {
     ok(performance.now() < endMs, 'there is room again');
     await delay(100);
   }
+  await fill(client, 'x');
 
   const count = await metric(port, 'zk_znode_count');
+  t.diagnostic(`full again with ${count} znodes`);
   for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const) {
     await end(run, signal);
     run = await OkapiRun.start(t, { ...place, cgroup });

@@ -81,7 +81,7 @@ export function planOfAll(): Plan {
     ...filesOf('differential'),
     ...filesOf('fault', 'vip/'),
     ...filesOf('console'),
-    ...filesOf('interop'),
+    ...filesOf('interop', '!secure-clients'),
     SOME_SEEDS_WITHOUT_THREADS,
     ...withoutThreads('differential'),
     ...withoutThreads('console'),
@@ -91,7 +91,13 @@ export function planOfAll(): Plan {
   // These load servers to their limits.
   const serial = [...filesOf('fault', '!vip/'), ...withoutThreads('fault')];
   // The busy ensemble needs both cores. `npm pack` can write the bundle that the others run.
-  const alone = [...filesOf('soak'), fileOf('apps', 'clickhouse'), ...filesOf('package')];
+  const alone = [
+    // On a crowded machine, Apache's server drops some of its simultaneous TLS handshakes.
+    fileOf('interop', 'secure-clients'),
+    ...filesOf('soak'),
+    fileOf('apps', 'clickhouse'),
+    ...filesOf('package'),
+  ];
   return {
     stages: [
       { files, serial, concurrency: 3 },

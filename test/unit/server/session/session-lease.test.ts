@@ -1,6 +1,7 @@
 /** Leases of sessions that move, get another timeout, or expire while their client is connected. */
 import { equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { ObserverMaster } from '../../../../election/zab/observer-master.ts';
 import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
@@ -108,7 +109,9 @@ test('a late handshake with a shorter timeout does not undercut the lease on ano
   ok(holder.isClosed);
 });
 
-test('a session lives for the timeout that an observer reports, which has not heard of its move', async () => {
+test('a session lives for the timeout that an observer reports, which has not heard of its move', async (t) => {
+  // Followers of Apache ZooKeeper and of earlier releases do not pass the notice on.
+  t.mock.method(ObserverMaster.prototype, 'onMoved', () => {});
   const settings = { observerMasterPort: 2191 };
   const options = { ...TIMINGS, syncLimitTicks: 30, observerCount: 1, settings };
   const script = await EnsembleScript.start(options);

@@ -33,10 +33,10 @@ const VOLATILE: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Java determines the order of the fields of `server_stats` anew at each start. The others are hash
- * tables.
+ * The JVM determines the order of the fields of statistics and addresses, which Jackson finds by
+ * reflection. The others are hash tables.
  */
-const UNORDERED = /^ {2}"(server_stats|session_id_to_\w+|path_to_session_ids)" : \{$/;
+const UNORDERED = /^ {2}"(server_stats|\w+_address|session_id_to_\w+|path_to_session_ids)" : \{$/;
 
 /** Text and status of a reply, and the content type. */
 export type Reply = {
@@ -63,11 +63,15 @@ export function comparableLines(text: string): readonly string[] {
     .split('\n')
     .map((line) => line.replace(/\b\d{15,19}\b/g, ownerOfSession))
     .map((line) => line.replace(/"(\w+)" : ("[^"]*"|-?\d+(\.\d+(E-?\d+)?)?)/g, typeOfVolatile));
+  return withSortedFields(lines);
+}
+
+function withSortedFields(lines: readonly string[]): readonly string[] {
   const start = lines.findIndex((line) => UNORDERED.test(line));
-  const end = lines.findIndex((line, index) => index > start && /^ {2}\}/.test(line));
   if (start < 0) return lines;
+  const end = lines.findIndex((line, index) => index > start && /^ {2}\}/.test(line));
   const fields = lines.slice(start + 1, end).map((line) => line.replace(/,$/, ''));
-  return [...lines.slice(0, start + 1), ...fields.sort(), ...lines.slice(end)];
+  return [...lines.slice(0, start + 1), ...fields.sort(), ...withSortedFields(lines.slice(end))];
 }
 
 /** The times depend on the clock, and expired buckets stay for some time. */

@@ -83,6 +83,11 @@ export type WrittenSnapshot = SnapshotFile & {
 
 const MIN_LOG_BYTES = 64 << 20;
 /**
+ * After a snapshot that took at least `fromMs`, the size of the logs does not cause another for a
+ * multiple of its duration. Otherwise long values would have snapshots written without a break.
+ */
+const REST = { fromMs: 100, factor: 9, maxMs: 20_000 } as const;
+/**
  * Delay after a failure. It doubles after each further failure, because each attempt may write much
  * data for nothing.
  */
@@ -112,6 +117,7 @@ export class Snapshotter {
   #txnLimit: number;
   #retryMs: number = FIRST_RETRY_MS;
   #retry: { cancel(): void } | null = null;
+  #rest: { cancel(): void } | null = null;
   #isNeeded: boolean;
   #isStopping = false;
   #work: Promise<void> | null = null;
@@ -202,6 +208,7 @@ export class Snapshotter {
     this.#retry?.cancel();
     this.#writer?.cancel();
     await this.#work;
+    this.#rest?.cancel();
     for (const resolve of this.#whenWorked.splice(0)) resolve();
   }
 
@@ -212,7 +219,7 @@ export class Snapshotter {
     if (this.#last === 'unknown' || this.#last === 'none') return this.#last === 'none';
     if (this.#txnCount > this.#txnLimit && !this.#ports.events.hasCheckpoints()) return true;
     const { minLogBytes = MIN_LOG_BYTES } = this.#options;
-    return this.#logBytes > Math.max(this.#last.bytes, minLogBytes);
+    return this.#rest === null && this.#logBytes > Math.max(this.#last.bytes, minLogBytes);
   }
 
   #beginToWrite(): void {
@@ -269,12 +276,21 @@ export class Snapshotter {
     this.#txnCount -= txnsBefore;
     this.#txnLimit = drawLimit(this.#options.snapCount, this.#ports.random);
     this.#retryMs = FIRST_RETRY_MS;
+    if (ms >= REST.fromMs) this.#restFor(Math.min(REST.factor * ms, REST.maxMs));
     log.info(
       { file: path, zxid: zxidToString(zxid), nodes: nodeCount, bytes, ms: Math.round(ms) },
       'wrote a snapshot',
     );
     events.onSnapshot({ ...file, ms, maxSliceMs: writer.maxSliceMs });
     return file;
+  }
+
+  #restFor(ms: number): void {
+    this.#rest?.cancel();
+    this.#rest = this.#ports.clock.setTimer(ms, () => {
+      this.#rest = null;
+      this.snapshotIfDue();
+    });
   }
 
   #onFailed(error: unknown): void {

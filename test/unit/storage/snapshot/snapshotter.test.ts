@@ -258,6 +258,35 @@ test('Snapshotter counts txns that are logged during a snapshot for the next one
   deepEqual(scene.takeNotes(), ['cut', 'snapshot 0', 'cut', 'snapshot 6', 'cut', 'snapshot 12']);
 });
 
+for (const [tookMs, restMs] of [
+  [1000, 9000],
+  [60_000, 20_000],
+] as const) {
+  test(`Snapshotter rests for ${restMs} ms after a snapshot of ${tookMs} ms, unless a start needs one`, async () => {
+    const scene = new Scene();
+    scene.snapshotter.start();
+    await scene.settle();
+    const slowSnapshot = async (): Promise<void> => {
+      scene.write(6);
+      scene.clock.advance(tookMs);
+      await scene.settle();
+    };
+    await slowSnapshot();
+    scene.write(6);
+    scene.clock.advance(restMs - 100);
+    await scene.settle();
+    deepEqual(scene.takeNotes(), ['cut', 'snapshot 0', 'cut', 'snapshot 6']);
+    for (let i = 0; i < 10; i++) await scene.settle();
+    deepEqual(scene.takeNotes(), ['cut', 'snapshot 12']);
+
+    await slowSnapshot();
+    scene.hasCheckpoints = false;
+    scene.write(100, 1);
+    await scene.settle();
+    deepEqual(scene.takeNotes().slice(0, 3), ['cut', 'snapshot 18', 'cut']);
+  });
+}
+
 test('Snapshotter retries a failed snapshot after half a minute, and then at growing intervals', async () => {
   const scene = new Scene();
   scene.write(3);

@@ -1,10 +1,9 @@
 import {
-  closeSync,
+  accessSync,
   constants,
   copyFileSync,
   existsSync,
   mkdtempSync,
-  openSync,
   realpathSync,
   rmSync,
   statSync,
@@ -78,7 +77,8 @@ export function viewForReading(
  */
 function canEnter(lockFile: string): boolean {
   try {
-    closeSync(openSync(lockFile, 'r+'));
+    // To close the file would release the locks of every other reader in this process.
+    accessSync(lockFile, constants.R_OK | constants.W_OK);
     return true;
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -1,4 +1,4 @@
-import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
@@ -70,6 +70,12 @@ test('a reader sees the checkpoint that it opened when a server commits others m
   const late = new LmdbCheckpointStore(directory, 'read');
   t.after(() => late.close());
   equal((await late.open())?.toString(), 'meta 8');
+  if (process.platform === 'linux') {
+    // By this lock, LMDB tells a reader from one that has died.
+    const { ino } = await stat(path.join(directory, 'lock.mdb'));
+    const lock = new RegExp(` ${process.pid} \\S+:${ino} ${process.pid} ${process.pid}$`, 'm');
+    match(await readFile('/proc/locks', 'utf8'), lock);
+  }
   await Promise.all([checkNodes(early, 1), checkNodes(late, 8)]);
   await commit(writer, 9);
   await checkNodes(early, 1);

@@ -131,7 +131,9 @@ export class ServerCommands implements CommandHost {
     const audited =
       result === 'ended' ? 'success' : result === 'unconfirmed' ? 'invoked' : 'failure';
     audit?.write({ session, ...by, operation: 'endSession', result: audited });
-    if (audited !== 'failure') log.info({ session, ...by, result }, 'an operator ends a session');
+    if (audited !== 'failure') {
+      log.info({ session, ...by, result, force }, 'an operator ends a session');
+    }
     return result;
   }
 

@@ -359,6 +359,22 @@ it('a standalone server shows nothing beyond its whitelist without a proof', asy
   );
 });
 
+it('a follower waits for the end of a session whose lease outlasts the limit of commands', async (t) => {
+  const config = { ...(await commonConfig()), maxSessionTimeout: '23000' };
+  const ensemble = await Ensemble.make(THREE, { config });
+  t.after(() => ensemble.remove());
+  await ensemble.startAll();
+  const leader = await ensemble.leader();
+  const [own, frozen] = ensemble.running.filter((it) => it !== leader);
+  const client = await connect({ servers: frozen!.address, sessionTimeoutMs: 23_000 });
+  const body = { session: sessionOf(client) };
+  await frozen!.server.kill('SIGSTOP');
+  const reply = await call(own!.address, 'end-session', { as: TOKEN, body });
+  await frozen!.server.kill('SIGCONT');
+  await client.close();
+  assert.match(reply.message, /has ended/);
+});
+
 it('the stream of events has the ensemble only for those who may ask for it', async (t) => {
   const config = {
     ...(await commonConfig()),

@@ -25,6 +25,8 @@ export type MemberRequest = {
   readonly authorization?: string;
   /** Whether the request must not be sent in plain text. */
   readonly needsTls?: boolean;
+  /** Time for which the command may wait on purpose, in ms. It extends the limit. */
+  readonly waitMs?: number;
 };
 
 type Trust = { readonly secureContext: SecureContext; readonly verifier: PeerVerifier };
@@ -32,6 +34,7 @@ type Trust = { readonly secureContext: SecureContext; readonly verifier: PeerVer
 /** Limits for connecting and the whole reply. A command can wait for an election. */
 const QUESTION_MS = 3000;
 const COMMAND_MS = 20_000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 /** A list of 100,000 sessions has about 20 MB. */
 const MAX_REPLY_BYTES = 32 * 1024 * 1024;
 /** Time after which the key store is read again, and a failed port for TLS is tried again. */
@@ -72,8 +75,9 @@ export class MemberLink {
   }
 
   async send(ports: MemberPorts, asked: MemberRequest): Promise<MemberReply> {
-    const { method, path, authorization, needsTls = false } = asked;
-    const signal = AbortSignal.timeout(method === 'POST' ? COMMAND_MS : QUESTION_MS);
+    const { method, path, authorization, needsTls = false, waitMs = 0 } = asked;
+    const limitMs = (method === 'POST' ? COMMAND_MS : QUESTION_MS) + waitMs;
+    const signal = AbortSignal.timeout(Math.min(limitMs, MAX_TIMER_MS));
     let isUnsent = true;
     try {
       const socket = await this.#open(ports, needsTls, signal);

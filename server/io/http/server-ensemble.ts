@@ -166,12 +166,14 @@ export class ServerEnsemble implements EnsembleSource {
   ): Promise<MemberReply> {
     const { pathname, searchParams: query } = new URL(request.path, 'http://localhost');
     const isOwn = this.#isOwn(address);
+    // The leader waits for the leases of the session.
+    const waitMs = pathname === END_SESSION ? this.#parts.config.maxSessionTimeoutMs : 0;
     const reply = isOwn
       ? await this.#answer(visitor, pathname, query).then(({ status, body }) => ({
           status,
           text: String(body),
         }))
-      : await this.#passOn(visitor, request, address);
+      : await this.#passOn(visitor, { ...request, waitMs }, address);
     const operation = AUDITED.get(pathname);
     // Another member knows only the address of this server, so the visitor is audited here. If
     // this server ends a session itself, that command writes the audit line.
@@ -184,7 +186,7 @@ export class ServerEnsemble implements EnsembleSource {
 
   async #passOn(
     { authorization, isSecure }: Visitor,
-    request: Pick<MemberRequest, 'method' | 'path'>,
+    request: Pick<MemberRequest, 'method' | 'path' | 'waitMs'>,
     address: Address,
   ): Promise<MemberReply> {
     if (authorization === null) {

@@ -63,5 +63,7 @@ export function readRequestHead(bytes: Buffer): { head: RequestHead; isComplete:
   const path = bytes.toString('utf8', at + 4, end);
   if (!path.startsWith('/')) return { head, isComplete: true };
   const isComplete = end <= bytes.length;
-  return { head: { ...head, path: isComplete ? path : `${path}…` }, isComplete };
+  // The last character can lack bytes.
+  const shown = isComplete ? path : path.replace(/\uFFFD?$/, '…');
+  return { head: { ...head, path: shown }, isComplete };
 }

@@ -39,6 +39,10 @@ const LONG_REQUESTS = [
     read(OpCode.getData, `/${'n'.repeat(6000)}`),
     { operation: 'getData', path: `/${'n'.repeat(2035)}…` },
   ],
+  [
+    read(OpCode.getData, `/${'日'.repeat(2000)}`),
+    { operation: 'getData', path: `/${'日'.repeat(678)}…` },
+  ],
   [create(SECRET), { operation: 'create' }],
   [create(null, { data: `/${SECRET}` }), { operation: 'create' }],
   [auth('digest', `/bob:${SECRET}`), { operation: 'auth' }],

@@ -30,9 +30,18 @@ function readOptions(): SoakOptions {
       incidents: text,
       main: text,
       plant: text,
+      help: { type: 'boolean' },
     },
   });
-  const numberOf = (name: keyof typeof values, min: number, max: number): number | undefined => {
+  if (values.help === true) {
+    print(USAGE);
+    process.exit(0);
+  }
+  const numberOf = (
+    name: Exclude<keyof typeof values, 'help'>,
+    min: number,
+    max: number,
+  ): number | undefined => {
     if (values[name] === undefined) return undefined;
     const number = Number(values[name] || Number.NaN);
     if (number >= min && number <= max && (Number.isInteger(number) || name === 'load'))
@@ -77,7 +86,10 @@ try {
   process.exit(2);
 }
 // Without a handler, the signal would leave the directories behind.
-process.on('SIGINT', () => process.exit(130));
+process.on('SIGINT', () => {
+  print('interrupted: no check has failed so far, but those at the end were not made');
+  process.exit(130);
+});
 try {
   await soak(options);
 } catch (error) {

@@ -31,6 +31,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
       note(`${countText(replies)} replies checked, ${rate}; servers have ${memory.join(', ')} MB`);
     }
   });
+  note('completing the incidents, and waiting for all clients to end');
   const result = await busy.finish();
   for (const line of summaryOf(result)) print(line);
   note(`passed: ${countText(result.replies)} replies checked, seed ${busy.seed}`);

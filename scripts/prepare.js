@@ -1,28 +1,40 @@
-// Runs before the build that npm starts for an installation. It is JavaScript, because the compiler
-// may be missing.
+// Builds Okapi when npm installs or packs it. It is JavaScript, because the compiler may be
+// missing.
 //
 // For `npm install -g git+…`, npm 10 and 11 run `npm install` in a temporary clone, and pass
 // `--global` on to it. That installs no compiler, and replaces the folder into which the package
 // will be unpacked by a link to the clone, which is then deleted. This script undoes both.
 import { execSync } from 'node:child_process';
-import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 const { npm_config_global, npm_config_location, npm_config_global_prefix } = process.env;
+// npm sets this variable in its temporary clones.
+const isTemporary = process.env._PACOTE_NO_PREPARE_ !== undefined;
+/** npm runs this script a second time in a temporary clone, without that variable. */
+const BUILT_FILE = 'dist/.built-for-installation';
+const run = (command) => execSync(command, { stdio: 'inherit' });
 
 if (npm_config_global === 'true' || npm_config_location === 'global') {
   if (!existsSync('node_modules/typescript')) {
-    execSync('npm ci --global=false --location=project --include=dev --ignore-scripts', {
-      stdio: 'inherit',
-    });
+    run('npm ci --global=false --location=project --include=dev --ignore-scripts');
   }
   const lib = process.platform === 'win32' ? '' : 'lib';
   const target = path.join(npm_config_global_prefix, lib, 'node_modules/okapi');
-  // npm sets this variable in its temporary clones. The link of `npm link` must stay.
-  const isTemporary = process.env._PACOTE_NO_PREPARE_ !== undefined;
+  // The link of `npm link` must stay.
   const isLink = lstatSync(target, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   if (isTemporary && isLink && realpathSync(target) === realpathSync('.')) {
     unlinkSync(target);
     mkdirSync(target);
   }
+}
+
+if (isTemporary) {
+  // Without tests and without a check of the types, which take most of the time of a build.
+  run('tsc -p protocol/jute-ts && tsc -p scripts/tsconfig.install.json && npm run bundle');
+  writeFileSync(BUILT_FILE, '');
+} else if (existsSync(BUILT_FILE)) {
+  unlinkSync(BUILT_FILE);
+} else {
+  run('npm run build');
 }

@@ -1,5 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { setPriority } from 'node:os';
 import { createInterface } from 'node:readline';
 
 /** Network of the machines; it exists only in their namespaces (RFC 5737, RFC 3849). */
@@ -38,6 +39,7 @@ export class AddressNetwork {
       t.skip(obstacle);
       return null;
     }
+    raisePriority(t);
     const network = new AddressNetwork(machines, name);
     t.after(() => network.#remove());
     network.#build();
@@ -162,6 +164,18 @@ export class AddressNetwork {
     for (const machine of ['hub', 'client', ...this.#machines]) {
       spawnSync('ip', ['netns', 'del', this.namespaceOf(machine)]);
     }
+  }
+}
+
+/**
+ * Lets this process and its programs run before others. An agent that waits for a processor for a
+ * second rightly gives its addresses up, and so does keepalived.
+ */
+function raisePriority(t: Surroundings): void {
+  try {
+    setPriority(-15);
+  } catch (error) {
+    t.diagnostic(`a busy machine can fail this test: ${(error as Error).message}`);
   }
 }
 

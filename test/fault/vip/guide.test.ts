@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { until } from '../../support/ensemble.ts';
 import { AddressNetwork } from './address-network.ts';
 import { VipPrograms } from './vip-programs.ts';
 
@@ -116,6 +117,11 @@ test('okapi vip runs what guides to keepalived show', async (t) => {
   assert.equal(holderOf('stays'), 'b');
   const told = (machine: string): string =>
     readFileSync(programs.pathOf(`${machine}/told`), 'utf8');
+  // The scripts run after the change.
+  await until(
+    () => /master\n.*master\n/s.test(told('a')) && /master\n./.test(told('b')),
+    () => `a was told ${told('a')}, and b ${told('b')}`,
+  );
   // A machine that gets the address before it has silenced it at the start was never a backup.
   assert.match(told('a'), /^(?:backup\n)?master\n(?:backup\n)?master\n$/);
   assert.equal(told('b'), 'backup\nmaster\nbackup\n');

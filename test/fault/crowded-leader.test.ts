@@ -11,6 +11,8 @@ const CLIENTS = 3000;
 const READS = 150_000;
 /** Number of sessions that are opened, write and are closed while the others read. */
 const NEWCOMERS = 8;
+/** Their sockets wait behind those of the crowd, also in this process. */
+const PATIENT = { connectTimeoutMs: 120_000, sessionTimeoutMs: 120_000 };
 const READ = new RequestEncoder().getData(1, '/zookeeper');
 const BUSIEST_TURN = new URL('busiest-turn.js', import.meta.url);
 /** Followers leave a leader that is silent for 5 s. */
@@ -52,7 +54,7 @@ test('a leader keeps its followers and clients when 3,000 clients read without a
       client.send(READ, onReply);
     });
   const visit = async (): Promise<void> => {
-    const client = await connect({ servers: leader.address, connectTimeoutMs: 60_000 });
+    const client = await connect({ servers: leader.address, ...PATIENT });
     await client.setData('/', null).finally(() => client.close());
     servedCount++;
   };

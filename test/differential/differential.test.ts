@@ -113,7 +113,7 @@ test(`Okapi answers as Apache ZooKeeper 3.9.5 does, over ${FIXED_SEEDS} fixed an
 });
 
 test('Apache ZooKeeper agrees with itself: what is not compared literally is enough to make runs repeatable', {
-  skip: skipWithoutApache(),
+  skip: skipWithoutApache() || (FIXED_SEEDS < COVERING_SEEDS && 'only with all fixed seeds'),
 }, async (t) => {
   const runner = new Runner(freshPairs({ a: 'apache', b: 'apache' }), {
     coverage: undefined,

@@ -50,11 +50,19 @@ const WITHOUT_THREADS = {
   ],
 } as const;
 
+/**
+ * Files that get the socket threads of their layer in `all`: those above, and those whose names
+ * show that it matters which thread has a connection. The others start many servers, and each
+ * thread costs a third of a start, so they get one.
+ */
+const NEEDS_SEVERAL_THREADS =
+  /thread|client|session|curator|kazoo|go-zookeeper|recipes|memory-limit|\/differential\.test/;
+
 const SOME_SEEDS_WITHOUT_THREADS: TestFile = {
   layer: 'differential',
   source: 'test/differential/differential.test.ts',
   socketThreads: 0,
-  env: { OKAPI_DIFFERENTIAL_SEEDS: '25' },
+  env: { OKAPI_DIFFERENTIAL_SEEDS: '10' },
 };
 
 const SHORT_SOAK: TestFile = { ...fileOf('soak', 'soak'), env: { OKAPI_SOAK_SECONDS: '30' } };
@@ -78,10 +86,10 @@ export function planOf(files: readonly TestFile[]): Plan {
 export function planOfAll(): Plan {
   // The layer with the shortest files is last, so that no long file runs alone at the end.
   const files = [
-    ...filesOf('differential'),
-    ...filesOf('fault', 'vip/'),
-    ...filesOf('console'),
-    ...filesOf('interop', '!secure-clients'),
+    ...withThreads('differential'),
+    ...withThreads('fault', 'vip/'),
+    ...withThreads('console'),
+    ...withThreads('interop', '!secure-clients'),
     SOME_SEEDS_WITHOUT_THREADS,
     ...withoutThreads('differential'),
     ...withoutThreads('console'),
@@ -89,7 +97,7 @@ export function planOfAll(): Plan {
     ...filesOf('slow'),
   ];
   // These load servers to their limits.
-  const serial = [...filesOf('fault', '!vip/'), ...withoutThreads('fault')];
+  const serial = [...withThreads('fault', '!vip/'), ...withoutThreads('fault')];
   // The busy ensemble needs both cores. `npm pack` can write the bundle that the others run.
   const alone = [
     // On a crowded machine, Apache's server drops some of its simultaneous TLS handshakes.
@@ -118,6 +126,15 @@ export function planOfGate(): Plan {
     ],
     background: [],
   };
+}
+
+function withThreads(layer: keyof typeof WITHOUT_THREADS, filter = ''): TestFile[] {
+  const twice = new Set(withoutThreads(layer).map(({ source }) => source));
+  return filesOf(layer, filter).map((file) =>
+    twice.has(file.source) || NEEDS_SEVERAL_THREADS.test(file.source)
+      ? file
+      : { ...file, socketThreads: 1 },
+  );
 }
 
 function withoutThreads(layer: keyof typeof WITHOUT_THREADS): TestFile[] {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EnsembleRun } from './ensemble-run.ts';
 import { mustReach, runSeeds } from './run-seeds.ts';
 
-test('ensembles keep what they promise through faults, and work when those are over (seeds 1 to 150)', async () => {
+test('ensembles keep what they promise through faults, and work when those are over', async () => {
   mustReach(await runSeeds(1, 150));
 });
 

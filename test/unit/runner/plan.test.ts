@@ -24,14 +24,15 @@ test('each file of the gate exists, in its layer', () => {
 
 for (const layer of ['interop', 'differential', 'fault', 'console'] as const) {
   test(`all runs each file of ${layer} with socket threads, and some also without`, () => {
-    const sourcesWith = (count: number): string[] =>
+    const sourcesWith = (...counts: number[]): string[] =>
       files
         .filter((file) => file.layer === layer)
-        .filter((file) => variablesOf(file)['OKAPI_TEST_SOCKET_THREADS'] === String(count))
+        .filter((file) => counts.includes(Number(variablesOf(file)['OKAPI_TEST_SOCKET_THREADS'])))
         .map(({ source }) => testFileAt(source).source)
         .sort();
     const all = filesOf(layer).map(({ source }) => source);
-    assert.deepEqual(sourcesWith(USUAL_THREADS), all);
+    assert.deepEqual(sourcesWith(1, USUAL_THREADS), all);
+    assert.notDeepEqual(sourcesWith(USUAL_THREADS), []);
     assert.notDeepEqual(sourcesWith(0), []);
   });
 }

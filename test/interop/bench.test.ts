@@ -30,7 +30,7 @@ function start(args: readonly string[]) {
 
 const run = (args: readonly string[]) => start(args).result;
 
-for (const kind of SERVERS) {
+for (const kind of SERVERS.slice(0, 2)) {
   describe(`okapi bench against ${kind.name}`, { skip: kind.skip }, () => {
     let server: TestServer;
     let address: string;

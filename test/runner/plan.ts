@@ -5,8 +5,8 @@ export type Stage = {
   readonly files: readonly TestFile[];
   /** Number of processes that run at once. */
   readonly concurrency: number;
-  /** Further files, of which only one runs at a time. They count for `concurrency`. */
-  readonly serial?: readonly TestFile[];
+  /** Further files. Of each list, only one runs at a time. They count for `concurrency`. */
+  readonly lanes?: readonly (readonly TestFile[])[];
 };
 
 export type Plan = {
@@ -87,7 +87,6 @@ export function planOfAll(): Plan {
   // The layer with the shortest files is last, so that no long file runs alone at the end.
   const files = [
     ...withThreads('differential'),
-    ...withThreads('fault', 'vip/'),
     ...withThreads('console'),
     ...withThreads('interop', '!secure-clients'),
     SOME_SEEDS_WITHOUT_THREADS,
@@ -96,8 +95,12 @@ export function planOfAll(): Plan {
     ...withoutThreads('interop'),
     ...filesOf('slow'),
   ];
-  // These load servers to their limits.
-  const serial = [...withThreads('fault', '!vip/'), ...withoutThreads('fault')];
+  const lanes = [
+    // These load servers to their limits.
+    [...withThreads('fault', '!vip/'), ...withoutThreads('fault')],
+    // Changes of namespaces and packet filters wait for each other in the kernel.
+    withThreads('fault', 'vip/'),
+  ];
   // The busy ensemble needs both cores. `npm pack` can write the bundle that the others run.
   const alone = [
     // On a crowded machine, Apache's server drops some of its simultaneous TLS handshakes.
@@ -108,7 +111,7 @@ export function planOfAll(): Plan {
   ];
   return {
     stages: [
-      { files, serial, concurrency: 3 },
+      { files, lanes, concurrency: 3 },
       { files: alone, concurrency: 1 },
     ],
     background: [...filesOf('cost'), ...filesOf('sim')],

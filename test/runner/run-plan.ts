@@ -33,11 +33,11 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
   const foreground = async (): Promise<void> => {
     for (const stage of plan.stages) {
       const queue = queueOf(stage);
-      const serial = queueOf({ files: stage.serial ?? [], concurrency: 1 });
-      await Promise.all([
-        run.work(serial).then(() => run.work(queue)),
-        ...Array.from({ length: stage.concurrency - 1 }, () => run.work(queue)),
-      ]);
+      const work = async (_: unknown, index: number): Promise<void> => {
+        await run.work(queueOf({ files: stage.lanes?.[index] ?? [], concurrency: 1 }));
+        await run.work(queue);
+      };
+      await Promise.all(Array.from({ length: stage.concurrency }, work));
     }
     await run.work(background);
   };
@@ -69,8 +69,8 @@ class Run {
   constructor({ stages, background }: Plan) {
     this.#background = background;
     const isSerial = stages.every(
-      ({ concurrency, files, serial = [] }) =>
-        concurrency === 1 || files.length + serial.length === 1,
+      ({ concurrency, files, lanes = [] }) =>
+        concurrency === 1 || files.length + lanes.flat().length === 1,
     );
     if (isSerial && background.length === 0) this.#output = 'lines';
     else this.#output = process.stdout.isTTY ? 'count' : 'reports';

@@ -80,5 +80,5 @@ nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
-# Time in which a member has to stop, with stopDelayMs.
+# Time in which a member has to stop: at least stopDelayMs, stopTimeoutMs (8 s) and 2 s.
 terminationGracePeriodSeconds: 60

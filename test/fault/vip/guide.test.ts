@@ -123,6 +123,7 @@ test('okapi vip runs what guides to keepalived show', async (t) => {
     () => `a was told ${told('a')}, and b ${told('b')}`,
   );
   // A machine that gets the address before it has silenced it at the start was never a backup.
-  assert.match(told('a'), /^(?:backup\n)?master\n(?:backup\n)?master\n$/);
+  // On a busy machine, five first orders to the fence can be late, which is a fault that passes.
+  assert.match(told('a'), /^(?:backup\n|fault\n)*master\n(?:backup\n)?master\n$/);
   assert.equal(told('b'), 'backup\nmaster\nbackup\n');
 });

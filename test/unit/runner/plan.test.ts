@@ -6,7 +6,7 @@ import { variablesOf } from '../../runner/run-plan.ts';
 import { USUAL_THREADS } from '../../support/socket-threads.ts';
 
 function filesIn({ stages, background }: Plan): TestFile[] {
-  return [...stages.flatMap(({ files, serial = [] }) => [...files, ...serial]), ...background];
+  return [...stages.flatMap(({ files, lanes = [] }) => [...files, ...lanes.flat()]), ...background];
 }
 
 const files = filesIn(planOfAll());

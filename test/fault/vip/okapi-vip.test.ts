@@ -30,12 +30,12 @@ test('okapi vip moves an address only when it must', async (t) => {
     agentA.kill('SIGKILL');
     let isMaster = false;
     const started = programs.startAgent('a', { ...a, sign: /Entering MASTER STATE/ });
-    const master = started.then(() => {
+    const master = started.then((agent) => {
+      agentA = agent;
       isMaster = true;
     });
     while (!isMaster) await answers.stayWith('a', 1);
     await master;
-    agentA = await started;
   });
 
   await t.test(

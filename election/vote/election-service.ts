@@ -160,11 +160,6 @@ export class ElectionService {
     return this.#election.vote;
   }
 
-  /** Ids of the connected servers. */
-  get connected(): readonly ServerId[] {
-    return this.#connections.connected;
-  }
-
   /** Starts listening on the election port. */
   start(): void {
     this.#isStarted = true;

@@ -80,11 +80,6 @@ export class TxnLogFile {
     this.#hold = ports.hold;
   }
 
-  /** File name without the directory; null before the first batch. */
-  get name(): string | null {
-    return this.#name;
-  }
-
   /** Size of the header and entries in bytes, without preallocated space. */
   get position(): number {
     return this.#position;

@@ -207,10 +207,6 @@ export class DataTree {
     return this.#store.blocks.statInt(node, StatOffset.AVERSION);
   }
 
-  czxid(node: number): Int64 {
-    return this.#store.blocks.statLong(node, StatOffset.CZXID);
-  }
-
   mzxid(node: number): Int64 {
     return this.#store.blocks.statLong(node, StatOffset.MZXID);
   }

@@ -346,3 +346,20 @@ test('the simulated network delivers bytes only when a cut direction is restored
   equal(log.length, 2);
   match(log[1]!, /^connection reset/);
 });
+
+test('TcpNetwork returns all addresses of a name, and does not look up an IP address', async () => {
+  const asked: string[] = [];
+  const resolve: Resolve = (host, done) => {
+    asked.push(host);
+    const found = [
+      { address: '127.0.0.1', family: 4 },
+      { address: '::1', family: 6 },
+    ];
+    queueMicrotask(() => done(host === 'known' ? null : new Error('no such host'), found));
+  };
+  const network = new TcpNetwork({ resolve });
+  deepEqual(await network.addressesOf('known'), ['127.0.0.1', '::1']);
+  deepEqual(await network.addressesOf('::1'), ['::1']);
+  await assert.rejects(network.addressesOf('other'), /no such host/);
+  deepEqual(asked, ['known', 'other']);
+});

@@ -162,3 +162,23 @@ test('toleratedFailureCount agrees with trying out every set of failures', () =>
     }
   }
 });
+
+test('during a change, as many servers can fail as under the stricter rule', () => {
+  const joint = new JointVerifier([ids(1, 2, 3), ids(1, 2, 3, 4, 5)].map(majorityOf));
+  equal(joint.toleratedFailureCount(ids(1, 2, 3, 4, 5)), 1);
+  equal(joint.toleratedFailureCount(ids(1, 2, 3)), 0);
+  equal(joint.toleratedFailureCount(ids(1, 4, 5)), -1);
+});
+
+test('during a change, only voters with the same part in both rules are interchangeable', () => {
+  const joint = new JointVerifier([hierarchical(['1 2 3*2 4']), majorityOf(ids(1, 2, 3, 5))]);
+  const classes = [...ids(1, 2, 3, 4, 5)].map((id) => joint.classOf(id));
+  deepEqual(
+    classes.map((name) => classes.indexOf(name)),
+    [0, 0, 2, 3, 4],
+  );
+});
+
+function majorityOf(voters: Set<ServerId>): MajorityVerifier {
+  return new MajorityVerifier(voters);
+}

@@ -8,6 +8,7 @@ import {
   saslPeersOf,
 } from '../../../election/sasl/sasl-peers.ts';
 import { encodeInitialMessage } from '../../../protocol/election-handshake.ts';
+import { AuthStatus, encodeAuthMessage } from '../../../protocol/quorum-auth.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { SimPeerNetwork } from '../../sim/peer-network.ts';
 import { Random } from '../../support/random.ts';
@@ -173,4 +174,100 @@ test('a server that only wants to be dialled back authenticates before it closes
   });
   world.settle();
   deepEqual(received, [INITIAL.toString('latin1'), 'closed']);
+});
+
+/** Lets a server without SASL reply to one that authenticates. Returns the events of the latter. */
+function dialPlainServer(reply: Buffer): readonly string[] {
+  const world = new World();
+  world.host('there', 'quorum', null).listen([{ host: null, port: PORT }], {
+    onListening: () => {},
+    onFailed: () => {},
+    onLink: (link) => ({ onData: () => link.write(reply), onClosed: () => {} }),
+  });
+  world.settle();
+  const events: string[] = [];
+  world.host('here', 'quorum').dial({ host: 'there', port: PORT }, 1000, {
+    onOpen: () => events.push('open'),
+    onData: () => events.push('data'),
+    onClosed: (reason) => events.push(reason),
+  });
+  world.settle();
+  return events;
+}
+
+test('a server that authenticates takes nothing from one that replies without SASL', () => {
+  deepEqual(dialPlainServer(VOTE), [
+    'no authentication by SASL: cannot authenticate by SASL: the server does not expect it',
+  ]);
+});
+
+test('a server that reports success without proof of the password is not believed', () => {
+  const events = dialPlainServer(encodeAuthMessage({ status: AuthStatus.SUCCESS, token: null }));
+  equal(events.length, 1);
+  match(events[0]!, /the server does not know the password$/);
+});
+
+test('writes that wait for the authentication count as unsent', () => {
+  const world = new World();
+  world.host('there', 'election').listen([{ host: null, port: PORT }], {
+    onListening: () => {},
+    onFailed: () => {},
+    onLink: () => ({ onData: () => {}, onClosed: () => {} }),
+  });
+  world.settle();
+  let heldBytes = 0;
+  const link: Link = world.host('here', 'election').dial({ host: 'there', port: PORT }, 1000, {
+    onOpen: () => {
+      link.write(INITIAL);
+      const before = link.unsentBytes;
+      link.write(VOTE);
+      link.write(VOTE);
+      heldBytes = link.unsentBytes - before;
+    },
+    onData: () => {},
+    onClosed: () => {},
+  });
+  world.settle();
+  deepEqual([heldBytes, link.unsentBytes], [2 * VOTE.length, 0]);
+});
+
+test('an accepted connection delivers nothing while paused, and ends after its writes', () => {
+  const world = new World();
+  const links: Link[] = [];
+  const events: string[] = [];
+  world.host('there', 'quorum').listen([{ host: null, port: PORT }], {
+    onListening: () => {},
+    onFailed: () => {},
+    onLink: (link) => {
+      links.push(link);
+      return { onData: (chunk) => events.push(`there: ${chunk}`), onClosed: () => {} };
+    },
+  });
+  world.settle();
+  const dialled = world.host('here', 'quorum').dial({ host: 'there', port: PORT }, 1000, {
+    onOpen: () => {},
+    onData: (chunk) => events.push(`here: ${chunk}`),
+    onClosed: () => events.push('here: closed'),
+  });
+  const eventsAfter = (act: () => void): string[] => {
+    act();
+    world.settle();
+    return events.splice(0);
+  };
+  world.settle();
+  const accepted = links[0]!;
+  accepted.pause();
+  deepEqual(
+    eventsAfter(() => dialled.write(Buffer.from('a'))),
+    [],
+  );
+  deepEqual(
+    eventsAfter(() => accepted.resume()),
+    ['there: a'],
+  );
+  accepted.write(Buffer.from('b'));
+  deepEqual(
+    eventsAfter(() => accepted.end()),
+    ['here: b', 'here: closed'],
+  );
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { formatEpochIds } from '../../../../election/history-origin.ts';
+import { formatEpochIds, RECOVERY_EPOCH_STEP } from '../../../../election/history-origin.ts';
 import { MajorityVerifier } from '../../../../election/quorum-verifier.ts';
 import { toServerId } from '../../../../election/server-id.ts';
 import { PacketType } from '../../../../protocol/packet-type.ts';
@@ -761,4 +761,23 @@ test('completions have no effect after the leader has ended', () => {
   script.halfTicks(3);
   assert.equal(script.leader.connect(), null);
   assert.deepEqual(script.take(), ['write acceptedEpoch 2', 'close 2: stopped', 'ended: stopped']);
+});
+
+test('the epoch of a server from the other side of a recovery does not count', () => {
+  const script = new LeaderScript({ history: '1:1' });
+  script.greets(3, 1 + RECOVERY_EPOCH_STEP);
+  assert.deepEqual(script.take(), [
+    'close ?: okapi recover has separated its ensemble from this one',
+  ]);
+  script.greets(2, 1);
+  assert.deepEqual(script.take(), ['write acceptedEpoch 2']);
+});
+
+test('a leader that is not established ends when a voter has accepted a later epoch', () => {
+  const script = new LeaderScript({ history: '1:1' });
+  script.greets(2, 1);
+  script.leader.onAcceptedEpochWritten();
+  script.take();
+  script.greets(3, 7);
+  assert.equal(script.take().at(-1), 'ended: a voter has accepted a later epoch');
 });

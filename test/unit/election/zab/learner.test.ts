@@ -551,3 +551,34 @@ test('completions have no effect after the learner has ended', () => {
   script.durable('1:5');
   assert.deepEqual(script.take(), ['truncate 1:3', 'ended: the connection is gone']);
 });
+
+test('an observer leaves a leader that commits anything but the oldest proposal', () => {
+  const idle = accepted({ kind: 'observer' });
+  idle.hears(DIFF, '1:6');
+  idle.hears(COMMIT, '1:6');
+  assert.match(idle.take().join('\n'), /^ended: .*no proposal is pending$/);
+  const script = accepted({ kind: 'observer' });
+  script.hears(DIFF, '1:7');
+  script.hears(PROPOSAL, '1:6', 'six');
+  script.hears(PROPOSAL, '1:7', 'seven');
+  script.take();
+  script.hears(COMMIT, '1:7');
+  assert.match(script.take().join('\n'), /^ended: .*expected 0x100000006$/);
+});
+
+test('a witness leaves a leader that sends it a history', () => {
+  for (const type of [DIFF, TRUNC, SNAP]) {
+    const script = accepted({ kind: 'witness' });
+    script.hears(type, '1:5');
+    assert.deepEqual(script.take(), [
+      'ended: the leader does not support witnesses; only Okapi does',
+    ]);
+  }
+});
+
+test('a witness leaves a leader that takes it for an observer', () => {
+  const script = accepted({ kind: 'witness' });
+  script.hears(DIFF, '1:5', Buffer.alloc(0));
+  script.hears(INFORM, '1:6', 'six');
+  assert.match(script.take().join('\n'), /^ended: .*only observers receive INFORM$/);
+});

@@ -235,3 +235,22 @@ test('requests, touches and session queries are forwarded to the leader, and rep
   script.say(4, PacketType.PING, '2:1', question);
   assert.deepEqual(script.take(), ['revalidate 77 of 4', 'touched 77 4000']);
 });
+
+test('a second connection of an observer replaces the first', () => {
+  const script = new MasterScript('2:1');
+  script.join(4, '2:1');
+  script.join(5, '2:1');
+  script.take();
+  script.connect(4);
+  assert.deepEqual(script.take(), [
+    'close 4: it has opened another connection',
+    'to 4: LEADERINFO 2:0 00010000',
+  ]);
+  assert.equal(script.master.syncedCount, 1);
+});
+
+test('no more observers can connect than maxLearners', () => {
+  const script = new MasterScript('2:1');
+  for (const sid of [4, 5, 6]) script.join(sid, '2:1');
+  assert.equal(script.master.connect(), null);
+});

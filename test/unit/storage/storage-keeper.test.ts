@@ -1,4 +1,4 @@
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64ToNumber } from '../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../storage/checkpoint/checkpoint-writer.ts';
@@ -7,7 +7,7 @@ import { SNAPSHOT_MARK } from '../../../storage/snapshot/snapshot-format.ts';
 import { StorageKeeper, type StorageKeeperOptions } from '../../../storage/storage-keeper.ts';
 import { PAUSE_MS } from '../../../storage/time-slices.ts';
 import { SimCheckpointStore } from '../../sim/checkpoint-store.ts';
-import { SimDisk } from '../../sim/disk.ts';
+import { diskError, SimDisk } from '../../sim/disk.ts';
 import { SIM_GZIP } from '../../sim/sim-gzip.ts';
 import { encoded } from '../../support/encode-txn.ts';
 import { Random } from '../../support/random.ts';
@@ -25,6 +25,7 @@ class Scene {
   readonly clock: ManualClock = new ManualClock();
   readonly notes: string[] = [];
   readonly keeper: StorageKeeper;
+  isUncertain = false;
   #zxid = 0;
 
   constructor(options: Partial<StorageKeeperOptions> = {}) {
@@ -52,7 +53,7 @@ class Scene {
         log: new NotedLog(),
         random: () => 0,
         events: {
-          isUncertain: () => false,
+          isUncertain: () => this.isUncertain,
           logged: async () => {},
           onCut: () => this.#note('cut'),
           onCheckpoint: ({ zxid }) => notes.push(`checkpoint ${int64ToNumber(zxid)}`),
@@ -245,4 +246,23 @@ test('stop writes a last checkpoint and ends all other work at any moment', asyn
     deepEqual(scene.takeNotes(), []);
     ok(scene.files.every((name) => !name.startsWith('new.')));
   }
+});
+
+test('snapshotNow writes nothing while transactions may still be truncated', async () => {
+  const scene = new Scene();
+  scene.write(1);
+  scene.isUncertain = true;
+  await rejects(scene.keeper.snapshotNow(), /not known to be committed yet/);
+  deepEqual([scene.takeNotes(), scene.files], [[], []]);
+});
+
+test('snapshotNow rejects when the disk fails, and after the stop', async () => {
+  const scene = new Scene();
+  scene.write(1);
+  scene.disk.failAt(scene.disk.steps, diskError('EIO', 'injected'));
+  const failed = rejects(scene.keeper.snapshotNow(), /injected/);
+  await scene.settle();
+  await failed;
+  await scene.disk.run(scene.keeper.abort());
+  await rejects(scene.keeper.snapshotNow(), /the server is stopping/);
 });

@@ -1,4 +1,4 @@
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -99,4 +99,14 @@ test('DirectoryLock.holder returns the process that has the lock without taking 
   equal(await DirectoryLock.holder(temp.path), holder);
   await new Promise<void>((resolve) => disk.unlockDirectory(temp.path, () => resolve()));
   equal(await DirectoryLock.holder(temp.path), null);
+});
+
+test('FileDisk reports a directory that it cannot open for a sync', async (t) => {
+  const temp = await makeTempDir('disk');
+  t.after(() => temp.remove());
+  const synced = new Promise<void>((resolve, reject) => {
+    const done: Done = (error) => (error === null ? resolve() : reject(error));
+    new FileDisk().syncDirectory(path.join(temp.path, 'missing'), done);
+  });
+  await rejects(synced, { code: 'ENOENT' });
 });

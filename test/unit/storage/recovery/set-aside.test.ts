@@ -2,6 +2,7 @@ import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { Database } from '../../../../storage/database.ts';
+import { temporaryPath } from '../../../../storage/disk/replace-file.ts';
 import { findReplacedFolders } from '../../../../storage/files/replaced-folder.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { Purger } from '../../../../storage/retention/purge.ts';
@@ -131,4 +132,13 @@ test('recovery never uses a snapshot with parts of lost txns when other txns hav
   const second = await start(disk);
   deepEqual(second.database.tree.digest, kept.database.tree.digest);
   equal(second.digestMismatchCount, 0);
+});
+
+test('a start removes the temporary copy of a log that a crash has left', async () => {
+  const history = new History().grow(3, 'a');
+  const disk = diskWith({ 'log.1': history.log(1) });
+  const copy = temporaryPath(`${DIR}/log.1`);
+  disk.putFile(copy, history.log(1, 2));
+  const { database } = await start(disk);
+  deepEqual([database.lastProcessedZxid.lo, disk.contentOf(copy)], [3, undefined]);
 });

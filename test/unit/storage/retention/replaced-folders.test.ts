@@ -12,7 +12,7 @@ import {
   surveyReplacedFolders,
 } from '../../../../storage/retention/replaced-folders.ts';
 import { SimClock } from '../../../sim/clock.ts';
-import { SimDisk } from '../../../sim/disk.ts';
+import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
 import { NotedLog } from '../txn-log-fixtures.ts';
 
@@ -140,4 +140,43 @@ test('surveyReplacedFolders does not count the size of files that are also in us
   site.disk.putFile(`${DIRECTORIES.logDir}/log.6`, Buffer.alloc(10));
   const [folder] = await surveyReplacedFolders(DIRECTORIES, site.disk);
   deepEqual([folder?.fileCount, folder?.bytes], [2, 10]);
+});
+
+test('superfluousFolders returns an empty folder after an hour, without a retention time', () => {
+  const empty = { ...foldersOf([0])[0]!, fileCount: 0 };
+  const reasonsAt = (nowMs: number): string[] =>
+    superfluousFolders([empty], { nowMs, retainMs: null, freeBytes: 1e9 }).map(({ why }) => why);
+  deepEqual(reasonsAt(NOW_MS + 3_599_999), []);
+  deepEqual(reasonsAt(NOW_MS + 3_600_000), ['it is empty']);
+});
+
+test('ReplacedFolders removes the logs of a folder last, the oldest first', async () => {
+  const site = new Site();
+  const { directories } = replacedFolder(DIRECTORIES, await site.make(10));
+  for (const name of ['log.10', 'log.f', 'log.2']) {
+    site.disk.putFile(`${directories.logDir}/${name}`, Buffer.alloc(1));
+  }
+  site.clock.pass(7 * DAY_MS);
+  const gone = new Set<string>();
+  const paths = site.disk.paths;
+  void site.folders.purge();
+  do {
+    for (const path of paths) if (site.disk.contentOf(path) === undefined) gone.add(path);
+    await new Promise(setImmediate);
+  } while (site.disk.step());
+  const names = [...gone].map((path) => path.slice(path.lastIndexOf('/') + 1));
+  deepEqual(names.slice(-4), ['log.2', 'log.6', 'log.f', 'log.10']);
+  equal(gone.size, paths.length);
+});
+
+test('ReplacedFolders logs an error of the disk, and the next purge succeeds', async () => {
+  const site = new Site();
+  await site.make(10);
+  site.clock.pass(7 * DAY_MS);
+  site.disk.failAt(site.disk.steps, diskError('EIO', 'injected'));
+  await site.disk.run(site.folders.purge());
+  match(site.log.notes.join(), /cannot purge replaced files/);
+  equal((await site.names()).length, 1);
+  await site.disk.run(site.folders.purge());
+  deepEqual(site.disk.paths, []);
 });

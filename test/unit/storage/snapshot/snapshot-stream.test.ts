@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
+import { SNAPPY_MAGIC } from '../../../../storage/snapshot/snappy-stream.ts';
 import {
   type Chunks,
   compressed,
@@ -114,5 +115,25 @@ describe('compression', () => {
       collect(decompressed(notSnappy.chunks(), 'snappy', PORTS)),
       snapshotError('BAD_COMPRESSION', /damaged at offset 0 of the file: the stream begins with/),
     );
+  });
+});
+
+describe('a block of snappy of the largest size', () => {
+  it('is decompressed after the blocks before it', async () => {
+    const framed = (block: Buffer): Buffer => {
+      const length = Buffer.alloc(4);
+      length.writeInt32BE(block.length);
+      return Buffer.concat([length, block]);
+    };
+    // Its size, 2^20; a literal of 64 times `b`; and copies of 64 bytes from one byte before.
+    const large = Buffer.from(`808040f03f${'62'.repeat(64)}${'fe0100'.repeat(16_383)}`, 'hex');
+    const stream = Buffer.concat([
+      SNAPPY_MAGIC,
+      Buffer.from('0000000100000001', 'hex'),
+      framed(Buffer.from('010061', 'hex')),
+      framed(large),
+    ]);
+    const plain = await collect(decompressed(new Source(stream).chunks(), 'snappy', PORTS));
+    assert.ok(plain.equals(Buffer.from(`a${'b'.repeat(1 << 20)}`)));
   });
 });

@@ -121,3 +121,25 @@ test('the lines that wait for a disk that hangs are limited', () => {
   const accepted = Array.from({ length: 20 }, (_, index) => record(index + 1, user));
   equal(accepted.filter(Boolean).length, 12);
 });
+
+test('an entry with a field of the wrong type names no client, nor an earlier one', async () => {
+  const expected = ADDRESSES.map((address) => (address === '10.0.0.2' ? null : address));
+  for (const [right, wrong] of [
+    ['2000', '"2000"'],
+    ['"10.0.0.2",0', '"10.0.0.2",null'],
+    ['"10.0.0.2"', '5'],
+    ['["sasl:bob"]', '"sasl:bob"'],
+    ['["sasl:bob"]', '[1]'],
+  ] as const) {
+    const found = await addressesIn(diskWith({ 'authors.1.2': FILE.replace(right, wrong) }));
+    deepEqual(found.slice(4), expected.slice(4), wrong);
+  }
+});
+
+test('a file that is purged during a query names no client', async () => {
+  const disk = diskWith({ 'authors.1.2': FILE });
+  const reader = new AuthorReader(DIR, disk);
+  equal(await reader.authorOf(SESSION, at(1)), null);
+  await disk.run(disk.remove(`${AUTHORS}/authors.1.2`));
+  equal(await reader.authorOf(SESSION, at(3)), null);
+});

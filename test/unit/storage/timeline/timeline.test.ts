@@ -259,3 +259,47 @@ test('old values are found across batches', async () => {
   const expected = Array.from({ length: 400 }, (_, i) => `${i === 0 ? '' : `v${i - 1}`}>v${i}`);
   assert.equal(story, expected.reverse().join(' '));
 });
+
+test('epochStarts returns the first transaction of each epoch but the oldest', async () => {
+  const dir = new Directory();
+  dir.log([...dir.txns('sww', 1), ...dir.txns('ww', 2)]);
+  dir.log(dir.txns('w'));
+  dir.log(dir.txns('w', 4));
+  assert.deepEqual((await dir.open()).epochStarts(), [
+    { zxid: zxid(1, 2), wallMs: 1040 },
+    { zxid: zxid(1, 4), wallMs: 1070 },
+  ]);
+});
+
+test('a node keeps its value when more data has been written than fits in a page', async () => {
+  const dir = new Directory();
+  dir.log(dir.txns(`s${'w'.repeat(30)}`));
+  const timeline = await dir.open({ limits: { blockBytes: 500, pageBytes: 20, batchBytes: 100 } });
+  for (let version = 0; version < 30; version++) {
+    assert.equal(await valueAt(timeline, zxid(version + 2)), `v${version}`);
+  }
+});
+
+test('a directory without files has the empty tree, unless something was committed', async () => {
+  const empty = await new Directory().open();
+  assert.deepEqual([await storyOf(empty), await valueAt(empty, zxid(0))], ['', 'none']);
+  const lost = await new Directory().open({ committedZxid: zxid(3) });
+  assert.notEqual(await valueAt(lost, zxid(0)), 'none');
+});
+
+test('a log that changes after the timeline is opened yields an error, not a value', async () => {
+  const changes: Record<string, (bytes: Buffer) => Buffer> = {
+    truncated: (bytes) => bytes.subarray(0, -5),
+    'filled with zeros': (bytes) => bytes.fill(0, 16),
+    damaged: damage,
+  };
+  for (const [what, change] of Object.entries(changes)) {
+    const dir = new Directory();
+    const txns = dir.txns('sww');
+    dir.log(txns);
+    const timeline = await dir.open();
+    dir.log(txns, change);
+    const nodes = collect(timeline.nodesAt({ path: '/a', zxid: zxid(3) }));
+    await assert.rejects(nodes, { name: 'TimelineError', message: /changed/ }, what);
+  }
+});

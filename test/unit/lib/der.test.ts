@@ -98,3 +98,11 @@ test('written values are read back, and altered bytes cause only DerErrors', () 
     }
   }
 });
+
+test('an overlong identifier, and an octet string with a part of another type, are refused', () => {
+  const oidOf = (bytes: number) =>
+    toOid(new DerReader(der(Tag.OID, Buffer.alloc(bytes, 1))).next());
+  assert.equal(oidOf(4096).split('.').length, 4097);
+  assert.throws(() => oidOf(4097), /too long/);
+  assert.throws(() => toOctets(read('24 06 0401aa 020101').next()), /an octet string is expected/);
+});

@@ -85,3 +85,19 @@ test('loadTls names the file and its setting in errors', async () => {
     message: /missing \(trustStore\.location\): ENOENT/,
   });
 });
+
+test('loadTls reads a password from a file, without the line break at its end', async (t) => {
+  const folder = await makeTempDir('load-tls');
+  t.after(() => folder.remove());
+  const passwordPath = path.join(folder.path, 'password');
+  const keyStore = { ...vector('java.jks'), password: 'wrong', passwordPath };
+  await assert.rejects(loadTls({ ...SETTINGS, keyStore }), {
+    code: 'UNREADABLE',
+    message: /password \(keyStore\.passwordPath\): ENOENT/,
+  });
+  const expected = await loadTls({ ...SETTINGS, keyStore: vector('java.jks') });
+  for (const end of ['', '\n', '\r\n']) {
+    await writeFile(passwordPath, PASSWORD + end);
+    assert.deepEqual(await loadTls({ ...SETTINGS, keyStore }), expected);
+  }
+});

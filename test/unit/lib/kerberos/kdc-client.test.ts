@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DerError } from '../../../../lib/der.ts';
+import type { Credential } from '../../../../lib/kerberos/credential.ts';
 import { parseKdcAddress } from '../../../../lib/kerberos/kdc-address.ts';
 import { KdcClient } from '../../../../lib/kerberos/kdc-client.ts';
 import {
@@ -170,4 +171,69 @@ test('the address of a KDC is read in the forms of krb5.conf', () => {
     texts.map(parseKdcAddress).map((it) => it && `${it.host} ${it.port}`),
     ['a.b 88', 'a 750', 'a 1', '::1 2', '::1 88', null, null],
   );
+});
+
+test('a login is not tried if krb5.conf allows no type of its keys', async () => {
+  const { kdc, wallMs } = world();
+  const ask = async () => assert.fail('the KDC is not asked');
+  const conf = { ...EMPTY_KRB5_CONF, loginEnctypes: [17] };
+  await assert.rejects(new KdcClient(conf, { wallMs, random: kdc.random, ask }).logIn(KEYS), {
+    code: 'ENCRYPTION_TYPE',
+    message: /allows no encryption type of the keys of alice@OKAPI.TEST \(aes256/,
+  });
+});
+
+test('a login is replaced after the KDC has refused it, but not after an outage', async () => {
+  for (const [number, code, loginCount] of [
+    [99, 'REFUSED', 2],
+    [32, 'TICKET_ENDED', 2],
+    [29, 'KDC_UNREACHABLE', 1],
+  ] as const) {
+    let isFailing = false;
+    const { wallMs, client } = world((reply, kdc) => (isFailing ? kdc.error(number) : reply));
+    let readCount = 0;
+    const readKeys = async () => {
+      readCount += 1;
+      return KEYS;
+    };
+    const source = new TicketSource({ kdc: client, wallMs, readCache: null, readKeys });
+    const names = namesOf('zookeeper/a');
+    await source.ticketFor(names, null);
+    isFailing = true;
+    await assert.rejects(source.ticketFor(names, null), { code });
+    isFailing = false;
+    await source.ticketFor(names, null);
+    assert.equal(readCount, loginCount, code);
+  }
+});
+
+test('a fresh cache comes before the keytab, and an unusable one does not', async () => {
+  const { wallMs, client } = world();
+  const readKeys = async () => [keytabEntry('alice')];
+  const cached = { ...GRANTING, service: SERVICE };
+  const ticketWith = (read: () => Promise<readonly Credential[]>): Promise<Credential> => {
+    const readCache = async () => ({ name: 'c', client: cached.client, credentials: await read() });
+    const source = new TicketSource({ kdc: client, wallMs, readCache, readKeys });
+    return source.ticketFor(namesOf('zookeeper/a'), null);
+  };
+  assert.equal(await ticketWith(async () => [GRANTING, cached]), cached);
+  const missing = new LoginError('CONFIGURATION', 'it does not exist');
+  assert.deepEqual((await ticketWith(() => Promise.reject(missing))).service, SERVICE);
+  await assert.rejects(
+    ticketWith(() => Promise.reject(new TypeError('a bug'))),
+    TypeError,
+  );
+});
+
+test('the error says why a cache has no usable login', async () => {
+  const { wallMs, client } = world();
+  const rc4 = { ...GRANTING, sessionKey: { type: 23, bytes: Buffer.alloc(16) } };
+  for (const [credentials, code, message] of [
+    [[], 'CONFIGURATION', /FILE:c has no login; run kinit/],
+    [[rc4], 'ENCRYPTION_TYPE', /RC4.+only AES is supported/],
+  ] as const) {
+    const readCache = async () => ({ name: 'FILE:c', client: GRANTING.client, credentials });
+    const source = new TicketSource({ kdc: client, wallMs, readCache, readKeys: null });
+    await assert.rejects(source.ticketFor(namesOf('zookeeper/a'), null), { code, message });
+  }
 });

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { KRB5_CONF_FILES } from '../../../../lib/kerberos/io/krb5-conf-files.ts';
 import {
   EMPTY_KRB5_CONF,
   type Krb5Conf,
@@ -9,6 +11,7 @@ import {
   realmOfHost,
 } from '../../../../lib/kerberos/krb5-conf.ts';
 import { Random } from '../../../support/random.ts';
+import { makeTempDir } from '../../../support/temp-dir.ts';
 
 /** Reads `/main`, with these other files. */
 async function read(main: string, others: Record<string, string> = {}): Promise<Krb5Conf> {
@@ -145,4 +148,20 @@ test('a damaged krb5.conf is read, or fails with a Krb5ConfError', async () => {
       (error) => assert(error instanceof Krb5ConfError, `${error}`),
     );
   }
+});
+
+test('included files are read from the disk, and an unreadable one is named', async (t) => {
+  const { path: dir, remove } = await makeTempDir('krb5-conf');
+  t.after(remove);
+  mkdirSync(`${dir}/conf.d/folder`, { recursive: true });
+  writeFileSync(`${dir}/conf.d/realm`, '[libdefaults]\ndefault_realm = A\n');
+  writeFileSync(`${dir}/skew`, '[libdefaults]\nclockskew = 7\n');
+  const lines = [`include ${dir}/skew`, `includedir ${dir}/conf.d`, `includedir ${dir}/absent`];
+  writeFileSync(`${dir}/main`, lines.join('\n'));
+  const conf = await readKrb5Conf([`${dir}/main`], KRB5_CONF_FILES);
+  assert.deepEqual([conf?.defaultRealm, conf?.clockSkewMs], ['A', 7000]);
+  await assert.rejects(readKrb5Conf([`${dir}/conf.d`], KRB5_CONF_FILES), {
+    name: 'Krb5ConfError',
+    message: /^cannot read .+conf\.d: EISDIR.+; make it readable/,
+  });
 });

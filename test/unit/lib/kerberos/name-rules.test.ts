@@ -35,6 +35,7 @@ test('an invalid or unsupported rule is refused with the place of the fault', ()
     ['RULE:[1:$1]([a-z&&[^b]])', /not supported at &&/],
     ['RULE:[1:$1]([a)', /is incomplete/],
     ['RULE:[1:$1]([z-a])', /ends before it begins/],
+    ['RULE:[1:$1](a{3,2})', /the invalid range \{3,2\}/],
     ['RULE:[1:$1]s/(a*)*//', /can be empty/],
     ['RULE:[1:$1]s/(a{999}){999}//', /more than 1000 steps/],
     [`RULE:[1:$1]s/${'('.repeat(5000)}//`, /more than 1000 characters/],

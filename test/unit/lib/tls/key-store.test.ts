@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, createPrivateKey } from 'node:crypto';
 import { test } from 'node:test';
+import { der, derInteger, Tag } from '../../../../lib/der.ts';
 import { readKeyStore, readTrustStore } from '../../../../lib/tls/key-store.ts';
 import { KeyStoreError, type KeyStoreErrorCode } from '../../../../lib/tls/key-store-error.ts';
 import { type Holder, issue } from '../../../support/pki.ts';
@@ -216,5 +217,49 @@ test('readKeyStore and readTrustStore throw only KeyStoreError for changed files
         assert(error instanceof KeyStoreError, `case ${i}: ${(error as Error).stack}`);
       }
     }
+  }
+});
+
+function withKey(label: string, bytes: Buffer): Buffer {
+  const key = `-----BEGIN ${label}-----\n${bytes.toString('base64')}\n-----END ${label}-----\n`;
+  return Buffer.from(key + SERVER.cert);
+}
+
+test('readKeyStore names the formats of OpenSSH and Bouncy Castle, and an invalid key', () => {
+  const read = (bytes: Buffer) => () => readKeyStore(bytes, PASSWORD);
+  const noKey = Buffer.from('no key');
+  assert.throws(read(withKey('OPENSSH PRIVATE KEY', noKey)), withCode('UNSUPPORTED', /ssh-keygen/));
+  assert.throws(read(withKey('RSA PRIVATE KEY', noKey)), withCode('DAMAGED', /key is invalid/));
+  const bcfks = der(Tag.SEQUENCE, der(Tag.SEQUENCE, Buffer.alloc(200)));
+  assert.throws(read(bcfks), withCode('UNSUPPORTED', /BCFKS/));
+});
+
+test('readKeyStore tells unknown algorithms and impossible lengths from a wrong password', () => {
+  const algorithm = (oid: string, parameters: Buffer): Buffer =>
+    der(Tag.SEQUENCE, der(Tag.OID, Buffer.from(oid, 'hex')), parameters);
+  const octets = (count: number): Buffer => der(Tag.OCTET_STRING, Buffer.alloc(count));
+  // PBKDF2, HMAC with SHA-256, and AES-256.
+  const usual = {
+    derivation: '2a864886f70d01050c',
+    hmac: '2a864886f70d0209',
+    cipher: '60864801650304012a',
+    ivBytes: 16,
+    dataBytes: 32,
+  };
+  for (const [changes, code, text] of [
+    [{}, 'WRONG_PASSWORD', /password is wrong/],
+    [{ derivation: '2a03' }, 'UNSUPPORTED', /key derivation 1\.2\.3 /],
+    [{ hmac: '2a03' }, 'UNSUPPORTED', /key derivation with 1\.2\.3 /],
+    [{ cipher: '2a03' }, 'UNSUPPORTED', /cipher 1\.2\.3 /],
+    [{ ivBytes: 8 }, 'DAMAGED', /./],
+    [{ dataBytes: 31 }, 'DAMAGED', /./],
+    [{ dataBytes: 0 }, 'DAMAGED', /./],
+  ] as const) {
+    const { derivation, hmac, cipher, ivBytes, dataBytes } = { ...usual, ...changes };
+    const hashing = der(Tag.SEQUENCE, octets(8), derInteger(1), algorithm(hmac, der(Tag.NULL)));
+    const steps = [algorithm(derivation, hashing), algorithm(cipher, octets(ivBytes))];
+    const pbes2 = algorithm('2a864886f70d01050d', der(Tag.SEQUENCE, ...steps));
+    const bytes = withKey('ENCRYPTED PRIVATE KEY', der(Tag.SEQUENCE, pbes2, octets(dataBytes)));
+    assert.throws(() => readKeyStore(bytes, PASSWORD), withCode(code, text));
   }
 });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseDirectives } from '../../../../../lib/sasl/digest-md5/digest-directives.ts';
+import { DigestMd5Client } from '../../../../../lib/sasl/digest-md5/digest-md5-client.ts';
 import { DigestMd5Server } from '../../../../../lib/sasl/digest-md5/digest-md5-server.ts';
 import { digestResponse } from '../../../../../lib/sasl/digest-md5/digest-response.ts';
 import { SaslError } from '../../../../../lib/sasl/sasl-error.ts';
@@ -67,4 +68,13 @@ test('DigestMd5Server rejects every change of a response, and fails only with a 
       assert.equal(server.identity, null);
     }
   }
+});
+
+test('DigestMd5Client responds to one challenge only, which must have a nonce', () => {
+  const options = { ...EXAMPLE.server, user: 'chris', password: 'secret', cnonce: 'c' };
+  const client = new DigestMd5Client(options);
+  assert.throws(() => client.respond(Buffer.from('algorithm=md5-sess')), /not a challenge/);
+  const challenge = exchange().reply(client.start());
+  client.respond(challenge);
+  assert.throws(() => client.respond(challenge), /not a challenge/);
 });

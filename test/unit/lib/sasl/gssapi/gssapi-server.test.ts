@@ -6,6 +6,7 @@ import {
   type KerberosAcceptorOptions,
 } from '../../../../../lib/kerberos/acceptor.ts';
 import {
+  ApOption,
   decodeApReply,
   decodeApReplyPart,
   decodeApRequest,
@@ -320,4 +321,12 @@ test('an altered token is refused with a TicketError, unless both ciphertexts ar
       for (const part of ciphertexts(request)) assert(token.includes(part), `seed ${seed}`);
     }
   }
+});
+
+test('a request for user-to-user authentication is refused', () => {
+  const request = decodeApRequest(decodeContextToken(loginOf().request).message);
+  assert.throws(
+    () => acceptorOf().accept({ ...request, options: ApOption.USE_SESSION_KEY }, NOW_MS),
+    refusal('ticket', /user-to-user/),
+  );
 });

@@ -1,6 +1,6 @@
 /** Reads the rows of a history: page by page, from other members for gaps, whole deletes. */
-import { isoUtcTime } from '../../../../lib/utc-time.ts';
 import { parentPath, ROOT_PATH } from '../../../../protocol/path.ts';
+import { parseTime } from '../api-query.ts';
 import type {
   ApiGap,
   ApiHistory,
@@ -147,7 +147,7 @@ async function* fillGap(
 function isWithin(moment: string | undefined, { after }: ApiGap): boolean {
   if (moment === undefined) return false;
   if (moment.startsWith('0x')) return compareHex(moment, after.zxid) > 0;
-  return after.wallMs === null || moment > isoUtcTime(after.wallMs);
+  return after.wallMs === null || (parseTime(moment) ?? 0) > after.wallMs;
 }
 
 /** Finds the recursive delete to which the delete of a znode belongs. Rows come newest first. */

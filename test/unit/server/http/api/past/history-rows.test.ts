@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYSTEM_TIME } from '../../../../../../cli/command/io/system-time.ts';
+import { ApiError } from '../../../../../../server/http/api/api-error.ts';
 import type { ApiGap, ApiRow, PastApi } from '../../../../../../server/http/api/api-types.ts';
 import { AuthorFinder } from '../../../../../../server/http/api/past/author-finder.ts';
-import { openHistory } from '../../../../../../server/http/api/past/history-rows.ts';
+import { openHistory, readPage } from '../../../../../../server/http/api/past/history-rows.ts';
 import type { Past, PastSource } from '../../../../../../server/http/api/past/past.ts';
 import {
   planRow,
@@ -34,7 +35,7 @@ function member(name: string, zxids: readonly number[]): PastSource {
       const rows: (ApiRow | ApiGap)[] = [];
       for (const zxid of zxids.toReversed().filter((it) => it < Number(before))) {
         rows.push(...gaps.filter((it) => it.after.zxid === hex(zxid)));
-        if (zxid <= Number(since)) break;
+        if (zxid <= (since.includes('T') ? Date.parse(since) : Number(since))) break;
         if (rows.push(rowAt(zxid)) >= limit!)
           return { rows, next: hex(zxid), endedBy: 'limit', reach };
       }
@@ -93,4 +94,53 @@ test('authors are found on other members, and a member that was not asked is nam
   assert.equal(finder.note, null);
   assert.equal((await finder.find(rows.slice(2))).size, 0);
   assert.match(String(finder.note), /Could not ask down:2181/);
+});
+
+/** Reads one page, and returns its rows as numbers. */
+async function pageOf(past: Past, query: { since?: string; limit: number }): Promise<string> {
+  const { rows } = await readPage(past, { path: '/a', ...query });
+  return rows.map((it) => (it.kind === 'gap' ? 'gap' : it.lastWallMs)).join(' ');
+}
+
+test('a gap is filled back to the time of since, in whichever zone that is written', async () => {
+  const past = pastOf([1, 2, 6], [1, 2, 3, 4, 5, 6]);
+  for (const [since, expected] of [
+    ['1970-01-01T00:00:00.003Z', '6 5 4'],
+    ['1970-01-01T01:00:00.001+01:00', '6 5 4 3 2'],
+    ['1970-01-01T00:00Z', '6 5 4 3 2 1'],
+  ] as const) {
+    assert.equal(await pageOf(past, { since, limit: 100 }), expected, since);
+  }
+});
+
+test('a member that refuses, or whose log ends before the gap, does not fill it', async () => {
+  const past = pastOf([1, 2, 6]);
+  const { api } = member('other', [1, 2, 3]);
+  const histories: readonly PastApi['history'][] = [
+    () => Promise.reject(new ApiError('BUSY', 'busy')),
+    async (query) => {
+      const page = await api.history(query);
+      return { ...page, reach: { ...page.reach, to: point(3) } };
+    },
+  ];
+  const sources = histories.map((history) => ({ name: 'other', api: { ...api, history } }));
+  const others = async () => ({ sources, unreachable: [] });
+  assert.equal(await pageOf({ ...past, others }, { limit: 100 }), '6 gap 2 1');
+});
+
+test('a page ends within a gap whose rows exceed the limit, and says where to go on', async () => {
+  const past = pastOf([1, 6], [1, 2, 3, 4, 5, 6]);
+  const { rows, next } = await readPage(past, { path: '/a', limit: 2 });
+  assert.deepEqual([rows.length, next], [3, '0x4,0x1@0x4']);
+});
+
+test('members that refuse to tell authors are named', async () => {
+  const api = {
+    ...member('', []).api,
+    authors: () => Promise.reject(new ApiError('BUSY', 'busy')),
+  };
+  const others = async () => ({ sources: [{ name: 'zk2', api }], unreachable: [] });
+  const finder = new AuthorFinder({ name: 'zk1', api, isFiles: false, others });
+  assert.equal((await finder.find([rowAt(1)])).size, 0);
+  assert.deepEqual(finder.unasked, ['zk1', 'zk2']);
 });

@@ -21,7 +21,7 @@ export function topReply({ query }: Pick<HttpRequest, 'query'>, blame: Blame): H
     if (session === undefined) return textReply(400, 'id must be a session id, as in 0x1f00\n');
     return jsonReply(blame.sessionDetail(session), 0);
   }
-  if (view !== null) return textReply(400, 'view must be counters or sessions\n');
+  if (view !== null) return textReply(400, 'view must be counters, sessions or session\n');
   const limit = Number(query.get('limit') ?? DEFAULT_LIMIT);
   if (!Number.isInteger(limit) || limit < 1 || limit > MAX_LIMIT) {
     return textReply(400, `limit must be a whole number from 1 to ${MAX_LIMIT}\n`);

@@ -1,7 +1,6 @@
 /** Converts between the values of the timeline and the JSON of the API. */
 import { isUtf8 } from 'node:buffer';
 import type { Int64 } from 'jute-ts';
-import { isoUtcTime } from '../../../lib/utc-time.ts';
 import type { ACL, Stat } from '../../../protocol/generated/data.ts';
 import {
   int64FromHex,
@@ -12,7 +11,6 @@ import {
 import type {
   Gap,
   Lifetime,
-  Moment,
   PastNode,
   Point,
   Reach,
@@ -24,7 +22,6 @@ import type {
   ApiData,
   ApiGap,
   ApiLifetime,
-  ApiMoment,
   ApiNode,
   ApiPoint,
   ApiReach,
@@ -44,10 +41,6 @@ export function fromHex(text: Hex): Int64 {
   const value = text.startsWith('0x') ? int64FromHex(text.slice(2)) : undefined;
   if (value !== undefined) return value;
   throw new ApiError('BAD_REQUEST', 'a zxid or session id is invalid', 'write it as in 0x1f00');
-}
-
-export function toApiMoment(moment: Moment): ApiMoment {
-  return moment.kind === 'zxid' ? toHex(moment.zxid) : isoUtcTime(moment.wallMs);
 }
 
 export function toApiData(data: Buffer | null): ApiData {

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { LoadingServer } from '../../../server/loading-server.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { SimLog, simConfig } from '../../sim/in-process-server.ts';
+import { request } from './http/http-request.ts';
+import { simRouter, TOKEN } from './http/sim-router.ts';
 
 test('a loading server closes only the connection of a four-letter word when its answer fails', () => {
   const clock = new SimClock();
@@ -51,4 +53,25 @@ test('a loading server shows metrics, and that it has no role', async () => {
   const text = await server.http.metrics.render();
   match(text, /^okapi_role\{role="leader"\} 0$/m);
   match(text, /^connection_request_count 0$/m);
+});
+
+test('a loading server executes no command that needs its data, also with the token', async () => {
+  const server = new LoadingServer(simConfig({}), {
+    clock: new SimClock(),
+    log: new SimLog(),
+    environment: () => [],
+  });
+  const router = simRouter({ lines: ['http.tokenFile=/token'], backend: server.http });
+  const headers = { authorization: `Bearer ${TOKEN}` };
+  for (const [method, command] of [
+    ['GET', 'snapshot'],
+    ['POST', 'restore'],
+    ['POST', 'end_session?session=0x1'],
+  ] as const) {
+    const { body } = await router.answer(
+      request(`/commands/${command}`, { method, headers }),
+      'client',
+    );
+    match(String(body), /not currently serving requests/, command);
+  }
 });

@@ -158,3 +158,16 @@ test('admin.commandURL moves all commands, and those of Okapi also stay below /c
   }
   assert.deepEqual(statuses, [200, 200, 501, 404]);
 });
+
+test('the API refuses malformed credentials, instead of taking them for none', async () => {
+  const ask = async (headers: Readonly<Record<string, string>>): Promise<number> =>
+    (await simRouter().answer(request('/api/v1/history?path=/', { headers }), 'client')).status;
+  assert.deepEqual([await ask({}), await ask({ authorization: 'guess' })], [200, 401]);
+});
+
+test('end_session with an invalid force is a bad request', async () => {
+  const headers = { authorization: `Bearer ${TOKEN}` };
+  const asked = request('/commands/end_session?session=0x1&force=yes', { method: 'POST', headers });
+  const { status, body } = await simRouter({ lines: WITH_TOKEN }).answer(asked, 'client');
+  assert.deepEqual([status, JSON.parse(String(body)).error], [400, 'force is true or false']);
+});

@@ -41,6 +41,7 @@ test('readyz replies with 503 and the reason when a condition does not hold', as
     [{ mode: null, acceptsClients: false }, /quorum: no leader yet/],
     [{ mode: 'read-only' }, /no quorum: this server serves read-only clients/],
     [{ mode: 'leader', acceptsClients: false }, /leaderServes=no/],
+    [{ mode: 'witness', acceptsClients: false }, /this server is a witness/],
     [{ isStopping: true, acceptsClients: false }, /the server is stopping/],
     [{ logPausedMs: 2500 }, /disk: writes have waited 3 s/],
   ];
@@ -128,4 +129,24 @@ test('a refused host name is logged once with the remedy, up to 100 names', asyn
   assert.match(JSON.stringify(log.lines), /http\.allowedHosts/);
   for (let i = 0; i < 200; i++) await ask(`zk${i}.example`);
   assert.equal(log.lines.length, 100);
+});
+
+test('an unexpected error is logged, and its text is not in the reply', async () => {
+  const log = new SimLog();
+  const readiness = (): never => {
+    throw new Error('a detail');
+  };
+  const { status, body } = await simRouter({ backend: { readiness }, log }).answer(
+    request('/readyz'),
+    'client',
+  );
+  assert.deepEqual([status, body], [500, 'internal error; see the log of the server\n']);
+  assert.match(JSON.stringify(log.matching('cannot answer an HTTP request')), /a detail/);
+});
+
+test('vitals refuse more seconds than the server keeps', async () => {
+  for (const seconds of ['901', '-1', 'all']) {
+    const { status, body } = await answer(request(`/vitals?seconds=${seconds}`));
+    assert.deepEqual([status, body], [400, 'seconds must be a whole number up to 900\n']);
+  }
 });

@@ -85,3 +85,15 @@ test('a damaged query is parsed, or is a bad request', () => {
     }
   }
 });
+
+test('a query beyond a limit is refused with that limit', () => {
+  const cases: readonly [PastCall['route'], query: string, message: RegExp][] = [
+    ['history', 'path=/&limit=0', /limit=0 is out of range; use 1 to 1000$/],
+    ['history', 'path=/&limit=1001', /limit=1001 is out of range/],
+    ['children', `path=/&filter=${'x'.repeat(257)}`, /too long; write 256 characters/],
+    ['authors', `of=${Array(201).fill('0x1@0x1')}`, /too many transactions; ask for 200/],
+  ];
+  for (const [route, query, message] of cases) {
+    assert.throws(() => parseCall(route, new URLSearchParams(query)), message);
+  }
+});

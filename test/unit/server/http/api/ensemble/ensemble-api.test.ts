@@ -2,9 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Address, addressText } from '../../../../../../server/ensemble/address.ts';
 import type { EnsembleHints } from '../../../../../../server/ensemble/learned-ensemble.ts';
+import { ApiError } from '../../../../../../server/http/api/api-error.ts';
 import type { ApiRequest } from '../../../../../../server/http/api/api-handler.ts';
 import { EnsembleApi } from '../../../../../../server/http/api/ensemble/ensemble-api.ts';
-import type { MemberProof } from '../../../../../../server/http/api/ensemble/ensemble-port.ts';
+import type {
+  MemberProof,
+  MemberReply,
+} from '../../../../../../server/http/api/ensemble/ensemble-port.ts';
 import type {
   ApiEnsemble,
   ApiSeries,
@@ -200,4 +204,76 @@ test('recent traffic spreads a late sample, skips a reset, and forgets after 15 
   );
   sample(911, 5);
   assert.deepEqual([traffic.at(11), traffic.at(12)?.[1]], [null, 50]);
+});
+
+/** Posts an action, and resolves with its message, or with the code and message of its failure. */
+async function act(api: EnsembleApi, name: string, body: object): Promise<string> {
+  try {
+    const answer = await api.handlers[`POST ${name}`]!({
+      query: new URLSearchParams(),
+      body,
+    } as ApiRequest);
+    assert(answer.kind === 'json');
+    return (answer.value as { message: string }).message;
+  } catch (error) {
+    assert(error instanceof ApiError, error as Error);
+    return `${error.problem.code} ${error.message}`;
+  }
+}
+
+test('an action is sent only with a proof, and only to a server of Okapi that serves', async () => {
+  const network = new ModelNetwork();
+  network.add('apache', linesOf(1, 2, 3)).server(3).state = 'down';
+  const { state, api } = consoleOf(network);
+  const undrain = (server: string) => act(api, 'undrain', { server });
+  assert.match(await undrain('zk1:2181'), /^NOT_ADMINISTRATOR .*; log in$/);
+  state.proof = { key: 'token', send: () => assert.fail('the action was sent') };
+  assert.match(await undrain('zk1:2181'), /^NOT_SUPPORTED zk1:2181 is not a server of Okapi/);
+  assert.match(await undrain('zk3:2181'), /^REFUSED zk3:2181 does not serve: /);
+});
+
+test('an action whose reply is lost, or is not confirmed, has an unknown outcome', async () => {
+  const network = new ModelNetwork();
+  network.add('okapi', linesOf(1, 2, 3));
+  const { state, api } = consoleOf(network);
+  const cases: readonly [MemberReply, RegExp][] = [
+    [{ problem: 'no reply' }, /^OUTCOME_UNKNOWN no reply; check the state/],
+    [{ status: 504, text: '{"error":"not confirmed"}' }, /^OUTCOME_UNKNOWN not confirmed$/],
+    [{ problem: 'no connection', isUnsent: true }, /^REFUSED no connection$/],
+  ];
+  for (const [reply, outcome] of cases) {
+    state.proof = { key: 'token', send: async () => reply };
+    assert.match(await act(api, 'handover', {}), outcome);
+  }
+});
+
+test('a local session, which the leader does not know, is ended by its member', async () => {
+  const network = new ModelNetwork();
+  network.add('okapi', linesOf(1, 2, 3));
+  const { state, api } = consoleOf(network);
+  const send: MemberProof['send'] = async (_method, _path, { host }) => ({
+    status: host === 'zk3' ? 200 : 404,
+    text: '{"error":null}',
+  });
+  state.proof = { key: 'token', send };
+  assert.match(await act(api, 'end-session', { session: '0x300000000000001' }), /has ended\.$/);
+  assert.match(await act(api, 'end-session', { session: '0x200000000000001' }), /^NO_SESSION/);
+});
+
+test('a list of sessions says why a member has given none, and asks it again', async () => {
+  const network = new ModelNetwork();
+  network.add('okapi', linesOf(1));
+  const { state, get } = consoleOf(network);
+  const cases: readonly [MemberReply, RegExp][] = [
+    [{ problem: 'zk1 is silent' }, /^zk1 is silent/],
+    [{ status: 400, text: '' }, /^upgrade Okapi on zk1:2181/],
+    [{ status: 503, text: '' }, /^zk1:2181 answers 503/],
+    [{ status: 200, text: '{}' }, /^upgrade Okapi on zk1:2181/],
+  ];
+  const replies = cases.map(([reply]) => reply);
+  state.proof = { key: 'token', send: async () => replies.shift()! };
+  for (const [, remedy] of cases) {
+    network.nowMs += 1000;
+    assert.match((await get<ApiSessions>('sessions')).hidden?.remedy ?? '', remedy);
+  }
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { OPEN_ACL_UNSAFE } from '../../../../../../protocol/permission.ts';
 import { ExportError, readLines } from '../../../../../../server/http/api/transfer/export-lines.ts';
 import { readExport } from '../../../../../../server/http/api/transfer/export-reader.ts';
@@ -68,12 +69,19 @@ test('a damaged file is refused with line and cause', async () => {
     ['/a/b', '/a/../b', /f:4: "path" is invalid/],
     ['/a/b', '/other', /f:4: \/other does not follow its parent/],
     ['/a/c', '/a/b', /f:5: \/a\/b occurs twice/],
+    ['"/a","value"', '"/b","value"', /f:2: \/b is not \/a, which the first line names/],
+    ['/a/b', '/a', /f:4: \/a occurs twice/],
+    ['"value":null', '"ephemeral":true,"value":null', /f:3: .* has an ephemeral parent/],
+    ['"ephemeral":true', '"ephemeral":1', /f:5: "ephemeral" is not true or false/],
+    ['"count":4', '"count":"4"', /f:6: "count" or "denied" is not a number/],
+    ['world', 'digest', /f:2: entry 1 of "acl" needs user:hash/],
     ['cdrwa', 'all', /f:2: entry 1 of "acl" needs "permissions"/],
     [ACL, '"acl":[]', /f:2: "acl" is not a list/],
   ];
   for (const [from, to, message] of cases) {
     await assert.rejects(read(Buffer.from(FILE.replace(from, to))), message);
   }
+  await assert.rejects(read(gzipSync(FILE)), /f: the file is compressed; run gunzip/);
   const latin1 = Buffer.from(FILE.replace(/[^\0-\xff]/g, ''), 'latin1');
   await assert.rejects(read(latin1), /f:3: the line is not valid UTF-8/);
   await assert.rejects(read(Buffer.alloc(9 << 20, 'x')), /f:1: the line exceeds 8 MiB/);

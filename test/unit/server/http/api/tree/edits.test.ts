@@ -28,6 +28,7 @@ test('an invalid change is refused with the field and a remedy', () => {
     [[ACL, SET], /send that change alone/],
     [[{ ...CREATE, mode: 'ephemeral' }], /one of persistent, container, ttl/],
     [[{ ...CREATE, mode: 'persistent' }], /add the mode ttl/],
+    [[{ ...CREATE, mode: 'container' }], /a container cannot be sequential/],
     [[{ ...DELETE, path: '/' }], /belongs to the server/],
     [Array(10_001).fill(SET), /over 10000 changes/],
   ];

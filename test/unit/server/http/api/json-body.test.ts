@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiRoute } from '../../../../../server/http/access-table.ts';
+import { JsonBodies } from '../../../../../server/http/api/json-body.ts';
+import { SimClock } from '../../../../sim/clock.ts';
+import { request } from '../http-request.ts';
+
+test('the rest of a body that is too large is read, until its connection fails', async () => {
+  let count = 0;
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (; count < 5; count++) yield Buffer.alloc(10_000);
+    throw new Error('the connection is reset');
+  }
+  const asked = request('/', { headers: { 'content-type': 'application/json' }, body: chunks() });
+  const bodies = new JsonBodies(1000, new SimClock());
+  await assert.rejects(bodies.read(asked, {} as ApiRoute), /more than 16384 bytes/);
+  await new Promise(setImmediate);
+  assert.equal(count, 5);
+});

@@ -16,7 +16,7 @@ const MAX_ID_WITH_EXTENDED_TYPES = 254;
  * without a number.
  *
  * Throws a ConfigError if a member of an ensemble has no number, or one without a server line, or
- * if that line names another client port than `clientPort`.
+ * if that line contradicts `clientPort` or `clientPortAddress`.
  */
 export function withMyid(given: Config, text: string | null): Config {
   const config = withJoiningLines(given, Number(firstLineOf(text ?? '')));
@@ -34,6 +34,7 @@ export function withMyid(given: Config, text: string | null): Config {
   const isUnknown = config.clientPort === UNKNOWN_PORT;
   // If zoo.cfg is older than the members, reconfig may have changed the port since.
   const isCurrent = (config.ensemble?.overridden ?? null) === null;
+  const address = config.ensemble === null ? null : config.clientPortAddress;
   const inFile = { source: config.file, line: null };
   if (client === null && isUnknown && config.secureClient === null) {
     const message = `clientPort is missing, and server.${serverId} has no client port; add clientPort=2181`;
@@ -41,6 +42,12 @@ export function withMyid(given: Config, text: string | null): Config {
   } else if (client !== null && isCurrent && !isUnknown && client.port !== config.clientPort) {
     const message = `clientPort=${config.clientPort} but server.${serverId} says ${client.port}; make them equal`;
     findings.error('CONFLICT', inFile, 'clientPort', message);
+  } else if (client?.host === null && isCurrent && config.reconfigEnabled && address !== null) {
+    // With the first leader the line replaces the key, which would open the port on all addresses.
+    // Apache's server does not start either (QuorumPeerConfig.setupClientPort).
+    const own = `${address.includes(':') ? `[${address}]` : address}:${client.port}`;
+    const message = `clientPortAddress=${address} but server.${serverId} says all addresses, which counts with reconfigEnabled=true; end that line with ;${own} on every server, or remove clientPortAddress`;
+    findings.error('CONFLICT', inFile, 'clientPortAddress', message);
   }
   findings.throwIfAny();
   return {

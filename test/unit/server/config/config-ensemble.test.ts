@@ -406,3 +406,31 @@ test('an invalid witness also prevents the start of a standalone server', () => 
   const text = 'dataDir=/data\nclientPort=2181\nwitness=a\n';
   assert.throws(() => parseConfig(text, options), /witness=a is not accepted/);
 });
+
+test('withMyid refuses a clientPortAddress that reconfigEnabled would replace by all addresses', () => {
+  const addressOf = (address: string, client: string, isEnabled: boolean): string | null => {
+    const lines = `clientPortAddress=${address}\nreconfigEnabled=${isEnabled}\n`;
+    const servers = SERVERS.replace('3888', `3888${client}`);
+    return withMyid(parse(STATIC + lines + servers).config, '1').clientPortAddress;
+  };
+  for (const client of [';2181', ';0.0.0.0:2181']) {
+    assert.deepEqual(
+      problems(() => addressOf('10.0.0.1', client, true)),
+      [
+        'zoo.cfg: clientPortAddress=10.0.0.1 but server.1 says all addresses, which counts with reconfigEnabled=true; end that line with ;10.0.0.1:2181 on every server, or remove clientPortAddress',
+      ],
+    );
+    assert.equal(addressOf('10.0.0.1', client, false), '10.0.0.1');
+    assert.equal(addressOf('0.0.0.0', client, true), null);
+  }
+  assert.throws(() => addressOf('::1', ';2181', true), /with ;\[::1\]:2181 on every server/);
+  assert.equal(addressOf('10.0.0.1', ';10.0.0.1:2181', true), '10.0.0.1');
+  assert.equal(addressOf('10.0.0.1', '', true), '10.0.0.1');
+});
+
+test('an ensemble of witnesses alone is refused', () => {
+  assert.deepEqual(
+    problems(() => parse(`${MEMBER}witness=1,2,3`)),
+    ['zoo.cfg:8: witness=1,2,3 leaves no participant with data, so none could lead; remove an id'],
+  );
+});

@@ -9,6 +9,9 @@ export class MovableListener implements ClientListener {
   #current: ClientListener;
   /** Listeners of earlier addresses, whose clients stay connected. */
   readonly #former: ClientListener[] = [];
+  /** Settles when the last move has ended. */
+  #moved: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
 
   /** @param open creates the listener of an address */
   constructor(address: ClientAddress, open: (address: ClientAddress) => ClientListener) {
@@ -23,9 +26,17 @@ export class MovableListener implements ClientListener {
 
   /**
    * Listens at another address instead, and resolves with its port. If that is impossible, listens
-   * at the former address again, and rejects.
+   * at the former address again, and rejects. Resolves with null after `close`.
    */
-  async move(address: ClientAddress): Promise<number> {
+  move(address: ClientAddress): Promise<number | null> {
+    // One at a time, so that the former address is one that has worked.
+    const move = (): Promise<number | null> => this.#move(address);
+    const moved = this.#moved.then(move, move);
+    this.#moved = moved;
+    return moved;
+  }
+
+  async #move(address: ClientAddress): Promise<number | null> {
     const before = this.#address;
     try {
       return await this.#replace(address);
@@ -40,8 +51,9 @@ export class MovableListener implements ClientListener {
     for (const listener of [this.#current, ...this.#former]) listener.updateTls(context);
   }
 
-  #replace(address: ClientAddress): Promise<number> {
-    this.close();
+  async #replace(address: ClientAddress): Promise<number | null> {
+    if (this.#isClosed) return null;
+    this.#current.close();
     this.#former.push(this.#current);
     this.#address = address;
     this.#current = this.#open(address);
@@ -49,6 +61,7 @@ export class MovableListener implements ClientListener {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#current.close();
   }
 }

@@ -263,11 +263,4 @@ export class RequestQueue {
     request.next = null;
     return request;
   }
-
-  /** Empties the queue and returns the number of requests that were in it. */
-  clear(): number {
-    let count = 0;
-    while (this.shift() !== null) count += 1;
-    return count;
-  }
 }

@@ -101,10 +101,6 @@ export class SessionTracker {
     return expired;
   }
 
-  sessions(): Iterable<Session> {
-    return this.#sessions.values();
-  }
-
   /** Returns the sessions by the time at which they expire, for `dump`. */
   expiryBuckets(): [number, ReadonlySet<Session>][] {
     return this.#expiry.entries().map(([atMs, sessions]) => [atMs + this.#excludedMs, sessions]);

@@ -184,3 +184,14 @@ test('a server replies in order and releases all resources of clients when they 
     assert.deepEqual(again.recovery.database.tree.digest, server.recovery.database.tree.digest);
   }
 });
+
+test('a server opens no session for others until its preparation has succeeded', async () => {
+  const server = await InProcessServer.start();
+  await server.peer.reserveFor(async () => assert.equal(server.client().handshake(), undefined));
+  assert.equal(server.session().request(create('/a')).err, 0);
+  await assert.rejects(
+    server.peer.reserveFor(() => Promise.reject(new Error('failed'))),
+    /failed/,
+  );
+  assert.equal(server.client().handshake(), undefined);
+});

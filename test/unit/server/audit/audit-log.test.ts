@@ -1,10 +1,29 @@
 /** The audit log of a server with the operations of one client. */
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { writeReconfigRequest } from '../../../../protocol/generated/proto.ts';
+import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { auditText } from '../../../../server/audit/audit-event.ts';
-import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { auth, create, multi, remove, setAcl, setData } from '../../../vectors/requests.ts';
+import { InProcessServer, simConfig } from '../../../sim/in-process-server.ts';
+import {
+  auth,
+  create,
+  createTtl,
+  multi,
+  read,
+  remove,
+  setAcl,
+  setData,
+} from '../../../vectors/requests.ts';
+
+const NO_CHANGE = {
+  joiningServers: null,
+  leavingServers: null,
+  newMembers: null,
+  curConfigId: INT64_MINUS_ONE,
+};
 
 /** Starts a server with an audit log. */
 function start(): Promise<InProcessServer> {
@@ -109,4 +128,57 @@ test('auditText removes characters that could forge a field or a line', () => {
     result: 'failure',
   });
   equal(text, 'operation=delete\tznode=/aresult=xb\tresult=failure');
+});
+
+test('the audit log has a write that the throttle refuses, but not such a read', async () => {
+  const requestThrottle = { ...simConfig().requestThrottle, maxRequests: 1 };
+  const server = await InProcessServer.start({
+    config: { audit: { directory: null }, requestThrottle, throttledOpWaitMs: 500 },
+  });
+  const [first, writer, reader] = [server.session(), server.session(), server.session()];
+  server.isDiskHeld = true;
+  first.send(create('/a'));
+  server.settle();
+  writer.send(create('/late'));
+  reader.send(read(OpCode.exists, '/a'));
+  server.advance(1000);
+  server.isDiskHeld = false;
+  server.settle();
+  const refused = [`reply 1 ${ErrorCode.THROTTLEDOP}`];
+  deepEqual([writer.takeNotes(), reader.takeNotes()], [refused, refused]);
+  deepEqual(linesOf(server), [
+    'operation=create znode=/a znode_type=persistent result=success',
+    'operation=create result=failure',
+  ]);
+});
+
+test('the audit log has malformed writes, unknown modes and a reconfig as failures', async () => {
+  const server = await start();
+  const client = server.session();
+  client.request(create('/a', { flags: 77 }));
+  client.request({
+    op: OpCode.reconfig,
+    write: (w) => writeReconfigRequest(w, NO_CHANGE),
+  });
+  client.send({ op: OpCode.setData });
+  server.settle();
+  deepEqual(linesOf(server), [
+    'operation=create znode=/a znode_type=unknown result=failure',
+    'operation=reconfig result=failure',
+    'operation=setData result=failure',
+  ]);
+});
+
+test('the audit log has the containers and TTL nodes that the server deletes', async () => {
+  const server = await start();
+  const client = server.session();
+  client.request(create('/c', { op: OpCode.createContainer, flags: 4 }));
+  client.request(create('/c/child'));
+  client.request(remove('/c/child'));
+  client.request(createTtl('/t', 1));
+  server.advance(server.config.container.checkIntervalMs + 1000);
+  deepEqual(server.audited.slice(4).map(auditText).sort(), [
+    'user=okapi\toperation=delete\tznode=/c\tresult=success',
+    'user=okapi\toperation=delete\tznode=/t\tresult=success',
+  ]);
 });

@@ -641,3 +641,16 @@ test('withMyid takes the client port from the server line when clientPort is abs
   const parsed = parse('dataDir=/data\nserver.1=zk1:2888:3888;10.0.0.1:2183');
   assert.deepEqual([parsed.config.clientPort, parsed.config.clientPortAddress], [2183, '10.0.0.1']);
 });
+
+test('parseConfig warns of enforce.auth.schemes without enforce.auth.enabled', () => {
+  assert.deepEqual(warnings('enforce.auth.schemes=digest'), [
+    'zoo.cfg:3: enforce.auth.schemes has no effect: clients need not authenticate; add enforce.auth.enabled=true',
+  ]);
+  assert.deepEqual(warnings('enforce.auth.schemes=digest\nenforce.auth.enabled=false'), []);
+});
+
+test('parseConfig refuses an audit.excludeSetData that is no path', () => {
+  assert.deepEqual(problems(`${MINIMAL}audit.enable=true\naudit.excludeSetData=/a,b`), [
+    'zoo.cfg:4: audit.excludeSetData: b is not the path of a znode; write paths such as /okapi-vip, separated by commas',
+  ]);
+});

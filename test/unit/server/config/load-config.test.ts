@@ -194,3 +194,21 @@ test('loadConfig reads JVM flags from the environment', async () => {
   );
   assert.equal(config.juteMaxBufferBytes, 6000);
 });
+
+test('loadConfig reports a dynamicConfigFile that cannot be read', async () => {
+  const text = `dataDir=${dir.path}/none\ndynamicConfigFile=${dir.path}/closed`;
+  const file = path.join(dir.path, 'zoo.cfg');
+  const loaded = loadConfig(
+    { file, content: decodeText(Buffer.from(text)), systemProperties: new Map() },
+    {
+      disk: new FileDisk(),
+      readText: async (name) => {
+        if (name.endsWith('/closed')) throw new Error('permission denied');
+        return null;
+      },
+      environmentVariable: () => undefined,
+    },
+    parseConfig,
+  );
+  await assert.rejects(loaded, /cannot read .*closed: permission denied; dynamicConfigFile in /);
+});

@@ -2,8 +2,9 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { Xid } from '../../../../protocol/watch-event.ts';
+import { DiskSpaceGuard } from '../../../../server/history/disk-space-guard.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
-import { SimDisk } from '../../../sim/disk.ts';
+import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { Random } from '../../../support/random.ts';
 import { create, read, remove } from '../../../vectors/requests.ts';
@@ -67,4 +68,20 @@ test('a server neither checks nor frees disk space when it is stopped', async ()
   server.disk.alienBytes = TOTAL_BYTES;
   await pass(server, 40_000);
   equal(server.log.matching('the disk is almost full').length, 0);
+});
+
+test('a log that waits for open files names that cause, and frees no disk space', async () => {
+  const { config, disk, clock, log, peer } = await InProcessServer.start();
+  let freedCount = 0;
+  const guard = new DiskSpaceGuard(
+    { config, logDir: '/data/version-2' },
+    { disk, clock, log, metrics: peer.metrics, freeDiskSpace: () => freedCount++ },
+  );
+  guard.onPaused(Object.assign(new Error('too many files'), { code: 'EMFILE' }));
+  guard.onResumed(5);
+  equal(freedCount, 0);
+  equal(log.matching('because too many files are open').length, 1);
+  equal(log.matching('can be opened again').length, 1);
+  guard.onPaused(diskError('ENOSPC', 'write'));
+  equal(freedCount, 1);
 });

@@ -207,3 +207,21 @@ test('observers without a log do not complete a change that gives them a vote', 
   await script.run(30_000);
   assert(started.every((sid) => script.modeOf(sid) === null));
 });
+
+test('an observer without a log ends when it gets a vote, after it has stored the change', async () => {
+  const script = EnsembleScript.make({
+    voterCount: 4,
+    settings: { ...SETTINGS, syncEnabled: false },
+    hasFiles: true,
+    serversOf: () => WITH_OBSERVERS.slice(0, 4),
+  });
+  script.ensemble.start();
+  await serve(script, [...THREE, 4]);
+  const client = await script.session(1);
+  await assert.rejects(async () => {
+    await reconfig(client, { joining: line(4) });
+    await script.run(1000);
+  }, /server 4: cannot vote/);
+  const file = /dynamicConfigFile=(.*)/.exec(fileOf(script, 4, '/zoo.cfg') ?? '')?.[1] ?? '';
+  assert.match(fileOf(script, 4, file) ?? '', /server\.4=zk4:2888:3888:participant/);
+});

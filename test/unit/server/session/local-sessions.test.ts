@@ -9,6 +9,7 @@ import { EnsembleScript } from '../ensemble-script.ts';
 const LOCAL = { localSessionsEnabled: true };
 const UPGRADING = { ...LOCAL, localSessionsUpgradingEnabled: true };
 const TIMEOUT_MS = 4000;
+const OPERATOR = { user: 'root', ip: '10.0.0.9' };
 
 function sessionCounts(script: EnsembleScript): readonly number[] {
   return script.ensemble.members.map(({ peer }) => peer!.history.database.sessions.size);
@@ -80,4 +81,46 @@ test('a local session becomes a global one when it creates its first ephemeral',
     const other = await script.session(sid);
     assert.equal(await other.errorOf(read(OpCode.exists, path)), ErrorCode.NONODE, path);
   }
+});
+
+test('a wrong password neither resumes a local session nor disconnects its client', async () => {
+  const script = await EnsembleScript.start({ settings: LOCAL });
+  for (const sid of script.sids) {
+    const client = await script.session(sid);
+    const wrong = { ...client.credentials, passwd: Buffer.alloc(16, 1) };
+    assert.equal((await script.client(sid).handshake(wrong))?.timeOut, 0, `on ${sid}`);
+    assert.equal(await client.errorOf(create(`/by-${sid}`)), ErrorCode.OK);
+  }
+});
+
+test('an operator sees a local session on its server, and ends it there', async () => {
+  const script = await EnsembleScript.start({ settings: LOCAL });
+  for (const sid of script.sids) {
+    const { commands } = script.ensemble.member(sid).peer!.http;
+    const listed = (): unknown => {
+      const status = commands.status();
+      assert.ok(status.serving);
+      return status.localSessionExpiry?.flatMap(({ members }) => [...members]);
+    };
+    const client = await script.session(sid);
+    const { sessionId } = client.credentials;
+    assert.deepEqual(listed(), [sessionId]);
+    assert.equal(await commands.endSession(sessionId, OPERATOR), 'ended');
+    await script.until(() => client.isClosed);
+    assert.deepEqual(listed(), []);
+    assert.equal((await script.client(sid).handshake(client.credentials))?.timeOut, 0);
+    const again = script.modeOf(sid) === 'leader' ? 'unknown' : 'notLeader';
+    assert.equal(await commands.endSession(sessionId, OPERATOR), again);
+  }
+});
+
+test('a malformed create of a local session fails, and does not upgrade the session', async () => {
+  const script = await EnsembleScript.start({ settings: UPGRADING });
+  for (const sid of script.sids) {
+    const client = await script.session(sid);
+    assert.equal(await client.errorOf({ op: OpCode.create }), ErrorCode.MARSHALLINGERROR);
+    await client.ask(multi(OpCode.multi, [read(OpCode.getData, '/')]));
+    assert.equal(await client.errorOf(create(`/by-${sid}`)), ErrorCode.OK);
+  }
+  assert.deepEqual(sessionCounts(script), [0, 0, 0]);
 });

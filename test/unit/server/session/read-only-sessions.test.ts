@@ -73,3 +73,40 @@ test('a server without a quorum serves no clients when read-only mode is disable
   assert.equal(script.modeOf(1), null);
   assert.equal(await script.client(1).handshake({ readOnly: true }), null);
 });
+
+test('a read-only session is resumed only with its password', async () => {
+  const { script } = await alone();
+  const first = await script.session(1, { readOnly: true });
+  const hello = { ...first.credentials, readOnly: true };
+  assert.equal(await script.client(1).handshake({ ...hello, passwd: Buffer.alloc(16, 1) }), null);
+  assert.equal(await first.errorOf(read(OpCode.exists, '/a')), ErrorCode.OK);
+  const second = await script.session(1, hello);
+  assert.deepEqual(second.credentials, first.credentials);
+  await script.until(() => first.isClosed);
+});
+
+test('a server without a quorum rejects a read-only client that has seen later data', async () => {
+  const { script } = await alone();
+  const client = script.client(1);
+  assert.equal(await client.handshake({ readOnly: true, lastZxidSeen: { hi: 9, lo: 0 } }), null);
+  assert.equal(client.isClosed, true);
+});
+
+test('an operator sees and ends a read-only session, but none of the ensemble', async () => {
+  const { script, before } = await alone();
+  const { commands } = script.ensemble.member(1).peer!.http;
+  const client = await script.session(1, { readOnly: true });
+  const { sessionId } = client.credentials;
+  const status = commands.status();
+  assert.ok(status.serving);
+  assert.equal(status.sessionExpiry, null);
+  assert.deepEqual(
+    status.localSessionExpiry?.flatMap(({ members }) => [...members]),
+    [sessionId],
+  );
+  const operator = { user: 'root', ip: '10.0.0.9' };
+  assert.equal(await commands.endSession(before.credentials.sessionId, operator), 'notLeader');
+  assert.equal(await commands.endSession(sessionId, operator), 'ended');
+  await script.until(() => client.isClosed);
+  assert.equal(await script.client(1).handshake({ ...client.credentials, readOnly: true }), null);
+});

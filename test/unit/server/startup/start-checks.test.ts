@@ -61,6 +61,30 @@ const owned = (facts: Partial<PathAccess>) => ({
   }),
 });
 
+/** A machine on which the paths that match have other facts. */
+function where(pattern: RegExp, facts: PathFacts): Partial<StartMachine> {
+  const machine = new KnownNetwork();
+  return { inspect: async (name) => (pattern.test(name) ? facts : machine.inspect(name)) };
+}
+
+const CLOSED = { isReadable: true, isWritable: false, isOnReadOnlyDisk: false, owner: 0 };
+const RECONFIG = { text: `${MEMBER}reconfigEnabled=true`, myid: '1', network: HERE };
+
+const CONFIG_FILES: readonly Case[] = [
+  {
+    name: 'a zoo.cfg that reconfig cannot replace in a closed directory',
+    ...RECONFIG,
+    machine: where(/^\.$/, { kind: 'directory', ...CLOSED }),
+    says: [/^warning configuration: zoo.cfg cannot be replaced, because its directory is not wr/],
+  },
+  {
+    name: 'a zoo.cfg that reconfig cannot replace on a read-only file system',
+    ...RECONFIG,
+    machine: where(/^\.$/, { kind: 'directory', ...CLOSED, isOnReadOnlyDisk: true }),
+    says: [/^warning configuration: zoo.cfg cannot be replaced, because .* read-only file system/],
+  },
+];
+
 const WITNESSES: readonly Case[] = [
   {
     name: 'a witness',
@@ -116,6 +140,27 @@ const DIRECTORIES: readonly Case[] = [
     name: 'a read-only file system',
     machine: owned({ isWritable: false, isOnReadOnlyDisk: true }),
     says: [/^!error directories: .* is on a read-only file system; mount it for writing; if/],
+  },
+  {
+    name: 'a missing directory that this user cannot create',
+    machine: where(/\/data$/, { kind: 'directory', ...CLOSED }),
+    says: [/^!error directories: .* does not exist, and this user cannot create it in .*data; cr/],
+  },
+  {
+    name: 'a missing directory on a read-only file system',
+    machine: where(/\/data$/, { kind: 'directory', ...CLOSED, isOnReadOnlyDisk: true }),
+    says: [/^!error directories: .* does not exist, and .*data is on a read-only file system; mo/],
+  },
+  {
+    name: 'a directory that this user cannot reach',
+    machine: where(/version-2$/, { kind: 'hidden' }),
+    says: [/^!error directories: .*version-2 is not accessible by this user; change the owner/],
+  },
+  {
+    name: 'data files of another user',
+    files: [DATA, 'data/version-2/log.6', 'data/version-2/snapshot.4'],
+    machine: where(/\/log\.\d$/, { kind: 'hidden' }),
+    says: [/^error directories: .*log\.\d and 1 more: this user cannot read and write it; change/],
   },
   {
     name: 'root on the directory of a service',
@@ -430,7 +475,14 @@ function configOf(text: string, myid: string | undefined): Config {
   return withMyid(parseConfig(text, options).config, myid ?? null);
 }
 
-const CASES = [...DIRECTORIES, ...DATA_PLACES, ...NETWORK, ...WITNESSES, ...CERTIFICATES];
+const CASES = [
+  ...DIRECTORIES,
+  ...DATA_PLACES,
+  ...NETWORK,
+  ...WITNESSES,
+  ...CERTIFICATES,
+  ...CONFIG_FILES,
+];
 for (const [index, each] of CASES.entries()) {
   test(`checkStart reports ${each.name}`, async () => {
     const { text = STANDALONE, myid, network, machine = {}, isRunning = false, says } = each;

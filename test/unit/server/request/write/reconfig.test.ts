@@ -73,3 +73,12 @@ test('reconfig changes the members, and its zxid is their version', () => {
     ]);
   }
 });
+
+test('reconfig changes members with groups only as a whole, and needs numbers in a group', () => {
+  const groups = ['group.1=1:2:3', 'weight.1=1', 'weight.2=1', 'weight.3=1', 'version=100'];
+  const committed = QuorumConfig.parse([...LINES.values(), ...groups].join('\n'));
+  assert.equal(prepared(fixture({ committed }), { leavingServers: '3' }), 'BADARGUMENTS');
+  for (const group of ['group.x=1:2:3', 'group.1=1:x']) {
+    assert.equal(prepared(fixture(), { newMembers: `%1,%2,%3,${group}` }), 'MARSHALLINGERROR');
+  }
+});

@@ -83,10 +83,10 @@ export type WrittenSnapshot = SnapshotFile & {
 
 const MIN_LOG_BYTES = 64 << 20;
 /**
- * After a snapshot that took at least `fromMs`, the size of the logs does not cause another for a
+ * After a snapshot of at least `fromBytes`, the size of the logs does not cause another for a
  * multiple of its duration. Otherwise long values would have snapshots written without a break.
  */
-const REST = { fromMs: 100, factor: 9, maxMs: 20_000 } as const;
+const REST = { fromBytes: 8 << 20, factor: 9, maxMs: 20_000 } as const;
 /**
  * Delay after a failure. It doubles after each further failure, because each attempt may write much
  * data for nothing.
@@ -276,7 +276,7 @@ export class Snapshotter {
     this.#txnCount -= txnsBefore;
     this.#txnLimit = drawLimit(this.#options.snapCount, this.#ports.random);
     this.#retryMs = FIRST_RETRY_MS;
-    if (ms >= REST.fromMs) this.#restFor(Math.min(REST.factor * ms, REST.maxMs));
+    if (bytes >= REST.fromBytes) this.#restFor(Math.min(REST.factor * ms, REST.maxMs));
     log.info(
       { file: path, zxid: zxidToString(zxid), nodes: nodeCount, bytes, ms: Math.round(ms) },
       'wrote a snapshot',

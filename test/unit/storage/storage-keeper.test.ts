@@ -114,8 +114,6 @@ test('a due checkpoint waits for the snapshot in progress, and a due snapshot fo
   await scene.settle();
   const notes = scene.takeNotes();
   deepEqual(notes.slice(0, 4), ['cut', 'checkpoint 26', 'cut', 'snapshot 50']);
-  // The rest after that snapshot ends.
-  scene.clock.advance(20_000);
   scene.store.failure = new Error('ENOSPC');
   scene.write(60, 200);
   await scene.settle();

@@ -56,10 +56,12 @@ class Scene {
   }
 
   /** Applies txns that are in the log, with `bytes` each. */
-  write(count: number, bytes = 1000): void {
+  write(count: number, bytes = 1000, data = ''): void {
     for (let i = 0; i < count; i++) {
       this.#zxid++;
-      this.database.apply(encoded(make.txn(this.#zxid, make.create(`/n${this.#zxid}`))));
+      this.database.apply(
+        encoded(make.txn(this.#zxid, make.create(`/n${this.#zxid}`, { data: Buffer.from(data) }))),
+      );
       this.snapshotter.onLogged(1, bytes);
     }
   }
@@ -262,28 +264,32 @@ for (const [tookMs, restMs] of [
   [1000, 9000],
   [60_000, 20_000],
 ] as const) {
-  test(`Snapshotter rests for ${restMs} ms after a snapshot of ${tookMs} ms, unless a start needs one`, async () => {
+  test(`Snapshotter rests for ${restMs} ms after a large snapshot of ${tookMs} ms, unless a start needs one`, async () => {
     const scene = new Scene();
-    scene.snapshotter.start();
-    await scene.settle();
-    const slowSnapshot = async (): Promise<void> => {
-      scene.write(6);
-      scene.clock.advance(tookMs);
-      await scene.settle();
+    const settle = async (): Promise<void> => {
+      do await scene.settle();
+      while (scene.snapshotter.isRunning);
     };
-    await slowSnapshot();
-    scene.write(6);
-    scene.clock.advance(restMs - 100);
-    await scene.settle();
-    deepEqual(scene.takeNotes(), ['cut', 'snapshot 0', 'cut', 'snapshot 6']);
-    for (let i = 0; i < 10; i++) await scene.settle();
-    deepEqual(scene.takeNotes(), ['cut', 'snapshot 12']);
+    scene.snapshotter.start();
+    await settle();
+    const slowSnapshot = async (data = ''): Promise<void> => {
+      scene.write(1, 10 << 20, data);
+      scene.clock.advance(tookMs);
+      await settle();
+    };
+    await slowSnapshot('x'.repeat(8 << 20));
+    scene.write(1, 10 << 20);
+    scene.clock.advance(restMs - 200);
+    await settle();
+    deepEqual(scene.takeNotes(), ['cut', 'snapshot 0', 'cut', 'snapshot 1']);
+    scene.clock.advance(2000);
+    await settle();
+    deepEqual(scene.takeNotes(), ['cut', 'snapshot 2']);
 
-    await slowSnapshot();
     scene.hasCheckpoints = false;
     scene.write(100, 1);
-    await scene.settle();
-    deepEqual(scene.takeNotes().slice(0, 3), ['cut', 'snapshot 18', 'cut']);
+    ok(scene.snapshotter.isRunning);
+    await settle();
   });
 }
 

@@ -127,10 +127,13 @@ async function writeState(
   const ids = parseEpochIds(await readEpochIds(dataDirectoriesOf(source).snapDir, disk));
   const renamed = new Map([...(ids ?? NO_EPOCH_IDS).keys()].map((earlier) => [earlier, id]));
   await writeEpochIds(dir, formatEpochIds(withEpochId(renamed, epoch, id)), disk);
+  // The line replaces `clientPortAddress`, so it must not open the port on all addresses.
+  const host = own.client?.host ?? target.config?.clientPortAddress ?? null;
+  const client = own.client === null ? null : { ...own.client, host };
   const committed = new QuorumConfig({
     // A counter above 0 marks a change, which no older zoo.cfg overrides.
     version: { hi: epoch, lo: 1 },
-    servers: [{ ...own, role: 'participant' }],
+    servers: [{ ...own, role: 'participant', client }],
     hierarchy: null,
   });
   const earlier = target.config?.ensemble?.stored?.firstAddresses ?? [];

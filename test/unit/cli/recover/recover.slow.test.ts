@@ -95,6 +95,16 @@ test('recover makes a server the only member, and moves its previous files aside
   assert.match(await doctorOf(file), /server lines are ignored.*\(servers 2;/);
 });
 
+test('recover keeps the clientPortAddress of a server whose line has only a port', async (t) => {
+  const { file, text, lines } = await makeSurvivor(t);
+  const port = /\d+$/m.exec(lines[1]!)![0];
+  const bare = text.replaceAll(';127.0.0.1:', ';');
+  await writeFile(file, `${bare}clientPort=${port}\nclientPortAddress=127.0.0.1\n`);
+  const { exitCode, errors } = await runOkapiTool(['recover', file, '--yes']);
+  assert.equal(exitCode, 0, errors.join('\n'));
+  assert.equal(await readFile(`${file}.dynamic.30d4000000001`, 'utf8'), lines[1]?.trim());
+});
+
 test('recover that is interrupted at any step can be repeated, and no server starts on a part', async (t) => {
   for (let limit = 0, isComplete = false; !isComplete; limit++) {
     const { dataDir, logDir, file, text } = await makeSurvivor(t, { hasLogDir: true });

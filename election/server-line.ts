@@ -59,7 +59,8 @@ export function formatServerLine({ addresses, role, client }: ServerLine): strin
     : `${server};${bracketed(client.host ?? '0.0.0.0')}:${client.port}`;
 }
 
-function bracketed(host: string): string {
+/** Returns a host as it stands before a port: an IPv6 address in brackets. */
+export function bracketed(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }
 

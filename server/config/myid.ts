@@ -1,5 +1,5 @@
 import { toServerId } from '../../election/server-id.ts';
-import type { ServerLine } from '../../election/server-line.ts';
+import { bracketed, type ServerLine } from '../../election/server-line.ts';
 import { equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { type ConfigWarning, Findings, type Place } from './config-error.ts';
 import type { Config } from './config-type.ts';
@@ -45,7 +45,7 @@ export function withMyid(given: Config, text: string | null): Config {
   } else if (client?.host === null && isCurrent && config.reconfigEnabled && address !== null) {
     // With the first leader the line replaces the key, which would open the port on all addresses.
     // Apache's server does not start either (QuorumPeerConfig.setupClientPort).
-    const own = `${address.includes(':') ? `[${address}]` : address}:${client.port}`;
+    const own = `${bracketed(address)}:${client.port}`;
     const message = `clientPortAddress=${address} but server.${serverId} says all addresses, which counts with reconfigEnabled=true; end that line with ;${own} on every server, or remove clientPortAddress`;
     findings.error('CONFLICT', inFile, 'clientPortAddress', message);
   }

@@ -1,6 +1,7 @@
 import type { ServerLine } from '../../../election/server-line.ts';
 import { epochOf, zxidToString } from '../../../protocol/zxid.ts';
 import type { ConfStatus, QuorumStatus, ServingStatus } from '../../admin/server-status.ts';
+import { addressText } from '../../ensemble/address.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';
 import { JsonNumber, type JsonObject } from './json-text.ts';
@@ -119,6 +120,5 @@ function addressFields(addresses: readonly Address[]): JsonObject {
 
 /** @param host null for all interfaces */
 function endpoint(host: string | null, port: number): string {
-  if (host === null) return `0.0.0.0:${port}`;
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return addressText({ host: host ?? '0.0.0.0', port });
 }

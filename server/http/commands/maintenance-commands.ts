@@ -1,5 +1,6 @@
 import type { CommandHost, Maintenance } from '../../admin/command-host.ts';
 import type { ServerStatus } from '../../admin/server-status.ts';
+import { addressText } from '../../ensemble/address.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';
@@ -86,8 +87,7 @@ function leaderOf(status: ServerStatus, maintenance: Maintenance): JsonObject {
   const client = line?.client ?? maintenance.clientPortOf(leaderId);
   const host = client?.host ?? line?.addresses[0]?.host;
   if (client === null || host === undefined) return { leader_id: leaderId, leader_address: null };
-  const address = `${host.includes(':') ? `[${host}]` : host}:${client.port}`;
-  return { leader_id: leaderId, leader_address: address };
+  return { leader_id: leaderId, leader_address: addressText({ host, port: client.port }) };
 }
 
 /** Returns a parameter; null if it is absent. */

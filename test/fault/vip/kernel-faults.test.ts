@@ -4,9 +4,9 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
 import { AddressNetwork } from './address-network.ts';
 import { Answers } from './answers.ts';
+import { eventually } from './logged-program.ts';
 import { OKAPI, VIP, VIP6, VipPrograms } from './vip-programs.ts';
 
 /** Resolves when an agent has logged `sign`, from now on. */
@@ -125,7 +125,7 @@ test('the fence survives the reloads of a firewall', async (t) => {
       network.run('b', 'nft', ...change);
       await repaired;
       // The table for packet sockets is repaired a moment later.
-      while (rules().join() !== intact.join()) await setImmediate();
+      await eventually(() => rules().join() === intact.join());
     }
     await new Answers(t, network, VIP).untilFrom('a', null);
   });
@@ -161,7 +161,7 @@ test('the fence survives the reloads of a firewall', async (t) => {
     'okapi vip clean refuses while the agent runs, and then leaves nothing',
     async () => {
       assert.match(vip('clean'), new RegExp(`runs as process ${a.pid}.*exit 1`, 's'));
-      while (!network.run('a', 'nft', 'list', 'tables').includes('arp')) await setImmediate();
+      await eventually(() => network.run('a', 'nft', 'list', 'tables').includes('arp'));
       a.kill('SIGKILL');
       await once(a, 'exit');
       // As after a long lease.

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { setTimeout as pause } from 'node:timers/promises';
+import { until } from '../../support/ensemble.ts';
 import type { Surroundings } from './address-network.ts';
 
 /** A program whose output is kept, so that a test can also tell what it has not printed. */
@@ -50,8 +50,8 @@ export class LoggedProgram {
 }
 
 /** Polls for a state of the kernel, which has no event that a test could wait for. */
-export async function eventually(isTrue: () => boolean): Promise<void> {
-  while (!isTrue()) await pause(20);
+export function eventually(isTrue: () => boolean): Promise<void> {
+  return until(isTrue, () => `this has not become true: ${isTrue}`);
 }
 
 /** Returns a `vrrp_instance`; by default on `lan0`, with the router id 51. */

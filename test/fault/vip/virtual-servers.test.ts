@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { on, once } from 'node:events';
 import { test } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { until } from '../../support/ensemble.ts';
 import { AddressNetwork } from './address-network.ts';
+import { eventually } from './logged-program.ts';
 import { RealServers } from './real-servers.ts';
 import { VIP, VipPrograms } from './vip-programs.ts';
 
@@ -61,7 +63,18 @@ test('okapi vip divides the connections of virtual servers', async (t) => {
   const replies = (...counts: readonly (readonly [string, number])[]): readonly string[] =>
     counts.flatMap(([name, count]) => Array<string>(count).fill(`${name} ${client}`));
 
-  await t.test('by weight, and the servers see the address of the client', () => {
+  /** Waits until a round of connections gets these replies. The kernel follows the agent's log. */
+  const untilReplies = (port: number, expected: readonly string[]): Promise<void> => {
+    let got: readonly string[] = [];
+    const isExpected = (): boolean => {
+      got = servers.ask(VIP, port, expected.length);
+      return isDeepStrictEqual(got, expected);
+    };
+    return until(isExpected, () => `port ${port} replies ${got}, and not ${expected}`);
+  };
+
+  await t.test('by weight, and the servers see the address of the client', async () => {
+    await untilReplies(80, replies(['one', 4], ['two', 2]));
     assert.deepEqual(servers.ask(VIP, 80, 6), replies(['one', 4], ['two', 2]));
     assert.deepEqual(servers.ask(VIP, 81, 8), replies(['one', 6], ['two', 2]));
   });
@@ -77,9 +90,8 @@ test('okapi vip divides the connections of virtual servers', async (t) => {
     await line;
   };
   /** Waits until the kernel has a rule. */
-  const untilListed = async (rule: string): Promise<void> => {
-    while (!network.run('a', 'nft', '-t', 'list', 'ruleset').includes(rule)) await setImmediate();
-  };
+  const untilListed = (rule: string): Promise<void> =>
+    eventually(() => network.run('a', 'nft', '-t', 'list', 'ruleset').includes(rule));
   const name = (ip: string | undefined): string => `\\[${ip}\\]:tcp:80`;
 
   await t.test('a server that is killed gets no connections until it is back', async () => {
@@ -87,23 +99,26 @@ test('okapi vip divides the connections of virtual servers', async (t) => {
     await causes(new RegExp(`Removing service ${name(two)} from ${inService80}`), () =>
       servers.stop('two'),
     );
-    assert.deepEqual(servers.ask(VIP, 80, 4), replies(['one', 4]));
+    await untilReplies(80, replies(['one', 4]));
     await causes(new RegExp(`Adding service ${name(two)} to ${inService80}`), () =>
       servers.start('two'),
     );
-    assert.deepEqual(servers.ask(VIP, 80, 3), replies(['one', 2], ['two', 1]));
+    await untilReplies(80, replies(['one', 2], ['two', 1]));
   });
 
   await t.test('the sorry server serves while no other does', async () => {
     await causes(/Adding sorry server/, () =>
       Promise.all([servers.stop('one'), servers.stop('two')]),
     );
-    assert.deepEqual(servers.ask(VIP, 80, 2), replies(['sorry', 2]));
+    await untilReplies(80, replies(['sorry', 2]));
     assert.deepEqual(servers.ask(VIP, 82, 1), ['ECONNREFUSED'], 'there is no sorry server');
     await causes(/Removing sorry server/, () => servers.start('one'));
-    assert.deepEqual(servers.ask(VIP, 80, 2), replies(['one', 2]));
-    await causes(/(?:Adding service .*){3}/s, () => servers.start('two'));
-    await untilListed('inc mod 4');
+    await untilReplies(80, replies(['one', 2]));
+    await servers.start('two');
+    // Each virtual server has checks of its own.
+    await untilReplies(80, replies(['one', 2], ['two', 1]));
+    await untilReplies(81, replies(['one', 3], ['two', 1]));
+    await untilListed('inc mod 2');
   });
 
   await t.test('the table is repaired after another program has changed it', async () => {
@@ -169,10 +184,8 @@ test('two machines divide connections between themselves', async (t) => {
   const other = await start('b', 100, /BACKUP STATE/);
   const client = network.addressOf('client');
   const expected = ['a', 'a', 'b', 'b'].map((machine) => `${machine} ${client}`);
-  const untilDivided = async (machine: string): Promise<void> => {
-    const list = ['nft', '-t', 'list', 'ruleset'];
-    while (!network.run(machine, ...list).includes('inc mod 2')) await setImmediate();
-  };
+  const untilDivided = (machine: string): Promise<void> =>
+    eventually(() => network.run(machine, 'nft', '-t', 'list', 'ruleset').includes('inc mod 2'));
   await untilDivided('a');
   assert.deepEqual(servers.ask(VIP, 80, 4), expected);
   const master = untilLine(other, /MASTER STATE/);
@@ -182,7 +195,7 @@ test('two machines divide connections between themselves', async (t) => {
   // Until the gratuitous ARP of the new holder arrives, the client sends to the previous one.
   const isAnnounced = (): boolean =>
     network.run('client', 'ip', 'neighbour', 'show', VIP).includes(network.hardwareAddressOf('b'));
-  while (!isAnnounced()) await setImmediate();
+  await eventually(isAnnounced);
   assert.deepEqual(servers.ask(VIP, 80, 4), expected);
 });
 

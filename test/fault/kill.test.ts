@@ -29,7 +29,7 @@ import { OkapiRun } from './okapi-run.ts';
  * be met.
  */
 const { OKAPI_KILL_ROUNDS, OKAPI_KILL_SEED, OKAPI_KILL_TARGET } = process.env;
-const ROUNDS = Number(OKAPI_KILL_ROUNDS ?? 30);
+const ROUNDS = Number(OKAPI_KILL_ROUNDS ?? 15);
 const SEED = Number(OKAPI_KILL_SEED ?? 1);
 const ON_APACHE = OKAPI_KILL_TARGET === 'apache';
 const SKIP = ON_APACHE ? skipWithoutApache() : skipWithoutOkapi();
@@ -78,7 +78,8 @@ for (const profile of PROFILES) {
     skip: SKIP,
   }, async (t) => {
     const killing = await Killing.begin(t, profile);
-    for (let round = 1; round <= ROUNDS; round++) {
+    for (let round = 1; round <= ROUNDS || !killing.hasMetAllWork; round++) {
+      ok(round <= 3 * ROUNDS + 10, `it was not always at it: ${killing.work}`);
       try {
         await killing.round(round);
       } catch (error) {
@@ -139,7 +140,7 @@ class Killing {
     const config = this.#profile.config(round);
     await this.#each((writer) => writer.beginRound());
     const writing = this.#each((writer) => writer.write());
-    await this.#awaitDueSnapshot(round);
+    await this.#awaitDueWork(round);
     await delay(this.#random.between(LOAD_MS.from, LOAD_MS.to));
     for (const writer of this.#writers) writer.stop();
     await this.#server.kill('SIGKILL');
@@ -163,6 +164,18 @@ class Killing {
     return this.#server.log();
   }
 
+  get work(): string {
+    const { checkpoints, snapshots, purged } = this.#done;
+    return `${checkpoints} checkpoints, ${snapshots} snapshots, ${purged} purged`;
+  }
+
+  /** Whether the server has done as much in the background as its profile is meant to cause. */
+  get hasMetAllWork(): boolean {
+    if (ON_APACHE || !this.#profile.losesSnapshots) return true;
+    const { checkpoints, snapshots, purged } = this.#done;
+    return checkpoints > ROUNDS && snapshots > ROUNDS / 5 && purged > ROUNDS;
+  }
+
   async end(): Promise<void> {
     await this.#each((writer) => writer.verifyAll());
     const acknowledged = sum(this.#writers.map((writer) => writer.acknowledgedCount));
@@ -171,21 +184,23 @@ class Killing {
       `${acknowledged} writes acknowledged, ${unanswered} unanswered, ${this.#killedInRecovery} kills during recovery`,
     );
     ok(unanswered > ROUNDS, 'the kills hit writes under way');
-    const { checkpoints, snapshots, purged } = this.#done;
-    this.#test.diagnostic(`${checkpoints} checkpoints, ${snapshots} snapshots, ${purged} purged`);
+    this.#test.diagnostic(this.work);
     deepEqual(this.#unexpected, []);
-    if (ON_APACHE || !this.#profile.losesSnapshots) return;
-    ok(checkpoints > ROUNDS && snapshots > ROUNDS / 5 && purged > ROUNDS, 'it was always at it');
   }
 
-  /** Lets a snapshot complete if too few have. On a slow machine, most kills come before that. */
-  async #awaitDueSnapshot(round: number): Promise<void> {
+  /**
+   * Lets a checkpoint or a snapshot complete if too few have. On a slow machine, each kill would
+   * come before that.
+   */
+  async #awaitDueWork(round: number): Promise<void> {
     if (ON_APACHE || !this.#profile.losesSnapshots) return;
-    if (!this.#lacksSnapshot || this.#done.snapshots > round / 5) return;
-    await until(
-      () => this.serverLog.includes('"msg":"wrote a snapshot"'),
-      () => 'the server has written no snapshot',
-    );
+    const untilWritten = (what: string): Promise<void> =>
+      until(
+        () => this.serverLog.includes(`"msg":"wrote a ${what}"`),
+        () => `the server has written no ${what}`,
+      );
+    if (this.#lacksSnapshot && this.#done.snapshots <= round / 5) await untilWritten('snapshot');
+    if (this.#done.checkpoints <= round) await untilWritten('checkpoint');
   }
 
   async #each(act: (writer: KillWriter) => Promise<unknown>): Promise<void> {

@@ -22,7 +22,8 @@ describe('go-zookeeper', { skip: SKIP_GO }, () => {
     program = path.join(folder, 'checks');
     const built = await runProgram({
       command: 'go',
-      args: ['build', '-buildvcs=false', '-o', program, '.'],
+      // Go compiles its standard library too, which is quicker without optimizations.
+      args: ['build', '-buildvcs=false', '-gcflags=all=-N -l', '-o', program, '.'],
       cwd: GO_FOLDER,
       timeoutMs: 180_000,
     });

@@ -63,19 +63,19 @@ test('okapi vip divides the connections of virtual servers', async (t) => {
   const replies = (...counts: readonly (readonly [string, number])[]): readonly string[] =>
     counts.flatMap(([name, count]) => Array<string>(count).fill(`${name} ${client}`));
 
-  /** Waits until a round of connections gets these replies. The kernel follows the agent's log. */
-  const untilReplies = (port: number, expected: readonly string[]): Promise<void> => {
+  /** Waits for these replies, since the kernel follows the log, and checks one more round. */
+  const untilReplies = async (port: number, expected: readonly string[]): Promise<void> => {
     let got: readonly string[] = [];
     const isExpected = (): boolean => {
       got = servers.ask(VIP, port, expected.length);
       return isDeepStrictEqual(got, expected);
     };
-    return until(isExpected, () => `port ${port} replies ${got}, and not ${expected}`);
+    await until(isExpected, () => `port ${port} replies ${got}, and not ${expected}`);
+    assert.deepEqual(servers.ask(VIP, port, expected.length), expected);
   };
 
   await t.test('by weight, and the servers see the address of the client', async () => {
     await untilReplies(80, replies(['one', 4], ['two', 2]));
-    assert.deepEqual(servers.ask(VIP, 80, 6), replies(['one', 4], ['two', 2]));
     assert.deepEqual(servers.ask(VIP, 81, 8), replies(['one', 6], ['two', 2]));
   });
 

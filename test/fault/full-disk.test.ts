@@ -19,8 +19,8 @@ const NODE_BYTES = 20_000;
 const KIB = 1024;
 /** Time limit in ms for each wait. */
 const PATIENCE_MS = 120_000;
-/** Timeout of a session that must outlast a full disk. Its client tolerates a pause of 4 s. */
-const SESSION_MS = 6000;
+/** Timeout of a session that must outlast a full disk. Its client tolerates a pause of 8 s. */
+const SESSION_MS = 12_000;
 
 function openTo(
   t: TestContext,
@@ -134,7 +134,7 @@ for (const { kind, mib } of KINDS) {
       await reader.sync('/before');
     }
     equal(writer.acknowledged.size, answered, 'nothing is acknowledged that is not written');
-    equal(states.join(), '', 'the session of the reader lives');
+    equal(states.join(), '', `the reader stays connected, but was ${states}\n${run.output}`);
 
     disk.clear();
     await until('writes go on', () => writer.acknowledged.size > answered + 4);

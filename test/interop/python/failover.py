@@ -53,6 +53,11 @@ def is_over(client):
     return client.retry(client.exists, OVER) is not None
 
 
+def catch_up(client):
+    """Lets the next read show what the other clients have written through other servers."""
+    client.retry(client.sync, "/")
+
+
 def lock(clients):
     alone = Alone()
 
@@ -64,6 +69,7 @@ def lock(clients):
                 client.retry(client.set, PLAIN, b"%d" % (value + 1))
 
     in_threads(clients, work)
+    catch_up(clients[0])
     value = int(clients[0].get(PLAIN)[0])
     if value != alone.visits:
         raise AssertionError("%d holders have counted to %d" % (alone.visits, value))
@@ -99,6 +105,7 @@ def counter(clients):
             done.append(1)
 
     in_threads(clients, work)
+    catch_up(clients[0])
     value = clients[0].Counter("/kazoo-counter").value
     # What was not answered is done again, so that it may count twice.
     if not len(done) <= value <= len(done) + len(interruptions):

@@ -1,9 +1,13 @@
 package okapi;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -11,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.recipes.atomic.AtomicValue;
 import org.apache.curator.framework.recipes.atomic.DistributedAtomicLong;
 import org.apache.curator.framework.recipes.barriers.DistributedBarrier;
 import org.apache.curator.framework.recipes.leader.LeaderSelector;
@@ -95,6 +100,13 @@ public final class FailoverMain {
         return client.checkExists().forPath("/over") != null;
     }
 
+    /** Lets the next read show what the other clients have written through other servers. */
+    private static void catchUp(CuratorFramework client) throws Exception {
+        CountDownLatch isSynced = new CountDownLatch(1);
+        client.sync().inBackground((curator, event) -> isSynced.countDown()).forPath("/");
+        isSynced.await();
+    }
+
     /** A place where nobody may meet anybody. */
     private static final class Alone {
         private final AtomicInteger inside = new AtomicInteger();
@@ -132,6 +144,7 @@ public final class FailoverMain {
             }
         });
         alone.check();
+        catchUp(clients.get(0));
         Site.equal(Site.text(clients.get(0).getData().forPath(PLAIN)), String.valueOf(alone.visits.get()));
     }
 
@@ -169,23 +182,26 @@ public final class FailoverMain {
     }
 
     private static void atomicLong(List<CuratorFramework> clients) throws Exception {
-        AtomicInteger done = new AtomicInteger();
-        AtomicInteger inDoubt = new AtomicInteger();
+        Queue<Long> results = new ConcurrentLinkedQueue<>();
         inThreads(clients, client -> {
             DistributedAtomicLong number =
                     new DistributedAtomicLong(client, "/curator-long", new RetryNTimes(10_000, 5));
             while (!isOver(client)) {
                 try {
-                    if (number.increment().succeeded()) {
-                        done.incrementAndGet();
+                    AtomicValue<Long> result = number.increment();
+                    if (result.succeeded()) {
+                        results.add(result.postValue());
                     }
                 } catch (Exception unanswered) {
-                    inDoubt.incrementAndGet();
+                    // The addition may have been applied or not.
                 }
             }
         });
+        int done = results.size();
+        Site.require(new HashSet<>(results).size() == done, "no two additions have the same result");
+        catchUp(clients.get(0));
         long value = new DistributedAtomicLong(clients.get(0), "/curator-long", new RetryNTimes(10, 100)).get().postValue();
-        Site.require(done.get() > 0 && value >= done.get(), done + " additions have led to " + value);
+        Site.require(done > 0 && value >= done, done + " additions have led to " + value);
     }
 
     private static void barrier(List<CuratorFramework> clients) throws Exception {
@@ -201,7 +217,7 @@ public final class FailoverMain {
                 barrier.removeBarrier();
             } else {
                 // The server of this client can be behind that of the one that has created the barrier.
-                client.sync().forPath("/curator-barrier");
+                catchUp(client);
                 barrier.waitOnBarrier();
                 Site.require(isRemoved.get(), "nobody passes before the barrier is removed");
             }

@@ -72,6 +72,7 @@ describe('three members', { skip }, () => {
       await dialog.getByLabel('Token').fill('a guess');
       await press(dialog, 'End session');
       await dialog.getByRole('alert').waitFor();
+      await holder.sync(LOCK);
       assert.equal((await holder.getChildren(LOCK)).length, 2);
       await assertAccessible(page);
 

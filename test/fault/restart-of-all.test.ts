@@ -36,8 +36,9 @@ test('members with few or no missing txns receive no snapshot when all members r
   const ensemble = await Ensemble.make({ 1: okapi, 2: okapi, 3: okapi });
   t.after(() => ensemble.remove());
   await ensemble.startAll();
-  await fill(ensemble.member(3).address);
   const behind = ensemble.member(1);
+  // Writes through another member could leave this one far behind.
+  await fill(behind.address);
   await behind.end('SIGKILL');
   const client = await connect(ensemble.member(3).address);
   for (let i = 0; i < 10; i++) await client.create(`/missed-${i}`, null);

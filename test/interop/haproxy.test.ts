@@ -80,7 +80,7 @@ test('haproxy sends clients only to ready servers while all members restart', {
 }, async (t) => {
   const ensemble = await Ensemble.make(
     { 1: { kind: 'okapi' }, 2: { kind: 'okapi' }, 3: { kind: 'okapi' } },
-    { config: { stopDelayMs: '500' } },
+    { config: { stopDelayMs: '2000' } },
   );
   t.after(() => ensemble.remove());
   await ensemble.startAll();

@@ -8,6 +8,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
+import { awaitEarlierWrites } from '../../client/recipes/unique-node.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { findDebianApache, skipWithout, skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type MemberPlan } from '../support/ensemble.ts';
@@ -147,7 +148,8 @@ for (const { name, plans, absent } of MIXES) {
         (await client.getChildren('/')).filter((node) => node.startsWith('moving-'));
       assert.deepEqual(await moving(), [`moving-${first.sid}`]);
       await session.close();
-      await client.sync('/');
+      // On Apache's leader, a sync can overtake a commit that a follower has already applied.
+      await awaitEarlierWrites(client);
       assert.deepEqual(await moving(), []);
     });
 
@@ -158,7 +160,7 @@ for (const { name, plans, absent } of MIXES) {
         const session = await WireSession.open(addressOf(member), identity);
         await session.get(create({ path: mine, data: null, mode: CreateMode.EPHEMERAL }));
         const events = new EventQueue<string>();
-        await client.sync('/');
+        await awaitEarlierWrites(client);
         assert.notEqual(
           await client.exists(mine, { watch: ({ type }) => events.push(type) }),
           null,

@@ -67,7 +67,8 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
       beside.disconnect();
       left.disconnect();
       await session.close();
-      assert.equal(await errorOf(before, onPath(OpCode.sync, '/')), ErrorCode.OK);
+      // On Apache's leader, a sync can overtake a commit that a follower has already applied.
+      assert.equal(await errorOf(before, create('/after-close')), ErrorCode.OK);
       assert.equal(await errorOf(before, read(OpCode.exists, '/mine')), ErrorCode.NONODE);
       for (const member of ensemble.running) {
         assert.equal(await member.figure('zk_digest_mismatches_count'), '0', `${member.sid}`);

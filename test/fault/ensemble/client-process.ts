@@ -53,7 +53,7 @@ class Session {
   async isAlive(): Promise<boolean> {
     const { state, session } = this.#client;
     if (state === 'expired' || session === null) return false;
-    const stat = await this.#client.exists(`${PATHS.alive}/${this.#name}`);
+    const stat = await this.#client.exists(`${PATHS.alive}/${this.#name}`, { retry: true });
     return stat !== null && equalInt64(stat.ephemeralOwner, session.id);
   }
 }
@@ -75,7 +75,7 @@ async function readEverywhere({
 }: ClientOptions): Promise<RegisterOperation[]> {
   const operations: RegisterOperation[] = [];
   for (const server of servers.split(',')) {
-    const client = await connect(server);
+    const client = await connect({ servers: server, retryPolicy: true });
     for (const path of PATHS.registers) {
       const invokedMs = sharedClockMs();
       await client.sync(path);
@@ -98,6 +98,7 @@ async function whenAlone(session: Session, name: string): Promise<void> {
       onChange = resolve;
     });
     try {
+      await session.client.sync(PATHS.alive);
       const names = await session.client.getChildren(PATHS.alive, { watch: () => onChange() });
       if (names.every((it) => it.startsWith(name))) return;
       await change;

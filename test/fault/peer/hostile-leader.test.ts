@@ -157,12 +157,12 @@ test('a follower with a leader that the test simulates', { skip }, async (t) => 
     assert.match(await follower.next(), /^REQUEST/);
     const zxid = { hi: epoch, lo: 1 };
     follower.say(PROPOSAL, zxid, sessionTxn(follower.requests[0]!, zxid));
+    assert.match(await follower.next(), /^ACK/);
     follower.say(COMMIT, zxid);
     const client = await connected;
     assert.equal((await client.getData('/proposed')).data?.toString(), 'by the leader');
     assert.deepEqual([...(await client.getChildren('/'))].sort(), ['proposed', 'zookeeper']);
     const closed = client.close();
-    assert.match(await follower.next(), /^ACK/);
     assert.match(await follower.next(), /^REQUEST/);
     follower.close();
     await closed;

@@ -151,6 +151,7 @@ test('okapi vip divides the connections of virtual servers', async (t) => {
       prepare,
       sign: /MASTER STATE/,
     });
+    await untilListed('okapi-servers');
     killed.kill('SIGKILL');
     await once(killed, 'exit');
     assert.match(network.run('a', 'nft', 'list', 'tables'), /okapi-servers/);

@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, test } from 'node:test';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { COUNTED_ROUNDS, LOADS, REQUESTS_PER_ROUND } from './loads.ts';
+import { countedRoundsOf, LOADS, REQUESTS_PER_ROUND } from './loads.ts';
 
 /**
  * If a change needs half as much again, requests have become slower. If there is a good reason,
@@ -55,7 +55,7 @@ describe('a server', { skip }, () => {
       // The first of two files of a load has the warm-up.
       const counts = await readFile(`${output}.${2 * i + 2}`, 'utf8');
       const total = Number(/^totals: (\d+)/m.exec(counts)?.[1]);
-      const each = Math.round(total / (COUNTED_ROUNDS * REQUESTS_PER_ROUND));
+      const each = Math.round(total / (countedRoundsOf(load) * REQUESTS_PER_ROUND));
       t.diagnostic(`${load}: ${each} instructions`);
       const limit = USUAL[load] * TOLERANCE;
       assert(each < limit, `${load} needs ${each} instructions instead of ${USUAL[load]}`);

@@ -1,6 +1,6 @@
 /**
  * Sends requests to a server in this process, for the other files of this folder: of each kind
- * `WARMING_ROUNDS`, then `COUNTED_ROUNDS`. `between` runs before and after the latter.
+ * rounds that warm up, then rounds that are counted. `between` runs before and after the latter.
  */
 import { loadavg } from 'node:os';
 import { OpCode } from '../../protocol/op-code.ts';
@@ -10,11 +10,11 @@ import { InProcessServer } from '../sim/in-process-server.ts';
 import { requestFrame } from '../sim/network-client.ts';
 import { Random } from '../support/random.ts';
 import { create, multi, type Operation, read, remove, setData } from '../vectors/requests.ts';
-import { COUNTED_ROUNDS, LOADS, type Load, REQUESTS_PER_ROUND } from './loads.ts';
+import { countedRoundsOf, LOADS, type Load, REQUESTS_PER_ROUND } from './loads.ts';
 
 const CONNECTIONS = 16;
-/** Number of rounds until V8 has compiled all code that matters. */
-const WARMING_ROUNDS = 3 * COUNTED_ROUNDS;
+/** After so many times the counted rounds, V8 has compiled all code that matters. */
+const WARMING_FACTOR = 3;
 const DATA = 'x'.repeat(100);
 
 /** A disk that stores nothing in files, because that would cost more than the requests. */
@@ -68,8 +68,8 @@ function send(load: Load, rounds: number): void {
 const between: () => unknown = globalThis.gc ?? loadavg;
 
 for (const load of LOADS) {
-  send(load, WARMING_ROUNDS);
+  send(load, WARMING_FACTOR * countedRoundsOf(load));
   between();
-  send(load, COUNTED_ROUNDS);
+  send(load, countedRoundsOf(load));
   between();
 }

@@ -21,6 +21,8 @@ type PlantedBug = {
   readonly profile?: Partial<Profile>;
   /** Number of seeds in which the bug must be found. */
   readonly seeds: number;
+  /** The search begins with this seed, which saves time as long as it shows the bug. */
+  readonly firstSeed?: number;
 };
 
 /** Bugs in sessions and watches are found without faults. */
@@ -72,6 +74,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['PrimaryOrder', 'TotalOrder', 'Integrity'],
     profile: WITNESS,
     seeds: 20,
+    firstSeed: 4,
   },
   'a witness acknowledges before its position is on disk': {
     sabotage: ({ position }) => {
@@ -84,6 +87,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['PrimaryOrder', 'TotalOrder', 'Integrity'],
     profile: WITNESS,
     seeds: 20,
+    firstSeed: 13,
   },
   'a witness can be elected': {
     sabotage: ({ member }) => {
@@ -182,6 +186,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       epochTxnCount: null,
     },
     seeds: 20,
+    firstSeed: 4,
   },
   'ignore the versions of other configurations': {
     sabotage: ({ member }) => {
@@ -190,6 +195,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['Convergence'],
     profile: QUIET,
     seeds: 20,
+    firstSeed: 6,
   },
   'ignore the members that others know': {
     sabotage: ({ member }) => {
@@ -220,6 +226,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['TotalOrder', 'PrimaryOrder', 'Integrity', 'Convergence'],
     profile: CHANGES,
     seeds: 60,
+    firstSeed: 26,
   },
   'forget the watches when the leadership is handed over': {
     sabotage: (peer) => {
@@ -297,6 +304,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['OneOwner'],
     profile: { ...SHORT_SESSIONS, faults: ['cut leader'] },
     seeds: 60,
+    firstSeed: 22,
   },
   'confirm sessions on a follower that the leader does not hear': {
     sabotage: (peer) => onServe(peer, (service) => leaseForever(service, 'follower')),
@@ -309,6 +317,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['SessionsAreWhole'],
     profile: { ...SAME_MEMBERS, faults: ['crash in a job', 'client cut'], faultMs: 300 },
     seeds: 60,
+    firstSeed: 8,
   },
   'forget a watch': {
     sabotage: (peer) => {
@@ -355,6 +364,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       faultMs: 300,
     },
     seeds: 40,
+    firstSeed: 3,
   },
   'accept writes from a server that the client has left': {
     sabotage: (peer) => {
@@ -371,12 +381,15 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['WritesKeepTheirOrder'],
     profile: { ...SAME_MEMBERS, faults: ['client cut', 'cut'], faultMs: 300, movesPermille: 100 },
     seeds: 40,
+    firstSeed: 10,
   },
 };
 
-for (const [bug, { sabotage, properties, profile = {}, seeds }] of Object.entries(PLANTED)) {
+for (const [bug, planted] of Object.entries(PLANTED)) {
+  const { sabotage, properties, profile = {}, seeds, firstSeed = 1 } = planted;
   test(`the checkers find within ${seeds} seeds: ${bug}`, async (t) => {
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (let i = 0; i < seeds; i++) {
+      const seed = ((firstSeed - 1 + i) % seeds) + 1;
       const failure = await failureOf(new EnsembleRun({ seed, profile, sabotage }));
       if (failure === null) continue;
       const property = failure.violation?.property ?? '';

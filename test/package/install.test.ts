@@ -3,22 +3,20 @@
  * Node.js.
  */
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { cp, mkdir, readdir, rename, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { compileWithCache } from '../../cli/io/code-cache.ts';
 import { DEPLOY_COPIES } from '../../scripts/docs/deploy-copies.ts';
 import { ChildHandle } from '../support/child-handle.ts';
-import { assertServesConsole } from '../support/console-check.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
+import { npm, REPOSITORY, run, tryWith, VERSION } from './installation.ts';
 import { assertCommonJsRuns, assertExamplesRun, assertPageCompiles } from './user-programs.ts';
 
-const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 /** The registry has packages that bring a Node.js without an install script. */
 const HAS_NODE_PACKAGES = process.platform === 'linux' && process.arch === 'x64';
 /** The first versions of `engines`, the one without `reusePort`, and the newest of later lines. */
@@ -27,22 +25,6 @@ const UNSUPPORTED = HAS_NODE_PACKAGES ? ['21.7.3', '22.2.0'] : [];
 
 /** Files that a start may load. Hundreds of modules take several times longer than their bundle. */
 const MOST_FILES = 15;
-
-const VERSION = /^okapi \d/;
-
-const run = promisify(execFile);
-const npm = (cwd: string, ...args: readonly string[]) =>
-  run('npm', [...args, '--no-audit', '--no-fund', '--loglevel=error'], { cwd });
-
-const SCRIPT = `
-import { connect, CreateMode, ErrorCode, isZkError, ZkError } from 'okapi';
-const client = await connect(process.argv[2]);
-const path = await client.create('/item-', Buffer.from('one'), { mode: CreateMode.PERSISTENT_SEQUENTIAL });
-const { data, stat } = await client.getData(path);
-const error = await client.create(path).catch((reason) => reason);
-console.log(data.toString(), stat.version, isZkError(error, ErrorCode.NODEEXISTS), error instanceof ZkError);
-await client.close();
-`;
 
 const TYPES = `
 import { connect, type NodeStat, type OkapiClient } from 'okapi';
@@ -67,32 +49,6 @@ export function load(url, context, next) {
 
 function moduleOf(text: string): string {
   return `data:text/javascript,${encodeURIComponent(text)}`;
-}
-
-/** Starts `okapi server`, runs the script of a user against it, and stops it by SIGTERM. */
-async function tryWith(node: string, project: string): Promise<void> {
-  const port = await freePort();
-  const main = path.join(project, 'node_modules/okapi/dist/cli/main.js');
-  const dataDir = path.join(project, `data-${port}`);
-  const server = new ChildHandle(
-    spawn(node, [main, 'server', '-DsocketThreads=2', String(port), dataDir], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-    }),
-  );
-  try {
-    const script = path.join(project, 'script.js');
-    await writeFile(script, SCRIPT);
-    // The client waits until the server serves.
-    const { stdout } = await run(node, [script, `127.0.0.1:${port}`]);
-    assert.equal(stdout, 'one 0 true true\n');
-    assert.match(await fourLetterWord(port, 'srvr'), /Mode: standalone/);
-    await assertServesConsole(port);
-    // Only this command loads the library for certificates.
-    const secure = await run(node, [main, 'secure', 'zk1', '--dir', `${dataDir}-secure`]);
-    assert.match(secure.stdout, /made: .*server.pem/);
-  } finally {
-    await server.end();
-  }
 }
 
 describe('the packed package', () => {
@@ -256,41 +212,6 @@ describe('the packed package', () => {
     assert.match(stdout, VERSION);
   });
 });
-
-// The commands of README.md. They install the last commit, without changes that are not committed.
-for (const major of [10, 11]) {
-  describe(`npm ${major}, from a git address,`, () => {
-    const address = `git+file://${REPOSITORY}`;
-    let temp: TempDir;
-    let env: NodeJS.ProcessEnv;
-
-    before(async () => {
-      temp = await makeTempDir('from-git');
-      await npm(temp.path, 'install', '--prefix', 'npm', `npm@${major}`);
-      env = {
-        ...process.env,
-        PATH: `${temp.path}/npm/node_modules/.bin${path.delimiter}${process.env['PATH']}`,
-        npm_config_prefix: `${temp.path}/global`,
-        npm_config_audit: 'false',
-      };
-      assert.match((await run('npm', ['-v'], { env })).stdout, new RegExp(`^${major}\\.`));
-    });
-    after(() => temp.remove());
-
-    test('installs the command', async () => {
-      await run('npm', ['install', '-g', address], { cwd: temp.path, env });
-      assert.match((await run(`${temp.path}/global/bin/okapi`, ['version'])).stdout, VERSION);
-    });
-
-    test('installs the client', async () => {
-      const cwd = path.join(temp.path, 'project');
-      await mkdir(cwd);
-      await writeFile(path.join(cwd, 'package.json'), '{"type":"module","private":true}');
-      await run('npm', ['install', address], { cwd, env });
-      await tryWith(process.execPath, cwd);
-    });
-  });
-}
 
 test('npm start hands SIGTERM to the server', async () => {
   const port = await freePort();

@@ -87,6 +87,7 @@ export function planOfAll(): Plan {
   // The layer with the shortest files is last, so that no long file runs alone at the end.
   const files = [
     ...withThreads('differential'),
+    fileOf('package', 'from-git'),
     ...withThreads('console'),
     ...withThreads('interop', '!secure-clients'),
     SOME_SEEDS_WITHOUT_THREADS,
@@ -107,7 +108,7 @@ export function planOfAll(): Plan {
     fileOf('interop', 'secure-clients'),
     ...filesOf('soak'),
     fileOf('apps', 'clickhouse'),
-    ...filesOf('package'),
+    ...filesOf('package', '!from-git'),
   ];
   return {
     stages: [

@@ -1,0 +1,53 @@
+/** Installs the package with npm, and tries an installation. */
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { ChildHandle } from '../support/child-handle.ts';
+import { assertServesConsole } from '../support/console-check.ts';
+import { fourLetterWord } from '../support/four-letter-word.ts';
+import { freePort } from '../support/free-port.ts';
+
+export const REPOSITORY: string = path.resolve(import.meta.dirname, '../../..');
+export const VERSION: RegExp = /^okapi \d/;
+
+export const run: typeof execFile.__promisify__ = promisify(execFile);
+export const npm = (cwd: string, ...args: readonly string[]): Promise<unknown> =>
+  run('npm', [...args, '--no-audit', '--no-fund', '--loglevel=error'], { cwd });
+
+const SCRIPT = `
+import { connect, CreateMode, ErrorCode, isZkError, ZkError } from 'okapi';
+const client = await connect(process.argv[2]);
+const path = await client.create('/item-', Buffer.from('one'), { mode: CreateMode.PERSISTENT_SEQUENTIAL });
+const { data, stat } = await client.getData(path);
+const error = await client.create(path).catch((reason) => reason);
+console.log(data.toString(), stat.version, isZkError(error, ErrorCode.NODEEXISTS), error instanceof ZkError);
+await client.close();
+`;
+
+/** Starts `okapi server`, runs the script of a user against it, and stops it by SIGTERM. */
+export async function tryWith(node: string, project: string): Promise<void> {
+  const port = await freePort();
+  const main = path.join(project, 'node_modules/okapi/dist/cli/main.js');
+  const dataDir = path.join(project, `data-${port}`);
+  const server = new ChildHandle(
+    spawn(node, [main, 'server', '-DsocketThreads=2', String(port), dataDir], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    }),
+  );
+  try {
+    const script = path.join(project, 'script.js');
+    await writeFile(script, SCRIPT);
+    // The client waits until the server serves.
+    const { stdout } = await run(node, [script, `127.0.0.1:${port}`]);
+    assert.equal(stdout, 'one 0 true true\n');
+    assert.match(await fourLetterWord(port, 'srvr'), /Mode: standalone/);
+    await assertServesConsole(port);
+    // Only this command loads the library for certificates.
+    const secure = await run(node, [main, 'secure', 'zk1', '--dir', `${dataDir}-secure`]);
+    assert.match(secure.stdout, /made: .*server.pem/);
+  } finally {
+    await server.end();
+  }
+}

@@ -94,6 +94,10 @@ for (const { name, plans, absent } of MIXES) {
       await ensemble?.remove();
     });
 
+    /** On Apache's leader, a sync can overtake a commit that a follower has already applied. */
+    const catchUp = (): Promise<unknown> =>
+      ensemble.member(LEADER).kind === 'okapi' ? client.sync('/') : awaitEarlierWrites(client);
+
     test('all members have the same data after all kinds of writes by clients of every member', async () => {
       for (const member of ensemble.running) {
         const here = await connect(member.address);
@@ -148,8 +152,7 @@ for (const { name, plans, absent } of MIXES) {
         (await client.getChildren('/')).filter((node) => node.startsWith('moving-'));
       assert.deepEqual(await moving(), [`moving-${first.sid}`]);
       await session.close();
-      // On Apache's leader, a sync can overtake a commit that a follower has already applied.
-      await awaitEarlierWrites(client);
+      await catchUp();
       assert.deepEqual(await moving(), []);
     });
 
@@ -160,7 +163,7 @@ for (const { name, plans, absent } of MIXES) {
         const session = await WireSession.open(addressOf(member), identity);
         await session.get(create({ path: mine, data: null, mode: CreateMode.EPHEMERAL }));
         const events = new EventQueue<string>();
-        await awaitEarlierWrites(client);
+        await catchUp();
         assert.notEqual(
           await client.exists(mine, { watch: ({ type }) => events.push(type) }),
           null,

@@ -68,7 +68,8 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
       left.disconnect();
       await session.close();
       // On Apache's leader, a sync can overtake a commit that a follower has already applied.
-      assert.equal(await errorOf(before, create('/after-close')), ErrorCode.OK);
+      const barrier = master === 'okapi' ? onPath(OpCode.sync, '/') : create('/after-close');
+      assert.equal(await errorOf(before, barrier), ErrorCode.OK);
       assert.equal(await errorOf(before, read(OpCode.exists, '/mine')), ErrorCode.NONODE);
       for (const member of ensemble.running) {
         assert.equal(await member.figure('zk_digest_mismatches_count'), '0', `${member.sid}`);

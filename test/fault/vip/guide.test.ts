@@ -9,14 +9,15 @@ import { VipPrograms } from './vip-programs.ts';
 
 /** Last numbers of the addresses. */
 const ADDRESSES = { master: 101, other: 102, stays: 103, later: 104, checked: 105 } as const;
-const ipOf = (name: keyof typeof ADDRESSES): string => `192.0.2.${ADDRESSES[name]}`;
+type Name = keyof typeof ADDRESSES;
+const ipOf = (name: Name): string => `192.0.2.${ADDRESSES[name]}`;
 
 /**
  * The habits of guides: comments behind values, tabs, zeros, a unit, a check that nobody defines.
  */
 function guide(machine: string, folder: string): string {
   const isFirst = machine === 'a';
-  const instance = (name: keyof typeof ADDRESSES, isMaster: boolean, ...more: string[]): string => `
+  const instance = (name: Name, isMaster: boolean, ...more: string[]): string => `
 vrrp_instance ${name} {
     state ${more.some((it) => it.includes('preempt')) || !isMaster ? 'BACKUP' : 'MASTER'}
     interface lan0\t #physical interface
@@ -88,33 +89,44 @@ test('okapi vip runs what guides to keepalived show', async (t) => {
     const agent = programs.vipCommand(machine, `${folder}/keepalived.conf`);
     return programs.start(machine, sign, [...agent, '--ensemble', programs.server]);
   };
-  /** Asks until the machines have these addresses. */
-  const untilHeld = (holders: Partial<Record<keyof typeof ADDRESSES, string>>): void => {
+  /** Asks until a machine answers. On a busy machine, arping can read an answer too late. */
+  const holderOf = async (name: Name): Promise<string | null> => {
+    let holder: string | null = null;
+    const isAnswered = (): boolean => {
+      holder = network.whoHas(ipOf(name));
+      return holder !== null;
+    };
+    await until(isAnswered, () => `nobody has the address '${name}'`);
+    return holder;
+  };
+  const untilHeld = async (holders: Partial<Record<Name, string>>): Promise<void> => {
     for (const [name, machine] of Object.entries(holders)) {
-      while (network.whoHas(ipOf(name as keyof typeof ADDRESSES)) !== machine);
+      await until(
+        () => network.whoHas(ipOf(name as Name)) === machine,
+        () => `${machine} has not got the address '${name}'`,
+      );
     }
   };
-  /** Asks until a machine answers. On a busy machine, arping can read an answer too late. */
-  const holderOf = (name: keyof typeof ADDRESSES): string =>
-    network.whoHas(ipOf(name)) ?? holderOf(name);
 
   const a = await start('a', /\(master\) Entering MASTER/);
+  // With `nopreempt` the first holder stays, so b must not compete for that.
+  await untilHeld({ stays: 'a' });
   await start('b', /\(other\) Entering MASTER/);
-  untilHeld({ master: 'a', other: 'b', stays: 'a', later: 'a', checked: 'a' });
+  await untilHeld({ master: 'a', other: 'b', stays: 'a', later: 'a', checked: 'a' });
 
   writeFileSync(programs.pathOf('a/bad'), '');
-  untilHeld({ checked: 'b' });
+  await untilHeld({ checked: 'b' });
   rmSync(programs.pathOf('a/bad'));
-  untilHeld({ checked: 'a' });
+  await untilHeld({ checked: 'a' });
 
   a.kill('SIGTERM');
   await once(a, 'exit');
-  untilHeld({ master: 'b', other: 'b', stays: 'b', later: 'b', checked: 'b' });
+  await untilHeld({ master: 'b', other: 'b', stays: 'b', later: 'b', checked: 'b' });
 
   await start('a', /\(master\) Entering MASTER/);
-  assert.equal(holderOf('later'), 'b', 'the delay is not over');
-  untilHeld({ master: 'a', other: 'b', later: 'a', checked: 'a' });
-  assert.equal(holderOf('stays'), 'b');
+  assert.equal(await holderOf('later'), 'b', 'the delay is not over');
+  await untilHeld({ master: 'a', other: 'b', later: 'a', checked: 'a' });
+  assert.equal(await holderOf('stays'), 'b');
   const told = (machine: string): string =>
     readFileSync(programs.pathOf(`${machine}/told`), 'utf8');
   // The scripts run after the change.

@@ -59,7 +59,7 @@ test('a machine that cannot serve is in FAULT, and returns by itself', async (t)
 
   await t.test('lint, status and metrics name rules that nft refuses', async () => {
     assert.match(vip('lint', file), /nft refuses the rules.*nftables 0\.9\.8 or later.*exit 1/s);
-    while (!/a +fault .*nft refuses the rules/s.test(vip('status', '-f', file)));
+    await eventually(() => /a +fault .*nft refuses the rules/s.test(vip('status', '-f', file)));
     const read = 'fetch("http://127.0.0.1:9165/metrics").then((r) => r.text()).then(console.log)';
     const metrics = network.run('a', process.execPath, '-e', read);
     assert.match(metrics, /^okapi_vip_kernel_fault\{name="VI_1",cause="fence"\} 1/m);

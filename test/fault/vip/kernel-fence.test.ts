@@ -7,6 +7,7 @@ import { CommandChild, IP, NFT } from '../../../failover/kernel/io/command-child
 import { KernelFence } from '../../../failover/kernel/kernel-fence.ts';
 import { SimClock } from '../../sim/clock.ts';
 import { AddressNetwork } from './address-network.ts';
+import { eventually } from './logged-program.ts';
 import { virtualAddress } from './virtual-address.ts';
 
 const VIP = '192.0.2.100';
@@ -119,7 +120,7 @@ test('the kernel silences an address when its timeout ends', async (t) => {
 
   await t.test('an agent that was stopped after the permit cannot open it', async () => {
     assert.equal(await permit(2), true);
-    while (network.run('a', 'nft', 'list', 'ruleset').includes('0x00000002'));
+    await eventually(() => !network.run('a', 'nft', 'list', 'ruleset').includes('0x00000002'));
     assert.equal(await refresh(2, TIMEOUT_MS), false);
     assert.equal(isReached(network, VIP), false);
   });

@@ -19,8 +19,9 @@ import { SUPER_DIGEST } from '../targets.ts';
 export const COMPARABLE_CONFIG: Readonly<Record<string, string>> = {
   'DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
   extendedTypesEnabled: 'true',
-  // In KiB.
-  preAllocSize: '64',
+  // In KiB. With txns that are longer, Apache's server can write its padding into one of them, and
+  // then fails to start with "CRC check failed".
+  preAllocSize: '2048',
 };
 
 const STAT_BYTES = 68;

@@ -1,5 +1,6 @@
 /** Clients that continue when single servers fail, and check the data at the end. */
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../../client/io/connect.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
@@ -9,6 +10,8 @@ import { int64ToHex } from '../../../protocol/int64.ts';
 import { until } from '../../support/ensemble.ts';
 
 const SESSION_TIMEOUT_MS = 40_000;
+/** Pause of a writer after each node, which leaves CPU time for servers that start. */
+const PAUSE_MS = 15;
 
 /**
  * Creates one node after the other, and counts them in the version of another node. It checks an
@@ -76,6 +79,7 @@ export class SteadyWriter {
         async () => (await this.client.getData(this.folder)).stat.version === number + 1,
       );
       this.#writtenCount += 1;
+      await delay(PAUSE_MS);
     }
   }
 

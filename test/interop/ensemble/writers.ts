@@ -1,7 +1,5 @@
-/**
- * Clients that write through several members at once, as fast as possible, with always new ACLs.
- */
-
+/** Clients that write through several members at once, with always new ACLs. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { type Ensemble, until } from '../../support/ensemble.ts';
 import { Random } from '../../support/random.ts';
 import { Churn } from '../takeover/churn.ts';
@@ -13,13 +11,19 @@ import { addressOf } from './members-agree.ts';
  */
 const OPTIONS = { acls: 'own', create2: false } as const;
 
+/**
+ * Writes that a client sends at once, and its pause after them. Without a pause, a member that
+ * starts on a busy machine can need minutes to catch up.
+ */
+const BURST = { writeCount: 16, pauseMs: 15 } as const;
+
 export class Writers {
   readonly #churns: readonly Churn[];
   readonly #running: Promise<unknown>;
 
   private constructor(churns: readonly Churn[]) {
     this.#churns = churns;
-    this.#running = Promise.all(churns.map((churn) => churn.run(Number.POSITIVE_INFINITY)));
+    this.#running = Promise.all(churns.map(writeUntilDisconnected));
   }
 
   /**
@@ -55,4 +59,8 @@ export class Writers {
   get #count(): number {
     return this.#churns.reduce((sum, { acknowledgedCount }) => sum + acknowledgedCount, 0);
   }
+}
+
+async function writeUntilDisconnected(churn: Churn): Promise<void> {
+  while ((await churn.run(BURST.writeCount)) === 'done') await delay(BURST.pauseMs);
 }

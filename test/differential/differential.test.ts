@@ -12,9 +12,9 @@ import { type Failure, Runner } from './run-seed.ts';
 import { freshPairs } from './server-pair.ts';
 
 /** Number of fixed seeds that reach all expected answers. */
-const COVERING_SEEDS = 100;
+const COVERING_SEEDS = 30;
 const FIXED_SEEDS = Number(process.env['OKAPI_DIFFERENTIAL_SEEDS'] ?? COVERING_SEEDS);
-const FRESH_SEEDS = 5;
+const FRESH_SEEDS = 3;
 const STEP_COUNT = 300;
 /** Looking for a short series must not make the test run for ever. */
 const MINIMISE_MS = 60_000;

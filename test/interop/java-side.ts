@@ -1,5 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { QUICK_JVM } from '../support/apache-server.ts';
 import { skipUnless } from './program.ts';
 
 /** The Maven project with the jars of ZooKeeper and Curator, and the Java programs of the tests. */
@@ -28,8 +29,4 @@ export function javaClasspath(options: { readonly without?: string } = {}): stri
 }
 
 /** Options of a small JVM that runs for a few seconds. */
-export const SMALL_JVM: readonly string[] = [
-  '-Xmx256m',
-  '-XX:+UseSerialGC',
-  '-XX:TieredStopAtLevel=1',
-];
+export const SMALL_JVM: readonly string[] = ['-Xmx256m', ...QUICK_JVM];

@@ -153,15 +153,23 @@ export function startApache(options: ApacheOptions = {}): Promise<TestServer> {
 const LOG_FILES: Readonly<Record<string, string>> = { [LOGBACK_FILE]: LOGBACK };
 
 /**
- * Options of a JVM. A small heap and the fast compiler are sufficient, because these servers run
- * for seconds and on few cores.
+ * Options of a JVM that runs for seconds and on few cores. It uses only the fast compiler, and not
+ * for code that runs only at the start. It does not read the certificates of the system, which
+ * ZooKeeper would do at each start.
  */
+export const QUICK_JVM: readonly string[] = [
+  '-XX:+UseSerialGC',
+  '-XX:TieredStopAtLevel=1',
+  '-XX:CompileThresholdScaling=8',
+  '-Djavax.net.ssl.trustStore=NONE',
+];
+
+/** Returns the options of a server's JVM. */
 function jvmOptions(folder: string, classpath: string, heapMb = 256): readonly string[] {
   const archive = classArchiveOf(classpath);
   return [
     `-Xmx${heapMb}m`,
-    '-XX:+UseSerialGC',
-    '-XX:TieredStopAtLevel=1',
+    ...QUICK_JVM,
     ...(existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`] : []),
     '-Dzookeeper.jmx.log4j.disable=true',
     `-Dlogback.configurationFile=${path.join(folder, LOGBACK_FILE)}`,

@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { findApache, findDebianApache, startApache } from './apache-server.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { freePort } from './free-port.ts';
 import { startOkapi } from './okapi-server.ts';
+import { pauseBetweenProbes } from './probe-pause.ts';
 import { makeTempDir, type TempDir } from './temp-dir.ts';
 import type { ServerOptions, TestServer } from './test-server.ts';
 
@@ -52,7 +52,6 @@ export type StartOptions = {
 
 type Ports = { readonly client: number; readonly quorum: number; readonly election: number };
 
-const PROBE_INTERVAL_MS = 25;
 /** Time limit for expected events, in ms. It allows for a busy machine. */
 const PATIENCE_MS = 60_000;
 
@@ -303,9 +302,9 @@ export async function until(
   why: () => string,
   limitMs: number = PATIENCE_MS,
 ): Promise<void> {
-  const deadline = performance.now() + limitMs;
+  const startMs = performance.now();
   while (!(await isSo())) {
-    if (performance.now() > deadline) throw new Error(why());
-    await delay(PROBE_INTERVAL_MS);
+    if (performance.now() - startMs > limitMs) throw new Error(why());
+    await pauseBetweenProbes(startMs);
   }
 }

@@ -5,10 +5,10 @@
 import { spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { ChildHandle } from './child-handle.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { freePort } from './free-port.ts';
+import { pauseBetweenProbes } from './probe-pause.ts';
 import { makeTempDir } from './temp-dir.ts';
 
 /** A running server. The test must call `stop`. The server also ends with the test process. */
@@ -64,7 +64,6 @@ export type ServerCommand = {
   readonly portTaken: RegExp;
 };
 
-const PROBE_INTERVAL_MS = 25;
 /** Another process may take a free port before the server uses it. */
 const START_ATTEMPTS = 3;
 
@@ -169,16 +168,16 @@ async function untilReady(
   { ready = 'serving', readyTimeoutMs: timeoutMs = 120_000 }: ServerOptions,
 ): Promise<string> {
   const isReady = ready === 'serving' ? /^Mode: /m : /./;
-  const deadline = performance.now() + timeoutMs;
+  const startMs = performance.now();
   for (;;) {
     if (child.ended)
       throw new StartError(`${name} ended (${child.exitText}) before it served`, child.log);
     const answer = await fourLetterWord(port, 'srvr', 1000).catch(() => '');
     if (isReady.test(answer)) return /version: (\d+(?:\.\d+)*)/.exec(answer)?.[1] ?? '';
-    if (performance.now() > deadline) {
+    if (performance.now() - startMs > timeoutMs) {
       throw new StartError(`${name} does not serve port ${port} after ${timeoutMs} ms`, child.log);
     }
-    await delay(PROBE_INTERVAL_MS);
+    await pauseBetweenProbes(startMs);
   }
 }
 

@@ -101,7 +101,7 @@ async function sufferAll(
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       registerClients: 8,
       lockClients: 3,
-      maxRestMs: 20,
+      maxRestMs: 60,
     },
     (program, args) => network.commandOn(CLIENTS, program, args),
   );

@@ -27,7 +27,11 @@ const PARENT_NODES = 10_000;
 const WRITERS = 8;
 /** Time limit in ms for each wait. */
 const PATIENCE_MS = 120_000;
-const WORDS = { '4lw.commands.whitelist': 'srvr, mntr' };
+const CONFIG = {
+  '4lw.commands.whitelist': 'srvr, mntr',
+  // With less time, a stop on a busy machine skips its checkpoint.
+  stopTimeoutMs: String(PATIENCE_MS),
+};
 
 function openTo(t: TestContext, port: number): OkapiClient {
   const client = openClient({ servers: `127.0.0.1:${port}`, sessionTimeoutMs: 30_000 });
@@ -87,7 +91,7 @@ async function startTwo(
   places: readonly [Place, Place],
   keys: Readonly<Record<string, string>> = {},
 ): Promise<[Member, Member]> {
-  const config: Record<string, string> = { ...WORDS, ...keys, initLimit: '30', syncLimit: '5' };
+  const config: Record<string, string> = { ...CONFIG, ...keys, initLimit: '30', syncLimit: '5' };
   for (const id of [1, 2]) {
     config[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
   }
@@ -129,7 +133,7 @@ test('a full server runs and restarts within its memory limit, and so does a new
   const temp = await makeTempDir('memory');
   t.after(() => temp.remove());
   const cgroup = MemoryCgroup.make(t, 'first', MEMORY_MIB);
-  const place = { dataDir: path.join(temp.path, '1'), port: await freePort(), config: WORDS };
+  const place = { dataDir: path.join(temp.path, '1'), port: await freePort(), config: CONFIG };
   const { port } = place;
   let run = await OkapiRun.start(t, { ...place, cgroup });
   await run.whenServing();
@@ -211,7 +215,7 @@ test('a server that is full of large znodes starts from each state, and takes a 
   const placeOf = async (name: string) => ({
     dataDir: path.join(temp.path, name),
     port: await freePort(),
-    config: WORDS,
+    config: CONFIG,
     cgroup: MemoryCgroup.make(t, `large-${name}`, MEMORY_MIB),
   });
   const [first, second] = [await placeOf('1'), await placeOf('2')];
@@ -266,7 +270,7 @@ test('a full member returns within its memory limit after many large values were
   const temp = await makeTempDir('memory');
   t.after(() => temp.remove());
   // With this factor, only the memory limits the size of a DIFF.
-  const config: Record<string, string> = { ...WORDS, snapshotSizeFactor: '0' };
+  const config: Record<string, string> = { ...CONFIG, snapshotSizeFactor: '0' };
   Object.assign(config, { initLimit: '30', syncLimit: '5' });
   const placeOf = async (id: number) => {
     config[`server.${id}`] = `127.0.0.1:${await freePort()}:${await freePort()}`;
@@ -317,7 +321,7 @@ test('a full server refuses a restore that does not fit, and an empty one accept
   const start = async (name: string) => {
     const port = await freePort();
     const cgroup = MemoryCgroup.make(t, `restore-${name}`, LARGE_MEMORY_MIB);
-    const config = { ...WORDS, 'http.tokenFile': tokenFile };
+    const config = { ...CONFIG, 'http.tokenFile': tokenFile };
     const run = await OkapiRun.start(t, {
       dataDir: path.join(temp.path, name),
       port,

@@ -71,11 +71,14 @@ test('ServiceNotifier reports a member as ready when it finds no leader for long
   skip,
 }, async (t) => {
   const receiver = await receive(t);
-  const log = { debug() {}, info() {}, warn: assert.fail, error: assert.fail };
+  const warn = t.mock.fn();
+  const log = { debug() {}, info() {}, warn, error: assert.fail };
   const notifier = new ServiceNotifier({ log, patienceMs: 300 });
   notifier.report({ kind: 'looking' });
   await untilReceived(receiver, /^EXTEND_TIMEOUT_USEC=/m);
   await untilReceived(receiver, /^READY=1$/m);
+  // A later warning is right: systemd-notify may still need the receiver, which ends now.
+  assert.equal(warn.mock.callCount(), 0);
 });
 
 test('ServiceNotifier warns once when it cannot send', async () => {

@@ -81,12 +81,13 @@ export function planOf(files: readonly TestFile[]): Plan {
 
 /**
  * Returns a plan for all layers except `unit` that keeps two cores busy. A test of servers waits
- * for about half of its time, so four run at once.
+ * for about half of its time, so three run at once.
  */
 export function planOfAll(): Plan {
   // The layer with the shortest files is last, so that no long file runs alone at the end.
   const files = [
     ...withThreads('differential'),
+    fileOf('package', 'from-git'),
     ...withThreads('console'),
     ...withThreads('interop', '!secure-clients'),
     SOME_SEEDS_WITHOUT_THREADS,
@@ -99,7 +100,7 @@ export function planOfAll(): Plan {
     // These load servers to their limits.
     [...withThreads('fault', '!vip/'), ...withoutThreads('fault')],
     // Changes of namespaces and packet filters wait for each other in the kernel.
-    [...withThreads('fault', 'vip/'), fileOf('package', 'from-git')],
+    withThreads('fault', 'vip/'),
   ];
   // The busy ensemble needs both cores. `npm pack` can write the bundle that the others run.
   const alone = [
@@ -111,7 +112,7 @@ export function planOfAll(): Plan {
   ];
   return {
     stages: [
-      { files, lanes, concurrency: 4 },
+      { files, lanes, concurrency: 3 },
       { files: alone, concurrency: 1 },
     ],
     background: [...filesOf('cost'), ...filesOf('sim')],

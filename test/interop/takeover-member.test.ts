@@ -25,8 +25,6 @@ import { resumeAll } from './takeover/sessions.ts';
 import { apacheOn, okapiOn, type Site, Sites, type Station } from './takeover/stations.ts';
 import type { WireSession } from './takeover/wire-session.ts';
 
-/** Four sessions read the state, and one reads the configuration of each member. */
-const READING_SESSIONS = 7;
 const MEMBER_COUNT = 3;
 const PROBE_INTERVAL_MS = 25;
 /** A follower receives a snapshot if it has missed more txns than this. */
@@ -80,12 +78,17 @@ describe('the data directories of members of an ensemble', { skip: skipWithoutAp
     await members.stopAll();
     for (const [index, site] of members.sites.entries()) {
       const epochs = await epochFiles(site);
+      // A member can stop before it has logged the end of the sessions that have just read.
+      const apache = await apacheOn(t, await sites.copy(site, `alone-${index}`));
+      const { sessions } = await readServerState(apache.server);
+      await apache.server.stop();
+      assert.deepEqual(
+        was.sessions.filter((id) => !sessions.includes(id)),
+        [],
+      );
       const okapi = await okapiOn(t, site);
       const taken = await readServerState(okapi.server);
       const nodes = new Map([...was.nodes, ...(configs.get(site) ?? [])]);
-      // A member can stop before it has logged the end of the sessions that have just read.
-      const sessions = [...new Set([...was.sessions, ...taken.sessions])].sort();
-      assert.ok(sessions.length <= was.sessions.length + READING_SESSIONS, sessions.join());
       const expected = { ...was, nodes, sessions };
       const who = `server ${index + 1}`;
       assert.deepEqual(differencesOf(withSizeOf(expected, taken.numbers), taken), [], who);

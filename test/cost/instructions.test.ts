@@ -1,7 +1,7 @@
 /** Processor instructions for each request, which do not depend on what else the machine does. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
+import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -40,21 +40,21 @@ describe('a server', { skip }, () => {
   test('needs no more instructions for a request than usual', async (t) => {
     const folder = await makeTempDir('cost');
     t.after(() => folder.remove());
-    const output = path.join(folder.path, 'counts');
+    // Callgrind can count a part of a run by itself, but takes more than twice as long.
     const options = [
-      '--tool=callgrind',
-      '--dump-before=uv_loadavg',
+      '--tool=cachegrind',
+      '--cache-sim=no',
       '--smc-check=all-non-file',
-      `--callgrind-out-file=${output}`,
+      `--cachegrind-out-file=${path.join(folder.path, '%p')}`,
     ];
     const run = spawnSync('valgrind', [...options, process.execPath, ...NODE_OPTIONS, PROGRAM], {
       encoding: 'utf8',
     });
     assert.equal(run.status, 0, run.stderr);
+    const counts = countsIn(folder.path).slice(1, -1);
+    assert.equal(counts.length, 2 * LOADS.length);
     for (const [i, load] of LOADS.entries()) {
-      // The first of two files of a load has the warm-up.
-      const counts = await readFile(`${output}.${2 * i + 2}`, 'utf8');
-      const total = Number(/^totals: (\d+)/m.exec(counts)?.[1]);
+      const total = counts[2 * i + 1]! - counts[2 * i]!;
       const each = Math.round(total / (countedRoundsOf(load) * REQUESTS_PER_ROUND));
       t.diagnostic(`${load}: ${each} instructions`);
       const limit = USUAL[load] * TOLERANCE;
@@ -62,3 +62,11 @@ describe('a server', { skip }, () => {
     }
   });
 });
+
+/** Returns the totals of the files that valgrind has written, in the order of time. */
+function countsIn(folder: string): number[] {
+  return readdirSync(folder)
+    .map((name) => readFileSync(path.join(folder, name), 'utf8'))
+    .map((text) => Number(/^summary: (\d+)/m.exec(text)?.[1]))
+    .sort((a, b) => a - b);
+}

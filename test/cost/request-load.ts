@@ -2,7 +2,7 @@
  * Sends requests to a server in this process, for the other files of this folder: of each kind
  * rounds that warm up, then rounds that are counted. `between` runs before and after the latter.
  */
-import { loadavg } from 'node:os';
+import { spawnSync } from 'node:child_process';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { CreateFileDone, CreateFileOptions, WritableFile } from '../../storage/ports.ts';
 import { SimDisk } from '../sim/disk.ts';
@@ -64,9 +64,18 @@ function send(load: Load, rounds: number): void {
   }
 }
 
-/** valgrind writes what it has counted when it sees a call of `loadavg`. */
-const between: () => unknown = globalThis.gc ?? loadavg;
+/**
+ * A child that cannot start its program ends as a copy of this process, so valgrind writes a file
+ * with all that it has counted so far.
+ */
+function writeCount(): void {
+  spawnSync('/dev/null/no-program', { stdio: 'ignore', env: {} });
+}
 
+const between: () => unknown = globalThis.gc ?? writeCount;
+
+// The first call compiles code, which must not count.
+between();
 for (const load of LOADS) {
   send(load, WARMING_FACTOR * countedRoundsOf(load));
   between();

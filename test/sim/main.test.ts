@@ -18,7 +18,11 @@ const RUNS = [
   ['socket threads', ['--filter', 'threads'], 10],
 ] as const;
 
-for (const [name, options, seeds] of RUNS) {
+/** With this variable, each simulation gets that number of seeds. */
+const { OKAPI_SIM_SEEDS } = process.env;
+
+for (const [name, options, usualSeeds] of RUNS) {
+  const seeds = Number(OKAPI_SIM_SEEDS ?? usualSeeds);
   test(`${seeds} seeds of the simulation of ${name} violate nothing`, async () => {
     const args = [MAIN, ...options, '--seeds', String(seeds)];
     const { stdout } = await promisify(execFile)(process.execPath, args);

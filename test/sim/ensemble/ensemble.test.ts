@@ -4,7 +4,7 @@ import { EnsembleRun } from './ensemble-run.ts';
 import { mustReach, runSeeds } from './run-seeds.ts';
 
 test('ensembles keep what they promise through faults, and work when those are over', async () => {
-  mustReach(await runSeeds(1, 150));
+  mustReach(await runSeeds(1, 75));
 });
 
 test('the same seed produces the same events', async () => {

@@ -6,9 +6,26 @@ import { after, before, describe, test } from 'node:test';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { npm, REPOSITORY, run, tryWith, VERSION } from './installation.ts';
 
+let origin: TempDir;
+let address: string;
+
+// Each installation clones twice, which takes long with the whole history.
+before(async () => {
+  origin = await makeTempDir('origin');
+  await run('git', [
+    'clone',
+    '--quiet',
+    '--bare',
+    '--depth=1',
+    `file://${REPOSITORY}`,
+    origin.path,
+  ]);
+  address = `git+file://${origin.path}`;
+});
+after(() => origin.remove());
+
 for (const major of [10, 11]) {
   describe(`npm ${major}, from a git address,`, () => {
-    const address = `git+file://${REPOSITORY}`;
     let temp: TempDir;
     let env: NodeJS.ProcessEnv;
 
@@ -20,6 +37,7 @@ for (const major of [10, 11]) {
         PATH: `${temp.path}/npm/node_modules/.bin${path.delimiter}${process.env['PATH']}`,
         npm_config_prefix: `${temp.path}/global`,
         npm_config_audit: 'false',
+        npm_config_prefer_offline: 'true',
       };
       assert.match((await run('npm', ['-v'], { env })).stdout, new RegExp(`^${major}\\.`));
     });

@@ -18,10 +18,14 @@ import { drawFault, suffer } from './faults.ts';
 import { findDoubleHolders } from './lock-client.ts';
 import { MachineNetwork } from './machine-network.ts';
 
-/** OKAPI_ENSEMBLE_SEED: seed of the faults. OKAPI_ENSEMBLE_ROUNDS: number of faults. */
+/**
+ * OKAPI_ENSEMBLE_SEED: seed of the faults of the first ensemble; each further one has the next.
+ * OKAPI_ENSEMBLE_ROUNDS: number of faults of each.
+ */
 const { OKAPI_ENSEMBLE_SEED, OKAPI_ENSEMBLE_ROUNDS } = process.env;
-const SEED = Number(OKAPI_ENSEMBLE_SEED ?? 1);
-const ROUNDS = Number(OKAPI_ENSEMBLE_ROUNDS ?? 12);
+/** With the default, each kind of fault occurs. */
+const FIRST_SEED = Number(OKAPI_ENSEMBLE_SEED ?? 10);
+const ROUNDS = Number(OKAPI_ENSEMBLE_ROUNDS ?? 6);
 
 const CONFIG = {
   // The ticks are short, so that failures are detected soon.
@@ -57,7 +61,8 @@ const ENSEMBLES: readonly {
   { what: 'two servers and one of Apache ZooKeeper', servers: 3, apaches: [2] },
 ];
 
-for (const { what, servers: serverCount, witness, apaches = [] } of ENSEMBLES) {
+for (const [i, { what, servers: serverCount, witness, apaches = [] }] of ENSEMBLES.entries()) {
+  const seed = FIRST_SEED + i;
   test(`${what} stay consistent during kills, pauses and network failures`, {
     skip: skipWithoutOkapi() || (apaches.length > 0 && skipWithoutApache()),
   }, async (t) => {
@@ -71,14 +76,16 @@ for (const { what, servers: serverCount, witness, apaches = [] } of ENSEMBLES) {
     const ensemble = await Ensemble.start(t, network, { machines, config, dataDirs, apaches });
     const story: string[] = [];
     try {
-      const report = await sufferAll(t, { ensemble, network, clients: CLIENTS, smallDisk }, story);
+      const place = { ensemble, network, clients: CLIENTS, smallDisk };
+      const report = await sufferAll(t, place, { seed, story });
+      t.diagnostic([`seed ${seed}`, ...story].join('\n'));
       checkReport(t, report);
     } catch (error) {
       const logs = ensemble.members.map(
         ({ id, state, log }) => `server ${id} (${state}):\n${excerpt(log)}`,
       );
       const cause = error instanceof Error ? error.message : String(error);
-      const failure = `seed ${SEED}, ${what}: ${cause}`;
+      const failure = `seed ${seed}, ${what}: ${cause}`;
       throw new Error([failure, ...story, ...logs].join('\n'), { cause: error });
     }
   });
@@ -87,11 +94,11 @@ for (const { what, servers: serverCount, witness, apaches = [] } of ENSEMBLES) {
 async function sufferAll(
   t: TestContext,
   place: Parameters<typeof drawFault>[1],
-  story: string[],
+  { seed, story }: { readonly seed: number; readonly story: string[] },
 ): Promise<ClientReport> {
   const { ensemble, network } = place;
   await ensemble.whenWhole(WHOLE_LIMIT_MS);
-  const random = new Random(SEED);
+  const random = new Random(seed);
   const clients = new ClientRun(
     {
       name: 'client',
@@ -123,7 +130,7 @@ function checkReport(t: TestContext, report: ClientReport): void {
   const { operations, sightings, guardedWrites, lost } = report;
   const unanswered = operations.filter(({ completedMs }) => completedMs === null).length;
   t.diagnostic(
-    `seed ${SEED}: ${operations.length} operations on registers, ${unanswered} without an answer, ` +
+    `${operations.length} operations on registers, ${unanswered} without an answer, ` +
       `${guardedWrites.length} writes under a lock`,
   );
   for (const path of PATHS.registers) {

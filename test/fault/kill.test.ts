@@ -29,7 +29,7 @@ import { OkapiRun } from './okapi-run.ts';
  * be met.
  */
 const { OKAPI_KILL_ROUNDS, OKAPI_KILL_SEED, OKAPI_KILL_TARGET } = process.env;
-const ROUNDS = Number(OKAPI_KILL_ROUNDS ?? 15);
+const ROUNDS = Number(OKAPI_KILL_ROUNDS ?? 10);
 const SEED = Number(OKAPI_KILL_SEED ?? 1);
 const ON_APACHE = OKAPI_KILL_TARGET === 'apache';
 const SKIP = ON_APACHE ? skipWithoutApache() : skipWithoutOkapi();

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
-import { findApache, skipWithoutApache } from '../support/apache-server.ts';
+import { findApache, QUICK_JVM, skipWithoutApache } from '../support/apache-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
@@ -130,7 +130,7 @@ k.start(60); print(k.get('/secret')[0]); k.stop()`;
   }, async (t) => {
     const apache = findApache();
     assert(apache.kind === 'found');
-    const java = `"${apache.java}" -Xmx128m -XX:TieredStopAtLevel=1 -cp '${apache.classpath}'`;
+    const java = `"${apache.java}" -Xmx128m ${QUICK_JVM.join(' ')} -cp '${apache.classpath}'`;
     const printed = await succeed(`okapi secure add-member ${operandOf(ports[3]!)}`);
     const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
     const pid = await succeed(`${java} ${main} okapi-secure/server-4/zoo.cfg >log 2>&1 & echo $!`);

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { Random } from '../support/random.ts';
@@ -26,7 +26,6 @@ import { apacheOn, okapiOn, type Site, Sites, type Station } from './takeover/st
 import type { WireSession } from './takeover/wire-session.ts';
 
 const MEMBER_COUNT = 3;
-const PROBE_INTERVAL_MS = 25;
 /** A follower receives a snapshot if it has missed more txns than this. */
 const COMMIT_LOG_COUNT = 500;
 const JAVA_PROPERTIES = {
@@ -162,11 +161,15 @@ class Members {
 
   /** Resolves with the leader when there is one. */
   async leader(): Promise<Station> {
-    for (;;) {
-      const [leader] = await this.#inMode('leader');
-      if (leader !== undefined) return leader;
-      await delay(PROBE_INTERVAL_MS);
-    }
+    let leaders: readonly Station[] = [];
+    await until(
+      async () => {
+        leaders = await this.#inMode('leader');
+        return leaders.length > 0;
+      },
+      () => 'nobody leads',
+    );
+    return leaders[0]!;
   }
 
   followers(): Promise<readonly Station[]> {

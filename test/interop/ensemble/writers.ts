@@ -12,8 +12,8 @@ import { addressOf } from './members-agree.ts';
 const OPTIONS = { acls: 'own', create2: false } as const;
 
 /**
- * Writes that a client sends at once, and its pause after them. Without a pause, a member that
- * starts on a busy machine can need minutes to catch up.
+ * Writes that a client sends at once, and its pause after them. Without a pause, the writers take
+ * the CPU time that a starting member needs.
  */
 const BURST = { writeCount: 16, pauseMs: 15 } as const;
 

@@ -31,9 +31,13 @@ const PROPERTIES = {
   'zookeeper.extendedTypesEnabled': 'true',
   'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
   'znode.container.checkIntervalMs': '3600000',
-  // In KiB. The tests copy many log files, including preallocated zeros.
+  // In KiB. The tests copy many log files, including preallocated zeros. Apache's server damages
+  // its log with a longer txn; the longest here is the end of a session, with about 25 kB.
   'zookeeper.preAllocSize': '512',
 } as const;
+
+/** Without worker threads for its sockets, Apache's server needs a sixth less CPU time. */
+const FEW_THREADS = { 'zookeeper.nio.numWorkerThreads': '0' } as const;
 
 /** A start includes a replay, and the machine may be busy. */
 const START_TIMEOUT_MS = 120_000;
@@ -89,7 +93,7 @@ export async function apacheOn(
     ...apacheOptions,
     dataDir: site.dataDir,
     config: { ...config(site, snapCount), ...apacheOptions.config },
-    javaProperties: { ...PROPERTIES, ...options.javaProperties },
+    javaProperties: { ...PROPERTIES, ...FEW_THREADS, ...options.javaProperties },
     heapMb: 512,
     readyTimeoutMs: START_TIMEOUT_MS,
   });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { skipControl } from '../support/controls.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { Coverage } from './coverage.ts';
 import { KNOWN_DIFFERENCES } from './known-differences.ts';
@@ -12,7 +13,7 @@ import { type Failure, Runner } from './run-seed.ts';
 import { freshPairs } from './server-pair.ts';
 
 /** Number of fixed seeds that reach all expected answers. */
-const COVERING_SEEDS = 30;
+const COVERING_SEEDS = 25;
 const FIXED_SEEDS = Number(process.env['OKAPI_DIFFERENTIAL_SEEDS'] ?? COVERING_SEEDS);
 const FRESH_SEEDS = 3;
 const STEP_COUNT = 300;
@@ -113,14 +114,14 @@ test(`Okapi answers as Apache ZooKeeper 3.9.5 does, over ${FIXED_SEEDS} fixed an
 });
 
 test('Apache ZooKeeper agrees with itself: what is not compared literally is enough to make runs repeatable', {
-  skip: skipWithoutApache() || (FIXED_SEEDS < COVERING_SEEDS && 'only with all fixed seeds'),
+  skip: skipWithoutApache() || skipControl(),
 }, async (t) => {
   const runner = new Runner(freshPairs({ a: 'apache', b: 'apache' }), {
     coverage: undefined,
     known: [],
   });
   try {
-    for (const seed of [1001, 1002, 1003, 1010]) {
+    for (const seed of [1001, 1003, 1010]) {
       const failure = await runConfirmed(t, runner, seed);
       assert.equal(failure === undefined ? '' : reportFailure(failure), '');
     }

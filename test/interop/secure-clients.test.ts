@@ -10,6 +10,7 @@ import {
   type StoreFiles,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
+import { withControl } from '../support/controls.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { skipWithoutJavaSide } from './java-side.ts';
@@ -105,7 +106,7 @@ describe('Java clients with TLS', { concurrency: 2, skip }, () => {
   });
   after(() => directory.remove());
 
-  for (const kind of SERVERS) {
+  for (const kind of withControl(SERVERS)) {
     test(`${kind.name} accepts those that its configuration permits`, {
       skip: kind.skip,
     }, async (t) => {

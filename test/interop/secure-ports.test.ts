@@ -17,6 +17,7 @@ import {
   type StoreFiles,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
+import { withControl } from '../support/controls.ts';
 import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
@@ -77,7 +78,7 @@ describe('ports with TLS', { concurrency: 3, skip: skipWithoutCertificates() }, 
   });
   after(() => directory.remove());
 
-  for (const kind of SERVERS) {
+  for (const kind of withControl(SERVERS)) {
     const isApache = kind.name === 'Apache ZooKeeper';
 
     test(`${kind.name} accepts plain text and TLS on one port`, {

@@ -11,6 +11,7 @@ import {
   makeCertificates,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
+import { withControl } from '../support/controls.ts';
 import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { SERVERS } from '../support/servers.ts';
@@ -36,7 +37,7 @@ describe('sessions with TLS', { concurrency: 2, skip: skipWithoutCertificates() 
   });
   after(() => directory.remove());
 
-  for (const kind of SERVERS) {
+  for (const kind of withControl(SERVERS)) {
     test(`of Java clients with ${kind.name}`, {
       skip: kind.skip || skipWithoutJavaSide(),
     }, async (t) => {

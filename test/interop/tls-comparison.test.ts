@@ -6,6 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect, getCiphers } from 'node:tls';
+import { withControl } from '../support/controls.ts';
 import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import {
@@ -126,7 +127,7 @@ const DEFAULT_SUITES = [
   .map((cipher) => `ECDHE-RSA-AES${cipher}`)
   .concat('TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256');
 
-for (const kind of SERVERS) {
+for (const kind of withControl(SERVERS)) {
   const { name, skip } = kind;
   const isApache = /apache/i.test(name);
 

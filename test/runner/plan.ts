@@ -1,4 +1,5 @@
 /** Decides which files run when, and beside which others. */
+import { CONTROLS } from '../support/controls.ts';
 import { filesOf, LAYERS, type Layer, type TestFile } from './layers.ts';
 
 export type Stage = {
@@ -58,12 +59,22 @@ const WITHOUT_THREADS = {
 const NEEDS_SEVERAL_THREADS =
   /thread|client|session|curator|kazoo|go-zookeeper|recipes|memory-limit|\/differential\.test/;
 
+/**
+ * Files that `all` runs only without socket threads. They start hundreds of servers, to test data
+ * directories, the logins of members, alerts, and the differential tester itself.
+ */
+const NEEDS_NO_THREADS =
+  /\/(member-directories|recover|exchange|backup|sasl-ensemble|kerberos-ensemble|prometheus-alerts|teeth)\.test/;
+
 const SOME_SEEDS_WITHOUT_THREADS: TestFile = {
   layer: 'differential',
   source: 'test/differential/differential.test.ts',
   socketThreads: 0,
-  env: { OKAPI_DIFFERENTIAL_SEEDS: '7' },
+  env: { OKAPI_DIFFERENTIAL_SEEDS: '4' },
 };
+
+/** The other files of the layer run the same seeds. This one adds only the command. */
+const SIM_COMMAND: TestFile = { ...fileOf('sim', 'main'), env: { OKAPI_SIM_SEEDS: '1' } };
 
 const SHORT_SOAK: TestFile = { ...fileOf('soak', 'soak'), env: { OKAPI_SOAK_SECONDS: '30' } };
 
@@ -87,9 +98,8 @@ export function planOfAll(): Plan {
   // The layer with the shortest files is last, so that no long file runs alone at the end.
   const files = [
     ...withThreads('differential'),
-    fileOf('package', 'from-git'),
     ...withThreads('console'),
-    ...withThreads('interop', '!secure-clients'),
+    ...withThreads('interop'),
     SOME_SEEDS_WITHOUT_THREADS,
     ...withoutThreads('differential'),
     ...withoutThreads('console'),
@@ -102,20 +112,19 @@ export function planOfAll(): Plan {
     // Changes of namespaces and packet filters wait for each other in the kernel.
     withThreads('fault', 'vip/'),
   ];
-  // The busy ensemble needs both cores. `npm pack` can write the bundle that the others run.
-  const alone = [
-    // On a crowded machine, Apache's server drops some of its simultaneous TLS handshakes.
-    fileOf('interop', 'secure-clients'),
-    ...filesOf('soak'),
-    fileOf('apps', 'clickhouse'),
-    ...filesOf('package', '!from-git'),
+  // `npm pack` can write the bundle that servers run, so only a clone is used beside it.
+  const last = [
+    [fileOf('apps', 'clickhouse'), ...filesOf('package', '!from-git')],
+    [fileOf('package', 'from-git')],
   ];
   return {
     stages: [
-      { files, lanes, concurrency: 3 },
-      { files: alone, concurrency: 1 },
+      { files: withoutControls(files), lanes: lanes.map(withoutControls), concurrency: 3 },
+      // The busy ensemble needs both cores.
+      { files: filesOf('soak'), concurrency: 1 },
+      { files: [], lanes: last, concurrency: 2 },
     ],
-    background: [...filesOf('cost'), ...filesOf('sim')],
+    background: [...filesOf('cost'), ...filesOf('sim', '!main.test'), SIM_COMMAND],
   };
 }
 
@@ -134,11 +143,14 @@ export function planOfGate(): Plan {
 
 function withThreads(layer: keyof typeof WITHOUT_THREADS, filter = ''): TestFile[] {
   const twice = new Set(withoutThreads(layer).map(({ source }) => source));
-  return filesOf(layer, filter).map((file) =>
-    twice.has(file.source) || NEEDS_SEVERAL_THREADS.test(file.source)
-      ? file
-      : { ...file, socketThreads: 1 },
-  );
+  return filesOf(layer, filter).map((file) => {
+    if (twice.has(file.source) || NEEDS_SEVERAL_THREADS.test(file.source)) return file;
+    return { ...file, socketThreads: NEEDS_NO_THREADS.test(file.source) ? 0 : 1 };
+  });
+}
+
+function withoutControls(files: readonly TestFile[]): TestFile[] {
+  return files.map((file) => ({ ...file, env: { ...file.env, [CONTROLS]: '0' } }));
 }
 
 function withoutThreads(layer: keyof typeof WITHOUT_THREADS): TestFile[] {

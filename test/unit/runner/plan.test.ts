@@ -23,7 +23,7 @@ test('each file of the gate exists, in its layer', () => {
 });
 
 for (const layer of ['interop', 'differential', 'fault', 'console'] as const) {
-  test(`all runs each file of ${layer} with socket threads, and some also without`, () => {
+  test(`all runs each file of ${layer}, most with socket threads, and some both ways`, () => {
     const sourcesWith = (...counts: number[]): string[] =>
       files
         .filter((file) => file.layer === layer)
@@ -31,8 +31,10 @@ for (const layer of ['interop', 'differential', 'fault', 'console'] as const) {
         .map(({ source }) => testFileAt(source).source)
         .sort();
     const all = filesOf(layer).map(({ source }) => source);
-    assert.deepEqual(sourcesWith(1, USUAL_THREADS), all);
+    const [threaded, without] = [sourcesWith(1, USUAL_THREADS), sourcesWith(0)];
+    assert.deepEqual([...new Set([...threaded, ...without])].sort(), all);
+    assert.ok(threaded.length > all.length / 2);
     assert.notDeepEqual(sourcesWith(USUAL_THREADS), []);
-    assert.notDeepEqual(sourcesWith(0), []);
+    assert.ok(without.some((source) => threaded.includes(source)));
   });
 }

@@ -1,8 +1,14 @@
-import { promises } from 'node:fs';
+import { type BigIntStats, close, closeSync, fstat, open, promises } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
+import { promisify } from 'node:util';
 
 /** Maximum time to wait for the holder of a lock to send its pid, in ms. */
 const ANSWER_TIMEOUT_MS = 1000;
+/** Linux's flag for a descriptor that only refers to a file, and needs no permission on it. */
+const O_PATH = 0o1000_0000;
+
+/** The socket of a lock, and a descriptor of its directory. */
+type Held = { readonly server: Server; readonly fd: number };
 
 /**
  * A lock on a directory that ends with its process, even if that is killed, and leaves no file
@@ -10,14 +16,15 @@ const ANSWER_TIMEOUT_MS = 1000;
  *
  * Node.js has no file locks. On Linux, the lock is a listening socket in the abstract namespace,
  * named after the directory's device and inode: only one process can bind the name, and the kernel
- * releases it. The lock has no effect on other machines and in other network namespaces (most
- * containers). Other systems have no such sockets; there `acquire` always succeeds.
+ * releases it. The directory stays open, so that no other gets its inode if it is removed. The lock
+ * has no effect on other machines and in other network namespaces (most containers). Other systems
+ * have no such sockets; there `acquire` always succeeds.
  */
 export class DirectoryLock {
-  readonly #server: Server | null;
+  #held: Held | null;
 
-  private constructor(server: Server | null) {
-    this.#server = server;
+  private constructor(held: Held | null) {
+    this.#held = held;
   }
 
   /**
@@ -25,18 +32,18 @@ export class DirectoryLock {
    * with the system's error if the directory does not exist.
    */
   static async acquire(directory: string): Promise<DirectoryLock> {
-    const name = await nameOf(directory);
-    if (process.platform !== 'linux') return new DirectoryLock(null);
-    const server = createServer((socket) => {
-      socket.on('error', () => socket.destroy());
-      socket.end(String(process.pid));
-    });
-    // The lock alone must not keep the process running.
-    server.unref();
-    const code = await listen(server, name);
-    if (code === 'EADDRINUSE') throw inUse(directory, (await askHolder(name)).pid);
-    // If the socket is forbidden, as in some sandboxes, the server runs without the lock.
-    return new DirectoryLock(code === null ? server : null);
+    if (process.platform !== 'linux') {
+      await promises.stat(directory);
+      return new DirectoryLock(null);
+    }
+    const fd = await promisify(open)(directory, O_PATH);
+    let server: Server | null = null;
+    try {
+      server = await bind(directory, nameOf(await promisify(fstat)(fd, { bigint: true })));
+      return new DirectoryLock(server === null ? null : { server, fd });
+    } finally {
+      if (server === null) closeSync(fd);
+    }
   }
 
   /**
@@ -46,7 +53,8 @@ export class DirectoryLock {
   static async holder(directory: string): Promise<string | null> {
     if (process.platform !== 'linux') return null;
     try {
-      const { isThere, pid } = await askHolder(await nameOf(directory));
+      const name = nameOf(await promises.stat(directory, { bigint: true }));
+      const { isThere, pid } = await askHolder(name);
       return isThere ? named(pid) : null;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
@@ -55,9 +63,27 @@ export class DirectoryLock {
   }
 
   release(done: () => void): void {
-    if (this.#server === null) setImmediate(done);
-    else this.#server.close(done);
+    const held = this.#held;
+    this.#held = null;
+    if (held === null) setImmediate(done);
+    else held.server.close(() => close(held.fd, () => done()));
   }
+}
+
+/**
+ * Returns the socket of a lock. Null if it is forbidden, as in some sandboxes; the server then runs
+ * without the lock.
+ */
+async function bind(directory: string, name: string): Promise<Server | null> {
+  const server = createServer((socket) => {
+    socket.on('error', () => socket.destroy());
+    socket.end(String(process.pid));
+  });
+  // The lock alone must not keep the process running.
+  server.unref();
+  const code = await listen(server, name);
+  if (code === 'EADDRINUSE') throw inUse(directory, (await askHolder(name)).pid);
+  return code === null ? server : null;
 }
 
 /** Returns null, or the code of the error. */
@@ -70,11 +96,8 @@ function listen(server: Server, name: string): Promise<string | null> {
   });
 }
 
-/**
- * Returns the name of the lock. Rejects with the system's error if the directory does not exist.
- */
-async function nameOf(directory: string): Promise<string> {
-  const { dev, ino } = await promises.stat(directory, { bigint: true });
+/** Returns the name of a directory's lock. */
+function nameOf({ dev, ino }: BigIntStats): string {
   return `\0okapi-directory-lock:${dev}:${ino}`;
 }
 

@@ -1,5 +1,5 @@
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, rmdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { DirectoryLock } from '../../../../storage/io/directory-lock.ts';
@@ -99,6 +99,19 @@ test('DirectoryLock.holder returns the process that has the lock without taking 
   equal(await DirectoryLock.holder(temp.path), holder);
   await new Promise<void>((resolve) => disk.unlockDirectory(temp.path, () => resolve()));
   equal(await DirectoryLock.holder(temp.path), null);
+});
+
+test('the lock of a removed directory does not lock a new one, which ext4 gives its inode', async (t) => {
+  const temp = await makeTempDir('disk');
+  t.after(() => temp.remove());
+  for (let i = 0; i < 10; i++) {
+    const directory = path.join(temp.path, String(i));
+    await mkdir(directory);
+    equal(await DirectoryLock.holder(directory), null);
+    const lock = await DirectoryLock.acquire(directory);
+    t.after(() => new Promise<void>((resolve) => lock.release(resolve)));
+    await rmdir(directory);
+  }
 });
 
 test('FileDisk reports a directory that it cannot open for a sync', async (t) => {

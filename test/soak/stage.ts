@@ -34,6 +34,9 @@ export type Stage = {
 /** Runs until `stage.stopping` aborts. It rejects when a check fails. */
 export type Workload = (stage: Stage) => Promise<void>;
 
+/** Far below the time in which a workload must make progress, whatever the load is. */
+export const LONGEST_PAUSE_MS = 10_000;
+
 /** Repeats a round until the workload is stopped, with pauses of `pauseMs` on average. */
 export async function repeat(
   stage: Stage,
@@ -43,7 +46,7 @@ export async function repeat(
   const { stopping, random, load } = stage;
   while (!stopping.aborted) {
     await round();
-    await pause((2 * random.fraction() * pauseMs) / load, stopping);
+    await pause(random.fraction() * Math.min((2 * pauseMs) / load, LONGEST_PAUSE_MS), stopping);
   }
 }
 

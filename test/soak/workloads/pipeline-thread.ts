@@ -8,7 +8,7 @@ import { CatalogView } from '../checks/catalog-view.ts';
 import { checkReadReply, type Read, type ReadOp } from '../checks/read-reply.ts';
 import { Violation, violationAt } from '../checks/violation.ts';
 import { ConnectionLost, newSession, RawConnection, requestOf } from '../raw-connection.ts';
-import { actors, targetOf } from '../stage.ts';
+import { actors, LONGEST_PAUSE_MS, targetOf } from '../stage.ts';
 import type { PipelineData, PipelineReport } from './pipelines.ts';
 
 type Request = Read & { readonly bytes: Buffer };
@@ -117,7 +117,7 @@ async function readBatch(connection: RawConnection, view: CatalogView): Promise<
   const [event] = connection.events;
   if (event !== undefined)
     throw new Violation('Watch', `an event of ${event} came without a watch`);
-  if (load < 1) await delay(5 / load ** 2 - 5);
+  if (load < 1) await delay(Math.min(5 / load ** 2 - 5, LONGEST_PAUSE_MS));
 }
 
 function requestsOf(znodes: readonly Znode[], ...ops: readonly ReadOp[]): Request[] {

@@ -14,7 +14,8 @@ import { Runner } from './run-seed.ts';
 import { freshPairs } from './server-pair.ts';
 import type { Step } from './step.ts';
 
-const SEEDS = [1, 2] as const;
+/** Every feature on, and the default configuration. */
+const SEEDS = [1, 3] as const;
 /** Steps between two exchanges. */
 const STRETCH = 80;
 const EXCHANGE: Step = { kind: 'restart', slot: 0, signal: 'SIGKILL' };

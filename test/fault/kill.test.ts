@@ -148,7 +148,7 @@ class Killing {
     await this.#server.stop();
     this.#noteLog();
     if (this.#profile.losesSnapshots && this.#random.chance(50)) await this.#removeSnapshots();
-    if (!ON_APACHE && this.#random.chance(10)) await this.#killDuringRecovery(config);
+    if (!ON_APACHE && round % 5 === 2) await this.#killDuringRecovery(config);
     const names = await readdir(path.join(this.#dataDir, 'version-2'));
     this.#lacksSnapshot = !names.some((name) => name.startsWith('snapshot.'));
 

@@ -180,7 +180,8 @@ describe('The directory of a member that is killed', {
         await delay(random.below(LATEST_KILL_MS));
         await member.end('SIGKILL');
         await writers.stop();
-        await assertBothOpen(member, settings, kill % 3 === 0 ? 'apache 3.8' : 'apache');
+        await assertBothOpen(member, settings);
+        await assertBothOpen(member, settings, 'apache 3.8');
         await ensemble.start(sid);
       }
     }

@@ -23,7 +23,7 @@ import { MachineNetwork } from './machine-network.ts';
  * OKAPI_ENSEMBLE_ROUNDS: number of faults of each.
  */
 const { OKAPI_ENSEMBLE_SEED, OKAPI_ENSEMBLE_ROUNDS } = process.env;
-/** With the default, each kind of fault occurs. */
+/** With the default, each kind of fault occurs in at least one of the ensembles. */
 const FIRST_SEED = Number(OKAPI_ENSEMBLE_SEED ?? 10);
 const ROUNDS = Number(OKAPI_ENSEMBLE_ROUNDS ?? 6);
 
@@ -78,14 +78,14 @@ for (const [i, { what, servers: serverCount, witness, apaches = [] }] of ENSEMBL
     try {
       const place = { ensemble, network, clients: CLIENTS, smallDisk };
       const report = await sufferAll(t, place, { seed, story });
-      t.diagnostic([`seed ${seed}`, ...story].join('\n'));
+      t.diagnostic(story.join('\n'));
       checkReport(t, report);
     } catch (error) {
       const logs = ensemble.members.map(
         ({ id, state, log }) => `server ${id} (${state}):\n${excerpt(log)}`,
       );
       const cause = error instanceof Error ? error.message : String(error);
-      const failure = `seed ${seed}, ${what}: ${cause}`;
+      const failure = `OKAPI_ENSEMBLE_SEED=${FIRST_SEED}, ${what}: ${cause}`;
       throw new Error([failure, ...story, ...logs].join('\n'), { cause: error });
     }
   });

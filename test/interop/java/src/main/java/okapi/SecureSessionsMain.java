@@ -234,7 +234,8 @@ public final class SecureSessionsMain {
         Arrays.fill(LARGE, (byte) 'x');
         ZooKeeper client = connect(site, secure, withTls(null));
         client.create("/large", LARGE, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-        int count = 10;
+        // Together they exceed the 16 MiB that Okapi keeps for a connection.
+        int count = 20;
         CountDownLatch correct = new CountDownLatch(count);
         for (int i = 0; i < count; i++) {
             client.getData("/large", false, (rc, path, ctx, data, stat) -> {

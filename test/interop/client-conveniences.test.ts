@@ -18,7 +18,7 @@ import {
 } from '../../client/index.ts';
 import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
-import { skipBefore39, type TestServer } from '../support/test-server.ts';
+import type { TestServer } from '../support/test-server.ts';
 import { runProgram } from './earlier-program.ts';
 
 const AUTH = { scheme: 'digest', credentials: 'ann:hunter2' };
@@ -151,9 +151,7 @@ for (const kind of SERVERS) {
       assert.deepEqual(await last, { done: true, value: undefined });
     });
 
-    test('the last stream of a path removes the watch of the server', async (t) => {
-      const skip = skipBefore39(server);
-      if (skip) return t.skip(skip);
+    test('the last stream of a path removes the watch of the server', async () => {
       const check = (): Promise<void> => zk.checkWatches('/s', WatcherType.Persistent);
       const first = zk.watch('/s');
       await first.whenReady();

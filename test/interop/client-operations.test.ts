@@ -11,7 +11,7 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import { compareInt64, equalInt64, int64FromNumber } from '../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { SERVERS } from '../support/servers.ts';
-import { skipBefore39, type TestServer } from '../support/test-server.ts';
+import type { TestServer } from '../support/test-server.ts';
 
 /** Returns the properties of a ZkError for `assert.rejects`. */
 function zkError(name: keyof typeof ErrorCode, path?: string | null): object {
@@ -212,9 +212,7 @@ for (const kind of SERVERS) {
       );
     });
 
-    test('a multi is applied entirely or not at all, and later operations see the earlier ones', async (t) => {
-      const skip = skipBefore39(server);
-      if (skip !== false) return t.skip(skip);
+    test('a multi is applied entirely or not at all, and later operations see the earlier ones', async () => {
       const before = zk.lastZxidSeen;
       const results = await zk
         .transaction()

@@ -9,7 +9,7 @@ import { WatcherType } from '../../protocol/watch-event.ts';
 import { EventQueue } from '../support/event-queue.ts';
 import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
-import { skipBefore39, type TestServer } from '../support/test-server.ts';
+import type { TestServer } from '../support/test-server.ts';
 
 const NOWATCHER = { code: ErrorCode.NOWATCHER };
 
@@ -115,9 +115,7 @@ for (const kind of SERVERS) {
       assert(equalInt64(zxid, stat.mzxid) || equalInt64(zxid, INT64_MINUS_ONE));
     });
 
-    test('a persistent watch is triggered by every change of a node and of its list of children', async (t) => {
-      const skip = skipBefore39(server);
-      if (skip !== false) return t.skip(skip);
+    test('a persistent watch is triggered by every change of a node and of its list of children', async () => {
       const events = new EventQueue<WatchEvent>();
       await zk.addWatch('/stay', events.push);
       await other.create('/stay');
@@ -140,9 +138,7 @@ for (const kind of SERVERS) {
       assert.deepEqual(events.pending, []);
     });
 
-    test('a recursive watch is triggered by every descendant, and never by a list of children', async (t) => {
-      const skip = skipBefore39(server);
-      if (skip !== false) return t.skip(skip);
+    test('a recursive watch is triggered by every descendant, and never by a list of children', async () => {
       await other.create('/tree');
       const events = new EventQueue<WatchEvent>();
       await zk.addWatch('/tree', events.push, { recursive: true });
@@ -220,11 +216,7 @@ for (const kind of SERVERS) {
       assert.deepEqual((await same.take(1)).map(show), ['NodeDataChanged /away-same']);
     });
 
-    test('watches of all kinds are kept after a reconnect', async (t) => {
-      // Before 3.9, a connection had one kind of watch on a path, and the last one replaced the
-      // others.
-      const skip = skipBefore39(server);
-      if (skip !== false) return t.skip(skip);
+    test('watches of all kinds are kept after a reconnect', async () => {
       await other.create('/on');
       const data = new EventQueue<WatchEvent>();
       const exists = new EventQueue<WatchEvent>();

@@ -22,7 +22,7 @@ import {
 } from '../../client/recipes/index.ts';
 import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
-import { skipBefore39, type TestServer } from '../support/test-server.ts';
+import type { TestServer } from '../support/test-server.ts';
 
 const SEQUENTIAL = { mode: CreateMode.EPHEMERAL_SEQUENTIAL };
 
@@ -161,7 +161,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       await second.held;
       await c.sync(path);
       assert.deepEqual(events, []);
-      assert.equal(listings.mock.callCount(), skipBefore39(server) === false ? 0 : 1);
+      assert.equal(listings.mock.callCount(), 0);
     });
 
     test('a waiter that is changed and then leaves does not let its successor enter', async () => {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { findReleases } from '../support/apache-releases.ts';
-import { skipWithout } from '../support/apache-server.ts';
+import { skipWithout, skipWithoutApache } from '../support/apache-server.ts';
 import { fillServer } from './takeover/fill-server.ts';
 import { ALL_FEATURES, type Features, NO_FEATURES } from './takeover/node-kinds.ts';
 import { differencesOf, readServerState, withoutCounts } from './takeover/server-state.ts';
@@ -15,7 +15,7 @@ import { apacheOn, okapiOn, Sites } from './takeover/stations.ts';
 /** The value is small, so that several snapshots are written. */
 const SNAP_COUNT = 500;
 
-describe('a data directory of an older release', () => {
+describe('a data directory of an older release', { skip: skipWithoutApache() }, () => {
   for (const { version, installation } of findReleases()) {
     it(`Apache ZooKeeper ${version}`, { skip: skipWithout(installation) }, async (t) => {
       const sites = await Sites.make(t);

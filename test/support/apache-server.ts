@@ -37,9 +37,9 @@ const LOGBACK = `<configuration>
 `;
 
 /**
- * Finds java and ZooKeeper's jars. Uses the first of these: the classpath in ZOOKEEPER_CLASSPATH,
- * the jars of the Maven project test/interop/java (3.9.5), Debian's package libzookeeper-java
- * (3.8).
+ * Finds java and the jars of ZooKeeper 3.9.5: the classpath in ZOOKEEPER_CLASSPATH, or the jars of
+ * the Maven project test/interop/java. Debian's 3.8 is no substitute, because its replies, metrics
+ * and logs differ.
  */
 export function findApache(): ApacheInstallation {
   const { ZOOKEEPER_CLASSPATH } = process.env;
@@ -51,13 +51,10 @@ export function findApache(): ApacheInstallation {
   if (existsSync(MAVEN_JARS) && readdirSync(MAVEN_JARS).some((jar) => isZooKeeperJar(jar))) {
     return { kind: 'found', java, classpath: completed(path.join(MAVEN_JARS, '*')) };
   }
-  const debian = findDebianApache();
-  if (debian.kind === 'found') return debian;
   return {
     kind: 'missing',
     reason:
-      'there are no Apache ZooKeeper jars here: run `mvn -f test/interop/java/pom.xml package`, set ZOOKEEPER_CLASSPATH, ' +
-      'or install the Debian package zookeeper',
+      'there are no jars of Apache ZooKeeper 3.9.5 here: run `mvn -f test/interop/java/pom.xml package`, or set ZOOKEEPER_CLASSPATH',
   };
 }
 

@@ -180,12 +180,3 @@ async function untilReady(
     await pauseBetweenProbes(startMs);
   }
 }
-
-/**
- * Returns the `skip` option of a test that needs ZooKeeper 3.9, because Debian's package is older.
- */
-export function skipBefore39(server: TestServer): string | false {
-  const [major = 0, minor = 0] = server.version.split('.').map(Number);
-  if (major > 3 || (major === 3 && minor >= 9)) return false;
-  return `ZooKeeper ${server.version} does not do this yet; 3.9 does`;
-}

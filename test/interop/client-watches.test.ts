@@ -111,8 +111,7 @@ for (const kind of SERVERS) {
       await zk.getData('/zxids', { watch: events.push });
       const stat = await other.setData('/zxids', null);
       const { zxid } = await events.next();
-      // ZooKeeper before 3.9 does not send the zxid.
-      assert(equalInt64(zxid, stat.mzxid) || equalInt64(zxid, INT64_MINUS_ONE));
+      assert(equalInt64(zxid, stat.mzxid));
     });
 
     test('a persistent watch is triggered by every change of a node and of its list of children', async () => {

@@ -3,5 +3,5 @@ import { mustReach, runSeeds } from './run-seeds.ts';
 
 test('errors, rot, power cuts and kills together (30 seeds)', async () => {
   const total = await runSeeds('all', 30);
-  mustReach(total, { rotted: 40, logFailures: 6, holds: 75, powerCuts: 40 });
+  mustReach(total, { rotted: 48, logFailures: 8, holds: 90, powerCuts: 48 });
 });

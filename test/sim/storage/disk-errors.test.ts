@@ -3,5 +3,5 @@ import { mustReach, runSeeds } from './run-seeds.ts';
 
 test('an operation that fails costs nothing that was acknowledged (30 seeds)', async () => {
   const total = await runSeeds('errors', 30);
-  mustReach(total, { logFailures: 10, holds: 6, checkpointFailures: 10 });
+  mustReach(total, { logFailures: 10, holds: 10, checkpointFailures: 10 });
 });

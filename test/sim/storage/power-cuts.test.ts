@@ -11,7 +11,7 @@ test('after power cuts and kills at any moment, all that was acknowledged is the
     'deep path': 20,
     'large value': 3,
     diedInRecovery: 10,
-    checkpoints: 100,
+    checkpoints: 150,
     snapshots: 60,
     purged: 50,
     fromSnapshot: 10,

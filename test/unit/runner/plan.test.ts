@@ -22,6 +22,17 @@ test('each file of the gate exists, in its layer', () => {
   }
 });
 
+const ONLY_WITHOUT_THREADS = [
+  'test/differential/exchange.test.ts',
+  'test/differential/teeth.test.ts',
+  'test/fault/backup.test.ts',
+  'test/interop/kerberos-ensemble.test.ts',
+  'test/interop/member-directories.test.ts',
+  'test/interop/prometheus-alerts.test.ts',
+  'test/interop/recover.test.ts',
+  'test/interop/sasl-ensemble.test.ts',
+];
+
 for (const layer of ['interop', 'differential', 'fault', 'console'] as const) {
   test(`all runs each file of ${layer}, most with socket threads, and some both ways`, () => {
     const sourcesWith = (...counts: number[]): string[] =>
@@ -33,7 +44,10 @@ for (const layer of ['interop', 'differential', 'fault', 'console'] as const) {
     const all = filesOf(layer).map(({ source }) => source);
     const [threaded, without] = [sourcesWith(1, USUAL_THREADS), sourcesWith(0)];
     assert.deepEqual([...new Set([...threaded, ...without])].sort(), all);
-    assert.ok(threaded.length > all.length / 2);
+    assert.deepEqual(
+      threaded,
+      all.filter((source) => !ONLY_WITHOUT_THREADS.includes(source)),
+    );
     assert.notDeepEqual(sourcesWith(USUAL_THREADS), []);
     assert.ok(without.some((source) => threaded.includes(source)));
   });

@@ -96,3 +96,8 @@ function lastSlashOf(path: string): number {
   while (at >= 0 && path.charCodeAt(at) !== SLASH) at--;
   return at;
 }
+
+/** Returns whether a znode belongs to the server: /zookeeper and its descendants. */
+export function isSystemPath(path: string): boolean {
+  return path === ZOOKEEPER_PATH || path.startsWith(`${ZOOKEEPER_PATH}/`);
+}

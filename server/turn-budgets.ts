@@ -40,9 +40,6 @@ export const TurnBudget = {
   /** Bytes of a snapshot that are sent to a learner in a turn. */
   SNAPSHOT_BYTES: 262_144,
 
-  /** Time for which a request of the console lists, sorts or searches. */
-  CONSOLE_MS: 2,
-
   // -- long writes --------------------------------------------------------------------------------
 
   /** Size of the body of a multi from which on the multi is prepared in steps. */

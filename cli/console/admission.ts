@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { MonotonicClock } from '../../lib/clock.ts';
-import { ApiError } from '../../server/http/api/api-error.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
 
 export type AdmissionPorts = {
   readonly clock: Pick<MonotonicClock, 'monotonicMs'>;

@@ -1,7 +1,7 @@
 /** Turns the errors of a client and of the commands into those of the API. */
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { ApiError } from '../../server/http/api/api-error.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
 import { explainSystemError } from '../command/system-error.ts';
 

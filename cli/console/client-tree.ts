@@ -7,9 +7,9 @@ import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import { equalInt64, INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { ApiError } from '../../server/http/api/api-error.ts';
-import { toApiData, toApiStat, toHex } from '../../server/http/api/api-json.ts';
-import type { ApiAclEntry, ApiNode } from '../../server/http/api/api-types.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import { toApiData, toApiStat, toHex } from '../../znodes/api/api-json.ts';
+import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
 import type {
   ChildList,
   ReadParts,
@@ -19,8 +19,8 @@ import type {
   WriteOp,
   WriteOutcome,
   WriteSession,
-} from '../../server/http/api/tree/tree-port.ts';
-import { mapInFlight } from '../../server/http/api/undo/undo-tree.ts';
+} from '../../znodes/tree/tree-port.ts';
+import { mapInFlight } from '../../znodes/undo/undo-tree.ts';
 import { explained, isLost } from './api-failure.ts';
 
 export type ClientTreePorts = {

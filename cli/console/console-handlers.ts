@@ -8,8 +8,6 @@ import type {
   ApiHandlers,
   ApiRequest,
 } from '../../server/http/api/api-handler.ts';
-import { type PastCall, parseCall, parseQuery } from '../../server/http/api/api-query.ts';
-import type { NodeQuery, PastApi } from '../../server/http/api/api-types.ts';
 import type {
   ApiBlame,
   ApiEnsemble,
@@ -17,12 +15,14 @@ import type {
   ApiHidden,
   ApiSeries,
 } from '../../server/http/api/ensemble-types.ts';
-import type { Past } from '../../server/http/api/past/past.ts';
 import { pastRoutes } from '../../server/http/api/past/past-routes.ts';
-import type { TreePort } from '../../server/http/api/tree/tree-port.ts';
 import { treeRoutes } from '../../server/http/api/tree/tree-routes.ts';
 import { undoRoutes } from '../../server/http/api/undo/undo-routes.ts';
-import type { UndoUser } from '../../storage/timeline/undo-steps.ts';
+import { type PastCall, parseCall, parseQuery } from '../../znodes/api/api-query.ts';
+import type { NodeQuery, PastApi } from '../../znodes/api/api-types.ts';
+import type { Past } from '../../znodes/past/past.ts';
+import type { TreePort } from '../../znodes/tree/tree-port.ts';
+import type { UndoUser } from '../../znodes/undo/undo-steps.ts';
 import { commandRemedy } from './api-failure.ts';
 import type { ServerConsole } from './server-console.ts';
 

@@ -1,10 +1,7 @@
 import type { Log } from '../../lib/log.ts';
 import { API_ROUTES } from '../../server/http/access-table.ts';
 import { ApiDispatch, problemReply } from '../../server/http/api/api-dispatch.ts';
-import { ApiError } from '../../server/http/api/api-error.ts';
 import type { ApiHandler, ApiHandlers, Visitor } from '../../server/http/api/api-handler.ts';
-import { API_PREFIX, TICKET_HEADER } from '../../server/http/api/api-query.ts';
-import type { ApiLogin, ApiMe } from '../../server/http/api/api-types.ts';
 import { whyForeignToApi, whyForeignToPage } from '../../server/http/foreign-request.ts';
 import { type HttpReply, type HttpRequest, textReply } from '../../server/http/http-message.ts';
 import {
@@ -14,6 +11,9 @@ import {
   type StaticFiles,
 } from '../../server/http/static.ts';
 import type { Clock } from '../../server/ports.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import { API_PREFIX, TICKET_HEADER } from '../../znodes/api/api-query.ts';
+import type { ApiLogin, ApiMe } from '../../znodes/api/api-types.ts';
 import type { Admission } from './admission.ts';
 import { explained } from './api-failure.ts';
 import { MAX_REQUEST_BYTES } from './client-tree.ts';

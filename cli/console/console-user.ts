@@ -1,9 +1,9 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import type { MonotonicClock } from '../../lib/clock.ts';
 import type { ClientInfo } from '../../protocol/generated/data.ts';
-import { ApiError } from '../../server/http/api/api-error.ts';
-import type { ApiMe } from '../../server/http/api/api-types.ts';
-import type { Past } from '../../server/http/api/past/past.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import type { ApiMe } from '../../znodes/api/api-types.ts';
+import type { Past } from '../../znodes/past/past.ts';
 import { identitiesOf } from '../timeline/undo-user.ts';
 import { GIVE_PROOF } from './api-failure.ts';
 import { MAX_REQUEST_BYTES } from './client-tree.ts';

@@ -4,10 +4,10 @@ import type { MonotonicClock } from '../../lib/clock.ts';
 import { type Address, addressText } from '../../server/ensemble/address.ts';
 import type { EnsemblePorts } from '../../server/ensemble/ensemble-ports.ts';
 import { sightServer } from '../../server/ensemble/sighting.ts';
-import { ApiError } from '../../server/http/api/api-error.ts';
 import type { ApiRequest } from '../../server/http/api/api-handler.ts';
-import { API_PREFIX } from '../../server/http/api/api-query.ts';
-import type { ApiErrorCode, ApiProblem } from '../../server/http/api/api-types.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import { API_PREFIX } from '../../znodes/api/api-query.ts';
+import type { ApiErrorCode, ApiProblem } from '../../znodes/api/api-types.ts';
 import { CommandError } from '../command/exit.ts';
 import { objectIn } from '../http/api-client.ts';
 

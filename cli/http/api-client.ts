@@ -1,7 +1,7 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
-import { ApiError } from '../../server/http/api/api-error.ts';
-import { API_PREFIX, type PastCall, targetOf } from '../../server/http/api/api-query.ts';
-import type * as Api from '../../server/http/api/api-types.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import { API_PREFIX, type PastCall, targetOf } from '../../znodes/api/api-query.ts';
+import type * as Api from '../../znodes/api/api-types.ts';
 import { CommandError } from '../command/exit.ts';
 
 /** A reply whose body is read on demand. Leaving the loop over `lines` closes the connection. */

@@ -1,4 +1,4 @@
-import { ExportWriter } from '../../server/http/api/transfer/export-writer.ts';
+import { ExportWriter } from '../../znodes/transfer/export-writer.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

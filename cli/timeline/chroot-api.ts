@@ -1,5 +1,5 @@
 import { Chroot } from '../../client/chroot.ts';
-import type { ApiChange, ApiGap, ApiRow, PastApi } from '../../server/http/api/api-types.ts';
+import type { ApiChange, ApiGap, ApiRow, PastApi } from '../../znodes/api/api-types.ts';
 
 /** Returns an API whose paths are below `prefix`, as those of a session with this chroot. */
 export function chrootApi(api: PastApi, prefix: string): PastApi {

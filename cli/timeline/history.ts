@@ -1,9 +1,9 @@
-import type { ApiGap, ApiReach } from '../../server/http/api/api-types.ts';
-import { AuthorFinder } from '../../server/http/api/past/author-finder.ts';
-import { type FoundRow, openHistory } from '../../server/http/api/past/history-rows.ts';
-import { isApiError, type Past } from '../../server/http/api/past/past.ts';
-import { gapText, reachText } from '../../server/http/api/past/reach-text.ts';
 import { isFolded } from '../../storage/timeline/rows.ts';
+import type { ApiGap, ApiReach } from '../../znodes/api/api-types.ts';
+import { AuthorFinder } from '../../znodes/past/author-finder.ts';
+import { type FoundRow, openHistory } from '../../znodes/past/history-rows.ts';
+import { isApiError, type Past } from '../../znodes/past/past.ts';
+import { gapText, reachText } from '../../znodes/past/reach-text.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

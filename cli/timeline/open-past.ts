@@ -4,13 +4,13 @@ import { isZkError } from '../../client/zk-error.ts';
 import { addressText } from '../../server/ensemble/address.ts';
 import { learnEnsemble } from '../../server/ensemble/learn-ensemble.ts';
 import { nameOf } from '../../server/ensemble/learned-ensemble.ts';
+import type { TimelineCache } from '../../storage/timeline/timeline.ts';
 import {
   NO_OTHERS,
   type OtherMembers,
   type Past,
   type PastSource,
-} from '../../server/http/api/past/past.ts';
-import type { TimelineCache } from '../../storage/timeline/timeline.ts';
+} from '../../znodes/past/past.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Context, Target, TargetOptions } from '../command/context.ts';
 import { CommandError } from '../command/exit.ts';

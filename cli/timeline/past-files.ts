@@ -1,7 +1,7 @@
-import type { PastApi } from '../../server/http/api/api-types.ts';
-import { PastReader } from '../../server/http/api/past-reader.ts';
 import { AuthorReader } from '../../storage/timeline/authors.ts';
 import { openTimeline, TimelineCache } from '../../storage/timeline/timeline.ts';
+import type { PastApi } from '../../znodes/api/api-types.ts';
+import { PastReader } from '../../znodes/past/past-reader.ts';
 import { readManifest } from '../backup/backup-folder.ts';
 import { newestZxid } from '../backup/backup-manifest.ts';
 import type { Arguments } from '../command/arguments.ts';

@@ -1,5 +1,5 @@
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import type { ApiMoment } from '../../server/http/api/api-types.ts';
+import type { ApiMoment } from '../../znodes/api/api-types.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
 import type { WallClock } from '../command/environment.ts';

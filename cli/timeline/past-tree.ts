@@ -2,16 +2,11 @@ import { toNodeStat } from '../../client/node-stat.ts';
 import { ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
-import { fromApiNode } from '../../server/http/api/api-json.ts';
-import type { ApiChildren, ApiMoment, ApiNode } from '../../server/http/api/api-types.ts';
-import {
-  askAnyMember,
-  isApiError,
-  type Past,
-  type PastSource,
-} from '../../server/http/api/past/past.ts';
-import { pointText, reachText } from '../../server/http/api/past/reach-text.ts';
-import { resolveMoment } from '../../server/http/api/past/resolve-moment.ts';
+import { fromApiNode } from '../../znodes/api/api-json.ts';
+import type { ApiChildren, ApiMoment, ApiNode } from '../../znodes/api/api-types.ts';
+import { askAnyMember, isApiError, type Past, type PastSource } from '../../znodes/past/past.ts';
+import { pointText, reachText } from '../../znodes/past/reach-text.ts';
+import { resolveMoment } from '../../znodes/past/resolve-moment.ts';
 import type { Environment } from '../command/environment.ts';
 import type { TreeNode, TreeSource, WalkEntry, WalkOptions } from '../node/tree-source.ts';
 

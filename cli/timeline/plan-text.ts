@@ -1,15 +1,15 @@
 /** The plan of an undo, for people and as JSON. */
 
 import { asBuffer } from '../../lib/as-buffer.ts';
-import { toApiAcl, toApiData, toApiLifetime } from '../../server/http/api/api-json.ts';
-import { REASONS } from '../../server/http/api/undo/plan-words.ts';
+import { toApiAcl, toApiData, toApiLifetime } from '../../znodes/api/api-json.ts';
+import { REASONS } from '../../znodes/undo/plan-words.ts';
 import type {
   Finding,
   LimitReason,
   ObstacleReason,
   UndoAction,
   UndoPlan,
-} from '../../storage/timeline/undo-plan.ts';
+} from '../../znodes/undo/undo-plan.ts';
 import type { TextStyle } from '../command/environment.ts';
 import { paint, visibleLine } from '../command/visible-text.ts';
 import { toBytesText, toCountText, toPlural } from '../tool/text-table.ts';

@@ -1,12 +1,6 @@
 /** The rows of a history, for people. */
-import { fromApiAcl, fromApiData } from '../../server/http/api/api-json.ts';
-import type {
-  ApiAuthor,
-  ApiChange,
-  ApiData,
-  ApiOp,
-  ApiRow,
-} from '../../server/http/api/api-types.ts';
+import { fromApiAcl, fromApiData } from '../../znodes/api/api-json.ts';
+import type { ApiAuthor, ApiChange, ApiData, ApiOp, ApiRow } from '../../znodes/api/api-types.ts';
 import type { Environment, TextStyle } from '../command/environment.ts';
 import { paint, shownPath, visibleLine } from '../command/visible-text.ts';
 import { valueDifference } from '../node/value-difference.ts';

@@ -3,15 +3,15 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
+import type { PresentNode, PresentStat } from '../../znodes/undo/undo-plan.ts';
+import type { AclWrite, UndoWrite } from '../../znodes/undo/undo-steps.ts';
 import {
   mapInFlight,
   type UndoCheck,
   type UndoFailure,
   type UndoReader,
   type UndoWriter,
-} from '../../server/http/api/undo/undo-tree.ts';
-import type { PresentNode, PresentStat } from '../../storage/timeline/undo-plan.ts';
-import type { AclWrite, UndoWrite } from '../../storage/timeline/undo-steps.ts';
+} from '../../znodes/undo/undo-tree.ts';
 import { SessionTree } from '../node/session-tree.ts';
 
 /** The present tree of `okapi undo`. Methods reject with ZkError. */

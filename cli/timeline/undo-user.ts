@@ -1,7 +1,7 @@
 import { digestId } from '../../client/digest-id.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import type { ClientInfo, Id } from '../../protocol/generated/data.ts';
-import { type UndoUser, userOfIds } from '../../storage/timeline/undo-steps.ts';
+import { type UndoUser, userOfIds } from '../../znodes/undo/undo-steps.ts';
 
 /**
  * Returns the user of a session. Rights that only the server can judge, such as those of a network

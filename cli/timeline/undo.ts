@@ -1,18 +1,13 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { ZOOKEEPER_PATH } from '../../protocol/path.ts';
-import type { Hex } from '../../server/http/api/api-types.ts';
-import { AuthorFinder } from '../../server/http/api/past/author-finder.ts';
-import { addToHex, type Past } from '../../server/http/api/past/past.ts';
-import { pointText, reachText } from '../../server/http/api/past/reach-text.ts';
-import { caveats, MAY_BE_CUT, mayBeCut, REASONS } from '../../server/http/api/undo/plan-words.ts';
-import { findForbidden, sendUndo, UndoStoppedError } from '../../server/http/api/undo/send-undo.ts';
-import {
-  countOthers,
-  type Planned,
-  planRow,
-  planToMoment,
-} from '../../server/http/api/undo/undo-goals.ts';
-import { isAtomic, stepsOf, type UndoStep } from '../../storage/timeline/undo-steps.ts';
+import type { Hex } from '../../znodes/api/api-types.ts';
+import { AuthorFinder } from '../../znodes/past/author-finder.ts';
+import { addToHex, type Past } from '../../znodes/past/past.ts';
+import { pointText, reachText } from '../../znodes/past/reach-text.ts';
+import { caveats, MAY_BE_CUT, mayBeCut, REASONS } from '../../znodes/undo/plan-words.ts';
+import { findForbidden, sendUndo, UndoStoppedError } from '../../znodes/undo/send-undo.ts';
+import { countOthers, type Planned, planRow, planToMoment } from '../../znodes/undo/undo-goals.ts';
+import { isAtomic, stepsOf, type UndoStep } from '../../znodes/undo/undo-steps.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

@@ -4,7 +4,7 @@ import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
-import type { SourceNode } from '../../server/http/api/transfer/export-reader.ts';
+import type { SourceNode } from '../../znodes/transfer/export-reader.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption, Operand } from '../command/command.ts';
 import type { Context, Target } from '../command/context.ts';

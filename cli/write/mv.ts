@@ -2,7 +2,7 @@ import type { NodeStat } from '../../client/node-stat.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
-import type { SourceNode } from '../../server/http/api/transfer/export-reader.ts';
+import type { SourceNode } from '../../znodes/transfer/export-reader.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';

@@ -11,7 +11,7 @@ import {
   interimAcl,
   OWN_IDENTITIES,
   permitsAll,
-} from '../../server/http/api/transfer/interim-acl.ts';
+} from '../../znodes/write/interim-acl.ts';
 
 /** A change of one znode. A version of −1 matches every version. */
 export type NodeWrite =

@@ -4,7 +4,7 @@
  */
 import { computed, effect, type Signal, signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import type { ApiTreeEvent } from '../../server/http/api/tree-types.ts';
+import type { ApiTreeEvent } from '../../znodes/api/tree-types.ts';
 import { ApiFailure, generation, lines, lostSinceMs } from './client.ts';
 import { isVisible } from './visitor.ts';
 

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiAclEntry, ApiNode } from '../../server/http/api/api-types.ts';
+import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
 import { me } from '../api/visitor.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';

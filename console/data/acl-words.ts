@@ -1,5 +1,5 @@
 /** ACLs as people read them, and as the command line writes them. */
-import type { ApiAclEntry } from '../../server/http/api/api-types.ts';
+import type { ApiAclEntry } from '../../znodes/api/api-types.ts';
 
 export const READ = 1;
 export const ADMIN = 16;

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiAclEntry } from '../../server/http/api/api-types.ts';
+import type { ApiAclEntry } from '../../znodes/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
-import type { ApiStat } from '../../server/http/api/api-types.ts';
-import type { ApiChanged } from '../../server/http/api/tree-types.ts';
+import type { ApiStat } from '../../znodes/api/api-types.ts';
+import type { ApiChanged } from '../../znodes/api/tree-types.ts';
 import { hasCode } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatBytes, formatCount } from '../text/format.ts';

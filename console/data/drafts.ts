@@ -1,6 +1,6 @@
 /** Open editors. They outlive the view of their znode, so that no click loses unsaved text. */
 import { signal } from '@preact/signals';
-import type { ApiNode } from '../../server/http/api/api-types.ts';
+import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { toBytes } from '../text/bytes.ts';
 import { type EditableText, toEditable } from './value-codec.ts';
 

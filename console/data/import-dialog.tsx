@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiImported, ImportBody } from '../../server/http/api/tree-types.ts';
+import type { ApiImported, ImportBody } from '../../znodes/api/tree-types.ts';
 import { post } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';

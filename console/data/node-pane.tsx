@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ApiNode, ApiStat } from '../../server/http/api/api-types.ts';
+import type { ApiNode, ApiStat } from '../../znodes/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';
 import { href } from '../frame/router.ts';

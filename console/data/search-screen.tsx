@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiMatch, ApiSearchDone, ApiSearchLine } from '../../server/http/api/tree-types.ts';
+import type { ApiMatch, ApiSearchDone, ApiSearchLine } from '../../znodes/api/tree-types.ts';
 import { lines } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { href, param, setParams } from '../frame/router.ts';

@@ -1,9 +1,9 @@
-import type { ApiStat } from '../../server/http/api/api-types.ts';
+import type { ApiStat } from '../../znodes/api/api-types.ts';
 import type {
   ApiTreeChildren,
   ApiWatched,
   TreeChildrenQuery,
-} from '../../server/http/api/tree-types.ts';
+} from '../../znodes/api/tree-types.ts';
 import { childOf, isWithin, lineageOf, nameOf, parentOf } from './paths.ts';
 import { type Branch, type Child, indexOf, type Listing, layOut, positionOf } from './tree-rows.ts';
 

@@ -3,7 +3,7 @@
  * cost of all functions here does not depend on the number of children.
  */
 
-import type { ApiStat } from '../../server/http/api/api-types.ts';
+import type { ApiStat } from '../../znodes/api/api-types.ts';
 import { childOf, lineageOf, nameOf } from './paths.ts';
 
 export type Child = {

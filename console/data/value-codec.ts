@@ -5,7 +5,7 @@
  * `surrogateescape`. Valid UTF-8 never decodes to a lone surrogate, so the mapping is reversible.
  */
 
-import type { ApiData } from '../../server/http/api/api-types.ts';
+import type { ApiData } from '../../znodes/api/api-types.ts';
 import { decodeText, type Encoding } from '../text/bytes.ts';
 
 /** 'crlf': every line of the value ends with CR LF, and `text` has LF in their place. */

@@ -1,7 +1,7 @@
 /** The editor of a value. It is loaded on demand, because CodeMirror is large. */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { ApiNode } from '../../server/http/api/api-types.ts';
+import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { visible } from '../text/visible.ts';
 import { download } from '../ui/command.tsx';
 import { Notice } from '../ui/notices.tsx';

@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { ApiNode } from '../../server/http/api/api-types.ts';
+import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { decodeText, toBytes } from '../text/bytes.ts';
 import { formatBytes } from '../text/format.ts';

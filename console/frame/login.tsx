@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiMe } from '../../server/http/api/api-types.ts';
+import type { ApiMe } from '../../znodes/api/api-types.ts';
 import { ticket } from '../api/client.ts';
 import { canLogIn, isLoginOpen, logOut, me, openLogin } from '../api/visitor.ts';
 import { Dialog } from '../ui/dialog.tsx';

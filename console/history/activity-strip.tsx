@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiActivity } from '../../server/http/api/api-types.ts';
+import type { ApiActivity } from '../../znodes/api/api-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { setParams } from '../frame/router.ts';

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
-import type { ApiGap } from '../../server/http/api/api-types.ts';
-import type { ApiAuthoredRow, UndoTarget } from '../../server/http/api/undo-types.ts';
+import type { ApiGap } from '../../znodes/api/api-types.ts';
+import type { ApiAuthoredRow, UndoTarget } from '../../znodes/api/undo-types.ts';
 import { href, route, setParams } from '../frame/router.ts';
 import { CopyButton } from '../ui/command.tsx';
 import { Icon } from '../ui/icon.tsx';

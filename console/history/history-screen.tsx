@@ -1,7 +1,7 @@
 import { Fragment, type VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { ApiReach } from '../../server/http/api/api-types.ts';
-import type { ApiRows, UndoTarget } from '../../server/http/api/undo-types.ts';
+import type { ApiReach } from '../../znodes/api/api-types.ts';
+import type { ApiRows, UndoTarget } from '../../znodes/api/undo-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';

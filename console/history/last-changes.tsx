@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { UndoTarget } from '../../server/http/api/undo-types.ts';
+import type { UndoTarget } from '../../znodes/api/undo-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';
 import { href } from '../frame/router.ts';

@@ -8,7 +8,7 @@ import type {
   ApiUndoLine,
   ApiUndoPlan,
   UndoTarget,
-} from '../../server/http/api/undo-types.ts';
+} from '../../znodes/api/undo-types.ts';
 import { hasCode, lines, post } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me, openLogin } from '../api/visitor.ts';

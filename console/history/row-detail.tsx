@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ApiChange, ApiGap } from '../../server/http/api/api-types.ts';
-import type { ApiAuthoredRow } from '../../server/http/api/undo-types.ts';
+import type { ApiChange, ApiGap } from '../../znodes/api/api-types.ts';
+import type { ApiAuthoredRow } from '../../znodes/api/undo-types.ts';
 import { lines } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatNumber } from '../text/format.ts';

@@ -1,7 +1,7 @@
 /** What a row has done, and who has made it. */
 import type { VNode } from 'preact';
-import type { ApiOp } from '../../server/http/api/api-types.ts';
-import type { ApiAuthoredRow, ApiRows } from '../../server/http/api/undo-types.ts';
+import type { ApiOp } from '../../znodes/api/api-types.ts';
+import type { ApiAuthoredRow, ApiRows } from '../../znodes/api/undo-types.ts';
 import { me, openLogin } from '../api/visitor.ts';
 import { href } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';

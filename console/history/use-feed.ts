@@ -1,7 +1,7 @@
 /** The rows of a history: older pages on demand, and newer rows as they appear. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { ApiReach, Hex } from '../../server/http/api/api-types.ts';
-import type { ApiAuthoredRow, ApiRows } from '../../server/http/api/undo-types.ts';
+import type { ApiReach, Hex } from '../../znodes/api/api-types.ts';
+import type { ApiAuthoredRow, ApiRows } from '../../znodes/api/undo-types.ts';
 import { generation, get, hasCode } from '../api/client.ts';
 import { addToZxid, type Entry, zxidOf } from './entry.ts';
 

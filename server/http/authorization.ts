@@ -2,6 +2,8 @@ import assert from 'node:assert';
 import type { Log } from '../../lib/log.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { Permission } from '../../protocol/permission.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import { TICKET_HEADER } from '../../znodes/api/api-query.ts';
 import { isSameSecret } from '../auth/connection-tickets.ts';
 import type { Config } from '../config/config-type.ts';
 import { whitelistEntryOf } from '../config/four-letter-words.ts';
@@ -14,9 +16,7 @@ import {
   requirementOf,
 } from './access-table.ts';
 import type { ApiBackend } from './api/api-backend.ts';
-import { ApiError } from './api/api-error.ts';
 import type { Visitor } from './api/api-handler.ts';
-import { TICKET_HEADER } from './api/api-query.ts';
 import { type Login, Logins } from './api/logins.ts';
 import { type Credentials, parseCredentials } from './credentials.ts';
 import type { HttpReply, HttpRequest } from './http-message.ts';

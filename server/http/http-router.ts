@@ -1,4 +1,6 @@
 import type { Log } from '../../lib/log.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import { API_PREFIX } from '../../znodes/api/api-query.ts';
 import { NOT_SERVING } from '../admin/four-letter-word.ts';
 import type { LogLevelControl } from '../admin/log-level.ts';
 import type { Blame } from '../blame/blame.ts';
@@ -13,8 +15,6 @@ import {
 } from './access-table.ts';
 import type { PastRunner } from './api/api-backend.ts';
 import { problemReply } from './api/api-dispatch.ts';
-import { ApiError } from './api/api-error.ts';
-import { API_PREFIX } from './api/api-query.ts';
 import { ApiRoutes, type ApiRoutesParts } from './api/api-routes.ts';
 import { Logins } from './api/logins.ts';
 import { Authorizer, type AuthorizerConfig, LOADING_DATA, type Refusal } from './authorization.ts';

@@ -1,13 +1,13 @@
 import { settledInTime } from '../../lib/settled-in-time.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { ConnectionTickets } from '../auth/connection-tickets.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
 import type { History } from '../history/history.ts';
 import type { ApiBackend } from '../http/api/api-backend.ts';
-import { ApiError } from '../http/api/api-error.ts';
 import { presentRights } from '../http/api/present-rights.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { Clock } from '../ports.ts';

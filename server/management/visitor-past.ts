@@ -1,9 +1,9 @@
+import { ApiError } from '../../znodes/api/api-error.ts';
+import type { OtherMembers, Past } from '../../znodes/past/past.ts';
 import type { PastRunner } from '../http/api/api-backend.ts';
-import { ApiError } from '../http/api/api-error.ts';
 import type { ApiRequest } from '../http/api/api-handler.ts';
 import type { EnsembleApi } from '../http/api/ensemble/ensemble-api.ts';
 import { authorSources } from '../http/api/past/other-members.ts';
-import type { OtherMembers, Past } from '../http/api/past/past.ts';
 import { checkHasHistory, runPast } from '../http/api/past/run-past.ts';
 import { runnerApi } from '../http/api/past/runner-api.ts';
 import type { ConsoleParts } from './console-parts.ts';

@@ -8,8 +8,8 @@ import { type ACL, type Id, readStat } from '../../protocol/generated/data.ts';
 import * as proto from '../../protocol/generated/proto.ts';
 import { INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import { ApiError } from '../http/api/api-error.ts';
-import type { WriteOp, WriteOutcome, WriteSession } from '../http/api/tree/tree-port.ts';
+import { ApiError } from '../../znodes/api/api-error.ts';
+import type { WriteOp, WriteOutcome, WriteSession } from '../../znodes/tree/tree-port.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
 
 export type VisitorSessionParts = {

@@ -4,8 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ApiSeries } from '../../server/http/api/ensemble-types.ts';
-import type { ApiTreeChildren, ApiTreeEvent } from '../../server/http/api/tree-types.ts';
-import type { ApiRows } from '../../server/http/api/undo-types.ts';
+import type { ApiTreeChildren, ApiTreeEvent } from '../../znodes/api/tree-types.ts';
+import type { ApiRows } from '../../znodes/api/undo-types.ts';
 import type { ApiVisitor } from '../support/api-visitor.ts';
 
 export type View =

@@ -12,7 +12,7 @@ import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { Page } from 'playwright-core';
-import type { ApiLogin } from '../../server/http/api/api-types.ts';
+import type { ApiLogin } from '../../znodes/api/api-types.ts';
 import { launchChromium, watchedPage } from './browser.ts';
 import { fillDemo } from './demo-data.ts';
 import { playStory } from './demo-story.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { CreateMode, digestId, type OkapiClient } from '../../client/index.ts';
-import type { ApiActivity } from '../../server/http/api/api-types.ts';
-import type { ApiAuthoredRow, ApiRows, ApiUndoPlan } from '../../server/http/api/undo-types.ts';
+import type { ApiActivity } from '../../znodes/api/api-types.ts';
+import type { ApiAuthoredRow, ApiRows, ApiUndoPlan } from '../../znodes/api/undo-types.ts';
 import { until } from '../support/ensemble.ts';
 import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
 

@@ -10,7 +10,6 @@ import { connect, digestId, type OkapiClient } from '../../client/index.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { Permission } from '../../protocol/permission.ts';
-import type { ApiLogin, ApiProblem } from '../../server/http/api/api-types.ts';
 import type {
   ApiAdvice,
   ApiBlame,
@@ -21,6 +20,7 @@ import type {
   ApiSessions,
   ApiTop,
 } from '../../server/http/api/ensemble-types.ts';
+import type { ApiLogin, ApiProblem } from '../../znodes/api/api-types.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
 import { Ensemble, until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';

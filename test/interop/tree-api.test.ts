@@ -5,9 +5,9 @@ import { CreateMode, connect, digestId, isZkError, type OkapiClient } from '../.
 import { errorCodeName } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
-import { toApiAcl, toHex } from '../../server/http/api/api-json.ts';
-import type { ApiAuthors, ApiLastLine } from '../../server/http/api/api-types.ts';
-import type * as Api from '../../server/http/api/tree-types.ts';
+import { toApiAcl, toHex } from '../../znodes/api/api-json.ts';
+import type { ApiAuthors, ApiLastLine } from '../../znodes/api/api-types.ts';
+import type * as Api from '../../znodes/api/tree-types.ts';
 import { ApiVisitor, RefusedError, refusalOf } from '../support/api-visitor.ts';
 import { Ensemble, until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';

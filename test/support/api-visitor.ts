@@ -1,5 +1,5 @@
-import type { ApiProblem } from '../../server/http/api/api-types.ts';
-import type { ApiChangeDetails, ApiChanged, ApiEdit } from '../../server/http/api/tree-types.ts';
+import type { ApiProblem } from '../../znodes/api/api-types.ts';
+import type { ApiChangeDetails, ApiChanged, ApiEdit } from '../../znodes/api/tree-types.ts';
 
 export type Refusal = ApiProblem & { readonly status: number; readonly details?: ApiChangeDetails };
 

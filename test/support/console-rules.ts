@@ -7,7 +7,7 @@ import { lineOf } from './source-scanner.ts';
 
 /** The only packages of the console. Each counts against its budget of bytes. */
 const PACKAGES = /^(preact|@preact\/signals|@codemirror\/|uplot$|diff$)/;
-const API_TYPES = /^server\/http\/api\/(.+\/)?[a-z-]+-types\.ts$/;
+const API_TYPES = /^(server\/http|znodes)\/api\/[a-z-]+-types\.ts$/;
 const IMPORT = /(?:^(import|export)\s+(type\s)?[\s\w{},*$]*?|\bimport\(\s*)'([^']+)'/gm;
 
 const FORBIDDEN: readonly { readonly pattern: RegExp; readonly why: string }[] = [
@@ -34,7 +34,7 @@ export function checkConsole(file: string, text: string): readonly string[] {
     if (!specifier.startsWith('.')) {
       if (!PACKAGES.test(specifier)) report(index, `${specifier} is no package of the console`);
     } else if (!target.startsWith('console/') && !(isType && API_TYPES.test(target))) {
-      report(index, `imports ${specifier}: console imports only types of server/http/api`);
+      report(index, `imports ${specifier}: console imports only types of the API`);
     }
   }
   const network = { pattern: NETWORK, why: `requests go through ${API_CLIENT}` };

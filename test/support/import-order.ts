@@ -40,6 +40,14 @@ export const SERVER_ORDER: readonly string[] = [
   'ports.ts',
 ];
 
+/** The folders of `znodes/`, by the same rule. */
+const ZNODES_ORDER = ['undo/', 'transfer/', 'write/', 'browse/', 'past/', 'tree/', 'api/'];
+
+const ORDERS = [
+  { top: 'server/', name: 'SERVER_ORDER', order: SERVER_ORDER },
+  { top: 'znodes/', name: 'ZNODES_ORDER', order: ZNODES_ORDER },
+];
+
 /** Returns the relative imports of `files`. */
 export function importGraph(files: readonly SourceFile[]): ImportGraph {
   return new Map(
@@ -67,20 +75,21 @@ export function findCircles(graph: ImportGraph): readonly string[] {
   return [...circles];
 }
 
-/** Returns the files of `server/` that have no place in the order, and the imports against it. */
+/** Returns the files that have no place in the order of their layer, and the imports against it. */
 export function findDisorder(graph: ImportGraph): readonly string[] {
   return [...graph].flatMap(([file, targets]) => {
-    if (!file.startsWith('server/')) return [];
-    const rank = rankOf(file);
-    if (rank < 0) return [`${file} has no place in SERVER_ORDER`];
+    const layer = ORDERS.find(({ top }) => file.startsWith(top));
+    if (layer === undefined) return [];
+    const rank = rankOf(file, layer);
+    if (rank < 0) return [`${file} has no place in ${layer.name}`];
     return targets
-      .filter((target) => rankOf(target) >= 0 && rankOf(target) < rank)
-      .map((target) => `${file} must not import ${target}; see SERVER_ORDER`);
+      .filter((target) => rankOf(target, layer) >= 0 && rankOf(target, layer) < rank)
+      .map((target) => `${file} must not import ${target}; see ${layer.name}`);
   });
 }
 
-/** Returns the index of a file's entry in `SERVER_ORDER`; −1 if there is none. */
-function rankOf(file: string): number {
-  const entries = SERVER_ORDER.filter((entry) => file.startsWith(`server/${entry}`));
-  return SERVER_ORDER.indexOf(entries.toSorted((a, b) => b.length - a.length)[0] ?? '');
+/** Returns the index of a file's entry in an order; −1 if there is none. */
+function rankOf(file: string, { top, order }: (typeof ORDERS)[number]): number {
+  const entries = order.filter((entry) => file.startsWith(top + entry));
+  return order.indexOf(entries.toSorted((a, b) => b.length - a.length)[0] ?? '');
 }

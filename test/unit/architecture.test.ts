@@ -13,6 +13,7 @@ const PARTS = [
   'protocol',
   'storage',
   'election',
+  'znodes',
   'server',
   'client',
   'failover',
@@ -49,7 +50,7 @@ test('every source file keeps the rules of the house', async () => {
   assert.deepEqual(findViolations(files), []);
 });
 
-test('no source files import each other, and server/ keeps its order', async () => {
+test('no source files import each other, and server/ and znodes/ keep their order', async () => {
   const graph = importGraph((await readSources()).filter((it) => !it.path.startsWith('test/')));
   assert.deepEqual([...findCircles(graph), ...findDisorder(graph)], []);
   const isUsed = (entry: string) =>

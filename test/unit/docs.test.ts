@@ -109,7 +109,7 @@ async function readCode() {
 }
 
 const SOURCE_FOLDERS =
-  'cli client deploy election failover lib protocol scripts server storage test'.split(' ');
+  'cli client deploy election failover lib protocol scripts server storage test znodes'.split(' ');
 
 /** Returns the paths of the files and folders below `SOURCE_FOLDERS`. */
 async function listSources(): Promise<readonly string[]> {

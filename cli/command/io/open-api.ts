@@ -3,7 +3,7 @@ import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { type Address, addressText } from '../../../server/ensemble/address.ts';
-import { TICKET_HEADER } from '../../../server/http/api/api-query.ts';
+import { TICKET_HEADER } from '../../../znodes/api/api-query.ts';
 import { ApiClient, type LinesReply } from '../../http/api-client.ts';
 import type { Login } from '../../login/login.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';

@@ -1,9 +1,6 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { addressText } from '../../../server/ensemble/address.ts';
-import { toHex } from '../../../server/http/api/api-json.ts';
-import { TICKET_HEADER } from '../../../server/http/api/api-query.ts';
-import type { ApiMe } from '../../../server/http/api/api-types.ts';
 import { EnsembleApi } from '../../../server/http/api/ensemble/ensemble-api.ts';
 import type {
   EnsembleVisitor,
@@ -11,6 +8,9 @@ import type {
 } from '../../../server/http/api/ensemble/ensemble-port.ts';
 import { treeLockReader } from '../../../server/http/api/ensemble/tree-lock-reader.ts';
 import type { Clock } from '../../../server/ports.ts';
+import { toHex } from '../../../znodes/api/api-json.ts';
+import { TICKET_HEADER } from '../../../znodes/api/api-query.ts';
+import type { ApiMe } from '../../../znodes/api/api-types.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Context, DEFAULT_SERVER } from '../../command/context.ts';
 import { askOverHttp } from '../../command/io/http-client.ts';

@@ -1,6 +1,6 @@
 import { validatePath } from '../../../protocol/path.ts';
-import { readLines } from '../../../server/http/api/transfer/export-lines.ts';
-import { type ExportSummary, readExport } from '../../../server/http/api/transfer/export-reader.ts';
+import { readLines } from '../../../znodes/transfer/export-lines.ts';
+import { type ExportSummary, readExport } from '../../../znodes/transfer/export-reader.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';

@@ -1,6 +1,6 @@
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import type { PastCall } from './api-query.ts';
+import type { PastCall } from '../../../znodes/api/api-query.ts';
 
 /** What the API needs from a server whose data is loaded. Methods fail with ApiError. */
 export interface ApiBackend {

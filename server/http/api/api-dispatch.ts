@@ -1,11 +1,11 @@
 import type { Log } from '../../../lib/log.ts';
+import { ApiError, STATUS_OF } from '../../../znodes/api/api-error.ts';
+import { API_PREFIX } from '../../../znodes/api/api-query.ts';
+import type { ApiConsoleMode, ApiLastLine } from '../../../znodes/api/api-types.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
-import { ApiError, STATUS_OF } from './api-error.ts';
 import type { ApiAnswer, ApiHandler, Visitor } from './api-handler.ts';
-import { API_PREFIX } from './api-query.ts';
-import type { ApiConsoleMode, ApiLastLine } from './api-types.ts';
 import { JsonBodies } from './json-body.ts';
 
 export type ApiDispatchOptions = {

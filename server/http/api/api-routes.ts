@@ -1,4 +1,7 @@
 import type { Log } from '../../../lib/log.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
+import { type PastCall, parseCall } from '../../../znodes/api/api-query.ts';
+import type { ApiConsoleMode, ApiLogin, ApiMe } from '../../../znodes/api/api-types.ts';
 import type { Config } from '../../config/config-type.ts';
 import { allowsWord } from '../../config/four-letter-words.ts';
 import type { Clock } from '../../ports.ts';
@@ -7,10 +10,7 @@ import { type Authorizer, LOADING_DATA } from '../authorization.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { ApiBackend, PastRunner } from './api-backend.ts';
 import { ApiDispatch } from './api-dispatch.ts';
-import { ApiError } from './api-error.ts';
 import type { ApiAnswer, ApiHandler, ApiHandlers, ApiRequest, Visitor } from './api-handler.ts';
-import { type PastCall, parseCall } from './api-query.ts';
-import type { ApiConsoleMode, ApiLogin, ApiMe } from './api-types.ts';
 import { LOGIN_MS, parseLogin } from './logins.ts';
 import { checkHasHistory, runPast } from './past/run-past.ts';
 

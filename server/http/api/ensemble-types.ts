@@ -2,7 +2,7 @@
  * The JSON of the routes about members and clients. This file has types only. A field is null if it
  * is unknown, or if the visitor may not see it. Later releases can add fields.
  */
-import type { Hex } from './api-types.ts';
+import type { Hex } from '../../../znodes/api/api-types.ts';
 
 /** What a reply lacks, and what unlocks it: `addresses, users` and `log in with the token`. */
 export type ApiHidden = { readonly what: string; readonly remedy: string };

@@ -1,7 +1,7 @@
+import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import type { HttpRequest } from '../http-message.ts';
-import { ApiError } from './api-error.ts';
 
 /** Limit for a route that changes nothing, and so needs no login. The longest token fits. */
 const SMALL_BODY_BYTES = 16 * 1024;

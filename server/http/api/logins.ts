@@ -1,5 +1,5 @@
+import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { Clock } from '../../ports.ts';
-import { ApiError } from './api-error.ts';
 
 /** The credentials of a login, as `Authorization` headers. They are checked at each request. */
 export type Login = {

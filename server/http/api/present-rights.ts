@@ -2,15 +2,8 @@ import type { Id } from '../../../protocol/generated/data.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../../../storage/tree/memory/znode-store.ts';
+import { PresentRight } from '../../../znodes/past/past-rights.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
-
-/** Bits of what the ACLs of today give to a visitor for the past of a path. */
-export const PresentRight = {
-  /** READ on the znode or, if it is gone, on its nearest ancestor. */
-  READ: 1,
-  /** ADMIN on the znode. Also set if it is gone: then the old ACL alone decides about hashes. */
-  ADMIN: 2,
-} as const;
 
 /** Returns the bits of {@link PresentRight} for a valid path. */
 export function presentRights(

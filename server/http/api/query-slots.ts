@@ -1,4 +1,4 @@
-import { ApiError } from './api-error.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
 
 /** Queries that run at a time. One address cannot take all; an undo needs two. */
 const RUNNING = { total: 3, perAddress: 2 } as const;

@@ -5,7 +5,7 @@
  */
 
 import type { Log } from '../../../lib/log.ts';
-import { userOfIds } from '../../../storage/timeline/undo-steps.ts';
+import { userOfIds } from '../../../znodes/undo/undo-steps.ts';
 import type { PastRunner } from '../../http/api/api-backend.ts';
 import type { ApiHandlers, ApiRequest } from '../../http/api/api-handler.ts';
 import { EnsembleApi } from '../../http/api/ensemble/ensemble-api.ts';

@@ -1,10 +1,10 @@
 /** What the main thread and the thread that reads the past send to each other. */
 import type { MessagePort } from 'node:worker_threads';
 import type { DataDirectories } from '../../../storage/files/data-directories.ts';
+import type { ApiProblem } from '../../../znodes/api/api-types.ts';
 import type { AccessControlOptions } from '../../auth/access-control.ts';
 import type { SchemesConfig } from '../../auth/providers.ts';
 import type { PastJob } from '../../http/api/api-backend.ts';
-import type { ApiProblem } from '../../http/api/api-types.ts';
 
 export type PastWorkerData = AccessControlOptions & {
   readonly directories: DataDirectories;

@@ -1,7 +1,7 @@
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import type { Log } from '../../../lib/log.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { PastJob, PastRunner } from '../../http/api/api-backend.ts';
-import { ApiError } from '../../http/api/api-error.ts';
 import { QuerySlots } from '../../http/api/query-slots.ts';
 import type { FromWorker, JobStart, PastWorkerData, ToWorker } from './past-messages.ts';
 

@@ -4,13 +4,13 @@ import { parentPort, resourceLimits, workerData } from 'node:worker_threads';
 import { NodeGzip } from '../../../storage/io/snapshot-gzip.ts';
 import { AuthorReader } from '../../../storage/timeline/authors.ts';
 import { openTimeline, TimelineCache } from '../../../storage/timeline/timeline.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
+import type { PastCall } from '../../../znodes/api/api-query.ts';
+import type { PastApi } from '../../../znodes/api/api-types.ts';
+import { PastReader } from '../../../znodes/past/past-reader.ts';
+import { VisitorRights } from '../../../znodes/past/past-rights.ts';
 import { AccessControl } from '../../auth/access-control.ts';
 import { aclProviders } from '../../auth/providers.ts';
-import { ApiError } from '../../http/api/api-error.ts';
-import type { PastCall } from '../../http/api/api-query.ts';
-import type { PastApi } from '../../http/api/api-types.ts';
-import { PastReader } from '../../http/api/past-reader.ts';
-import { VisitorRights } from '../../http/api/past-rights.ts';
 import type { FromWorker, JobStart, PastWorkerData, ToWorker } from './past-messages.ts';
 import { PinningDisk } from './pinning-disk.ts';
 

@@ -5,6 +5,7 @@ import { toServerId } from '../../../election/server-id.ts';
 import { listenHost } from '../../../election/server-line.ts';
 import { parseShaped } from '../../../lib/json-shape.ts';
 import { int64FromHex } from '../../../protocol/int64.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
 import { MEMBERS } from '../../admin/four-letter-word.ts';
 import {
   type ListeningPort,
@@ -17,7 +18,6 @@ import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.
 import { type Address, addressText } from '../../ensemble/address.ts';
 import type { EnsemblePorts } from '../../ensemble/ensemble-ports.ts';
 import type { EnsembleHints } from '../../ensemble/learned-ensemble.ts';
-import { ApiError } from '../../http/api/api-error.ts';
 import type { Visitor } from '../../http/api/api-handler.ts';
 import type {
   EnsembleSource,

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { writeACL } from '../../../protocol/generated/data.ts';
+import { withoutHash } from '../../../protocol/masked-acl.ts';
 import { Permission } from '../../../protocol/permission.ts';
-import { withoutHash } from '../../auth/masked-acl.ts';
 import type { ReadContext } from './read-context.ts';
 
 /**

@@ -1,3 +1,4 @@
+import { ApiError } from '../../../../znodes/api/api-error.ts';
 import {
   askBlameFacts,
   type BlameFacts,
@@ -16,7 +17,6 @@ import { COUNTERS, SESSION_DETAIL } from '../../../ensemble/activity/report-shap
 import { type Reading, type Sample, topView } from '../../../ensemble/activity/top-report.ts';
 import { parseCons, parseGroups } from '../../../ensemble/activity/word-replies.ts';
 import { NO_FACTS } from '../../../ensemble/member-answer.ts';
-import { ApiError } from '../api-error.ts';
 import type {
   ApiBlame,
   ApiPartial,

@@ -1,10 +1,10 @@
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { parseQuery } from '../../../../znodes/api/api-query.ts';
+import type { NodeQuery } from '../../../../znodes/api/api-types.ts';
 import { MEMBERS } from '../../../admin/four-letter-word.ts';
 import { addressText } from '../../../ensemble/address.ts';
 import { nameOf } from '../../../ensemble/learned-ensemble.ts';
-import { ApiError } from '../api-error.ts';
 import type { ApiHandler, ApiHandlers, ApiRequest } from '../api-handler.ts';
-import { parseQuery } from '../api-query.ts';
-import type { NodeQuery } from '../api-types.ts';
 import type { ApiEnsembleEvent } from '../ensemble-types.ts';
 import { ClientReports } from './client-reports.ts';
 import { adviceOf } from './ensemble-advice.ts';

@@ -1,4 +1,4 @@
-import { ApiError } from '../api-error.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type { ApiSession, ApiSessionSort, ApiSessions } from '../ensemble-types.ts';
 import { countIn, expectParameters } from './ensemble-query.ts';
 

@@ -1,8 +1,8 @@
 import { int64ToNumber } from '../../../../protocol/int64.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { toHex } from '../../../../znodes/api/api-json.ts';
+import type { TreePort, Unread } from '../../../../znodes/tree/tree-port.ts';
 import type { LockReader } from '../../../ensemble/activity/read-owners.ts';
-import { ApiError } from '../api-error.ts';
-import { toHex } from '../api-json.ts';
-import type { TreePort, Unread } from '../tree/tree-port.ts';
 
 /** Returns a reader of locks on a visitor's tree, which is opened at the first read. */
 export function treeLockReader(open: () => TreePort | Promise<TreePort>): LockReader {

@@ -1,9 +1,9 @@
 /** The other members of a server's ensemble, as sources of authors. */
-import { ApiError } from '../api-error.ts';
-import { type PastCall, targetOf } from '../api-query.ts';
-import type { ApiAuthors } from '../api-types.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { type PastCall, targetOf } from '../../../../znodes/api/api-query.ts';
+import type { ApiAuthors } from '../../../../znodes/api/api-types.ts';
+import type { OtherMembers } from '../../../../znodes/past/past.ts';
 import type { AskedMembers, MemberReply } from '../ensemble/ensemble-port.ts';
-import type { OtherMembers } from './past.ts';
 import { runnerApi } from './runner-api.ts';
 
 /**

@@ -1,14 +1,14 @@
 /** The routes of the history screen. */
 import type { MonotonicClock } from '../../../../lib/clock.ts';
-import { ApiError } from '../api-error.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { parseCall } from '../../../../znodes/api/api-query.ts';
+import type { ActivityQuery, HistoryQuery } from '../../../../znodes/api/api-types.ts';
+import type { ApiRows } from '../../../../znodes/api/undo-types.ts';
+import { AuthorFinder } from '../../../../znodes/past/author-finder.ts';
+import { readPage } from '../../../../znodes/past/history-rows.ts';
+import type { Past } from '../../../../znodes/past/past.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
-import { parseCall } from '../api-query.ts';
-import type { ActivityQuery, HistoryQuery } from '../api-types.ts';
-import type { ApiRows } from '../undo-types.ts';
 import { WorkBudget } from '../work-budget.ts';
-import { AuthorFinder } from './author-finder.ts';
-import { readPage } from './history-rows.ts';
-import type { Past } from './past.ts';
 
 /** Returns the past as the visitor of a request may read it. Throws ApiError if there is none. */
 export type PastOf = (request: ApiRequest) => Past | Promise<Past>;

@@ -1,9 +1,9 @@
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import type { PastCall } from '../../../../znodes/api/api-query.ts';
 import type { Config } from '../../../config/config-type.ts';
 import type { ApiBackend, PastRunner } from '../api-backend.ts';
-import { ApiError } from '../api-error.ts';
 import type { ApiRequest } from '../api-handler.ts';
-import type { PastCall } from '../api-query.ts';
 
 /** @throws ApiError DISABLED if a server does not serve its past */
 export function checkHasHistory({ http }: Pick<Config, 'http'>): void {

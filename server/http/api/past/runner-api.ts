@@ -1,5 +1,5 @@
-import type { PastCall } from '../api-query.ts';
-import type { PastApi } from '../api-types.ts';
+import type { PastCall } from '../../../../znodes/api/api-query.ts';
+import type { PastApi } from '../../../../znodes/api/api-types.ts';
 
 /**
  * Returns the methods of the past for a source that answers calls with lines of JSON.

@@ -1,6 +1,6 @@
 import type { MonotonicClock } from '../../../../lib/clock.ts';
+import { delay } from '../../../../znodes/tree/pace.ts';
 import { WorkBudget } from '../work-budget.ts';
-import { delay } from './pace.ts';
 
 /** Interval of the ticks at which streams can compare their znodes. */
 const TICK_MS = 250;

@@ -1,10 +1,10 @@
 import type { Stat } from '../../../../protocol/generated/data.ts';
-import { ApiError } from '../api-error.ts';
-import { toApiStat, toHex } from '../api-json.ts';
-import type { ApiTreeEvent, ApiWatched } from '../tree-types.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { toApiStat, toHex } from '../../../../znodes/api/api-json.ts';
+import type { ApiTreeEvent, ApiWatched } from '../../../../znodes/api/tree-types.ts';
+import type { Unread } from '../../../../znodes/tree/tree-port.ts';
+import { readAll, type TreeRequest } from '../../../../znodes/tree/tree-walk.ts';
 import type { EventRounds } from './event-rounds.ts';
-import type { Unread } from './tree-port.ts';
-import { readAll, type TreeRequest } from './tree-walk.ts';
 
 export const MAX_WATCHED = 200;
 /** After this time, a round has a line, by which a page tells a quiet server from a lost one. */

@@ -1,22 +1,26 @@
 /** The routes on the present tree, for a server and for `okapi console`. */
 import type { TurnClock } from '../../../../lib/clock.ts';
-import { ApiError } from '../api-error.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { parseCall, parseQuery } from '../../../../znodes/api/api-query.ts';
+import type { ChildrenQuery, NodeQuery, PastApi } from '../../../../znodes/api/api-types.ts';
+import type { SearchQuery } from '../../../../znodes/api/tree-types.ts';
+import { presentChildren, presentNode } from '../../../../znodes/browse/read-present.ts';
+import { SortedChildren } from '../../../../znodes/browse/sorted-children.ts';
+import { search, sizes } from '../../../../znodes/browse/survey.ts';
+import {
+  downloadName,
+  downloadPast,
+  downloadPresent,
+} from '../../../../znodes/transfer/download.ts';
+import { importFile } from '../../../../znodes/transfer/import-file.ts';
+import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
+import type { TreeRequest } from '../../../../znodes/tree/tree-walk.ts';
+import { applyEdits } from '../../../../znodes/write/apply-edits.ts';
+import { parseEdits } from '../../../../znodes/write/edits.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
-import { parseCall, parseQuery } from '../api-query.ts';
-import type { ChildrenQuery, NodeQuery, PastApi } from '../api-types.ts';
 import { QuerySlots } from '../query-slots.ts';
-import { downloadName, downloadPast, downloadPresent } from '../transfer/download.ts';
-import { importFile } from '../transfer/import-file.ts';
-import type { SearchQuery } from '../tree-types.ts';
-import { applyEdits } from './apply-edits.ts';
-import { parseEdits } from './edits.ts';
 import { EventRounds } from './event-rounds.ts';
-import { presentChildren, presentNode } from './read-present.ts';
-import { SortedChildren } from './sorted-children.ts';
-import { search, sizes } from './survey.ts';
 import { MAX_WATCHED, treeEvents } from './tree-events.ts';
-import type { TreePort } from './tree-port.ts';
-import type { TreeRequest } from './tree-walk.ts';
 
 export type TreeRoutePorts = {
   /** Returns the tree as the visitor of a request may read and change it. */

@@ -1,12 +1,11 @@
 /** Parses the bodies of `undo/plan` and `undo`. */
 
-import { validatePath } from '../../../../protocol/path.ts';
-import { isSystemPath } from '../../../../storage/timeline/undo-plan.ts';
-import { ApiError } from '../api-error.ts';
-import { fromHex, toHex } from '../api-json.ts';
-import { parseMoment } from '../api-query.ts';
-import type { UndoRequest, UndoTarget } from '../undo-types.ts';
-import { REASONS } from './plan-words.ts';
+import { isSystemPath, validatePath } from '../../../../protocol/path.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { fromHex, toHex } from '../../../../znodes/api/api-json.ts';
+import { parseMoment } from '../../../../znodes/api/api-query.ts';
+import type { UndoRequest, UndoTarget } from '../../../../znodes/api/undo-types.ts';
+import { REASONS } from '../../../../znodes/undo/plan-words.ts';
 
 const TYPES = { path: 'string', recursive: 'boolean', row: 'string', to: 'string' } as const;
 const FORMS = 'send {"path", "row"} with the lastZxid of a row, or {"path", "to"} with a moment';

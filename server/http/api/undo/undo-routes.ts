@@ -5,24 +5,34 @@
 import type { TurnClock } from '../../../../lib/clock.ts';
 import { isoUtcTime } from '../../../../lib/utc-time.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
-import { isAtomic, stepsOf, type UndoUser } from '../../../../storage/timeline/undo-steps.ts';
-import { ApiError } from '../api-error.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { parseTime } from '../../../../znodes/api/api-query.ts';
+import type { ApiUndoLine, ApiUndoPlan, UndoTarget } from '../../../../znodes/api/undo-types.ts';
+import { addToHex } from '../../../../znodes/past/past.ts';
+import { Pace } from '../../../../znodes/tree/pace.ts';
+import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
+import { type TreeRequest, withoutAbort } from '../../../../znodes/tree/tree-walk.ts';
+import { countsOf, fingerprintOf, planJson } from '../../../../znodes/undo/plan-json.ts';
+import { caveats, MAY_BE_CUT, mayBeCut, REASONS } from '../../../../znodes/undo/plan-words.ts';
+import { portReader, portWriter } from '../../../../znodes/undo/port-undo-tree.ts';
+import {
+  findForbidden,
+  sendUndo,
+  type Undo,
+  UndoStoppedError,
+} from '../../../../znodes/undo/send-undo.ts';
+import {
+  countOthers,
+  type Planned,
+  planRow,
+  planToMoment,
+} from '../../../../znodes/undo/undo-goals.ts';
+import { isAtomic, stepsOf, type UndoUser } from '../../../../znodes/undo/undo-steps.ts';
+import type { UndoReader } from '../../../../znodes/undo/undo-tree.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
-import { parseTime } from '../api-query.ts';
-import { addToHex } from '../past/past.ts';
 import type { PastOf } from '../past/past-routes.ts';
 import { QuerySlots } from '../query-slots.ts';
-import { Pace } from '../tree/pace.ts';
-import type { TreePort } from '../tree/tree-port.ts';
-import { type TreeRequest, withoutAbort } from '../tree/tree-walk.ts';
-import type { ApiUndoLine, ApiUndoPlan, UndoTarget } from '../undo-types.ts';
-import { countsOf, fingerprintOf, planJson } from './plan-json.ts';
-import { caveats, MAY_BE_CUT, mayBeCut, REASONS } from './plan-words.ts';
-import { portReader, portWriter } from './port-undo-tree.ts';
-import { findForbidden, sendUndo, type Undo, UndoStoppedError } from './send-undo.ts';
-import { countOthers, type Planned, planRow, planToMoment } from './undo-goals.ts';
 import { parseTarget, parseUndoRequest } from './undo-request.ts';
-import type { UndoReader } from './undo-tree.ts';
 
 export type UndoRoutePorts = {
   readonly pastOf: PastOf;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYSTEM_TIME } from '../../../../cli/command/io/system-time.ts';
 import { headLines } from '../../../../cli/timeline/row-text.ts';
-import type { ApiRow } from '../../../../server/http/api/api-types.ts';
+import type { ApiRow } from '../../../../znodes/api/api-types.ts';
 
 const ROW: ApiRow = {
   kind: 'row',

@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { digestId } from '../../../../../client/index.ts';
 import { Permission } from '../../../../../protocol/permission.ts';
-import { ApiError } from '../../../../../server/http/api/api-error.ts';
+import { ApiError } from '../../../../../znodes/api/api-error.ts';
 import { request } from '../http-request.ts';
 import { SIM_API, type SimRouterOptions, simRouter, TOKEN } from '../sim-router.ts';
 

@@ -4,13 +4,13 @@ import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import type { Worker } from 'node:worker_threads';
 import { INT64_ZERO } from '../../../../../protocol/int64.ts';
-import type { ApiError } from '../../../../../server/http/api/api-error.ts';
 import {
   PAST_THREAD_TIMES,
   PastThread,
   type PastThreadOptions,
 } from '../../../../../server/io/http/past-thread.ts';
 import { PinningDisk } from '../../../../../server/io/http/pinning-disk.ts';
+import type { ApiError } from '../../../../../znodes/api/api-error.ts';
 import { SimLog } from '../../../../sim/in-process-server.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Address, addressText } from '../../../../../../server/ensemble/address.ts';
 import type { EnsembleHints } from '../../../../../../server/ensemble/learned-ensemble.ts';
-import { ApiError } from '../../../../../../server/http/api/api-error.ts';
 import type { ApiRequest } from '../../../../../../server/http/api/api-handler.ts';
 import { EnsembleApi } from '../../../../../../server/http/api/ensemble/ensemble-api.ts';
 import type {
@@ -15,6 +14,7 @@ import type {
   ApiSessions,
 } from '../../../../../../server/http/api/ensemble-types.ts';
 import { RecentTraffic } from '../../../../../../server/metrics/recent-traffic.ts';
+import { ApiError } from '../../../../../../znodes/api/api-error.ts';
 import { addressesOf, linesOf, ModelNetwork } from '../../../../cli/ensemble/model-network.ts';
 import { request } from '../../http-request.ts';
 import { simRouter } from '../../sim-router.ts';

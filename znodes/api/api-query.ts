@@ -1,0 +1,194 @@
+/** Parses the query of a request for the past, and writes it. */
+
+import { compactUtcTime, parseCompactUtcTime } from '../../lib/utc-time.ts';
+import { validatePath } from '../../protocol/path.ts';
+import type { Moment, RowCursor } from '../../storage/timeline/timeline-types.ts';
+import { ApiError } from './api-error.ts';
+import { fromHex, toHex } from './api-json.ts';
+import type {
+  ActivityQuery,
+  ApiMoment,
+  ApiTxn,
+  ChangesQuery,
+  ChildrenQuery,
+  ExportQuery,
+  HistoryQuery,
+  NodeQuery,
+} from './api-types.ts';
+
+/** A call of one method of `PastApi`. */
+export type PastCall =
+  | { readonly route: 'history'; readonly query: HistoryQuery }
+  | { readonly route: 'activity'; readonly query: ActivityQuery }
+  | { readonly route: 'changes'; readonly query: ChangesQuery }
+  | { readonly route: 'node'; readonly query: NodeQuery }
+  | { readonly route: 'children'; readonly query: ChildrenQuery }
+  | { readonly route: 'export'; readonly query: ExportQuery }
+  | { readonly route: 'authors'; readonly query: readonly ApiTxn[] };
+
+export const API_PREFIX = '/api/v1/';
+/** Header for the ticket of a ZooKeeper connection. */
+export const TICKET_HEADER = 'okapi-ticket';
+export const MAX_ROWS = 1000;
+export const DEFAULT_CHILDREN = 1000;
+export const MAX_CHILDREN = 10_000;
+/** The time of a search can grow with the product of this length and that of the data. */
+const MAX_SEARCH_LENGTH = 256;
+/** As many as fit into the head of a request. */
+export const MAX_AUTHORS = 200;
+
+/** A misspelt parameter is an error: without `at`, the reply would be the present. */
+const PARAMETERS: Readonly<Record<PastCall['route'], readonly string[]>> = {
+  history: ['path', 'recursive', 'since', 'before', 'limit', 'until', 'session', 'ephemerals'],
+  activity: ['path', 'recursive', 'since', 'until', 'session', 'ephemerals'],
+  changes: ['path', 'recursive', 'session', 'firstZxid', 'lastZxid'],
+  node: ['path', 'at'],
+  children: ['path', 'at', 'filter', 'after', 'offset', 'from', 'limit'],
+  export: ['path', 'at', 'depth'],
+  authors: ['of'],
+};
+
+/** In a query, an unescaped plus sign arrives as a blank. */
+const ISO_TIME =
+  /^(\d{4}-\d\d-\d\dT\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(?:Z|([+ -])([01]\d):([0-5]\d))$/;
+
+/** Returns path and query of the request for a call. */
+export function targetOf({ route, query }: PastCall): string {
+  const fields =
+    route === 'authors' ? { of: query.map(({ session, zxid }) => `${session}@${zxid}`) } : query;
+  const given = Object.entries(fields).filter(([, value]) => value !== undefined);
+  const parameters = new URLSearchParams(
+    Object.fromEntries(given.map(([name, value]) => [name, String(value)])),
+  );
+  return `${API_PREFIX}${route}?${parameters}`;
+}
+
+/** Returns the call that a request asks for. @throws ApiError BAD_REQUEST */
+export function parseCall(route: PastCall['route'], parameters: URLSearchParams): PastCall {
+  const maxLimit = route === 'history' ? MAX_ROWS : MAX_CHILDREN;
+  const query = parseQuery(route, PARAMETERS[route], parameters, maxLimit);
+  if (['after', 'offset', 'from'].filter((name) => name in query).length > 1) {
+    throw new ApiError('BAD_REQUEST', 'after, offset and from exclude each other', 'give one');
+  }
+  return { route, query: route === 'authors' ? query['of'] : query } as PastCall;
+}
+
+/**
+ * Returns the parameters of a route by their names.
+ *
+ * @param known the first is required
+ * @throws ApiError BAD_REQUEST
+ */
+export function parseQuery(
+  route: string,
+  known: readonly string[],
+  parameters: URLSearchParams,
+  maxLimit: number = MAX_CHILDREN,
+): Record<string, unknown> {
+  const query: Record<string, unknown> = {};
+  for (const [name, text] of parameters) {
+    if (!known.includes(name) || name in query) {
+      const problem = `the parameter ${JSON.stringify(name)} is unknown or repeated`;
+      throw new ApiError('BAD_REQUEST', problem, `${route} has ${known.join(', ')}`);
+    }
+    query[name] = parseParameter(name, text);
+  }
+  if (!(known[0]! in query)) {
+    const example = route === 'authors' ? 'of=0xSESSION@0xZXID' : 'path=/app';
+    throw new ApiError('BAD_REQUEST', `the parameter ${known[0]} is missing`, `add ${example}`);
+  }
+  const limit = query['limit'] as number | undefined;
+  if (limit === 0 || (limit ?? 0) > maxLimit) {
+    throw new ApiError('BAD_REQUEST', `limit=${limit} is out of range`, `use 1 to ${maxLimit}`);
+  }
+  return query;
+}
+
+/** @throws ApiError BAD_REQUEST */
+export function parseMoment(text: ApiMoment): Moment {
+  if (text.startsWith('0x')) return { kind: 'zxid', zxid: fromHex(text) };
+  const wallMs = parseTime(text);
+  if (wallMs !== null) return { kind: 'time', wallMs };
+  const remedy = 'write a zxid as in 0x1f00, or a time as in 2026-03-01T14:05:00Z';
+  throw new ApiError('BAD_REQUEST', `${JSON.stringify(text)} is no moment`, remedy);
+}
+
+/** Returns the `next` of a page of history: `0xBEFORE[,0xSESSION@0xZXID…]`. */
+export function cursorText({ before, yielded }: RowCursor): string {
+  const rows = yielded.map(({ session, firstZxid }) => `${toHex(session)}@${toHex(firstZxid)}`);
+  return [toHex(before), ...rows].join(',');
+}
+
+/** @throws ApiError BAD_REQUEST */
+export function parseCursor(text: string): RowCursor {
+  const [before = '', ...rows] = text.split(',');
+  const yielded = rows
+    .map(parseTxn)
+    .map(({ session, zxid }) => ({ session: fromHex(session), firstZxid: fromHex(zxid) }));
+  return { before: fromHex(before), yielded };
+}
+
+function parseParameter(name: string, text: string): unknown {
+  const invalid = (why: string, remedy: string): ApiError =>
+    new ApiError('BAD_REQUEST', `the parameter ${name} is invalid: ${why}`, remedy);
+  switch (name) {
+    case 'path': {
+      const why = validatePath(text);
+      if (why !== null) throw invalid(why, 'write it as in /app/config');
+      return text;
+    }
+    case 'recursive':
+    case 'ephemerals':
+      if (['', 'true', '1'].includes(text)) return true;
+      if (['false', '0'].includes(text)) return false;
+      throw invalid('it is no boolean', 'write true or false');
+    case 'limit':
+    case 'depth':
+    case 'offset':
+      if (!/^\d{1,9}$/.test(text)) throw invalid('it is no whole number', 'write digits');
+      return Number(text);
+    case 'of': {
+      const txns = text.split(',').map(parseTxn);
+      if (txns.length <= MAX_AUTHORS) return txns;
+      throw invalid('it has too many transactions', `ask for ${MAX_AUTHORS} at a time`);
+    }
+    case 'at':
+    case 'since':
+    case 'until':
+      parseMoment(text);
+      return text;
+    case 'before':
+      parseCursor(text);
+      return text;
+    case 'filter':
+    case 'name':
+    case 'text':
+    case 'any':
+      if (text.length <= MAX_SEARCH_LENGTH) return text;
+      throw invalid('it is too long', `write ${MAX_SEARCH_LENGTH} characters at most`);
+    case 'from':
+    case 'after':
+      if (!text.includes('/')) return text;
+      throw invalid('it has a slash', 'write the name of a child');
+    default:
+      fromHex(text);
+      return text;
+  }
+}
+
+/** Returns ms since 1970; null unless the text is a time of ISO 8601 with its zone. */
+export function parseTime(text: string): number | null {
+  const [, minute = '', second = '00', fraction = '', sign, hours = 0, minutes = 0] =
+    ISO_TIME.exec(text) ?? [];
+  const compact = `${minute.replace(/[-:]/g, '')}${second}Z`;
+  const localMs = parseCompactUtcTime(compact);
+  // February 30 does not survive the way back.
+  if (localMs === null || localMs < 0 || compactUtcTime(localMs) !== compact) return null;
+  const offsetMs = (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
+  return localMs + Number(fraction.padEnd(3, '0').slice(0, 3)) - offsetMs;
+}
+
+function parseTxn(text: string): ApiTxn {
+  const [, session = '', zxid = ''] = /^([^@]*)@(.*)$/s.exec(text) ?? [];
+  return { session: toHex(fromHex(session)), zxid: toHex(fromHex(zxid)) };
+}

@@ -1,0 +1,85 @@
+import { ApiError } from '../api/api-error.ts';
+import type { ApiAuthor, ApiRow, ApiTxn } from '../api/api-types.ts';
+import { isApiError, type Past, type PastSource, unlessRefused } from './past.ts';
+
+/** Limit of the route `authors`. */
+const MAX_TXNS = 200;
+
+/** Finds the clients that have made rows, on whichever member they were connected. */
+export class AuthorFinder {
+  readonly #past: Past;
+  /** What makes the user an administrator, after a server has refused. */
+  #remedy: string | null = null;
+  readonly #unasked = new Set<string>();
+
+  constructor(past: Past) {
+    this.#past = past;
+  }
+
+  /** Why authors are missing, in one line; null if there is no reason to give. */
+  get note(): string | null {
+    if (this.#remedy !== null) return `To see who it was: ${this.#remedy}; or add --from DATADIR.`;
+    if (this.#unasked.size === 0) return null;
+    return `Could not ask ${[...this.#unasked].join(', ')} for unknown clients.`;
+  }
+
+  /** What makes the user an administrator; null unless a server has refused. */
+  get remedy(): string | null {
+    return this.#remedy;
+  }
+
+  /** The members that may know a missing author, and did not answer. */
+  get unasked(): readonly string[] {
+    return [...this.#unasked];
+  }
+
+  /** Whether the user may not see authors. */
+  get isDenied(): boolean {
+    return this.#remedy !== null;
+  }
+
+  /** Returns the author of each row that has a known one. */
+  async find(rows: readonly ApiRow[]): Promise<Map<ApiRow, ApiAuthor>> {
+    const found = new Map<ApiRow, ApiAuthor>();
+    const ofClients = rows.filter(({ session }) => session !== '0x0');
+    for (let at = 0; at < ofClients.length && this.#remedy === null; at += MAX_TXNS) {
+      const some = ofClients.slice(at, at + MAX_TXNS);
+      try {
+        await ask(this.#past, some, found);
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error;
+        const { remedy, message } = error.problem;
+        if (isApiError(error, 'NOT_ADMINISTRATOR')) this.#remedy = remedy ?? message;
+        else this.#unasked.add(this.#past.name);
+      }
+      if (this.#remedy === null) await this.#askOthers(some, found);
+    }
+    return found;
+  }
+
+  /** Only the member to which a client was connected knows its port. */
+  async #askOthers(rows: readonly ApiRow[], found: Map<ApiRow, ApiAuthor>): Promise<void> {
+    const open = (): ApiRow[] => rows.filter((row) => (found.get(row)?.port ?? null) === null);
+    if (open().length === 0) return;
+    const { sources, unreachable } = await this.#past.others();
+    const unasked = [...unreachable];
+    for (const source of sources) {
+      if (open().length === 0) return;
+      if ((await unlessRefused(ask(source, open(), found))) === null) unasked.push(source.name);
+    }
+    if (rows.some((row) => !found.has(row))) for (const name of unasked) this.#unasked.add(name);
+  }
+}
+
+async function ask(
+  { api }: PastSource,
+  rows: readonly ApiRow[],
+  found: Map<ApiRow, ApiAuthor>,
+): Promise<void> {
+  const txns = rows.map(({ session, lastZxid }): ApiTxn => ({ session, zxid: lastZxid }));
+  const { authors } = await api.authors(txns);
+  for (const [i, row] of rows.entries()) {
+    const author = authors[i] ?? null;
+    if (author !== null && (author.port !== null || !found.has(row))) found.set(row, author);
+  }
+}

@@ -1,0 +1,293 @@
+import { equalInt64, incrementInt64 } from '../../protocol/int64.ts';
+import type { AuthorReader } from '../../storage/timeline/authors.ts';
+import { previousZxid } from '../../storage/timeline/old-values.ts';
+import { rows as foldRows, isFolded } from '../../storage/timeline/rows.ts';
+import { TimelineError } from '../../storage/timeline/timeline-error.ts';
+import type { ChangesQuery, Row, Timeline } from '../../storage/timeline/timeline-types.ts';
+import { ApiError } from '../api/api-error.ts';
+import {
+  fromHex,
+  toApiAcl,
+  toApiData,
+  toApiGap,
+  toApiLifetime,
+  toApiNode,
+  toApiPoint,
+  toApiReach,
+  toApiStat,
+  toHex,
+} from '../api/api-json.ts';
+import { cursorText, DEFAULT_CHILDREN, parseCursor, parseMoment } from '../api/api-query.ts';
+import type * as Api from '../api/api-types.ts';
+import { foldCase } from '../tree/sort-names.ts';
+import { countActivity } from './activity.ts';
+import {
+  ALL_RIGHTS,
+  type PastRights,
+  type ViewedChange,
+  type ViewedNode,
+  type ViewedValue,
+} from './past-rights.ts';
+
+export type PastReaderParts = {
+  /** Called at most once, and only for a query that needs the logs. */
+  readonly openTimeline: () => Promise<Timeline>;
+  readonly authors: Pick<AuthorReader, 'authorOf'>;
+  /** Default: all, for a user who can read the files. */
+  readonly rights?: PastRights;
+};
+
+const DEFAULT_ROWS = 50;
+/** Characters of JSON at which a page ends. */
+const PAGE_CHARACTERS = 4 << 20;
+/** Bytes of data in a row, beyond which further data is omitted. */
+const ROW_DATA_BYTES = 2 << 20;
+
+/** Rows that a filter leaves out before a page ends, which bounds the time of one request. */
+const MAX_SKIPPED_ROWS = 50_000;
+
+/** Answers the routes of the past from files, within the rights of one visitor. */
+export class PastReader implements Api.PastApi {
+  readonly #parts: PastReaderParts;
+  readonly #rights: PastRights;
+  #timeline: Promise<Timeline> | null = null;
+
+  constructor(parts: PastReaderParts) {
+    this.#parts = parts;
+    this.#rights = parts.rights ?? ALL_RIGHTS;
+  }
+
+  history(query: Api.HistoryQuery): Promise<Api.ApiHistory> {
+    return this.#history(query).catch(rethrow);
+  }
+
+  async activity(query: Api.ActivityQuery): Promise<Api.ApiActivity> {
+    try {
+      const timeline = await this.#open(query.path);
+      const reach = toApiReach(await timeline.reach());
+      const counted = await countActivity(this.#rights.changes(timeline, changesOf(query)), query);
+      return { ...counted, elections: timeline.epochStarts().map(toApiPoint), reach };
+    } catch (error) {
+      rethrow(error);
+    }
+  }
+
+  async *changes(query: Api.ChangesQuery): AsyncGenerator<Api.ApiChange | Api.ApiGap> {
+    const { path, recursive = false, firstZxid, lastZxid } = query;
+    const session = query.session === undefined ? null : fromHex(query.session);
+    const after = firstZxid === undefined ? null : previousZxid(fromHex(firstZxid));
+    try {
+      const changes = this.#rights.changes(await this.#open(path), {
+        path,
+        isRecursive: recursive,
+        ...(after === null ? {} : { since: { kind: 'zxid', zxid: after } }),
+        ...(lastZxid === undefined ? {} : { before: incrementInt64(fromHex(lastZxid)) }),
+      });
+      for await (const it of changes) {
+        if (it.kind === 'gap') yield toApiGap(it);
+        else if (session === null || equalInt64(it.session, session)) yield toApiChange(it, true);
+      }
+    } catch (error) {
+      rethrow(error);
+    }
+  }
+
+  async node(query: Api.NodeQuery): Promise<Api.ApiNodeAt> {
+    const { at, reach, top } = await this.#subtree(query, { depth: 0 }).catch(rethrow);
+    return { at, reach, node: top };
+  }
+
+  children(query: Api.ChildrenQuery): Promise<Api.ApiChildren> {
+    return this.#children(query).catch(rethrow);
+  }
+
+  async *export(
+    query: Api.ExportQuery,
+  ): AsyncGenerator<Api.ApiStart | Api.ApiNode | Api.ApiDenied> {
+    const { depth } = query;
+    try {
+      const { at, reach, top, below } = await this.#subtree(
+        query,
+        depth === undefined ? {} : { depth },
+      );
+      yield { kind: 'start', at, reach };
+      yield top;
+      for await (const { node, view } of below) {
+        yield view === 'denied' ? { kind: 'denied', path: node.path } : toApiNode(node, view);
+      }
+    } catch (error) {
+      rethrow(error);
+    }
+  }
+
+  async authors(txns: readonly Api.ApiTxn[]): Promise<Api.ApiAuthors> {
+    const authors: (Api.ApiAuthor | null)[] = [];
+    for (const { session, zxid } of txns) {
+      const author = await this.#parts.authors.authorOf(fromHex(session), fromHex(zxid));
+      authors.push(author && { address: author.address, port: author.port, users: author.users });
+    }
+    return { authors };
+  }
+
+  async #history(query: Api.HistoryQuery): Promise<Api.ApiHistory> {
+    const { path, before, limit = DEFAULT_ROWS } = query;
+    const cursor = before === undefined ? undefined : parseCursor(before);
+    const session = query.session === undefined ? null : fromHex(query.session);
+    const timeline = await this.#open(path);
+    const reach = toApiReach(await timeline.reach());
+    const changes = this.#rights.changes(timeline, {
+      ...changesOf(query),
+      ...(cursor === undefined ? {} : { before: cursor.before }),
+    });
+    const rows: (Api.ApiRow | Api.ApiGap)[] = [];
+    let [count, characters, skipped, folded] = [0, 0, 0, 0];
+    const page = (end: Api.ApiPage): Api.ApiHistory =>
+      query.ephemerals === false ? { rows, folded, ...end, reach } : { rows, ...end, reach };
+    // Rights come first, so that neither counts nor cursors reflect hidden changes. Filters come
+    // last, so that a row is the same with and without them.
+    for await (const row of foldRows(changes, cursor)) {
+      if (row.kind === 'gap') {
+        rows.push(toApiGap(row));
+        continue;
+      }
+      if (session !== null && !equalInt64(row.session, session)) skipped += 1;
+      else if (query.ephemerals === false && isFolded(row, path)) folded += 1;
+      else {
+        rows.push(toApiRow(row));
+        count += 1;
+        characters += JSON.stringify(rows.at(-1)).length;
+      }
+      const isLarge = characters >= PAGE_CHARACTERS || skipped + folded >= MAX_SKIPPED_ROWS;
+      if (count < limit && !isLarge) continue;
+      return page({ next: cursorText(row.next), endedBy: count < limit ? 'size' : 'limit' });
+    }
+    return page({ next: null, endedBy: 'end' });
+  }
+
+  async #children(query: Api.ChildrenQuery): Promise<Api.ApiChildren> {
+    const { path, after, from = '', offset: wanted = 0, limit = DEFAULT_CHILDREN } = query;
+    const filter = foldCase(query.filter ?? '');
+    const nameAt = path === '/' ? 1 : path.length + 1;
+    const { at, reach, top, below } = await this.#subtree(query, { depth: 1 });
+    const childCount = top.stat.numChildren;
+    const children: Api.ApiChildren['children'][number][] = [];
+    let [offset, matchCount, characters] = [0, 0, 0];
+    for await (const { node, view } of below) {
+      const name = node.path.slice(nameAt);
+      if (filter !== '' && !foldCase(name).includes(filter)) continue;
+      matchCount += 1;
+      if (offset < wanted || name < from || (after !== undefined && name <= after)) offset += 1;
+      else if (children.length < limit && characters < PAGE_CHARACTERS) {
+        children.push({ name, stat: view === 'denied' ? null : toApiStat(node.stat) });
+        characters += name.length;
+      } else if (filter === '') break;
+    }
+    const page = {
+      children,
+      at,
+      reach,
+      offset,
+      total: filter === '' ? childCount : matchCount,
+      childCount,
+    };
+    if (offset + children.length === matchCount) return { ...page, next: null, endedBy: 'end' };
+    return {
+      ...page,
+      next: children.at(-1)!.name,
+      endedBy: children.length < limit ? 'size' : 'limit',
+    };
+  }
+
+  /** Begins to read a subtree. Fails unless its top existed, and the visitor may read it. */
+  async #subtree(
+    { path, at: moment }: Api.NodeQuery,
+    options: { depth?: number },
+  ): Promise<Subtree> {
+    const timeline = await this.#open(path);
+    const reach = await timeline.reach();
+    const point = moment === undefined ? reach.to : await timeline.resolve(parseMoment(moment));
+    const below = this.#rights.nodes(timeline.nodesAt({ path, zxid: point.zxid, ...options }));
+    const first = await below.next();
+    const failure = `cannot read ${path} at ${moment ?? toHex(point.zxid)}`;
+    if (first.done === true) {
+      const remedy = 'its history shows when it existed';
+      throw new ApiError('NO_NODE', `${failure}: the znode did not exist`, remedy);
+    }
+    const { node, view } = first.value;
+    if (view === 'denied') {
+      const remedy = 'log in as a user that the ACL named';
+      throw new ApiError('NO_AUTH', `${failure}: its ACL of that time denies READ`, remedy);
+    }
+    const top = toApiNode(node, view);
+    return { at: toApiPoint(point), reach: toApiReach(reach), top, below };
+  }
+
+  async #open(path: string): Promise<Timeline> {
+    await this.#rights.checkTop(path);
+    this.#timeline ??= this.#parts.openTimeline();
+    return this.#timeline;
+  }
+}
+
+type Subtree = Omit<Api.ApiStart, 'kind'> & {
+  readonly top: Api.ApiNode;
+  readonly below: AsyncGenerator<ViewedNode>;
+};
+
+function changesOf({ path, recursive = false, since, until }: Api.ActivityQuery): ChangesQuery {
+  return {
+    path,
+    isRecursive: recursive,
+    ...(since === undefined ? {} : { since: parseMoment(since) }),
+    ...(until === undefined ? {} : { until: parseMoment(until) }),
+  };
+}
+
+function toApiRow(row: Row): Api.ApiRow {
+  const { firstWallMs, lastWallMs, cause, path, counts, isEphemeral } = row;
+  let bytes = 0;
+  // A row has the objects that were folded.
+  const changes = (row.changes as readonly ViewedChange[]).map((change, index) => {
+    bytes += (change.before?.data?.length ?? 0) + (change.after?.data?.length ?? 0);
+    return toApiChange(change, index === 0 || bytes <= ROW_DATA_BYTES);
+  });
+  return {
+    kind: 'row',
+    firstZxid: toHex(row.firstZxid),
+    lastZxid: toHex(row.lastZxid),
+    firstWallMs,
+    lastWallMs,
+    session: toHex(row.session),
+    cause,
+    path,
+    counts,
+    isEphemeral,
+    changes,
+  };
+}
+
+function toApiChange(change: ViewedChange, hasData: boolean): Api.ApiChange {
+  const { wallMs, op, cause, path } = change;
+  const toValue = (value: ViewedValue | null): Api.ApiChange['before'] => {
+    if (value === null) return null;
+    const { view, data, version, acl, lifetime } = value;
+    if (view === 'denied') return view;
+    return {
+      data: data === 'unknown' ? data : hasData ? toApiData(data) : 'omitted',
+      version,
+      acl: acl === 'unknown' ? acl : toApiAcl(acl, view),
+      lifetime: lifetime === 'unknown' ? lifetime : toApiLifetime(lifetime),
+    };
+  };
+  const [zxid, session] = [toHex(change.zxid), toHex(change.session)];
+  const [before, after] = [toValue(change.before), toValue(change.after)];
+  return { kind: 'change', zxid, wallMs, session, op, cause, path, before, after };
+}
+
+/** Throws an error of the timeline as ApiError, and any other one as it is. */
+function rethrow(error: unknown): never {
+  if (!(error instanceof TimelineError)) throw error;
+  const { code } = error.problem;
+  const [, message = error.message, remedy = null] = /^(.*); (.*)$/s.exec(error.message) ?? [];
+  throw new ApiError(code === 'FILES_CHANGED' ? 'UNAVAILABLE' : code, message, remedy);
+}

@@ -1,0 +1,53 @@
+/**
+ * The file of `okapi export`: lines of JSON in UTF-8. A header, a line for each znode with parents
+ * first, and a last line whose absence shows that the file is cut off. Readers ignore unknown
+ * fields.
+ */
+import { Permission } from '../../protocol/permission.ts';
+
+export const EXPORT_FORMAT = 'okapi-export';
+export const EXPORT_VERSION = 1;
+
+/** The letters of `permissions`, in their order. */
+export const PERMISSION_LETTERS: readonly (readonly [letter: string, bit: number])[] = [
+  ['c', Permission.CREATE],
+  ['d', Permission.DELETE],
+  ['r', Permission.READ],
+  ['w', Permission.WRITE],
+  ['a', Permission.ADMIN],
+];
+
+export type ExportHeader = {
+  readonly format: typeof EXPORT_FORMAT;
+  readonly version: typeof EXPORT_VERSION;
+  /** The exported znode; all other paths are below it. */
+  readonly path: string;
+};
+
+export type ExportedNode = {
+  /** Absolute path. */
+  readonly path: string;
+  /** `text` if the data is valid UTF-8. Null data differs from empty data. */
+  readonly value: ExportedValue;
+  /** An id such as `bob:x` of the scheme digest is masked: the exporter lacked ADMIN. */
+  readonly acl: readonly ExportedAclEntry[];
+  /** Present for an ephemeral znode, which an import cannot create. */
+  readonly ephemeral?: true;
+};
+
+export type ExportedValue = { readonly text: string } | { readonly base64: string } | null;
+
+export type ExportedAclEntry = {
+  readonly scheme: string;
+  readonly id: string;
+  /** Letters of `cdrwa`; empty for no permission. */
+  readonly permissions: string;
+};
+
+export type ExportEnd = {
+  readonly end: true;
+  /** Number of lines with a znode. */
+  readonly count: number;
+  /** Number of znodes that are missing with their subtrees, because they may not be read. */
+  readonly denied: number;
+};

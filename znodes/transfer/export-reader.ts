@@ -1,0 +1,207 @@
+import type { ACL } from '../../protocol/generated/data.ts';
+import { parentPath, validatePath } from '../../protocol/path.ts';
+import { EXPORT_FORMAT, EXPORT_VERSION, PERMISSION_LETTERS } from './export-format.ts';
+import { ExportError, type Line, lineError } from './export-lines.ts';
+
+/** A znode of a file or of an ensemble, with its path there. */
+export type SourceNode = {
+  readonly path: string;
+  readonly data: Uint8Array | null;
+  readonly acl: readonly ACL[];
+  readonly isEphemeral: boolean;
+};
+
+/** What the first and the last line of an export say. */
+export type ExportSummary = { readonly path: string; readonly deniedCount: number };
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** What is wrong with the present line. */
+class LineProblem extends Error {}
+
+const AGAIN = 'correct the line, or export the znodes again';
+
+/**
+ * Yields the znodes of a file in the format of export-format.ts, and validates each line. The file
+ * is whole only if the generator returns. Holds the names of the children of the present ancestors.
+ *
+ * @param name of the file, for messages
+ * @throws ExportError with line and cause
+ */
+export async function* readExport(
+  lines: AsyncIterable<Line>,
+  name: string,
+): AsyncGenerator<SourceNode, ExportSummary> {
+  let order: NodeOrder | null = null;
+  let deniedCount: number | null = null;
+  let count = 0;
+  let lastNumber = 0;
+  for await (const { number, text } of lines) {
+    lastNumber = number;
+    let node: SourceNode | null = null;
+    try {
+      if (deniedCount !== null) {
+        throw new LineProblem(
+          'text follows the last line of the export; import one export at a time',
+        );
+      }
+      const fields = parseFields(text, { isFirst: order === null });
+      if (order === null) order = new NodeOrder(readHeader(fields));
+      else if (fields['end'] === true) deniedCount = readEnd(fields, count);
+      else {
+        node = readNode(fields);
+        order.add(node);
+        count++;
+      }
+    } catch (error) {
+      throw error instanceof LineProblem ? lineError(name, number, error.message) : error;
+    }
+    if (node !== null) yield node;
+  }
+  if (order === null)
+    throw new ExportError(`${name}: the file is empty; name a file of okapi export`);
+  if (deniedCount === null) {
+    throw lineError(
+      name,
+      lastNumber,
+      'the file is cut off after this line: the line with "end" is missing; copy or export it again',
+    );
+  }
+  return { path: order.top, deniedCount };
+}
+
+/** Returns the path that a znode of the subtree `from` has in the subtree `to`. */
+export function movedPath(path: string, { from, to }: { from: string; to: string }): string {
+  if (path === from) return to;
+  return (to === '/' ? '' : to) + path.slice(from === '/' ? 0 : from.length);
+}
+
+/** Checks that each znode occurs once, and within the lines of its parent's subtree. */
+class NodeOrder {
+  readonly top: string;
+  readonly #ancestors: { path: string; isEphemeral: boolean; names: Set<string> | null }[] = [];
+
+  constructor(top: string) {
+    this.top = top;
+  }
+
+  add({ path, isEphemeral }: SourceNode): void {
+    const fail = (why: string): LineProblem => new LineProblem(`${path} ${why}; ${AGAIN}`);
+    const ancestors = this.#ancestors;
+    if (ancestors.length === 0) {
+      if (path !== this.top) throw fail(`is not ${this.top}, which the first line names`);
+    } else {
+      if (path === this.top) throw fail('occurs twice');
+      const wanted = parentPath(path);
+      while (ancestors.length > 0 && ancestors.at(-1)!.path !== wanted) ancestors.pop();
+      const parent = ancestors.at(-1);
+      if (parent === undefined)
+        throw fail('does not follow its parent or the subtree of a sibling');
+      if (parent.isEphemeral) throw fail('has an ephemeral parent');
+      parent.names ??= new Set();
+      const name = path.slice(path.lastIndexOf('/') + 1);
+      if (parent.names.has(name)) throw fail('occurs twice');
+      parent.names.add(name);
+    }
+    ancestors.push({ path, isEphemeral, names: null });
+  }
+}
+
+function parseFields(text: string, { isFirst }: { readonly isFirst: boolean }): Fields {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    // The message of the parser would quote data, which can be secret.
+    value = null;
+  }
+  if (isFields(value)) return value;
+  if (isFirst) return {};
+  const why =
+    text.startsWith('{') && !text.endsWith('}') ? 'is cut off' : 'is not an object in JSON';
+  throw new LineProblem(`the line ${why}; ${AGAIN}`);
+}
+
+function readHeader({ format, version, path }: Fields): string {
+  if (format !== EXPORT_FORMAT) {
+    throw new LineProblem(
+      `the line is not the header of an export, {"format":"${EXPORT_FORMAT}",…}; name a file of okapi export, with one object on each line`,
+    );
+  }
+  if (version === EXPORT_VERSION) return readPath(path);
+  throw new LineProblem(
+    typeof version === 'number' && version > EXPORT_VERSION
+      ? `the format has version ${version}, and this okapi reads version ${EXPORT_VERSION}; use a newer okapi`
+      : `"version" is not ${EXPORT_VERSION}; ${AGAIN}`,
+  );
+}
+
+/** Returns the number of denied znodes. */
+function readEnd({ count, denied = 0 }: Fields, foundCount: number): number {
+  if (typeof count !== 'number' || typeof denied !== 'number') {
+    throw new LineProblem(`"count" or "denied" is not a number; ${AGAIN}`);
+  }
+  if (count === foundCount) return denied;
+  throw new LineProblem(
+    `"count" is ${count}, but the file has ${foundCount} ${foundCount === 1 ? 'znode' : 'znodes'}; if you have added or removed lines, correct "count"; otherwise export the znodes again`,
+  );
+}
+
+function readNode({ path, value, acl, ephemeral = false }: Fields): SourceNode {
+  const valid = readPath(path);
+  if (typeof ephemeral !== 'boolean')
+    throw new LineProblem(`"ephemeral" is not true or false; ${AGAIN}`);
+  if (!Array.isArray(acl) || acl.length === 0) {
+    throw new LineProblem(`"acl" is not a list with at least one entry; ${AGAIN}`);
+  }
+  return {
+    path: valid,
+    data: readValue(value),
+    acl: acl.map(readAclEntry),
+    isEphemeral: ephemeral,
+  };
+}
+
+function readPath(path: unknown): string {
+  const problem = validatePath(typeof path === 'string' ? path : null);
+  if (problem !== null) throw new LineProblem(`"path" is invalid: ${problem}; ${AGAIN}`);
+  return path as string;
+}
+
+function readValue(value: unknown): Uint8Array | null {
+  if (value === null) return null;
+  const { text, base64 }: Fields = isFields(value) ? value : {};
+  if (typeof text === 'string' && base64 === undefined) {
+    if (!/\p{Surrogate}/u.test(text)) return Buffer.from(text);
+    throw new LineProblem(
+      `"text" has half of a surrogate pair, which UTF-8 cannot store; ${AGAIN}`,
+    );
+  }
+  if (typeof base64 !== 'string' || text !== undefined) {
+    throw new LineProblem(`"value" is not null, {"text":"…"} or {"base64":"…"}; ${AGAIN}`);
+  }
+  const bytes = Buffer.from(base64, 'base64');
+  // Node.js skips invalid characters.
+  if (bytes.toString('base64') === base64) return bytes;
+  throw new LineProblem(`"base64" is not valid base64; ${AGAIN}`);
+}
+
+function readAclEntry(entry: unknown, index: number): ACL {
+  const { scheme, id, permissions }: Fields = isFields(entry) ? entry : {};
+  const fail = (why: string): LineProblem =>
+    new LineProblem(`entry ${index + 1} of "acl" ${why}; ${AGAIN}`);
+  if (typeof scheme !== 'string' || scheme === '' || typeof id !== 'string') {
+    throw fail('lacks "scheme" or "id"');
+  }
+  if (typeof permissions !== 'string' || !/^[cdrwa]*$/.test(permissions)) {
+    throw fail('needs "permissions" with letters of cdrwa');
+  }
+  if (scheme === 'world' && id !== 'anyone') throw fail('needs the id anyone for the scheme world');
+  if (scheme === 'digest' && !id.includes(':')) throw fail('needs user:hash for the scheme digest');
+  const given = PERMISSION_LETTERS.filter(([letter]) => permissions.includes(letter));
+  return { perms: given.reduce((sum, [, bit]) => sum | bit, 0), id: { scheme, id } };
+}
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

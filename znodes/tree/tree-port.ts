@@ -1,0 +1,87 @@
+/** What the routes on the present tree need. A server has it in memory; a command has a session. */
+import type { Int64 } from 'jute-ts';
+import type { CreateMode } from '../../protocol/create-mode.ts';
+import type { ACL, Stat } from '../../protocol/generated/data.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import type { ApiNode } from '../api/api-types.ts';
+
+/** Why a znode cannot be read: NONODE or NOAUTH. */
+export type Unread = 'missing' | 'denied';
+
+/**
+ * The present tree as one visitor may read and change it. Paths are valid. Methods reject with
+ * ApiError, such as UNAVAILABLE.
+ */
+export interface TreePort {
+  /** Maximum size of a request in bytes: `jute.maxbuffer`. */
+  readonly maxRequestBytes: number;
+  /** Resolves when later reads see every write that is complete now. */
+  sync(): Promise<void>;
+  /** Returns the last transaction that reads have seen. */
+  lastZxid(): Zxid;
+  /** Reads data, Stat and ACL; an ACL is masked as getACL masks it. */
+  node(path: string): Promise<ApiNode | Unread>;
+  /**
+   * Reads the first of some znodes: at least one, and as many as suit the port. Each takes an
+   * exists or a getData, and with 'acl' also a getACL.
+   */
+  read(paths: readonly string[], parts: ReadParts): Promise<(TreeEntry | Unread)[]>;
+  /**
+   * Lists the children in any order.
+   *
+   * @param earlier the last result for this path, whose strings the port may use again
+   */
+  children(path: string, earlier?: ChildList): Promise<ChildList | Unread>;
+  /** Runs `work` with a session of the visitor, which is valid until `work` settles. */
+  write<T>(work: (session: WriteSession) => Promise<T>): Promise<T>;
+}
+
+/** The names of the children, and the Stat of their parent at the same moment. */
+export type ChildList = { readonly names: readonly string[]; readonly stat: Stat };
+
+/** 'data' includes the Stat, and 'acl' includes both. */
+export type ReadParts = 'stat' | 'data' | 'acl';
+
+export type TreeEntry = {
+  readonly stat: Stat;
+  /** A copy; null if the data is null, or was not asked for. */
+  readonly data: Buffer | null;
+  /** Masked as getACL masks it; empty if it was not asked for. */
+  readonly acl: readonly ACL[];
+};
+
+/** Methods reject with ApiError OUTCOME_UNKNOWN if the connection ends before the reply. */
+export interface WriteSession {
+  readonly id: Int64;
+  multi(ops: readonly WriteOp[]): Promise<WriteOutcome>;
+  setAcl(path: string, acl: readonly ACL[], aversion: number): Promise<WriteOutcome>;
+}
+
+/** A version of −1 matches every version. */
+export type WriteOp =
+  | {
+      readonly kind: 'create';
+      readonly path: string;
+      readonly data: Buffer | null;
+      readonly acl: readonly ACL[];
+      readonly mode: CreateMode;
+      readonly ttlMs?: number;
+    }
+  | {
+      readonly kind: 'setData';
+      readonly path: string;
+      readonly data: Buffer | null;
+      readonly version: number;
+    }
+  | { readonly kind: 'delete' | 'check'; readonly path: string; readonly version: number };
+
+export type WriteOutcome =
+  | {
+      readonly kind: 'done';
+      /** The zxid in the header of the reply. */
+      readonly zxid: Zxid;
+      /** One for each operation: the path, as created, and the Stat unless it deletes or checks. */
+      readonly results: readonly { readonly path: string; readonly stat: Stat | null }[];
+    }
+  /** Nothing has changed. `code` is the ErrorCode of the operation at `index`. */
+  | { readonly kind: 'refused'; readonly code: number; readonly index: number };

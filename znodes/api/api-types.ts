@@ -37,6 +37,8 @@ export type HistoryQuery = {
   readonly until?: ApiMoment;
   /** Only the rows of this session. */
   readonly session?: Hex;
+  /** Only rows that have a change of one of these kinds. */
+  readonly kinds?: readonly ApiOp[];
   /** Whether rows are included that have only ephemeral znodes below `path`. Default true. */
   readonly ephemerals?: boolean;
   /** The `next` of the previous page, or a zxid: only changes with a lower one. */
@@ -195,6 +197,8 @@ export type ApiRow = {
   readonly isEphemeral: boolean;
   /** The newest changes, newest first; `counts` shows whether there are more. */
   readonly changes: readonly ApiChange[];
+  /** Present if the row is, or may be, a part: returning `path` to `to` takes back the whole. */
+  readonly whole?: { readonly path: string; readonly to: Hex };
 };
 
 // -- replies --------------------------------------------------------------------------------------

@@ -39,9 +39,14 @@ export type History = {
 const PAGE_ROWS = [1, 10, 100, 1000] as const;
 
 /** Starts to read a history. @throws ApiError, or what the first source throws */
-export async function openHistory(past: Past, query: RowsQuery): Promise<History> {
+export async function openHistory(past: Past, { kinds, ...query }: RowsQuery): Promise<History> {
   const start = await findStart(past, { ...query, limit: PAGE_ROWS[0] });
-  return { reach: start.page.reach, pages: pagesOf(past, query, start, new Set([start.source])) };
+  async function* pages(): History['pages'] {
+    for await (const page of pagesOf(past, query, start, new Set([start.source]))) {
+      yield page.filter((it) => it.kind === 'gap' || (kinds?.some((op) => it.counts[op]) ?? true));
+    }
+  }
+  return { reach: start.page.reach, pages: pages() };
 }
 
 export type RowsPage = Pick<ApiHistory, 'next' | 'reach' | 'folded'> & {

@@ -70,6 +70,24 @@ export async function inferAccess(
   return { path, exists, identities: shownIds(ids), acls, decisions };
 }
 
+/** Returns the checks of a server with default settings. */
+export function defaultAccess(): AccessControl {
+  return new AccessControl({ skipAcl: false }, [
+    new IpProvider(),
+    new DigestProvider({ superDigest: null, algorithm: 'SHA1' }),
+    new SaslProvider(null),
+    new X509Provider(null),
+  ]);
+}
+
+/** Returns the identities of each `user:password`, by each algorithm that a server may use. */
+export function digestIds(digests: readonly string[]): Id[] {
+  return [...new Set(DIGEST_ALGORITHMS.values())].flatMap((algorithm) => {
+    const provider = new DigestProvider({ superDigest: null, algorithm });
+    return digests.flatMap((digest) => provider.authenticate(Buffer.from(digest)) ?? []);
+  });
+}
+
 async function observe(
   client: Pick<OkapiClient, 'getACL' | 'getData'>,
   path: string,
@@ -88,12 +106,7 @@ async function observe(
 
 /** Applies the server's checks, with default settings, to what a client has observed. */
 class Inference {
-  readonly #access = new AccessControl({ skipAcl: false }, [
-    new IpProvider(),
-    new DigestProvider({ superDigest: null, algorithm: 'SHA1' }),
-    new SaslProvider(null),
-    new X509Provider(null),
-  ]);
+  readonly #access = defaultAccess();
   /** The identities; a digest is there with the hash of each algorithm that the server may use. */
   readonly #ids: readonly Id[];
   /** Digest users whose passwords are known. */
@@ -103,10 +116,7 @@ class Inference {
   readonly #checksAcls: boolean;
 
   constructor(ids: readonly Id[], digests: readonly string[], all: readonly Observed[]) {
-    this.#comparable = [...new Set(DIGEST_ALGORITHMS.values())].flatMap((algorithm) => {
-      const provider = new DigestProvider({ superDigest: null, algorithm });
-      return digests.flatMap((digest) => provider.authenticate(Buffer.from(digest)) ?? []);
-    });
+    this.#comparable = digestIds(digests);
     this.#ids = [...ids, ...this.#comparable];
     this.#hasSasl = ids.some(({ scheme }) => scheme === 'sasl');
     this.#checksAcls = all.some((seen) =>

@@ -46,6 +46,8 @@ export type Target = {
   readonly connectString: string | null;
   /** The identity that a session adds, as in `digest:bob:password`; null if there is none. */
   readonly auth: string | null;
+  /** Further identities of the session, from `addauth` in the shell. */
+  readonly addedAuth?: readonly string[];
   /**
    * Opens a session, and logs in. The owner of the context closes the session.
    *

@@ -13,6 +13,7 @@ COPY protocol ./protocol
 COPY lib ./lib
 COPY storage ./storage
 COPY election ./election
+COPY znodes ./znodes
 COPY server ./server
 COPY client ./client
 COPY failover ./failover

@@ -1,3 +1,4 @@
+import { DIGEST_REMEDY, lacksHash } from '../../lib/text/digest-form.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { InvocationError } from '../command/exit.ts';
@@ -29,6 +30,12 @@ export function parseAcl(text: string): readonly ACL[] {
     if (scheme === undefined || id === undefined || letters === undefined) {
       throw new InvocationError(
         `entry ${acl.length + 1} of the ACL is not scheme:id:permissions; write it ${ACL_FORM}`,
+      );
+    }
+    if (lacksHash({ scheme, id })) {
+      // The id is not repeated, since it probably has a password.
+      throw new InvocationError(
+        `entry ${acl.length + 1} of the ACL matches no login: digest takes the hash of a password, not the password; ${DIGEST_REMEDY}`,
       );
     }
     acl.push({ perms: parsePermissions(letters), id: { scheme, id } });

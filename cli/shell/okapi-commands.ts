@@ -128,10 +128,12 @@ function stoppable(out: Output, check: () => unknown): Output {
   };
 }
 
-function sessionTarget(session: ShellSession, target: Target): Target {
+/** Returns `target` with the session of a shell in the place of new ones. */
+export function sessionTarget(session: ShellSession, target: Target): Target {
   return {
     ...target,
     connectString: session.servers,
+    addedAuth: session.addedAuth,
     connect: () => {
       // A long command, such as `watch`, connects again after an expiry.
       if (session.client.state === 'expired') session.renew();

@@ -37,6 +37,11 @@ export class ShellSession {
     return this.#client;
   }
 
+  /** The identities of `addauth`, as in `digest:bob:password`. */
+  get addedAuth(): readonly string[] {
+    return this.#identities.map(({ scheme, id }) => `${scheme}:${id}`);
+  }
+
   get isConnected(): boolean {
     return this.#client.state === 'connected' || this.#client.state === 'connectedReadOnly';
   }

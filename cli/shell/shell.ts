@@ -10,13 +10,15 @@ import {
   connectedClient,
   type OkapiCommandPorts,
   runInSession,
+  sessionTarget,
   untilAborted,
 } from './okapi-commands.ts';
+import { checkPromptLine, questionBefore } from './prompt-guards.ts';
 import { splitPromptLine } from './prompt-words.ts';
 import { findCommand, isZkCliLine, OWN_COMMANDS } from './shell-commands.ts';
 import type { ShellSession } from './shell-session.ts';
-import { type ParsedLine, pathProblem, splitScriptLine } from './zkcli/syntax.ts';
-import { ZKCLI_USAGES, type ZkCli } from './zkcli/zkcli.ts';
+import { type ParsedLine, parseOptions, pathProblem, splitScriptLine } from './zkcli/syntax.ts';
+import { ZKCLI_COMMANDS, ZKCLI_USAGES, type ZkCli } from './zkcli/zkcli.ts';
 import type { ZkCliCommand } from './zkcli/zkcli-command.ts';
 import { ZkCliCrash, ZkCliError } from './zkcli/zkcli-error.ts';
 
@@ -31,6 +33,8 @@ export type ShellPorts = OkapiCommandPorts & {
   error(text: string): void;
   /** Asks on the terminal without echo. */
   askPassword(prompt: string): Promise<string | null>;
+  /** Asks on the terminal, and resolves with whether the answer is yes. */
+  confirm(question: string): Promise<boolean>;
 };
 
 /** Number of earlier lines that zkCli's `history` prints. */
@@ -135,10 +139,26 @@ export class Shell {
       }
       return this.#runOkapi(words, signal);
     }
+    if (this.#isPrompt) await this.#guard(words, signal);
     if (name === 'history') this.#printHistory();
     if (name === 'redo' && rest[0] !== undefined) await this.#redo(rest[0], signal);
     await this.#runZkCli(words, signal);
     return Exit.FINE;
+  }
+
+  /** Throws unless a person's line for zkCli is free of its pitfalls, or is confirmed. */
+  async #guard(words: readonly string[], signal: AbortSignal): Promise<void> {
+    const { session, target, confirm } = this.#ports;
+    checkPromptLine(words);
+    const command = ZKCLI_COMMANDS.get(words[0]!);
+    if (command === undefined) return;
+    const line = this.#inDirectory(parseOptions(words.slice(1), command), command);
+    // The command reports an invalid path in its own words.
+    if (pathProblem(line.operands[0] ?? '') !== null) return;
+    const asking = questionBefore(command.name, line, sessionTarget(session, target));
+    const question = await untilAborted(asking, signal);
+    if (question === null || (await confirm(question))) return;
+    throw new CommandError('nothing was changed: the answer was not yes');
   }
 
   async #runZkCli(words: readonly string[], signal: AbortSignal): Promise<void> {

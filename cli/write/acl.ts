@@ -6,6 +6,7 @@ import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
 import { CommandError, Exit } from '../command/exit.ts';
+import { requireConsent, YES_OPTION } from '../command/question.ts';
 import { resolvePath } from '../command/znode-path.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
@@ -13,13 +14,16 @@ import { SessionTree } from '../node/session-tree.ts';
 import { aclText, lineText } from '../tool/value-text.ts';
 import { IN_FLIGHT } from './node-writer.ts';
 import { isReserved } from './subtree.ts';
+import { lockOutQuestion } from './warnings.ts';
 
 export const acl: Command = {
   text: {
     name: 'acl',
     description:
       'Prints the ACLs of znodes, or replaces them. The permissions are c (create children), d ' +
-      '(delete children), r (read), w (write) and a (change the ACL). Children inherit nothing.',
+      '(delete children), r (read), w (write) and a (change the ACL). Children inherit nothing.\n\n' +
+      'An id of digest is a user and the hash of the password. On a terminal, the command asks ' +
+      'before it sets an ACL that may lock you out.',
     operands: [{ ...PATH_OPERAND, isRepeated: true }],
     options: [
       { name: 'set', value: 'acl', describe: `the new ACL, ${ACL_FORM}` },
@@ -29,6 +33,7 @@ export const acl: Command = {
         value: null,
         describe: 'of all descendants, too; --set spares /zookeeper',
       },
+      YES_OPTION,
       ...CLIENT_OPTIONS,
     ],
     examples: [
@@ -47,6 +52,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const isRecursive = args.flag('recursive');
   const target = await context.openTarget(args);
   const client = await target.connect();
+  if (wanted !== null && context.canAsk() && !args.flag('yes')) {
+    const question = await lockOutQuestion(client, target, wanted);
+    if (question !== null) await requireConsent(question, args, context);
+  }
   const print = (path: string, entries: readonly ACL[] | null): void => {
     const acl = aclText(entries);
     if (args.flag('json')) context.out.json({ path, acl });

@@ -15,6 +15,7 @@ import { CLIENT_OPTIONS, PATH_OPERAND, valueOperand } from '../node/node-argumen
 import { lineText } from '../tool/value-text.ts';
 import { missingParents } from './missing-parents.ts';
 import { type NodeWrite, writeNodes } from './node-writer.ts';
+import { openChildWarning } from './warnings.ts';
 
 export const create: Command = {
   text: {
@@ -74,6 +75,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   if (args.flag('json')) context.out.json({ path: created });
   else context.out.line(lineText(created));
+  const warning =
+    aclOption === null && context.canAsk() && (await openChildWarning(client, created));
+  if (warning) context.out.error(warning);
   return Exit.FINE;
 }
 

@@ -11,6 +11,7 @@ import {
   valueOperand,
 } from '../node/node-arguments.ts';
 import { statJson } from '../node/stat-text.ts';
+import { BROKEN_JSON, breaksJson, dataIfReadable } from './warnings.ts';
 
 export const set: Command = {
   text: {
@@ -33,7 +34,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const version = args.count('version') ?? -1;
   const data = await valueOperand(args.operand(1), context);
   const client = await connect(args, context);
+  const old = context.canAsk() ? await dataIfReadable(client, path) : null;
   const stat = await client.setData(path, data, version);
+  // A question would stop the scripts that people start on a terminal.
+  if (breaksJson(old, data)) context.out.error(`warning: stored, but ${BROKEN_JSON}`);
   if (args.flag('json')) context.out.json({ path, ...statJson(stat, context.time) });
   return Exit.FINE;
 }

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { DIGEST_ID_PATTERN } from '../../lib/text/digest-form.ts';
 import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
 import { me } from '../api/visitor.ts';
 import { Confirm } from '../ui/confirm.tsx';
@@ -22,7 +23,7 @@ const SCHEMES: Readonly<Record<string, readonly [label: string, example?: string
 
 /** A password in the place of its hash would match no login, and be readable in the ACL. */
 const DIGEST_ID = {
-  pattern: '[^:]+:[A-Za-z0-9+\\/]{27,}=*',
+  pattern: DIGEST_ID_PATTERN,
   title: 'A user and the hash of the password, as in another ACL; not the password itself',
 };
 

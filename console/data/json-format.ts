@@ -4,17 +4,6 @@ const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
 /** Deeper levels get no further indentation, which would grow with the square of the depth. */
 const MAX_INDENT_LEVELS = 32;
 
-/** Whether text is a JSON object or array. A BOM is ignored. */
-export function isJson(text: string): boolean {
-  if (!/^\s*[{[]/.test(text)) return false;
-  try {
-    JSON.parse(text.replace(/^\ufeff/, ''));
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 /**
  * Indents valid JSON. Tokens are copied as written, so 64-bit numbers, escapes, duplicate keys and
  * the order of keys stay, unlike with `JSON.parse`.

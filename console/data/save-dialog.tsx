@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { isJson } from '../../lib/text/is-json.ts';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { hasCode } from '../api/client.ts';
 import { decodeText, toBytes } from '../text/bytes.ts';
@@ -10,7 +11,6 @@ import { Notice } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { toast } from '../ui/toast.tsx';
-import { isJson } from './json-format.ts';
 import { mergeTexts } from './merge-texts.ts';
 import { readNode, seen, sendChanges } from './requests.ts';
 import {

@@ -1,6 +1,7 @@
 /** The editor of a value. It is loaded on demand, because CodeMirror is large. */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { isJson } from '../../lib/text/is-json.ts';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { visible } from '../text/visible.ts';
 import { download } from '../ui/command.tsx';
@@ -9,7 +10,7 @@ import { toast } from '../ui/toast.tsx';
 import { Action } from './action.tsx';
 import { type CodeEditor, openCodeEditor } from './code-editor.ts';
 import { type Draft, drafts, isUnsaved, setDraft } from './drafts.ts';
-import { formatJson, isJson } from './json-format.ts';
+import { formatJson } from './json-format.ts';
 import { nameOf } from './paths.ts';
 import { SaveDialog } from './save-dialog.tsx';
 import { fromEditable } from './value-codec.ts';

@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { isJson } from '../../lib/text/is-json.ts';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { decodeText, toBytes } from '../text/bytes.ts';
@@ -9,7 +10,7 @@ import { Loading, PartialList } from '../ui/notices.tsx';
 import { marked, Size, TextBlock } from '../ui/text.tsx';
 import { Action } from './action.tsx';
 import { hexDump } from './hex-dump.ts';
-import { formatJson, isJson, jsonSpans } from './json-format.ts';
+import { formatJson, jsonSpans } from './json-format.ts';
 import { MAX_OPENED_BYTES, openGzip } from './open-gzip.ts';
 import { nameOf } from './paths.ts';
 import { isNarrow } from './place.ts';

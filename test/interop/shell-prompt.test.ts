@@ -7,6 +7,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import { lendClient } from '../../cli/shell/lend-client.ts';
+import { digestId } from '../../client/digest-id.ts';
 import { connect } from '../../client/io/connect.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { skipUnless } from './program.ts';
@@ -108,6 +109,19 @@ test('the prompt has a directory, completion, both kinds of commands, and a hist
   await screen.enter('addauth digest bob:hush-2');
   await screen.enter('create /own mine auth::cdrwa');
   assert.equal(await screen.enter('okapi get /own'), 'mine');
+  assert.match(await screen.enter('okapi create /own/open {}'), /does not protect \/own\/open/);
+  assert.match(await screen.enter('set /own/open {"a": 1}'), /was not run/);
+  for (const line of [
+    'deleteall /own',
+    'set /own/open {',
+    'setAcl /own sasl:x:r',
+    'acl /own --set sasl:x:r',
+  ]) {
+    await screen.press(`${line}\r`, /\[yes\/no\] $/);
+    assert.match(await screen.enter('no'), /nothing was changed/);
+  }
+  assert.match(await screen.enter('okapi set /own/open {'), /old value is valid JSON/);
+  assert.equal(await screen.enter(`setAcl /own digest:${digestId('ann', 'hush-1')}:ra`), '');
   await screen.press('create /one\rcreate /two\r', /Created \/one\nCreated \/two\n.*> $/);
 
   screen.child.stdin.write(CTRL_D);

@@ -33,7 +33,7 @@ export function checkConsole(file: string, text: string): readonly string[] {
     const target = path.posix.join(path.posix.dirname(file), specifier);
     if (!specifier.startsWith('.')) {
       if (!PACKAGES.test(specifier)) report(index, `${specifier} is no package of the console`);
-    } else if (!target.startsWith('console/') && !(isType && API_TYPES.test(target))) {
+    } else if (!/^(console|lib\/text)\//.test(target) && !(isType && API_TYPES.test(target))) {
       report(index, `imports ${specifier}: console imports only types of the API`);
     }
   }

@@ -1,4 +1,6 @@
 /** Validates the bodies of the routes that change the tree. */
+
+import { DIGEST_REMEDY, lacksHash } from '../../lib/text/digest-form.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { isSpecialPath, validatePath } from '../../protocol/path.ts';
@@ -176,13 +178,15 @@ export class JsonFields {
       const fields = new JsonFields(value, place, ['scheme', 'id', 'perms', 'isMasked']);
       const id = { scheme: fields.text('scheme'), id: fields.text('id') };
       const entry = { perms: fields.integer('perms', 0, Permission.ALL), id };
-      if (!fields.flag('isMasked', false) && !isMaskedAcl([entry])) return entry;
-      const remedy = 'read the ACL as a user with the permission ADMIN, or leave the entry out';
-      throw new ApiError(
-        'BAD_REQUEST',
-        `${place} has a masked hash, which no password matches`,
-        remedy,
-      );
+      if (fields.flag('isMasked', false) || isMaskedAcl([entry])) {
+        const problem = `${place} has a masked hash, which no password matches`;
+        const remedy = 'read the ACL as a user with the permission ADMIN, or leave the entry out';
+        throw new ApiError('BAD_REQUEST', problem, remedy);
+      }
+      // The mark of an interim ACL grants nothing, and has no hash.
+      if (entry.perms === 0 || !lacksHash(id)) return entry;
+      const problem = `${place} matches no login: digest takes the hash of a password, not the password`;
+      throw new ApiError('BAD_REQUEST', problem, DIGEST_REMEDY);
     });
   }
 }

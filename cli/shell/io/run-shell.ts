@@ -88,6 +88,7 @@ async function run(args: Arguments, context: Context, table: CommandTable): Prom
     newContext: () => systemContext(context),
     ownsInput: args.operands.length === 0,
     askPassword: context.askPassword,
+    confirm: context.confirm,
   });
   try {
     if (args.flag('waitforconnection') && !(await connectsWithin(session, timeoutMs, context))) {

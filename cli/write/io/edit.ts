@@ -19,6 +19,7 @@ import { nameOf } from '../../node/tree-source.ts';
 import { lineText } from '../../tool/value-text.ts';
 import { editedData } from '../edited-data.ts';
 import { pastedWord, repeatedCommand } from '../repeated-command.ts';
+import { BROKEN_JSON, breaksJson } from '../warnings.ts';
 
 export const edit: Command = {
   text: {
@@ -63,6 +64,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       );
     }
     if (data !== null) {
+      const isDoubtful = context.canAsk() && breaksJson(original.data, data);
+      if (isDoubtful && !(await context.confirm(`Store it, although ${BROKEN_JSON}?`))) {
+        throw new CommandError(`${lineText(path)} is unchanged: the answer was not yes`);
+      }
       // A session expires while a laptop sleeps.
       await client.sync(path).catch(() => null);
       if (isFinal(client.state)) client = await target.connect();

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { hexDump } from '../../../console/data/hex-dump.ts';
-import { formatJson, isJson, jsonSpans } from '../../../console/data/json-format.ts';
+import { formatJson, jsonSpans } from '../../../console/data/json-format.ts';
 import { mergeTexts } from '../../../console/data/merge-texts.ts';
 import { MAX_OPENED_BYTES, openGzip } from '../../../console/data/open-gzip.ts';
+import { isJson } from '../../../lib/text/is-json.ts';
 import { Random } from '../../support/random.ts';
 
 function randomJson(random: Random, depth: number): unknown {

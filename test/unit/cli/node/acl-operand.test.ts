@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { digestIds } from '../../../../cli/auth/infer-access.ts';
 import { parseAcl } from '../../../../cli/node/acl-operand.ts';
 import { aclText } from '../../../../cli/tool/value-text.ts';
+import { digestId } from '../../../../client/digest-id.ts';
 import { Random } from '../../../support/random.ts';
 
 test('an ACL is read as it is printed, also with commas and colons in ids', () => {
@@ -9,7 +11,7 @@ test('an ACL is read as it is printed, also with commas and colons in ids', () =
   const ids = [
     { scheme: 'world', id: 'anyone' },
     { scheme: 'x509', id: 'CN=a:r,O=b' },
-    { scheme: 'digest', id: 'bob:aGk=' },
+    { scheme: 'digest', id: digestId('bob', 'pw') },
     { scheme: 'ip', id: 'fd00::a/64' },
   ];
   for (let round = 0; round < 200; round++) {
@@ -26,5 +28,17 @@ test('an ACL is read as it is printed, also with commas and colons in ids', () =
 test('an entry without valid permissions is refused', () => {
   for (const text of ['world:anyone', 'world:anyone:x', 'auth,', 'sasl:bob,sasl:ann:r', 'a:r']) {
     assert.throws(() => parseAcl(text), /is not scheme:id:permissions/, text);
+  }
+});
+
+test('a digest id needs a hash, of any algorithm, and the error does not repeat a password', () => {
+  const logins = Array.from({ length: 20 }, (_, at) => `bob:${at}`);
+  for (const id of digestIds(logins)) assert.deepEqual(parseAcl(`digest:${id.id}:r`)[0]!.id, id);
+  const cut = digestId('bob', 'pw').slice(0, -1);
+  for (const id of ['bob:hush', 'bob', 'bob:x', `bob:${'hush'.repeat(8)}`, cut]) {
+    assert.throws(
+      () => parseAcl(`auth,digest:${id}:r`),
+      /^(?!.*hush).*entry 2 .* no login.*openssl/,
+    );
   }
 });

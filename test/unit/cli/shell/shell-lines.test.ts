@@ -3,11 +3,13 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { completeLine } from '../../../../cli/shell/complete-line.ts';
 import { javaDateFormat } from '../../../../cli/shell/io/java-date.ts';
+import { checkPromptLine } from '../../../../cli/shell/prompt-guards.ts';
 import { splitPromptLine } from '../../../../cli/shell/prompt-words.ts';
 import { maySave } from '../../../../cli/shell/saved-lines.ts';
 import { scriptLines } from '../../../../cli/shell/script-lines.ts';
 import { isZkCliLine } from '../../../../cli/shell/shell-commands.ts';
 import { parseOptions, splitScriptLine } from '../../../../cli/shell/zkcli/syntax.ts';
+import { ZKCLI_USAGES } from '../../../../cli/shell/zkcli/zkcli.ts';
 import { ZkCliError } from '../../../../cli/shell/zkcli/zkcli-error.ts';
 import { shellWord } from '../../../../cli/tool/shell-word.ts';
 
@@ -105,4 +107,31 @@ test('dates are those that Java prints', () => {
   ]) {
     assert.equal(javaDateFormat(zone)(1_782_950_400_000), expected);
   }
+});
+
+test('the prompt refuses a line of which zkCli would drop a part', () => {
+  const check = (line: string) => checkPromptLine(splitPromptLine(line).map(({ text }) => text));
+  for (const name of ZKCLI_USAGES.keys())
+    assert.throws(() => check(`${name} a b c d`), /more words/);
+  for (const [line, message] of [
+    ['set /a {"pool": 50}', /in quotes/],
+    ['create /a {"pool": 50}', /no ACL.*in quotes/],
+    ['deleteall /my app', /in quotes/],
+    ['ls /my app', /in quotes/],
+    ['addauth digest bob:two words', /in quotes/],
+    ['delete /a 3', /after -v/],
+    ['setAcl /a world:anyone:r,sasl:bob', /entry 2/],
+    ['setAcl /a world:anyone:r,auth', /acl --set/],
+    ['setAcl /a x509:CN=a,O=b:r', /acl --set/],
+    ['create /a b digest:bob:pw:r', /matches no login/],
+  ] as const) {
+    assert.throws(() => check(line), message, line);
+  }
+  for (const line of [
+    `set -v 1 /a '{"a": 5}' -s`,
+    'get /a true',
+    'setquota -n 1 /a',
+    'setAcl -R /a auth::a,ip:::1:r',
+  ])
+    check(line);
 });

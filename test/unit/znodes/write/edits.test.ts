@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { digestId } from '../../../../client/digest-id.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { parseEdits } from '../../../../znodes/write/edits.ts';
 import { Random } from '../../../support/random.ts';
 
 const SET = { op: 'set', path: '/a', version: 0, czxid: '0x1', data: { text: 'x' } };
-const ENTRY = { scheme: 'digest', id: 'ann:hash', perms: 31 };
+const ENTRY = { scheme: 'digest', id: digestId('ann', 'pw'), perms: 31 };
 const ACL = { op: 'acl', path: '/a', version: 0, acl: [ENTRY] };
 const CREATE = { op: 'create', path: '/a', mode: 'ttl', ttlMs: 1, sequential: true, parents: true };
 const DELETE = { op: 'delete', path: '/a', version: 0, recursive: true, count: 1 };
@@ -49,5 +50,12 @@ test('any value in any field gives changes or an ApiError', () => {
     } catch (error) {
       assert.ok(error instanceof ApiError, JSON.stringify(changes));
     }
+  }
+});
+
+test('a password in the place of its hash is refused', () => {
+  const acl = [{ ...ENTRY, id: 'ann:pw' }];
+  for (const change of [{ op: 'create' }, { op: 'acl', version: 0 }]) {
+    assert.throws(() => parseEdits({ changes: [{ ...change, path: '/a', acl }] }), /no login/);
   }
 });

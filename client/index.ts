@@ -3,7 +3,9 @@ export type { Int64 } from 'jute-ts';
 export type { Timer } from '../lib/clock.ts';
 export { CreateMode } from '../protocol/create-mode.ts';
 export { ErrorCode } from '../protocol/error-code.ts';
+export type { Features } from '../protocol/features.ts';
 export type { ACL, ClientInfo, Id } from '../protocol/generated/data.ts';
+export type { NodeLifetime } from '../protocol/lifetimes.ts';
 export {
   OPEN_ACL_UNSAFE,
   Permission,

@@ -6,6 +6,7 @@ import * as proto from '../protocol/generated/proto.ts';
 import { int64FromNumber } from '../protocol/int64.ts';
 import { OpCode } from '../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
+import { raises } from '../protocol/raising.ts';
 import type { Chroot } from './chroot.ts';
 import { bytesOf, type Data } from './data.ts';
 import { type NodeStat, toNodeStat } from './node-stat.ts';
@@ -32,6 +33,8 @@ export type MultiOp =
       readonly ttlMs?: number;
       /** Whether to return the Stat of the new node. Container and TTL nodes always return it. */
       readonly withStat?: boolean;
+      /** Version of the new node, whose Stat is then returned. Needs the feature `canRaise`. */
+      readonly minVersion?: number | undefined;
     }
   | { readonly kind: 'delete'; readonly path: string; readonly version?: number }
   | {
@@ -39,7 +42,11 @@ export type MultiOp =
       readonly path: string;
       readonly data: Data;
       readonly version?: number;
+      /** The new version is at least this one. Needs the feature `canRaise`. */
+      readonly minVersion?: number | undefined;
     }
+  /** The next sequential child gets at least this number. Needs the feature `canRaise`. */
+  | { readonly kind: 'raise'; readonly path: string; readonly sequence: number }
   /** Only checks that the node exists, with this version unless it is −1. */
   | { readonly kind: 'check'; readonly path: string; readonly version?: number };
 
@@ -48,6 +55,7 @@ export type MultiResult =
   | { readonly kind: 'create'; readonly path: string; readonly stat: NodeStat | null }
   | { readonly kind: 'delete' }
   | { readonly kind: 'setData'; readonly stat: NodeStat }
+  | { readonly kind: 'raise' }
   | { readonly kind: 'check' };
 
 /**
@@ -93,10 +101,11 @@ export function multi(
   ops: readonly MultiOp[],
   chroot: Chroot,
 ): Request<readonly MultiResult[] | MultiError> {
+  const isRaising = ops.some(raises);
   return request('multi', null, {
     frame: encodeOps(
-      OpCode.multi,
-      ops.map((op) => toWire(op, chroot)),
+      isRaising ? OpCode.raisingMulti : OpCode.multi,
+      ops.map((op) => (isRaising ? toRaisingWire : toWire)(op, chroot)),
     ),
     decode: (r) => decodeResults(r, ops, chroot),
   });
@@ -124,10 +133,7 @@ type WireOp = {
 const MULTI_HEADER_BYTES = 9;
 const END: proto.MultiHeader = { type: -1, done: true, err: -1 };
 
-function encodeOps(
-  type: typeof OpCode.multi | typeof OpCode.multiRead,
-  ops: readonly WireOp[],
-): Buffer {
+function encodeOps(type: OpCode, ops: readonly WireOp[]): Buffer {
   return encodeFrame(type, ops, {
     size: () =>
       ops.reduce((bytes, op) => bytes + MULTI_HEADER_BYTES + op.bytes, MULTI_HEADER_BYTES),
@@ -139,6 +145,19 @@ function encodeOps(
       proto.writeMultiHeader(writer, END);
     },
   });
+}
+
+function toRaisingWire(op: MultiOp, chroot: Chroot): WireOp {
+  const plain = toWire(op, chroot);
+  if (op.kind === 'delete' || op.kind === 'check') return plain;
+  return {
+    type: plain.type,
+    bytes: plain.bytes + 4,
+    write: (w) => {
+      plain.write(w);
+      w.writeInt(op.kind === 'raise' ? op.sequence : (op.minVersion ?? 0) | 0);
+    },
+  };
 }
 
 function toWire(op: MultiOp, chroot: Chroot): WireOp {
@@ -162,6 +181,12 @@ function toWire(op: MultiOp, chroot: Chroot): WireOp {
         write: (w) => proto.writeSetDataRequest(w, record),
       };
     }
+    case 'raise':
+      return {
+        type: OpCode.raise,
+        bytes: 4 + Buffer.byteLength(path),
+        write: (w) => w.writeString(path),
+      };
     case 'check': {
       const record = { path, version: op.version ?? -1 };
       return {
@@ -228,6 +253,9 @@ function decodeResults(
         break;
       case OpCode.setData:
         results.push({ kind: 'setData', stat: toNodeStat(proto.readSetDataResponse(r).stat) });
+        break;
+      case OpCode.raise:
+        results.push({ kind: 'raise' });
         break;
       case OpCode.check:
         results.push({ kind: 'check' });

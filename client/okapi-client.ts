@@ -4,8 +4,10 @@ import { setMaxListeners } from 'node:events';
 import type { AccessReport } from '../protocol/access-report.ts';
 import { CreateMode } from '../protocol/create-mode.ts';
 import { ErrorCode } from '../protocol/error-code.ts';
+import { FEATURES_PATH, type Features, featuresFromAcl } from '../protocol/features.ts';
 import type { ACL, ClientInfo } from '../protocol/generated/data.ts';
 import { INT64_MINUS_ONE, INT64_ZERO } from '../protocol/int64.ts';
+import type { NodeLifetime } from '../protocol/lifetimes.ts';
 import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
 import { AddWatchMode, WatcherType } from '../protocol/watch-event.ts';
 import { AbortError } from './abort-error.ts';
@@ -46,9 +48,11 @@ import {
   DATA,
   MULTI_OPS,
   MULTI_READ_OPS,
+  PATHS,
   RECONFIG_CHANGE,
   REMOVE_WATCHES_OPTIONS,
   REQUEST_OPTIONS,
+  SET_ACL_OPTIONS,
   WATCH_OPTIONS,
   WATCH_STREAM_OPTIONS,
   WATCHER_TYPE,
@@ -427,20 +431,25 @@ export class OkapiClient {
     }
   }
 
-  /** Replaces a node's ACL, if its aversion is `version` or that is −1. */
+  /**
+   * Replaces a node's ACL, if its aversion is `version` or that is −1. The new aversion is at least
+   * `minAversion`, which needs the feature `canRaise`.
+   */
   async setACL(
     path: string,
     acl: readonly ACL[],
     version: number = -1,
-    options?: RequestOptions,
+    options?: RequestOptions & { readonly minAversion?: number | undefined },
   ): Promise<NodeStat> {
     checkNoCallback(arguments, 3, 'setACL');
-    REQUEST_OPTIONS(options, 'setACL: options');
+    SET_ACL_OPTIONS(options, 'setACL: options');
     STRING(path, 'setACL: path');
     ACL_LIST(acl, 'setACL: acl');
     INT32(version, 'setACL: version');
+    const minAversion = options?.minAversion ?? 0;
+    const encode = minAversion === 0 ? operations.setACL : operations.raisingSetACL;
     try {
-      return await this.#call(operations.setACL(this.#path(path), { acl, version }), options);
+      return await this.#call(encode(this.#path(path), { acl, version, minAversion }), options);
     } catch (error) {
       throw withCallerStack(error);
     }
@@ -509,6 +518,26 @@ export class OkapiClient {
     STRING(path, 'getAllChildrenNumber: path');
     try {
       return await this.#call(operations.getAllChildrenNumber(this.#path(path)), options);
+    } catch (error) {
+      throw withCallerStack(error);
+    }
+  }
+
+  /**
+   * Resolves with the kind of each node; null if it is missing or lacks the permission READ. Needs
+   * the feature `hasLifetimes`. A long list takes several requests.
+   */
+  async getLifetimes(
+    paths: readonly string[],
+    options?: RequestOptions,
+  ): Promise<readonly (NodeLifetime | null)[]> {
+    checkNoCallback(arguments, 1, 'getLifetimes');
+    REQUEST_OPTIONS(options, 'getLifetimes: options');
+    PATHS(paths, 'getLifetimes: paths');
+    try {
+      const batches = [...operations.lifetimeBatches(paths.map((path) => this.#path(path).server))];
+      const replies = batches.map((batch) => this.#call(operations.getLifetimes(batch), options));
+      return (await Promise.all(replies)).flat();
     } catch (error) {
       throw withCallerStack(error);
     }
@@ -689,6 +718,24 @@ export class OkapiClient {
     try {
       return await this.#call(operations.whoAmI(), options);
     } catch (error) {
+      throw withCallerStack(error);
+    }
+  }
+
+  /**
+   * Resolves with the operations of Okapi that can be used now. Every server can be asked. After a
+   * change of the server or of its leader, they can fail with UNIMPLEMENTED, and have no effect.
+   */
+  async getFeatures(options?: RequestOptions): Promise<Features> {
+    checkNoCallback(arguments, 0, 'getFeatures');
+    REQUEST_OPTIONS(options, 'getFeatures: options');
+    const request = operations.getACL({ client: FEATURES_PATH, server: FEATURES_PATH });
+    try {
+      const named = { ...request, operation: 'getFeatures', path: null };
+      return featuresFromAcl((await this.#call(named, options)).acl);
+    } catch (error) {
+      const refusals = [ErrorCode.NONODE, ErrorCode.BADARGUMENTS, ErrorCode.NOAUTH];
+      if (refusals.some((code) => isZkError(error, code))) return featuresFromAcl([]);
       throw withCallerStack(error);
     }
   }

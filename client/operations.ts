@@ -4,6 +4,7 @@ import { CreateMode, isTtl } from '../protocol/create-mode.ts';
 import type { ACL, ClientInfo } from '../protocol/generated/data.ts';
 import * as proto from '../protocol/generated/proto.ts';
 import { int64FromNumber } from '../protocol/int64.ts';
+import { type NodeLifetime, readLifetimes } from '../protocol/lifetimes.ts';
 import { OpCode } from '../protocol/op-code.ts';
 import type { WatcherType } from '../protocol/watch-event.ts';
 import { type NodeStat, toNodeStat } from './node-stat.ts';
@@ -146,6 +147,50 @@ export function setACL(
     decode: (r) => toNodeStat(proto.readSetACLResponse(r).stat),
   });
 }
+
+export function raisingSetACL(
+  path: RequestPath,
+  facts: { readonly acl: readonly ACL[]; readonly version: number; readonly minAversion: number },
+): Request<NodeStat> {
+  const record = { path: path.server, ...facts };
+  return request('setACL', path, {
+    frame: encodeFrame(OpCode.raisingSetACL, record, {
+      size: () => proto.sizeSetACLRequest(record) + 4,
+      write: (writer) => {
+        proto.writeSetACLRequest(writer, record);
+        writer.writeInt(facts.minAversion | 0);
+      },
+    }),
+    decode: (r) => toNodeStat(proto.readSetACLResponse(r).stat),
+  });
+}
+
+/** Takes the server's paths. */
+export function getLifetimes(paths: readonly string[]): Request<(NodeLifetime | null)[]> {
+  return request('getLifetimes', null, {
+    // The request is a list of strings, as the reply to getChildren.
+    frame: encodeFrame(
+      OpCode.getLifetimes,
+      { children: paths },
+      { size: proto.sizeGetChildrenResponse, write: proto.writeGetChildrenResponse },
+    ),
+    decode: readLifetimes,
+  });
+}
+
+/** Divides paths into those of one getLifetimes each. */
+export function* lifetimeBatches(paths: readonly string[]): Generator<string[]> {
+  let [start, bytes] = [0, 0];
+  for (const [at, path] of paths.entries()) {
+    bytes += 4 + Buffer.byteLength(path);
+    if (bytes < LIFETIME_BATCH_BYTES && at < paths.length - 1) continue;
+    yield paths.slice(start, at + 1);
+    [start, bytes] = [at + 1, 0];
+  }
+}
+
+/** Far below `jute.maxbuffer`, and too little for more than MAX_LIFETIME_PATHS paths. */
+const LIFETIME_BATCH_BYTES = 32 << 10;
 
 export function getChildren(
   path: RequestPath,

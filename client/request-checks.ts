@@ -156,14 +156,40 @@ function operations(byKind: Readonly<Record<string, Check>>): Check {
   });
 }
 
+function wholeNumber(min: number, max: number): Check {
+  return expecting(
+    `a whole number from ${min} to ${max}`,
+    (value) => Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
+  );
+}
+
+/** A version that has wrapped can be written with or without a sign. */
+const MIN_VERSION: Check = optional(wholeNumber(-(2 ** 31), 2 ** 32 - 1));
+const SET_ACL_RECORD: Check = requestOptions(
+  optionsOf({ ...REQUEST_FIELDS, minAversion: MIN_VERSION }),
+);
+
+/** As REQUEST_OPTIONS. */
+export const SET_ACL_OPTIONS: Check = (value, name) => {
+  if (isRecord(value)) SET_ACL_RECORD(value, name);
+};
+
+export const PATHS: Check = arrayOf(STRING);
+
 const OP_FIELDS = { kind: STRING, path: STRING } as const;
 const VERSIONED_FIELDS = { ...OP_FIELDS, version: optional(INT32) } as const;
 
 export const MULTI_OPS: Check = operations({
-  create: creation({ ...OP_FIELDS, data: optional(DATA), parents: NO_PARENTS }),
+  create: creation({
+    ...OP_FIELDS,
+    data: optional(DATA),
+    parents: NO_PARENTS,
+    minVersion: MIN_VERSION,
+  }),
   delete: optionsOf(VERSIONED_FIELDS),
-  setData: optionsOf({ ...VERSIONED_FIELDS, data: DATA }),
+  setData: optionsOf({ ...VERSIONED_FIELDS, data: DATA, minVersion: MIN_VERSION }),
   check: optionsOf(VERSIONED_FIELDS),
+  raise: optionsOf({ ...OP_FIELDS, sequence: wholeNumber(0, 2 ** 31 - 1) }),
 });
 
 export const MULTI_READ_OPS: Check = operations({

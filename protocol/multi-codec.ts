@@ -11,7 +11,7 @@ import {
 } from './generated/proto.ts';
 import { OpCode } from './op-code.ts';
 import { RecentAcl } from './recent-acl.ts';
-import { readWriteRequest, type WriteRequest } from './write-request.ts';
+import { readRaisingRequest, readWriteRequest, type WriteRequest } from './write-request.ts';
 
 /** A read operation of a multiRead. */
 export type MultiReadOp =
@@ -36,7 +36,7 @@ export class MultiRequestError extends Error {
 }
 
 /**
- * Decodes a multi.
+ * Decodes a multi, or a raisingMulti if `requestType` says so.
  *
  *   multi = {MultiHeader(type, false, -1), record of that type}*, MultiHeader(-1, true, -1)
  *
@@ -46,15 +46,21 @@ export class MultiRequestError extends Error {
  *
  * @throws JuteError or MultiRequestError
  */
-export function readMultiRequest(reader: JuteReader): MultiRequest {
-  return finish(readMultiInSteps(reader, new RecentAcl()));
+export function readMultiRequest(
+  reader: JuteReader,
+  requestType: number = OpCode.multi,
+): MultiRequest {
+  return finish(readMultiInSteps(reader, new RecentAcl(), requestType));
 }
 
 /** Like `readMultiRequest`, in steps of `OPS_PER_STEP` operations. */
 export function* readMultiInSteps(
   reader: JuteReader,
   acls: RecentAcl,
+  requestType: number = OpCode.multi,
 ): Generator<void, MultiRequest> {
+  const isRaising = requestType === OpCode.raisingMulti;
+  const read = isRaising ? readRaisingRequest : readWriteRequest;
   const writes: WriteRequest[] = [];
   const reads: MultiReadOp[] = [];
   for (;;) {
@@ -64,15 +70,15 @@ export function* readMultiInSteps(
       case OpCode.create:
       case OpCode.create2:
       case OpCode.createContainer:
-        writes.push(toCreateOp(readWriteRequest(reader, type, acls)));
+        writes.push(toCreateOp(read(reader, type, acls)));
         break;
       case OpCode.createTTL:
-        writes.push(toCreateTtlOp(readWriteRequest(reader, type, acls)));
+        writes.push(toCreateTtlOp(read(reader, type, acls)));
         break;
       case OpCode.delete:
       case OpCode.setData:
       case OpCode.check:
-        writes.push(readWriteRequest(reader, type, acls));
+        writes.push(read(reader, type, acls));
         break;
       case OpCode.getChildren:
         reads.push({ type, request: readGetChildrenRequest(reader) });
@@ -81,7 +87,10 @@ export function* readMultiInSteps(
         reads.push({ type, request: readGetDataRequest(reader) });
         break;
       default:
-        throw new MultiRequestError(`operation of type ${type} can't be part of a multi`);
+        if (type !== OpCode.raise || !isRaising) {
+          throw new MultiRequestError(`operation of type ${type} can't be part of a multi`);
+        }
+        writes.push(read(reader, type, acls));
     }
     if (writes.length > 0 && reads.length > 0) {
       throw new MultiRequestError('a multi must not both read and write');

@@ -36,12 +36,23 @@ export const OpCode = {
   /** Okapi's own, far from the numbers of Apache ZooKeeper. */
   explainAccess: 1000,
   httpTicket: 1001,
+  /** See `raising.ts`. Their transactions are an ordinary multi and an ordinary setACL. */
+  raisingMulti: 1002,
+  raisingSetACL: 1003,
+  /** Only within a raisingMulti. */
+  raise: 1004,
+  getLifetimes: 1005,
   createSession: -10,
   closeSession: -11,
   error: -1,
 } as const;
 
 export type OpCode = (typeof OpCode)[keyof typeof OpCode];
+
+/** Returns whether a request is a list of writes. */
+export function isMulti(type: number): boolean {
+  return type === OpCode.multi || type === OpCode.raisingMulti;
+}
 
 const NAMES: ReadonlyMap<number, string> = new Map(
   Object.entries(OpCode).map(([name, type]) => [type, name]),

@@ -138,6 +138,21 @@ export function decodeEpochAck(data: Buffer | null): EpochAck {
   };
 }
 
+/** Which requests of Okapi's own a learner may forward. */
+export type LeaderAbilities = { readonly canRaise: boolean };
+
+const CAN_RAISE = 1;
+
+/** UPTODATE: `data = abilities:int?`. Apache's servers neither send nor read the data. */
+export function encodeLeaderAbilities({ canRaise }: LeaderAbilities): Buffer {
+  return encodeInt(canRaise ? CAN_RAISE : 0);
+}
+
+export function decodeLeaderAbilities(data: Buffer | null): LeaderAbilities {
+  const abilities = data === null || data.length < 4 ? 0 : data.readInt32BE(0);
+  return { canRaise: (abilities & CAN_RAISE) !== 0 };
+}
+
 /**
  * Data of the DIFF for a witness, which no transactions follow. Leaders that do not know witnesses
  * send DIFF without data.

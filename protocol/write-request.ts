@@ -14,7 +14,7 @@ import type { RecentAcl } from './recent-acl.ts';
  *   setData                          = path:ustring data:buffer version:int
  *   setACL                           = path:ustring acl:vector<ACL> version:int
  *   delete, check                    = path:ustring version:int
- *   deleteContainer                  = path:ustring
+ *   deleteContainer, raise           = path:ustring
  */
 export type WriteRequest = PathBytes & {
   readonly type: number;
@@ -28,6 +28,8 @@ export type WriteRequest = PathBytes & {
   /** The expected version; −1 matches every one. */
   readonly version: number;
   readonly ttl: Int64;
+  /** The lowest version, aversion or sequence afterwards; see `raising.ts`. Otherwise 0. */
+  readonly minimum: number;
 };
 
 /** Returns whether an operation creates a node. */
@@ -55,7 +57,7 @@ export function readWriteRequest(reader: JuteReader, type: number, acls: RecentA
   reader.field = 'acl';
   const acl = creates || type === OpCode.setACL ? acls.read(reader) : null;
   reader.field = creates ? 'flags' : 'version';
-  const number = type === OpCode.deleteContainer ? -1 : reader.readInt();
+  const number = type === OpCode.deleteContainer || type === OpCode.raise ? -1 : reader.readInt();
   reader.field = 'ttl';
   const ttl = type === OpCode.createTTL ? reader.readLong() : INT64_ZERO;
   return {
@@ -70,5 +72,23 @@ export function readWriteRequest(reader: JuteReader, type: number, acls: RecentA
     flags: creates ? number : 0,
     version: creates ? -1 : number,
     ttl,
+    minimum: 0,
   };
+}
+
+/**
+ * Reads an operation of a raisingMulti, or the setACL of a raisingSetACL.
+ *
+ * @throws JuteError
+ */
+export function readRaisingRequest(
+  reader: JuteReader,
+  type: number,
+  acls: RecentAcl,
+): WriteRequest {
+  const request = readWriteRequest(reader, type, acls);
+  if (type === OpCode.delete || type === OpCode.check) return request;
+  reader.field = 'minimum';
+  // A copy would have another layout, which slows down the functions for ordinary requests.
+  return Object.assign(request, { minimum: reader.readInt() });
 }

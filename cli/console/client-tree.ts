@@ -6,6 +6,7 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import { equalInt64, INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
+import { raises } from '../../protocol/raising.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { toApiData, toApiStat, toHex } from '../../znodes/api/api-json.ts';
@@ -103,6 +104,10 @@ export class ClientTree implements TreePort {
     });
   }
 
+  canRaise(): Promise<boolean> {
+    return this.#use(async (client) => (await client.getFeatures()).canRaise);
+  }
+
   /** Without the reads of other requests, the last zxid of the session is that of its write. */
   async write<T>(work: (session: WriteSession) => Promise<T>): Promise<T> {
     await this.#ports.reader();
@@ -111,10 +116,12 @@ export class ClientTree implements TreePort {
       return await work({
         id: client.session!.id,
         multi: (ops) => outcomeOf(client, sendOps(client, ops)),
-        setAcl: (path, acl, aversion) =>
+        setAcl: (path, acl, aversion, minAversion) =>
           outcomeOf(
             client,
-            client.setACL(path, acl, aversion).then((stat) => [{ path, stat: toStat(stat) }]),
+            client
+              .setACL(path, acl, aversion, { minAversion })
+              .then((stat) => [{ path, stat: toStat(stat) }]),
           ),
       });
     } finally {
@@ -191,7 +198,7 @@ type Results = Extract<WriteOutcome, { kind: 'done' }>['results'];
 
 async function sendOps(client: OkapiClient, ops: readonly WriteOp[]): Promise<Results> {
   // The longest value fits only into a request without the headers of a multi.
-  const only = ops.length === 1 ? ops[0] : undefined;
+  const only = ops.length === 1 && !ops.some(raises) ? ops[0] : undefined;
   if (only?.kind === 'setData') {
     const { path, data, version } = only;
     return [{ path, stat: toStat(await client.setData(path, data, version)) }];

@@ -15,6 +15,7 @@ const READS: ReadonlySet<number> = new Set([
   OpCode.whoAmI,
   OpCode.explainAccess,
   OpCode.httpTicket,
+  OpCode.getLifetimes,
   OpCode.addWatch,
   OpCode.checkWatches,
   OpCode.removeWatches,

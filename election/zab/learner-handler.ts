@@ -9,10 +9,12 @@ import {
   decodeLearnerInfo,
   decodeRequest,
   decodeRevalidate,
+  encodeLeaderAbilities,
   encodeLeaderInfo,
   encodeLeaseAnswer,
   encodeLong,
   encodeRevalidated,
+  type LeaderAbilities,
   type LearnerRequest,
   PROTOCOL_VERSION,
   visitTouched,
@@ -327,9 +329,9 @@ export class LearnerHandler {
   }
 
   /** Lets the learner serve clients, because it belongs to the established quorum. */
-  activate(): void {
+  activate(abilities: LeaderAbilities = { canRaise: true }): void {
     this.#state = 'active';
-    this.send(UPTODATE);
+    this.send(encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, encodeLeaderAbilities(abilities)));
   }
 
   /** Replies whether a session is alive. */
@@ -518,4 +520,3 @@ export class LearnerHandler {
 const MAX_REPORT_BYTES = 200;
 const PROGRESS: Buffer = encodePacket(PacketType.PROGRESS, INT64_MINUS_ONE, null);
 const EMPTY_PING: Buffer = encodePacket(PacketType.PING, INT64_MINUS_ONE, null);
-const UPTODATE: Buffer = encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, null);

@@ -7,6 +7,7 @@ import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../pro
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   decodeInt,
+  decodeLeaderAbilities,
   decodeLeaderOrigin,
   decodeLeaseAge,
   decodeLong,
@@ -18,6 +19,7 @@ import {
   encodeRevalidate,
   encodeTouched,
   LEASE_QUESTION,
+  type LeaderAbilities,
   type LearnerRequest,
   PROTOCOL_VERSION,
 } from '../../protocol/quorum-bodies.ts';
@@ -98,6 +100,7 @@ export class Learner {
   /** As in WANTS. */
   #wants: LearnerWants = WANTS.greeting;
   #epoch = 0;
+  #leaderAbilities: LeaderAbilities = decodeLeaderAbilities(null);
   readonly #origin: LeaderOrigin;
   #deadlineMs: number;
   readonly #silence: LeaderSilence;
@@ -137,6 +140,11 @@ export class Learner {
   /** Epoch of the leader; 0 until LEADERINFO was received. */
   get epoch(): number {
     return this.#epoch;
+  }
+
+  /** None until UPTODATE was received. */
+  get leaderAbilities(): LeaderAbilities {
+    return this.#leaderAbilities;
   }
 
   /** Whether the leader has not sent its epoch yet. */
@@ -300,7 +308,7 @@ export class Learner {
         else this.#history.onPacket(packet);
         break;
       case 'synchronized':
-        if (packet.type === PacketType.UPTODATE) this.#onUpToDate();
+        if (packet.type === PacketType.UPTODATE) this.#onUpToDate(packet);
         else this.#history.onPacket(packet);
         break;
       case 'serving':
@@ -469,7 +477,8 @@ export class Learner {
     this.#effects.writeCurrentEpoch(this.#epoch, this.#origin.epochIds);
   }
 
-  #onUpToDate(): void {
+  #onUpToDate({ data }: QuorumPacket): void {
+    this.#leaderAbilities = decodeLeaderAbilities(asBuffer(data));
     this.#enter('serving');
     // Apache's learner sends this ACK twice, and its leader requires both.
     this.#ackNewLeader();

@@ -3,7 +3,11 @@ import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
-import { informOfChange, type LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import {
+  informOfChange,
+  type LeaderAbilities,
+  type LearnerRequest,
+} from '../../protocol/quorum-bodies.ts';
 import { encodePacket, informOfProposal } from '../../protocol/quorum-packet.ts';
 import { epochOf, firstZxidOf, type Zxid } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
@@ -29,6 +33,7 @@ export type ObserverMasterOptions = Pick<
 > & {
   /** Epoch of the leader that this server follows. */
   readonly epoch: number;
+  readonly leaderAbilities: LeaderAbilities;
   readonly origin: () => HistoryOrigin;
   /**
    * Maximum size of an observer's queue, in bytes (`observerMaster.sizeLimit`). If it is exceeded,
@@ -242,7 +247,7 @@ export class ObserverMaster implements LearnerMaster {
 
   onNewLeaderAck(observer: LearnerHandler): void {
     this.#sync.onSynchronized(observer);
-    observer.activate();
+    observer.activate(this.#options.leaderAbilities);
   }
 
   onAck(): void {

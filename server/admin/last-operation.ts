@@ -36,6 +36,9 @@ const NAMES: ReadonlyMap<number, string> = new Map<number, string>([
   [OpCode.whoAmI, 'HOMI'],
   [OpCode.explainAccess, 'EXPL'],
   [OpCode.httpTicket, 'TICK'],
+  [OpCode.raisingMulti, 'MULT'],
+  [OpCode.raisingSetACL, 'SETA'],
+  [OpCode.getLifetimes, 'GETL'],
 ]);
 
 /** Returns the short name of a request type; `NA` for types without one (auth, sasl). */

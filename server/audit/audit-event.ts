@@ -9,6 +9,10 @@ export type AuditEvent = {
   /** Mode of a create, such as `ephemeral_sequential`. */
   readonly znodeType?: string | null;
   readonly acl?: string | null;
+  /** Okapi's own: the numbers after a write that raises them. */
+  readonly version?: number;
+  readonly aversion?: number;
+  readonly sequence?: number;
   /** `invoked`: the server cannot tell the result any more. */
   readonly result: 'success' | 'failure' | 'invoked';
 };
@@ -25,6 +29,8 @@ export type AuditOperation =
   | 'reconfig'
   /** Okapi's own: an operator ends the session of the line. */
   | 'endSession'
+  /** Okapi's own: the next sequential number of a znode is raised. */
+  | 'raise'
   /** Okapi's own: the actions of the console on members. */
   | 'drain'
   | 'undrain'
@@ -39,8 +45,21 @@ export interface AuditOutput {
 
 /** Returns the text of an event as Apache ZooKeeper writes it: `key=value`, separated by tabs. */
 export function auditText(event: AuditEvent): string {
-  const { session, user, ip, operation, znode, znodeType, acl, result } = event;
-  return Object.entries({ session, user, ip, operation, znode, znode_type: znodeType, acl, result })
+  const {
+    session,
+    user,
+    ip,
+    operation,
+    znode,
+    znodeType,
+    acl,
+    version,
+    aversion,
+    sequence,
+    result,
+  } = event;
+  const common = { session, user, ip, operation, znode, znode_type: znodeType, acl };
+  return Object.entries({ ...common, version, aversion, sequence, result })
     .filter(([, value]) => value !== null && value !== undefined)
     .map(([key, value]) => `${key}=${String(value).replace(CONTROL_CHARACTERS, '')}`)
     .join('\t');

@@ -3,14 +3,21 @@ import { shortened } from '../../lib/client-text.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { parentPath } from '../../protocol/path.ts';
 import { pathText } from '../../protocol/path-bytes.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Request } from '../request/request.ts';
 import type { RequestObserver } from '../request/request-observer.ts';
+import { type Matched, matchOps } from '../request/write/raising-results.ts';
 import type { AuditEvent, AuditOutput } from './audit-event.ts';
-import { type AuditedRequest, auditOperation, readAuditedRequest } from './audited-request.ts';
+import {
+  type AuditedOp,
+  type AuditedRequest,
+  auditOperation,
+  readAuditedRequest,
+} from './audited-request.ts';
 
 export type AuditLogParts = {
   readonly output: AuditOutput;
@@ -75,19 +82,20 @@ export class AuditLog implements RequestObserver {
   #write(audited: Audited | null, err: number, txn: EncodedTxn | null): void {
     if (audited === null) return;
     const { who, request } = audited;
-    const { modes, znode, ...facts } = request;
+    const { ops = [], raisesAversion, znode, ...facts } = request;
     if (err !== ErrorCode.OK || txn?.type !== OpCode.multi) {
       const result = err === ErrorCode.OK ? 'success' : 'failure';
       const path = txn === null || txn.op.pathBytes === 0 ? null : pathText(txn.op);
-      this.#output({ ...who, ...facts, znode: path ?? znode ?? null, result });
+      const isRaised = raisesAversion === true && txn?.type === OpCode.setACL;
+      const numbers = isRaised ? { aversion: txn.op.value } : {};
+      this.#output({ ...who, ...facts, ...numbers, znode: path ?? znode ?? null, result });
       return;
     }
     let user = who.user ?? '';
-    for (const [index, op] of txn.ops.entries()) {
-      const operation = auditOperation(op.type);
-      if (operation === undefined) continue;
-      const znodeType = modes?.[index] ?? null;
-      this.#output({ ...who, user, operation, znode: pathText(op), znodeType, result: 'success' });
+    for (const op of matchOps(ops, txn.ops)) {
+      const line = factsOf(op);
+      if (line === null) continue;
+      this.#output({ ...who, user, ...line, result: 'success' });
       user = shortened(user, MAX_REPEATED_USERS_LENGTH);
     }
   }
@@ -145,11 +153,24 @@ export class AuditLog implements RequestObserver {
     if (!this.#isExcluded(event)) this.#parts.output.write(event);
   }
 
-  #isExcluded({ operation, result, znode }: AuditEvent): boolean {
+  #isExcluded({ operation, result, znode, version }: AuditEvent): boolean {
+    if (version !== undefined) return false;
     const paths = this.#parts.excludedSetData;
     if (paths === undefined || operation !== 'setData' || result !== 'success') return false;
     return paths.some((path) => path === '/' || znode === path || znode?.startsWith(`${path}/`));
   }
+}
+
+/** Returns what the line about an operation of a multi says; null if nothing has changed. */
+function factsOf({ asked, first, second }: Matched<AuditedOp>): Omit<AuditEvent, 'result'> | null {
+  const znode = pathText(first);
+  if (asked.type === OpCode.raise && second !== null) {
+    return { operation: 'raise', znode: parentPath(znode), sequence: first.value };
+  }
+  const operation = auditOperation(asked.type);
+  if (operation === undefined) return null;
+  const facts = { operation, znode, znodeType: asked.znodeType };
+  return second === null ? facts : { ...facts, version: second.value };
 }
 
 type Who = Pick<AuditEvent, 'session' | 'user' | 'ip'>;

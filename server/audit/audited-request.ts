@@ -12,7 +12,7 @@ import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { readMultiRequest } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Permission } from '../../protocol/permission.ts';
-import { isCreate } from '../../protocol/write-request.ts';
+import { isCreate, type WriteRequest } from '../../protocol/write-request.ts';
 import type { Request } from '../request/request.ts';
 import type { AuditOperation } from './audit-event.ts';
 
@@ -22,8 +22,13 @@ export type AuditedRequest = {
   readonly znode?: string | null;
   readonly znodeType?: string;
   readonly acl?: string;
-  /** Modes of the creates of a multi, by the index of the operation. */
-  readonly modes?: readonly (string | null)[];
+  readonly raisesAversion?: boolean;
+  /** Operations of a multi. */
+  readonly ops?: readonly AuditedOp[];
+};
+
+export type AuditedOp = Pick<WriteRequest, 'type' | 'minimum'> & {
+  readonly znodeType: string | null;
 };
 
 const OPERATIONS: ReadonlyMap<number, AuditOperation> = new Map([
@@ -36,6 +41,8 @@ const OPERATIONS: ReadonlyMap<number, AuditOperation> = new Map([
   [OpCode.setData, 'setData'],
   [OpCode.setACL, 'setAcl'],
   [OpCode.multi, 'multiOperation'],
+  [OpCode.raisingMulti, 'multiOperation'],
+  [OpCode.raisingSetACL, 'setAcl'],
   [OpCode.reconfig, 'reconfig'],
 ]);
 
@@ -74,14 +81,26 @@ function readFacts(type: number, reader: JuteReader): Omit<AuditedRequest, 'oper
       return { znode: readDeleteRequest(reader).path };
     case OpCode.setData:
       return { znode: readSetDataRequest(reader).path };
-    case OpCode.setACL: {
+    case OpCode.setACL:
+    case OpCode.raisingSetACL: {
       const { path, acl } = readSetACLRequest(reader);
-      return { znode: path, acl: aclText(acl ?? []) };
+      return {
+        znode: path,
+        acl: aclText(acl ?? []),
+        raisesAversion: type === OpCode.raisingSetACL,
+      };
     }
-    case OpCode.multi: {
-      const multi = readMultiRequest(reader);
+    case OpCode.multi:
+    case OpCode.raisingMulti: {
+      const multi = readMultiRequest(reader, type);
       const writes = multi.kind === 'write' ? multi.ops : [];
-      return { modes: writes.map(({ type, flags }) => (isCreate(type) ? modeName(flags) : null)) };
+      return {
+        ops: writes.map(({ type, flags, minimum }) => ({
+          type,
+          minimum,
+          znodeType: isCreate(type) ? modeName(flags) : null,
+        })),
+      };
     }
     default:
       return {};

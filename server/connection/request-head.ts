@@ -1,4 +1,4 @@
-import { OpCode, opCodeName } from '../../protocol/op-code.ts';
+import { isMulti, OpCode, opCodeName } from '../../protocol/op-code.ts';
 
 /** What the first bytes of a request show. It has no data, and nothing of an authentication. */
 export type RequestHead = {
@@ -38,6 +38,8 @@ const WITH_PATH: ReadonlySet<number> = new Set([
   OpCode.checkWatches,
   OpCode.removeWatches,
   OpCode.explainAccess,
+  OpCode.raisingSetACL,
+  OpCode.raise,
 ]);
 
 /**
@@ -51,7 +53,7 @@ export function readRequestHead(bytes: Buffer): { head: RequestHead; isComplete:
   let type = bytes.readInt32BE(4);
   let head: RequestHead = { operation: opCodeName(type) };
   let at = HEADER_BYTES;
-  if (type === OpCode.multi || type === OpCode.multiRead) {
+  if (isMulti(type) || type === OpCode.multiRead) {
     if (bytes.length < at + MULTI_HEADER_BYTES) return { head, isComplete: false };
     type = bytes.readInt32BE(at);
     head = { ...head, firstOperation: opCodeName(type) };

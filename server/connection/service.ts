@@ -55,6 +55,8 @@ export type ServiceRole = {
   readonly mode: ServerMode;
   readonly sessions: Sessions;
   readonly writes: WritePath;
+  /** Whether `writes` leads to a server that can raise the numbers of znodes. */
+  readonly canRaise: boolean;
 };
 
 /**
@@ -71,11 +73,13 @@ export class Service implements PipelineOwner {
   readonly sessions: Sessions;
   readonly pipeline: RequestPipeline;
   readonly admission: Admission;
+  readonly canRaise: boolean;
   readonly #containers: ContainerManager | null;
 
   constructor(parts: ServiceParts, role: ServiceRole) {
     const { config, database, access, clock, log, stats, metrics } = parts;
     this.mode = role.mode;
+    this.canRaise = role.canRaise;
     this.startedMs = clock.monotonicMs();
     this.database = database;
     this.sessions = role.sessions;
@@ -88,6 +92,7 @@ export class Service implements PipelineOwner {
       confirmsSyncs: role.mode !== 'standalone',
       read: new ReadContext(database.tree, this.watches, access, {
         maxBufferBytes,
+        canRaise: role.canRaise,
         traffic: metrics.namespaceTraffic,
         tickets: config.http === null ? null : parts.tickets,
       }),

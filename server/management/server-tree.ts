@@ -133,6 +133,11 @@ export class ServerTree implements Port.TreePort {
     return { names: await new Pace(this.#parts.clock).finish(steps), stat, bytes };
   }
 
+  async canRaise(): Promise<boolean> {
+    await this.#afterHandOver();
+    return this.#service().canRaise;
+  }
+
   async write<T>(work: (session: Port.WriteSession) => Promise<T>): Promise<T> {
     const { maxRequestBytes } = this;
     if (!canForward(this.#visitor.ids)) {

@@ -8,6 +8,7 @@ import { type ACL, type Id, readStat } from '../../protocol/generated/data.ts';
 import * as proto from '../../protocol/generated/proto.ts';
 import { INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { raises } from '../../protocol/raising.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import type { WriteOp, WriteOutcome, WriteSession } from '../../znodes/tree/tree-port.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
@@ -55,7 +56,8 @@ export class VisitorSession implements WriteSession {
   }
 
   async multi(ops: readonly WriteOp[]): Promise<WriteOutcome> {
-    const only = ops.length === 1 && ops[0]!.kind !== 'check' ? ops[0] : undefined;
+    const isRaising = ops.some(raises);
+    const only = ops.length === 1 && !isRaising && ops[0]!.kind !== 'check' ? ops[0] : undefined;
     // Alone, an operation has its own line in the audit log, and room for the longest data.
     if (only !== undefined) {
       return this.#single(
@@ -64,10 +66,12 @@ export class VisitorSession implements WriteSession {
         (r) => readResult(r, only),
       );
     }
-    const { err, zxid, reader } = await this.#request(OpCode.multi, (writer) => {
+    const type = isRaising ? OpCode.raisingMulti : OpCode.multi;
+    const { err, zxid, reader } = await this.#request(type, (writer) => {
       for (const op of ops) {
         proto.writeMultiHeader(writer, { type: typeOf(op), done: false, err: -1 });
         writeOp(writer, op);
+        if (isRaising) writeMinimum(writer, op);
       }
       proto.writeMultiHeader(writer, { type: -1, done: true, err: -1 });
     });
@@ -84,10 +88,18 @@ export class VisitorSession implements WriteSession {
     return { kind: 'done', zxid, results };
   }
 
-  setAcl(path: string, acl: readonly ACL[], version: number): Promise<WriteOutcome> {
+  setAcl(
+    path: string,
+    acl: readonly ACL[],
+    version: number,
+    minAversion: number = 0,
+  ): Promise<WriteOutcome> {
     return this.#single(
-      OpCode.setACL,
-      (writer) => proto.writeSetACLRequest(writer, { path, acl, version }),
+      minAversion === 0 ? OpCode.setACL : OpCode.raisingSetACL,
+      (writer) => {
+        proto.writeSetACLRequest(writer, { path, acl, version });
+        if (minAversion !== 0) writer.writeInt(minAversion | 0);
+      },
       (reader) => ({ path, stat: readStat(reader) }),
     );
   }
@@ -229,8 +241,14 @@ function writeOp(writer: JuteWriter, op: WriteOp): void {
     proto.writeCreateRequest(writer, { ...op, flags: op.mode });
     if (isTtl(op.mode)) writer.writeLong(int64FromNumber(op.ttlMs ?? 0));
   } else if (op.kind === 'setData') proto.writeSetDataRequest(writer, op);
+  else if (op.kind === 'raise') writer.writeString(op.path);
   // A check has the same fields.
   else proto.writeDeleteRequest(writer, op);
+}
+
+function writeMinimum(writer: JuteWriter, op: WriteOp): void {
+  if (op.kind === 'raise') writer.writeInt(op.sequence);
+  if (op.kind === 'create' || op.kind === 'setData') writer.writeInt((op.minVersion ?? 0) | 0);
 }
 
 function readResult(reader: JuteReader, { kind, path }: WriteOp): Result {

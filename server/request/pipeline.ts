@@ -321,7 +321,7 @@ export class RequestPipeline {
     const writer = connection.beginReply(request.xid, this.#lastZxid());
     // The reply to a failed multi has no error in its header; the results contain the errors.
     const err = txn.type === OpCode.multi ? ErrorCode.OK : result.err;
-    if (err === ErrorCode.OK) operation.answer(writer, result, txn);
+    if (err === ErrorCode.OK) operation.answer(writer, result, txn, request);
     connection.endReply(err);
     this.#answeredQueued(connection, request, operation, txn, nowMs);
   }

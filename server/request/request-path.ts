@@ -4,6 +4,8 @@ import { OpCode } from '../../protocol/op-code.ts';
 const WITHOUT_PATH: ReadonlySet<number> = new Set([
   OpCode.multi,
   OpCode.multiRead,
+  OpCode.raisingMulti,
+  OpCode.getLifetimes,
   OpCode.setWatches,
   OpCode.setWatches2,
   OpCode.ping,

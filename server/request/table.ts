@@ -9,12 +9,15 @@ import { getACL } from './read/get-acl.ts';
 import { getAllChildrenNumber, getChildren, getChildren2 } from './read/get-children.ts';
 import { getData } from './read/get-data.ts';
 import { getEphemerals } from './read/get-ephemerals.ts';
+import { getLifetimes } from './read/get-lifetimes.ts';
 import { httpTicket } from './read/http-ticket.ts';
 import { multiRead } from './read/multi-read.ts';
 import type { ReadContext } from './read/read-context.ts';
 import { ping, sync } from './read/sync.ts';
 import { addWatch, checkWatches, removeWatches, setWatches, setWatches2 } from './read/watches.ts';
 import { whoAmI } from './read/who-am-i.ts';
+import type { Request } from './request.ts';
+import { writeRaisingResults } from './write/raising-results.ts';
 
 /** An operation that is executed on the tree, in the order of the session's requests. */
 export type ReadOperation = {
@@ -36,7 +39,12 @@ export type WriteOperation = {
   readonly kind: 'write';
   readonly shortName: string;
   /** Writes the body of the reply after the transaction `txn` was applied. */
-  readonly answer: (writer: JuteWriter, result: TxnResult, txn: EncodedTxn) => void;
+  readonly answer: (
+    writer: JuteWriter,
+    result: TxnResult,
+    txn: EncodedTxn,
+    request: Request,
+  ) => void;
 };
 
 export type Operation = ReadOperation | WriteOperation;
@@ -57,14 +65,14 @@ const path: WriteOperation['answer'] = (writer, _result, { op }) => op.writePath
 const stat: WriteOperation['answer'] = (writer, result) => {
   if (result.stat !== null) writer.writeBytes(result.stat);
 };
-const pathAndStat: WriteOperation['answer'] = (writer, result, txn) => {
-  path(writer, result, txn);
-  stat(writer, result, txn);
+const pathAndStat: WriteOperation['answer'] = (writer, result, txn, request) => {
+  path(writer, result, txn, request);
+  stat(writer, result, txn, request);
 };
 const nothing: WriteOperation['answer'] = () => {};
-const configAndStat: WriteOperation['answer'] = (writer, result, txn) => {
+const configAndStat: WriteOperation['answer'] = (writer, result, txn, request) => {
   writer.writeBuffer(txn.op.data);
-  stat(writer, result, txn);
+  stat(writer, result, txn, request);
 };
 const results: WriteOperation['answer'] = (writer, { multi }) => {
   if (multi !== null) writer.writeBytes(multi);
@@ -106,6 +114,9 @@ export const OPERATIONS: ReadonlyMap<number, Operation> = new Map<number, Operat
   [OpCode.whoAmI, read('HOMI', whoAmI)],
   [OpCode.explainAccess, read('EXPL', explainAccess)],
   [OpCode.httpTicket, read('TICK', httpTicket)],
+  [OpCode.raisingMulti, write('MULT', writeRaisingResults)],
+  [OpCode.raisingSetACL, write('SETA', stat)],
+  [OpCode.getLifetimes, read('GETL', getLifetimes)],
 ]);
 
 /** The same by type. Only closeSession has a negative one. */

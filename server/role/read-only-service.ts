@@ -19,5 +19,5 @@ export function readOnlyService(
     ...handshakeParts(parts),
     local: newLocalSessions(parts),
   });
-  return new Service(parts, { mode, sessions, writes: new ReadOnlyWrites() });
+  return new Service(parts, { mode, sessions, writes: new ReadOnlyWrites(), canRaise: false });
 }

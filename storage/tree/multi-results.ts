@@ -3,9 +3,13 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import { writeErrorResponse } from '../../protocol/generated/proto.ts';
 import { writeMultiEnd, writeMultiResultHeader } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { isCreate } from '../../protocol/write-request.ts';
 import type { EncodedOp } from '../txn/encoded-txn.ts';
+import { STAT_BYTES } from './memory/stat-layout.ts';
 import type { TxnResult } from './txn-result.ts';
 
+/** Length of a MultiHeader. */
+const HEADER_BYTES = 9;
 const INITIAL_BYTES = 4096;
 /** Size of a buffer that is kept for the next multi. */
 const MAX_KEPT_BYTES = 1 << 18;
@@ -62,6 +66,12 @@ export class MultiResults {
     writeMultiEnd(this.#writer);
     return this.#writer.buffer.subarray(0, this.#writer.offset);
   }
+}
+
+/** Returns the length of the result of an operation that has succeeded. */
+export function resultBytes({ type, pathBytes }: EncodedOp): number {
+  if (!isCreate(type)) return HEADER_BYTES + (type === OpCode.setData ? STAT_BYTES : 0);
+  return HEADER_BYTES + 4 + pathBytes + (type === OpCode.create ? 0 : STAT_BYTES);
 }
 
 /** A replay can find a node that is ahead of the log. There is no Stat then, and no client. */

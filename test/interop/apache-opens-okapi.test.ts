@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
-import { skipWithoutApache, startApache } from '../support/apache-server.ts';
+import { findApache, QUICK_JVM, skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { assertContinues, writeRaised } from './raised-numbers.ts';
 import { populate, walk } from './tree-view.ts';
 
 const CONFIG = { extendedTypesEnabled: 'true', tickTime: '3000', preAllocSize: '1024' };
@@ -121,10 +124,13 @@ describe('Apache ZooKeeper on the directory of an Okapi server', {
     const first = await handover.okapi();
     const owner = await handover.client(first);
     await populate(owner);
+    await writeRaised(owner, '/raised');
     await handover.snapshots();
     await first.kill('SIGKILL');
+    assert.match(await dumpLog(handover), /multi .*\/raised\/okapi-undo-counter.*EOF reached/s);
     const apache = await handover.apache();
     const guest = await handover.client(apache);
+    await assertContinues(guest, '/raised');
     await guest.create('/app/by-apache', Buffer.from('x'));
     const before = await walk(guest);
     await apache.stop();
@@ -139,4 +145,13 @@ async function untilNewSnapshot(handover: Handover): Promise<void> {
     assert.ok(performance.now() < deadlineMs, 'there is no second snapshot');
     await delay(20);
   }
+}
+
+/** Returns what Apache's TxnLogToolkit prints for the first log. */
+async function dumpLog({ dataDir }: Handover): Promise<string> {
+  const found = findApache();
+  assert(found.kind === 'found');
+  const tool = 'org.apache.zookeeper.server.persistence.TxnLogToolkit';
+  const args = [...QUICK_JVM, '-cp', found.classpath, tool, path.join(dataDir, 'version-2/log.1')];
+  return (await promisify(execFile)(found.java, args)).stdout;
 }

@@ -22,6 +22,7 @@ import {
 import { addStrayTxn } from './ensemble/stray-txn.ts';
 import { Writers } from './ensemble/writers.ts';
 import { lastZxidOf, untilCaughtUp } from './ensemble/zxids.ts';
+import { assertContinues, assertFeatures, writeRaised } from './raised-numbers.ts';
 import { create } from './takeover/requests.ts';
 import { ConnectionLostError, WireSession } from './takeover/wire-session.ts';
 import { writeAllKinds } from './write-all-kinds.ts';
@@ -107,6 +108,8 @@ for (const { name, plans, absent } of MIXES) {
         await here.create(`${root}/ttl`, null, ttl);
         assert.equal((await here.getData(root)).data?.toString(), 'changed');
         await here.close();
+        const canRaise = member.kind === 'okapi' && plans[LEADER]!.kind === 'okapi';
+        await assertFeatures(member, `${root}/raised`, canRaise);
       }
       const { nodes } = await assertMembersAgree(ensemble);
       assert.ok(nodes.size > 15 * ensemble.running.length, `${nodes.size} nodes`);
@@ -217,6 +220,22 @@ for (const { name, plans, absent } of MIXES) {
         for (let i = 0; i < LARGE_NODES; i++) await client.delete(`${root}/large-${i}`);
       });
     }
+
+    if (plans[LEADER]!.kind !== 'okapi') return;
+    test('Apache ZooKeeper takes the lead, and continues with the raised numbers', async (t) => {
+      await writeRaised(client, '/raised');
+      await client.close();
+      // With equal histories, the larger sid wins.
+      await untilCaughtUp(ensemble.member(LEADER), ensemble.member(2));
+      await ensemble.member(1).end('SIGKILL');
+      await ensemble.member(LEADER).end('SIGKILL');
+      await ensemble.start(1);
+      assert.equal((await ensemble.leader()).kind, 'apache');
+      const here = await connect(ensemble.member(2).address);
+      t.after(() => here.close());
+      await assertContinues(here, '/raised');
+      await assertFeatures(ensemble.member(1), '/refused', false);
+    });
   });
 }
 

@@ -9,6 +9,7 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { create, type Operation, onPath, read, setData } from '../vectors/requests.ts';
+import { assertFeatures } from './raised-numbers.ts';
 import { WireSession } from './takeover/wire-session.ts';
 
 const PAIRS: readonly (readonly [master: MemberKind, observer: MemberKind])[] = [
@@ -41,6 +42,12 @@ describe('an observer of a follower', { skip: skipWithoutApache() }, () => {
       await ensemble.start(4, { config });
       assert.equal(await ensemble.member(1).figure('zk_synced_observers'), '1');
       assert.equal(await ensemble.member(3).figure('zk_synced_observers'), '0');
+
+      await assertFeatures(
+        ensemble.member(4),
+        '/raised',
+        master === 'okapi' && observer === 'okapi',
+      );
 
       const there = await WireSession.open(at(4));
       assert.equal(await errorOf(there, read(OpCode.exists, '/before-19')), ErrorCode.OK);

@@ -133,3 +133,8 @@ const NO_WATCHES = {
 function bytes(text: string | null): Buffer | null {
   return text === null ? null : Buffer.from(text);
 }
+
+/** Returns a request of Okapi's client as an operation. */
+export function fromClient({ frame }: { readonly frame: Buffer }): Operation {
+  return { op: frame.readInt32BE(8), write: (w) => w.writeBytes(frame.subarray(12)) };
+}

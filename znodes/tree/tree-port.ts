@@ -32,6 +32,8 @@ export interface TreePort {
    * @param earlier the last result for this path, whose strings the port may use again
    */
   children(path: string, earlier?: ChildList): Promise<ChildList | Unread>;
+  /** Whether writes can have `minVersion`, `minAversion` and `raise`; see `protocol/raising.ts`. */
+  canRaise(): Promise<boolean>;
   /** Runs `work` with a session of the visitor, which is valid until `work` settles. */
   write<T>(work: (session: WriteSession) => Promise<T>): Promise<T>;
 }
@@ -54,7 +56,12 @@ export type TreeEntry = {
 export interface WriteSession {
   readonly id: Int64;
   multi(ops: readonly WriteOp[]): Promise<WriteOutcome>;
-  setAcl(path: string, acl: readonly ACL[], aversion: number): Promise<WriteOutcome>;
+  setAcl(
+    path: string,
+    acl: readonly ACL[],
+    aversion: number,
+    minAversion?: number,
+  ): Promise<WriteOutcome>;
 }
 
 /** A version of −1 matches every version. */
@@ -66,13 +73,16 @@ export type WriteOp =
       readonly acl: readonly ACL[];
       readonly mode: CreateMode;
       readonly ttlMs?: number;
+      readonly minVersion?: number;
     }
   | {
       readonly kind: 'setData';
       readonly path: string;
       readonly data: Buffer | null;
       readonly version: number;
+      readonly minVersion?: number;
     }
+  | { readonly kind: 'raise'; readonly path: string; readonly sequence: number }
   | { readonly kind: 'delete' | 'check'; readonly path: string; readonly version: number };
 
 export type WriteOutcome =
@@ -80,7 +90,7 @@ export type WriteOutcome =
       readonly kind: 'done';
       /** The zxid in the header of the reply. */
       readonly zxid: Zxid;
-      /** One for each operation: the path, as created, and the Stat unless it deletes or checks. */
+      /** One for each operation: the path, as created, and the Stat of a create or setData. */
       readonly results: readonly { readonly path: string; readonly stat: Stat | null }[];
     }
   /** Nothing has changed. `code` is the ErrorCode of the operation at `index`. */

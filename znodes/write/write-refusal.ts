@@ -12,6 +12,7 @@ const VERBS = {
   setData: 'change',
   delete: 'delete',
   check: 'delete',
+  raise: 'raise the counter of',
   setAcl: 'set the ACL of',
 } as const;
 
@@ -66,6 +67,7 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
         setData: 'WRITE',
         check: 'READ',
         setAcl: 'ADMIN',
+        raise: 'ADMIN',
       };
       const owner = kind === 'create' || kind === 'delete' ? parentPath(path) : path;
       const why = `the ACL of ${owner} denies ${needed[kind]}`;

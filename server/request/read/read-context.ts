@@ -18,6 +18,8 @@ export class ReadContext extends NodeRead {
   readonly tickets: ConnectionTickets | null;
   /** `jute.maxbuffer`. */
   readonly maxBufferBytes: number;
+  /** As in Features. */
+  readonly canRaise: boolean;
   watcher!: Watcher;
   ids: readonly Id[] = [];
   session!: Session;
@@ -28,6 +30,7 @@ export class ReadContext extends NodeRead {
     access: AccessControl,
     options: {
       readonly maxBufferBytes: number;
+      readonly canRaise: boolean;
       /** Counts the reads. */
       readonly traffic: NamespaceTraffic;
       readonly tickets: ConnectionTickets | null;
@@ -38,6 +41,7 @@ export class ReadContext extends NodeRead {
     this.watches = watches;
     this.access = access;
     this.maxBufferBytes = options.maxBufferBytes;
+    this.canRaise = options.canRaise;
     this.traffic = options.traffic;
     this.tickets = options.tickets;
   }

@@ -1,7 +1,9 @@
+import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { TxnHeader } from '../../../protocol/generated/txn.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import type { LearnerRequest } from '../../../protocol/quorum-bodies.ts';
+import type { LeaderAbilities, LearnerRequest } from '../../../protocol/quorum-bodies.ts';
+import { isRaising } from '../../../protocol/raising.ts';
 import type { LeaderLink } from '../../session/learner-sessions.ts';
 import type { Sessions } from '../../session/sessions.ts';
 import type { RequestPipeline, WritePath } from '../pipeline.ts';
@@ -9,7 +11,7 @@ import type { Request } from '../request.ts';
 import type { RequestIds } from '../request-ids.ts';
 
 export type ForwarderParts = {
-  readonly leader: Pick<LeaderLink, 'request'>;
+  readonly leader: Pick<LeaderLink, 'request'> & LeaderAbilities;
   readonly requestIds: RequestIds;
   readonly sessions: Pick<Sessions, 'connectionOf'>;
 };
@@ -34,6 +36,11 @@ export class Forwarder implements WritePath {
 
   submit(request: Request, pipeline: RequestPipeline): void {
     const { origin, type, buffer, start, end } = request;
+    // Apache's leader would drop the request without a reply.
+    if (isRaising(type) && !this.#parts.leader.canRaise) {
+      pipeline.answer(request, ErrorCode.UNIMPLEMENTED);
+      return;
+    }
     if (type === OpCode.sync) this.#awaitSync(request, pipeline);
     const cxid = this.#parts.requestIds.next();
     request.cxid = cxid;

@@ -2,7 +2,7 @@ import { JuteReader } from 'jute-ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { isMalformed } from '../../../protocol/malformed-request-error.ts';
 import { readMultiRequest } from '../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
+import { isMulti, OpCode } from '../../../protocol/op-code.ts';
 import { RecentAcl } from '../../../protocol/recent-acl.ts';
 import { isCreate, readWriteRequest, type WriteRequest } from '../../../protocol/write-request.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
@@ -58,8 +58,8 @@ function growsTree({ type, buffer, start, end }: Request, tree: DataTree): boole
     // with the correct error.
     if (isCreate(type)) return nodeOf(readWriteRequest(reader, type, new RecentAcl())) < 0;
     if (type === OpCode.setData) return isLonger(readWriteRequest(reader, type, new RecentAcl()));
-    if (type !== OpCode.multi) return false;
-    const multi = readMultiRequest(reader);
+    if (!isMulti(type)) return false;
+    const multi = readMultiRequest(reader, type);
     return multi.kind === 'write' && multi.ops.some((op) => isCreate(op.type) || isLonger(op));
   } catch (error) {
     if (!isMalformed(error)) throw error;

@@ -59,8 +59,9 @@ function makesEphemeral({ type, buffer, start, end }: Request): boolean {
       case OpCode.create:
       case OpCode.create2:
         return hasEphemeralMode(readCreateRequest(reader).flags);
-      case OpCode.multi: {
-        const multi = readMultiRequest(reader);
+      case OpCode.multi:
+      case OpCode.raisingMulti: {
+        const multi = readMultiRequest(reader, type);
         if (multi.kind === 'read') return false;
         return multi.ops.some(({ flags }) => hasEphemeralMode(flags));
       }

@@ -59,6 +59,8 @@ export class WriteQueue implements WritePath {
 
   #isLong({ type, start, end, origin }: Request): boolean {
     if (type === OpCode.multi) return end - start >= TurnBudget.LONG_MULTI_BYTES;
+    // Its transaction can be many times as long as the request.
+    if (type === OpCode.raisingMulti) return true;
     if (type !== OpCode.closeSession) return false;
     return (
       this.#parts.tree.ephemeralCountOf(origin.sessionId) >= TurnBudget.LONG_SESSION_EPHEMERALS

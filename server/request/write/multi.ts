@@ -33,17 +33,15 @@ export function* prepareMulti(
   acls: RecentAcl,
   origin: WriteOrigin,
 ): Generator<void, Prepared> {
-  const multi = yield* readMultiInSteps(reader, acls);
-  if (multi.kind === 'read') throw new MalformedRequestError('a multi must write; multiRead reads');
+  const requests = yield* readWrites(reader, acls, OpCode.multi);
   const { txn, pending } = context;
-  for (const request of multi.ops) requirePath(request);
   const op = txn.beginList(OpCode.multi);
   let hasFailed = false;
-  for (let i = 0; i < multi.ops.length; i++) {
+  for (let i = 0; i < requests.length; i++) {
     txn.beginOp();
     const prepared: Prepared = hasFailed
       ? ErrorCode.RUNTIMEINCONSISTENCY
-      : prepareOp(context, multi.ops[i]!, origin);
+      : prepareOp(context, requests[i]!, origin);
     hasFailed = isRefused(prepared);
     txn.endOp(isRefused(prepared) ? txn.error(prepared) : prepared);
     if ((i + 1) % OPS_PER_STEP === 0) yield;
@@ -53,7 +51,24 @@ export function* prepareMulti(
   return op;
 }
 
-function prepareOp(context: PrepareContext, request: WriteRequest, origin: WriteOrigin): Prepared {
+/** Reads the operations of a multi or raisingMulti. Throws as `prepareMulti` does. */
+export function* readWrites(
+  reader: JuteReader,
+  acls: RecentAcl,
+  type: number,
+): Generator<void, readonly WriteRequest[]> {
+  const multi = yield* readMultiInSteps(reader, acls, type);
+  if (multi.kind === 'read') throw new MalformedRequestError('a multi must write; multiRead reads');
+  for (const request of multi.ops) requirePath(request);
+  return multi.ops;
+}
+
+/** Prepares one operation of a multi. */
+export function prepareOp(
+  context: PrepareContext,
+  request: WriteRequest,
+  origin: WriteOrigin,
+): Prepared {
   switch (request.type) {
     case OpCode.delete:
       return prepareDelete(context, request, origin);

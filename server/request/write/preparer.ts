@@ -10,9 +10,9 @@ import {
   int64ToNumber,
 } from '../../../protocol/int64.ts';
 import { isMalformed } from '../../../protocol/malformed-request-error.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
+import { isMulti, OpCode } from '../../../protocol/op-code.ts';
 import { RecentAcl } from '../../../protocol/recent-acl.ts';
-import { readWriteRequest } from '../../../protocol/write-request.ts';
+import { readRaisingRequest, readWriteRequest } from '../../../protocol/write-request.ts';
 import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { Request } from '../request.ts';
 import { prepareCreate } from './create.ts';
@@ -24,6 +24,7 @@ import {
   type Prepared,
   type WriteOrigin,
 } from './prepare-context.ts';
+import { prepareRaisingMulti } from './raising-multi.ts';
 import { prepareReconfig } from './reconfig.ts';
 import { prepareCloseSession } from './session-txns.ts';
 import { prepareSetACL } from './set-acl.ts';
@@ -71,7 +72,7 @@ export class Preparer {
 
   /** Returns the transaction of a write. `encoded` of the TxnWriter has its bytes. */
   prepare(request: Request, wallMs: number): EncodedTxn {
-    if (request.type === OpCode.multi || request.type === OpCode.closeSession) {
+    if (isMulti(request.type) || request.type === OpCode.closeSession) {
       return finish(this.prepareInSteps(request, wallMs));
     }
     const origin = this.#originOf(request, wallMs);
@@ -90,11 +91,7 @@ export class Preparer {
   *prepareInSteps(request: Request, wallMs: number): Generator<void, EncodedTxn> {
     const origin = this.#originOf(request, wallMs);
     try {
-      const prepared =
-        this.#open(request, origin) ??
-        (yield* request.type === OpCode.multi
-          ? prepareMulti(this.#context, this.#reader, this.#acls, origin)
-          : prepareCloseSession(this.#context, origin));
+      const prepared = this.#open(request, origin) ?? (yield* this.#stepsOf(request.type, origin));
       return this.#end(request, origin, prepared);
     } catch (error) {
       return this.#end(request, origin, this.#refusalOf(request, error));
@@ -192,6 +189,12 @@ export class Preparer {
     );
   }
 
+  #stepsOf(type: number, origin: WriteOrigin): Generator<void, Prepared> {
+    if (type === OpCode.closeSession) return prepareCloseSession(this.#context, origin);
+    const prepare = type === OpCode.multi ? prepareMulti : prepareRaisingMulti;
+    return prepare(this.#context, this.#reader, this.#acls, origin);
+  }
+
   #dispatch(type: number, origin: WriteOrigin): Prepared {
     const context = this.#context;
     const reader = this.#reader;
@@ -209,6 +212,12 @@ export class Preparer {
         return prepareDeleteContainer(context, readWriteRequest(reader, type, this.#acls), origin);
       case OpCode.setACL:
         return prepareSetACL(context, readWriteRequest(reader, type, this.#acls), origin);
+      case OpCode.raisingSetACL:
+        return prepareSetACL(
+          context,
+          readRaisingRequest(reader, OpCode.setACL, this.#acls),
+          origin,
+        );
       case OpCode.reconfig:
         return prepareReconfig(context, readReconfigRequest(reader), origin);
       case OpCode.createSession:

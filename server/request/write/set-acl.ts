@@ -3,6 +3,7 @@ import type { ACL } from '../../../protocol/generated/data.ts';
 import { validatePath } from '../../../protocol/path.ts';
 import { pathText } from '../../../protocol/path-bytes.ts';
 import { Permission } from '../../../protocol/permission.ts';
+import { nextVersion } from '../../../protocol/raising.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
 import {
   checkSession,
@@ -12,11 +13,11 @@ import {
   versionMatches,
   type WriteOrigin,
 } from './prepare-context.ts';
-import { refusesFirstChange, refusesGrowth } from './write-limits.ts';
+import { isValidJump, refusesFirstChange, refusesGrowth } from './write-limits.ts';
 
 /**
- * Prepares setACL. `version` is compared with the node's aversion. Neither mtime nor mzxid changes,
- * and no watch is triggered.
+ * Prepares setACL and raisingSetACL. `version` is compared with the node's aversion. Neither mtime
+ * nor mzxid changes, and no watch is triggered.
  */
 export function prepareSetACL(
   context: PrepareContext,
@@ -32,10 +33,12 @@ export function prepareSetACL(
   if (node === undefined) return ErrorCode.NONODE;
   if (!permits(context, node, Permission.ADMIN, origin)) return ErrorCode.NOAUTH;
   if (!versionMatches(request.version, node.aversion)) return ErrorCode.BADVERSION;
+  const aversion = nextVersion(node.aversion, request.minimum);
+  if (aversion !== nextVersion(node.aversion, 0) && !isValidJump(request))
+    return ErrorCode.BADARGUMENTS;
   if (refusesGrowth(context, aclBytes(acl) > aclBytes(node.acl))) return ErrorCode.SYSTEMERROR;
   const isFirst = node.version === 0 && node.aversion === 0;
   if (refusesFirstChange(context, isFirst)) return ErrorCode.SYSTEMERROR;
-  const aversion = (node.aversion + 1) | 0;
   const op = context.txn.setACL(request, acl, aversion);
   op.known = node;
   context.pending.change(node, origin.zxid);

@@ -1,6 +1,9 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { Permission } from '../../../protocol/permission.ts';
+import { nextVersion } from '../../../protocol/raising.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
+import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
+import type { NodeState } from './node-state.ts';
 import {
   checkSession,
   findNode,
@@ -29,7 +32,17 @@ export function prepareSetData(
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;
   if (refusesGrowth(context, dataBytes > node.dataBytes)) return ErrorCode.SYSTEMERROR;
   if (refusesFirstChange(context, node.version === 0)) return ErrorCode.SYSTEMERROR;
-  const version = (node.version + 1) | 0;
+  return writeSetData(context, request, node, origin);
+}
+
+/** Writes a setData, and changes the node in the pending changes. */
+export function writeSetData(
+  context: PrepareContext,
+  request: WriteRequest,
+  node: NodeState,
+  origin: WriteOrigin,
+): EncodedOp {
+  const version = nextVersion(node.version, request.minimum);
   const op = context.txn.setData(request, version);
   context.pending.change(node, origin.zxid);
   node.mzxid = origin.zxid;

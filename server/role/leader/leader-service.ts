@@ -83,7 +83,7 @@ export class LeaderService {
     });
     const { sessions } = this;
     this.writes = new WriteQueue({ proposer, tree: database.tree, sessions, clock });
-    this.service = new Service(parts, { mode, sessions, writes: this.writes });
+    this.service = new Service(parts, { mode, sessions, writes: this.writes, canRaise: true });
   }
 
   /** Applies the transaction of `request`, which a quorum has acknowledged. */

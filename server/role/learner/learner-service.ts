@@ -1,3 +1,4 @@
+import type { LeaderAbilities } from '../../../protocol/quorum-bodies.ts';
 import type { TxnResult } from '../../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import {
@@ -19,7 +20,11 @@ export class LearnerService {
   readonly sessions: LearnerSessions;
   readonly forwarder: Forwarder;
 
-  constructor(mode: 'follower' | 'observer', parts: ServiceParts, leader: LeaderLink) {
+  constructor(
+    mode: 'follower' | 'observer',
+    parts: ServiceParts,
+    leader: LeaderLink & LeaderAbilities,
+  ) {
     const local = parts.config.localSessionsEnabled ? newLocalSessions(parts) : null;
     const sessions = new LearnerSessions({
       ...handshakeParts(parts),
@@ -36,7 +41,7 @@ export class LearnerService {
       memory === null
         ? forwarder
         : new LearnerGrowth({ forwarder, growthLimit: memory, tree: database.tree });
-    this.service = new Service(parts, { mode, sessions, writes });
+    this.service = new Service(parts, { mode, sessions, writes, canRaise: leader.canRaise });
   }
 
   /** Replies to the request of a committed transaction, which was applied with `result`. */

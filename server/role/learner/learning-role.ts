@@ -276,6 +276,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#endFor(this.#members.onUpToDate(history.database.lastProcessedZxid));
     if (this.#isOver) return;
     this.#service = new LearnerService(this.#kind, serviceParts(), {
+      ...this.#learner.leaderAbilities,
       // Requests of clients whose connections are being closed are not forwarded.
       request: (request, ids) => {
         if (this.#learner.isServing) this.#learner.request(request, ids);

@@ -61,6 +61,7 @@ export class ObserverMasterPort {
       {
         sid: serverId,
         epoch: learner.epoch,
+        leaderAbilities: learner.leaderAbilities,
         origin: () => ({ hasZnodes: history.hasZnodes, epochIds: parts.epochs.ids }),
         get configVersion() {
           return membership.current.version;

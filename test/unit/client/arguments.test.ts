@@ -151,6 +151,9 @@ const METHODS: Readonly<Record<string, readonly Argument[]>> = {
         [{ kind: 'create', path: '/a', mode: '1' }],
         [{ kind: 'create', path: '/a', parents: true }],
         [{ kind: 'setData', path: '/a' }],
+        [{ kind: 'raise', path: '/a' }],
+        [{ kind: 'raise', path: '/a', sequence: 2 ** 31 }],
+        [{ kind: 'create', path: '/a', minVersion: 2 ** 32 }],
         [{ kind: 'delete', path: '/a', version: '1' }],
         [{ kind: 'delete', path: '/a', verison: 1 }],
       ],
@@ -179,6 +182,8 @@ const METHODS: Readonly<Record<string, readonly Argument[]>> = {
   whoAmI: [],
   explainAccess: [PATH],
   httpTicket: [],
+  getFeatures: [],
+  getLifetimes: [['paths', ['/a'], [undefined, '/a', [1]]]],
   close: [],
 };
 

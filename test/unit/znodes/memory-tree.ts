@@ -80,6 +80,10 @@ export class MemoryTree implements TreePort {
     return { names, stat: this.statOf(path) };
   }
 
+  async canRaise(): Promise<boolean> {
+    return false;
+  }
+
   write<T>(work: (session: WriteSession) => Promise<T>): Promise<T> {
     return work({
       id: INT64_ZERO,
@@ -130,6 +134,7 @@ export class MemoryTree implements TreePort {
   }
 
   #apply(op: WriteOp): number {
+    if (op.kind === 'raise') return ErrorCode.UNIMPLEMENTED;
     const { path } = op;
     const node = this.nodes.get(path);
     if (op.kind === 'create') {

@@ -19,6 +19,7 @@ export function modelRequest(
   const tree: TreePort = {
     maxRequestBytes: 1 << 20,
     sync: async () => {},
+    canRaise: async () => false,
     lastZxid: () => INT64_ZERO,
     node: async () => 'missing',
     async read(paths) {

@@ -28,6 +28,7 @@ class MasterScript {
       {
         sid: toServerId(1),
         epoch: 2,
+        leaderAbilities: { canRaise: true },
         origin: () => ({ hasZnodes: true, epochIds: new Map([[2, '00000002']]) }),
         configVersion: zxid('0:7'),
         configText: Buffer.from('config'),
@@ -165,7 +166,7 @@ test('an observer receives the epoch, its missing txns, and then committed ones'
     'to 4: PROPOSAL 2:1 txn',
     'to 4: COMMIT 2:1',
     'to 4: NEWLEADER 2:0 config',
-    'to 4: UPTODATE -1',
+    'to 4: UPTODATE -1 00000001',
   ]);
   script.commit('2:2');
   assert.deepEqual(script.take(), ['to 4: INFORM 2:2 txn']);

@@ -41,6 +41,7 @@ export class ReadFixture implements Watcher {
       new DigestProvider({ superDigest: null, algorithm: 'SHA1' }),
     ]);
     this.#read = new ReadContext(this.tree, this.watches, access, {
+      canRaise: true,
       maxBufferBytes: 0xfffff,
       traffic: new ServerMetrics().namespaceTraffic,
       tickets: null,

@@ -7,7 +7,7 @@ export interface ScratchFile {
 }
 
 export type SpoolOptions<Item> = {
-  /** Sorts the items, as `<` compares the keys. Equal keys keep their order. Default: no sorting. */
+  /** Sorts the items, as `<` compares the keys. Equal keys keep their order. */
   readonly keyOf?: (item: Item) => string;
   /** Null keeps all in memory, for a caller that limits what it adds. */
   readonly openFile: (() => Promise<ScratchFile>) | null;

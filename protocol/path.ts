@@ -101,3 +101,19 @@ function lastSlashOf(path: string): number {
 export function isSystemPath(path: string): boolean {
   return path === ZOOKEEPER_PATH || path.startsWith(`${ZOOKEEPER_PATH}/`);
 }
+
+/** Whether `path` is `prefix` or below it. */
+export function isBelow(path: string, prefix: string): boolean {
+  if (prefix === '/') return true;
+  return path === prefix || path.startsWith(`${prefix}/`);
+}
+
+/** Returns the path of a child. */
+export function childPath(parent: string, name: string): string {
+  return parent === '/' ? `/${name}` : `${parent}/${name}`;
+}
+
+/** Returns the last part of a path; empty for the root. */
+export function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}

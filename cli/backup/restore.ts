@@ -1,5 +1,5 @@
 import { equalInt64 } from '../../protocol/int64.ts';
-import { QUOTA_PATH } from '../../protocol/path.ts';
+import { isBelow, QUOTA_PATH } from '../../protocol/path.ts';
 import type { Database } from '../../storage/database.ts';
 import { partOfDatabase } from '../../storage/recovery/part-of-database.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
@@ -14,7 +14,7 @@ import type { DiskPorts } from '../tool/disk-ports.ts';
 import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../tool/load-data.ts';
 import { checkIsFree, writeDataDirectory } from '../tool/new-data-directory.ts';
 import { originText } from '../tool/origin-text.ts';
-import { isBelow, pathFrom } from '../tool/path-option.ts';
+import { pathFrom } from '../tool/path-option.ts';
 import { toBytesText, toPlural } from '../tool/text-table.ts';
 import { hexText } from '../tool/value-text.ts';
 import { readManifest } from './backup-folder.ts';

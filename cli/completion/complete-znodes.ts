@@ -1,10 +1,10 @@
+import { childPath } from '../../protocol/path.ts';
 import { Arguments } from '../command/arguments.ts';
 import type { CommandText } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
 import { expandShortOptions } from '../command/plain-arguments.ts';
 import { visibleLine } from '../command/visible-text.ts';
 import { resolveAddress } from '../command/znode-path.ts';
-import { childPath } from '../node/tree-source.ts';
 
 /** A key press must not hang when no server answers. */
 const TIMEOUT_MS = 1500;

@@ -14,11 +14,6 @@ export function commandRemedy(remedy: string): string {
   return /token|super/.test(remedy) ? GIVE_PROOF : GIVE_LOGIN;
 }
 
-/** Returns whether a request has failed because its connection or its session has ended. */
-export function isLost(error: unknown): boolean {
-  return isZkError(error, ErrorCode.CONNECTIONLOSS) || isZkError(error, ErrorCode.SESSIONEXPIRED);
-}
-
 /** Settles as `work` does, but rejects with ApiError unless the error is a bug. */
 export async function explained<T>(work: Promise<T>): Promise<T> {
   try {

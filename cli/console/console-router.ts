@@ -14,9 +14,9 @@ import type { Clock } from '../../server/ports.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { API_PREFIX, TICKET_HEADER } from '../../znodes/api/api-query.ts';
 import type { ApiLogin, ApiMe } from '../../znodes/api/api-types.ts';
+import { MAX_REQUEST_BYTES } from '../node/client-tree.ts';
 import type { Admission } from './admission.ts';
 import { explained } from './api-failure.ts';
-import { MAX_REQUEST_BYTES } from './client-tree.ts';
 
 export type ConsoleRouterParts = {
   readonly isReadOnly: boolean;

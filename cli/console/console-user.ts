@@ -4,9 +4,9 @@ import type { ClientInfo } from '../../protocol/generated/data.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import type { ApiMe } from '../../znodes/api/api-types.ts';
 import type { Past } from '../../znodes/past/past.ts';
+import { MAX_REQUEST_BYTES } from '../node/client-tree.ts';
 import { identitiesOf } from '../timeline/undo-user.ts';
 import { GIVE_PROOF } from './api-failure.ts';
-import { MAX_REQUEST_BYTES } from './client-tree.ts';
 
 export type ConsoleUserParts = {
   /** The servers, as the command line names them. */

@@ -1,5 +1,6 @@
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import type { TreeReader } from '../../znodes/tree/tree-port.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context, Target } from '../command/context.ts';
@@ -7,17 +8,18 @@ import { CommandError, Exit, InvocationError } from '../command/exit.ts';
 import { paint, shownPath } from '../command/visible-text.ts';
 import { ADDRESS_FORM, resolveAddress, type ZnodeAddress } from '../command/znode-path.ts';
 import { aclText, dataJson } from '../tool/value-text.ts';
+import { ClientTree } from './client-tree.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
 import { pairEntries } from './pair-entries.ts';
+import type { TreeNode, WalkEntry } from './read-tree.ts';
+import { walkEntries } from './read-tree.ts';
 import {
   hasSecondTarget,
   openSecondTarget,
   SECOND_TARGET_OPTIONS,
   serversOption,
 } from './second-target.ts';
-import { SessionTree } from './session-tree.ts';
 import { ALWAYS_RECURSIVE } from './subtree-arguments.ts';
-import type { TreeNode, TreeSource, WalkEntry } from './tree-source.ts';
 import { isSameValue, valueDifference } from './value-difference.ts';
 import { TreeVisit } from './visit-tree.ts';
 
@@ -72,7 +74,7 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
   const rightTarget = isShared
     ? target
     : await openSecondTarget(second.servers, target, args, outer);
-  const rightTree = new SessionTree(await rightTarget.connect());
+  const rightTree = ClientTree.of(await rightTarget.connect());
   const side = { withAcl: !args.flag('ignore-acl'), mayBeAbsent: other === null };
   const pairs = pairEntries(walk(leftTree, first, side), walk(rightTree, second, side));
   const visit = new TreeVisit(context);
@@ -109,12 +111,12 @@ function askingOnce(context: Context): Context {
 }
 
 async function* walk(
-  tree: TreeSource,
+  tree: TreeReader,
   { servers, path }: ZnodeAddress,
   { withAcl, mayBeAbsent }: { readonly withAcl: boolean; readonly mayBeAbsent: boolean },
 ): AsyncGenerator<WalkEntry> {
   try {
-    yield* tree.walk(path, { withData: true, withAcl });
+    yield* walkEntries(tree, { path, parts: withAcl ? 'acl' : 'data' });
   } catch (error) {
     if (!isZkError(error, ErrorCode.NONODE)) throw error;
     if (!mayBeAbsent)

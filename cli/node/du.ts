@@ -6,6 +6,7 @@ import { paint, shownPath } from '../command/visible-text.ts';
 import { fittedTable } from '../tool/fitted-table.ts';
 import { toBytesText, toCountText } from '../tool/text-table.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { walkEntries } from './read-tree.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
@@ -80,7 +81,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   };
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
-  await visit.each(tree.walk(path, {}), (entry) => {
+  await visit.each(walkEntries(tree, { path, parts: 'stat' }), (entry) => {
     closeFrom(entry.depth);
     if (entry.depth <= maxDepth) open.push({ path: entry.path, bytes: 0, znodes: 0 });
     for (const usage of open) {

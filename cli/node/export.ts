@@ -5,6 +5,7 @@ import type { Context } from '../command/context.ts';
 import { Exit } from '../command/exit.ts';
 import { toPlural } from '../tool/text-table.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { walkEntries } from './read-tree.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
@@ -30,7 +31,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   const writer = new ExportWriter();
-  await visit.each(tree.walk(path, { withData: true, withAcl: true }), (entry) => {
+  await visit.each(walkEntries(tree, { path, parts: 'acl' }), (entry) => {
     if (entry.kind === 'denied') return;
     if (writer.count === 0) out.line(writer.header(path));
     const { hi, lo } = entry.stat.ephemeralOwner;

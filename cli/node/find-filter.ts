@@ -1,12 +1,13 @@
 import { isEphemeralNode, type NodeStat } from '../../client/node-stat.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
+import { nameOf } from '../../protocol/path.ts';
 import { type Arguments, parseId } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
 import type { WallClock } from '../command/environment.ts';
 import { InvocationError } from '../command/exit.ts';
 import { MOMENT_FORM, parseMoment } from '../command/moment.ts';
 import { globPattern, regularExpression } from './patterns.ts';
-import { nameOf, type WalkEntry } from './tree-source.ts';
+import type { WalkEntry } from './read-tree.ts';
 
 export const FIND_OPTIONS: readonly CommandOption[] = [
   { name: 'name', value: 'pattern', describe: 'the name matches this pattern with *, ? and […]' },

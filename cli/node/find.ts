@@ -5,6 +5,7 @@ import type { Exit } from '../command/exit.ts';
 import { shownPath } from '../command/visible-text.ts';
 import { FIND_OPTIONS, findFilter } from './find-filter.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { walkEntries } from './read-tree.ts';
 import { entryJson } from './stat-text.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
@@ -39,7 +40,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const isJson = args.flag('json');
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
-  await visit.each(tree.walk(path, { maxDepth }), (entry) => {
+  await visit.each(walkEntries(tree, { path, parts: 'stat', depth: maxDepth }), (entry) => {
     if (!isWanted(entry)) return;
     if (isJson) out.json(entryJson(entry, time));
     else out.line(shownPath(entry.path, style));

@@ -6,6 +6,7 @@ import { resolvePath } from '../command/znode-path.ts';
 import { dataJson } from '../tool/value-text.ts';
 import { PATH_OPERAND } from './node-arguments.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { readNode } from './read-tree.ts';
 import { statJson } from './stat-text.ts';
 
 export const get: Command = {
@@ -27,7 +28,7 @@ export const get: Command = {
 
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const path = resolvePath(args.operand(0), context);
-  const { data, stat } = await (await openTree(args, context)).node(path, { withData: true });
+  const { data, stat } = await readNode(await openTree(args, context), path, 'data');
   if (args.flag('json')) {
     context.out.json({ path, ...dataJson(data), ...statJson(stat, context.time) });
   } else if (data !== null) context.out.bytes(data);

@@ -9,6 +9,7 @@ import { paint, shownPath, visibleLine } from '../command/visible-text.ts';
 import { shortened, textWidth } from '../tool/fitted-table.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
 import { literalPattern, regularExpression } from './patterns.ts';
+import { walkEntries } from './read-tree.ts';
 import { ALWAYS_RECURSIVE, SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
 import { TreeVisit } from './visit-tree.ts';
 
@@ -76,7 +77,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const visit = new TreeVisit(context);
   let hasMatch = false;
   for (const path of paths) {
-    await visit.each(tree.walk(path, { withData: true }), (entry) => {
+    await visit.each(walkEntries(tree, { path, parts: 'data' }), (entry) => {
       if (entry.kind === 'denied' || entry.data === null) return true;
       const matches = matchesIn(entry.data, pattern);
       if (matches.length === 0) return true;

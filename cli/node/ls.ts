@@ -1,4 +1,5 @@
 import { isEphemeralNode } from '../../client/node-stat.ts';
+import { nameOf } from '../../protocol/path.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -8,9 +9,9 @@ import { fittedTable, textWidth } from '../tool/fitted-table.ts';
 import { toBytesText, toCountText } from '../tool/text-table.ts';
 import { pathText } from '../tool/value-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { childNames, type WalkEntry, walkEntries } from './read-tree.ts';
 import { entryJson, statColumns } from './stat-text.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
-import { nameOf, type WalkEntry } from './tree-source.ts';
 import { TreeVisit } from './visit-tree.ts';
 
 export const ls: Command = {
@@ -54,18 +55,22 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const [isRecursive, isLong, isJson] = ['recursive', 'long', 'json'].map((it) => args.flag(it));
   const tree = await openTree(args, context);
   if (!isRecursive && !isLong && !isJson) {
-    for (const name of await tree.children(path)) out.line(shownPath(name, style));
+    for (const name of await childNames(tree, path)) out.line(shownPath(name, style));
     return Exit.FINE;
   }
   const rows: string[][] = [];
   const visit = new TreeVisit(context);
-  await visit.each(tree.walk(path, isRecursive ? {} : { maxDepth: 1 }), (entry) => {
-    if (entry.depth === 0) return;
-    const name = isRecursive ? entry.path : nameOf(entry.path);
-    if (isJson) out.json(entryJson(entry, time));
-    else if (!isLong) out.line(shownPath(name, style));
-    else if (rows.push(rowOf(name, entry, context)) === TABLE_ROWS) print(rows.splice(0), context);
-  });
+  await visit.each(
+    walkEntries(tree, { path, parts: 'stat', depth: isRecursive ? Infinity : 1 }),
+    (entry) => {
+      if (entry.depth === 0) return;
+      const name = isRecursive ? entry.path : nameOf(entry.path);
+      if (isJson) out.json(entryJson(entry, time));
+      else if (!isLong) out.line(shownPath(name, style));
+      else if (rows.push(rowOf(name, entry, context)) === TABLE_ROWS)
+        print(rows.splice(0), context);
+    },
+  );
   print(rows, context);
   return visit.end();
 }

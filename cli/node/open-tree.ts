@@ -1,11 +1,12 @@
+import type { TreeReader } from '../../znodes/tree/tree-port.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
 import type { Context, TargetOptions } from '../command/context.ts';
 import { MOMENT_FORM } from '../command/moment.ts';
 import { FROM_OPTIONS, momentOption } from '../timeline/past-options.ts';
+import { ClientTree } from './client-tree.ts';
 import { CLIENT_OPTIONS } from './node-arguments.ts';
-import { SessionTree } from './session-tree.ts';
-import type { TreeSource } from './tree-source.ts';
+import type {} from './read-tree.ts';
 
 /** Options of every command that calls {@link openTree}. */
 export const TREE_OPTIONS: readonly CommandOption[] = [
@@ -19,10 +20,10 @@ export async function openTree(
   args: Arguments,
   context: Context,
   options: TargetOptions = {},
-): Promise<TreeSource> {
+): Promise<TreeReader> {
   const moment = momentOption(args, 'at', context.time);
   if (moment === null && args.text('from') === null) {
-    return new SessionTree(await (await context.openTarget(args, options)).connect());
+    return ClientTree.of(await (await context.openTarget(args, options)).connect());
   }
   const { openPast } = await import('../timeline/open-past.ts');
   const { PastTree } = await import('../timeline/past-tree.ts');

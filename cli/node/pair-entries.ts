@@ -1,5 +1,5 @@
 import { comparePaths } from '../../storage/timeline/path-filter.ts';
-import type { WalkEntry } from './tree-source.ts';
+import type { WalkEntry } from './read-tree.ts';
 
 /** The entries of two walks at the same place below their first znodes; null where one has none. */
 export type EntryPair = { readonly left: WalkEntry | null; readonly right: WalkEntry | null };

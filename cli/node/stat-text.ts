@@ -1,7 +1,7 @@
 import { isEphemeralNode, type NodeStat } from '../../client/node-stat.ts';
 import type { WallClock } from '../command/environment.ts';
 import { hexText } from '../tool/value-text.ts';
-import type { WalkEntry } from './tree-source.ts';
+import type { WalkEntry } from './read-tree.ts';
 
 /** Returns a Stat for JSON, under ZooKeeper's names. */
 export function statJson(stat: NodeStat, time: WallClock): Record<string, unknown> {

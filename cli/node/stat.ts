@@ -11,8 +11,9 @@ import { textTable } from '../tool/text-table.ts';
 import { aclText } from '../tool/value-text.ts';
 import { PATH_OPERAND } from './node-arguments.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import type { TreeNode } from './read-tree.ts';
+import { readNode } from './read-tree.ts';
 import { statJson } from './stat-text.ts';
-import type { TreeNode } from './tree-source.ts';
 
 export const stat: Command = {
   text: {
@@ -44,9 +45,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const tree = await openTree(args, context);
   for (const [at, path] of paths.entries()) {
     // Older servers give the Stat to clients that may not read the ACL.
-    const node = await tree.node(path, { withAcl: true }).catch((error: unknown) => {
+    const node = await readNode(tree, path, 'head').catch((error: unknown) => {
       if (!isZkError(error, ErrorCode.NOAUTH)) throw error;
-      return tree.node(path, {});
+      return readNode(tree, path, 'stat');
     });
     const acl = node.acl === null ? null : aclText(node.acl);
     if (args.flag('json')) context.out.json({ path, ...statJson(node.stat, context.time), acl });

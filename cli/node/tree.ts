@@ -1,4 +1,5 @@
 import { isEphemeralNode } from '../../client/node-stat.ts';
+import { nameOf } from '../../protocol/path.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -9,9 +10,9 @@ import { shortened, textWidth } from '../tool/fitted-table.ts';
 import { toPlural } from '../tool/text-table.ts';
 import { dataJson, dataText } from '../tool/value-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { type WalkEntry, walkEntries } from './read-tree.ts';
 import { entryJson } from './stat-text.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
-import { nameOf, type WalkEntry, type WalkOptions } from './tree-source.ts';
 import { TreeVisit } from './visit-tree.ts';
 
 export const tree: Command = {
@@ -48,31 +49,37 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const levels: { readonly indent: string; remaining: number }[] = [];
   let count = 0;
   const visit = new TreeVisit(context);
-  await visit.each(source.walk(path, { withData, maxDepth }), (entry) => {
-    const { depth } = entry;
-    count += 1;
-    if (args.flag('json')) {
-      const data = withData && entry.kind === 'node' ? dataJson(entry.data) : {};
-      out.json({ ...entryJson(entry, time), depth, ...data });
-      return;
-    }
-    const parent = levels[depth - 1];
-    const isLast = parent === undefined || --parent.remaining <= 0;
-    levels[depth] = {
-      indent: parent === undefined ? '' : parent.indent + (isLast ? '    ' : '│   '),
-      remaining: entry.kind === 'node' ? entry.stat.numChildren : 0,
-    };
-    const line =
-      parent === undefined
-        ? shownPath(path, style)
-        : `${parent.indent}${isLast ? '└──' : '├──'} ${shownPath(nameOf(entry.path), style)}`;
-    out.line(withNotes(line, notesOf(entry, { withData, maxDepth }), style));
-  });
+  await visit.each(
+    walkEntries(source, { path, parts: withData ? 'data' : 'stat', depth: maxDepth }),
+    (entry) => {
+      const { depth } = entry;
+      count += 1;
+      if (args.flag('json')) {
+        const data = withData && entry.kind === 'node' ? dataJson(entry.data) : {};
+        out.json({ ...entryJson(entry, time), depth, ...data });
+        return;
+      }
+      const parent = levels[depth - 1];
+      const isLast = parent === undefined || --parent.remaining <= 0;
+      levels[depth] = {
+        indent: parent === undefined ? '' : parent.indent + (isLast ? '    ' : '│   '),
+        remaining: entry.kind === 'node' ? entry.stat.numChildren : 0,
+      };
+      const line =
+        parent === undefined
+          ? shownPath(path, style)
+          : `${parent.indent}${isLast ? '└──' : '├──'} ${shownPath(nameOf(entry.path), style)}`;
+      out.line(withNotes(line, notesOf(entry, { withData, maxDepth }), style));
+    },
+  );
   if (style.isTerminal === true && !args.flag('json')) out.line(`\n${toPlural(count, 'znode')}`);
   return visit.end();
 }
 
-function notesOf(entry: WalkEntry, { withData, maxDepth }: WalkOptions): string[] {
+function notesOf(
+  entry: WalkEntry,
+  { withData, maxDepth }: { withData: boolean; maxDepth: number | undefined },
+): string[] {
   if (entry.kind === 'denied') return ['(not permitted)'];
   const { stat, data, depth } = entry;
   const notes = isEphemeralNode(stat) ? ['(ephemeral)'] : [];

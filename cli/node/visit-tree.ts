@@ -4,7 +4,7 @@ import type { Environment } from '../command/environment.ts';
 import { Exit } from '../command/exit.ts';
 import { shownPath } from '../command/visible-text.ts';
 import { toPlural } from '../tool/text-table.ts';
-import type { WalkEntry } from './tree-source.ts';
+import type { WalkEntry } from './read-tree.ts';
 
 /** Znodes that are named as unreadable; further ones are only counted. */
 const MAX_NAMED = 10;

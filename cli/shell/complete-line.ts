@@ -1,6 +1,6 @@
+import { childPath } from '../../protocol/path.ts';
 import { type CommandEntry, dashed } from '../command/command.ts';
 import { resolvePath } from '../command/znode-path.ts';
-import { childPath } from '../node/tree-source.ts';
 import { shellWord } from '../tool/shell-word.ts';
 import { needsQuotes, splitPromptLine } from './prompt-words.ts';
 import { findCommand, OWN_COMMANDS } from './shell-commands.ts';

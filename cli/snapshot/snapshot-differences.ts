@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { ACL, StatPersisted } from '../../protocol/generated/data.ts';
 import { equalInt64, int64Key, int64ToNumber } from '../../protocol/int64.ts';
+import { isBelow } from '../../protocol/path.ts';
 import type { Database } from '../../storage/database.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';
 import type { SnapshotSink } from '../../storage/snapshot/snapshot-reader.ts';
@@ -8,7 +9,6 @@ import { SlotBits } from '../../storage/tree/memory/slot-set.ts';
 import { dataOf, type SnapshotNode, statOf } from '../../storage/tree/node-record.ts';
 import type { WallClock } from '../command/environment.ts';
 import { SnapshotTables, treePathOf } from '../tool/node-view.ts';
-import { isBelow } from '../tool/path-option.ts';
 import { aclText, dataText, hexText, sizeText } from '../tool/value-text.ts';
 
 /** Kinds of differences that a comparison can ignore. */

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
+import { isBelow } from '../../protocol/path.ts';
 import type { SnapshotSink } from '../../storage/snapshot/snapshot-reader.ts';
 import type { SnapshotNode } from '../../storage/tree/node-record.ts';
 import type { Arguments } from '../command/arguments.ts';
@@ -8,7 +9,7 @@ import type { Context } from '../command/context.ts';
 import { Exit } from '../command/exit.ts';
 import type { DiskPorts } from '../tool/disk-ports.ts';
 import { nodeJson, nodeText, SnapshotTables, treePathOf } from '../tool/node-view.ts';
-import { isBelow, pathFrom } from '../tool/path-option.ts';
+import { pathFrom } from '../tool/path-option.ts';
 import { toCountText } from '../tool/text-table.ts';
 import { hexText } from '../tool/value-text.ts';
 import { scanSnapshot } from './snapshot-place.ts';

@@ -1,11 +1,11 @@
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { int64Key } from '../../protocol/int64.ts';
+import { isBelow } from '../../protocol/path.ts';
 import type { SnapshotSink } from '../../storage/snapshot/snapshot-reader.ts';
 import { longAt } from '../../storage/tree/long-view.ts';
 import { PersistedOffset, type SnapshotNode } from '../../storage/tree/node-record.ts';
 import { type NodeKind, SnapshotTables, treePathOf } from '../tool/node-view.ts';
-import { isBelow } from '../tool/path-option.ts';
 import { isOpenAcl } from '../tool/value-text.ts';
 import { TopList } from './top-list.ts';
 

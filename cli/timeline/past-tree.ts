@@ -1,25 +1,28 @@
-import { toNodeStat } from '../../client/node-stat.ts';
 import { ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
 import { fromApiNode } from '../../znodes/api/api-json.ts';
-import type { ApiChildren, ApiMoment, ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiChildren, ApiMoment } from '../../znodes/api/api-types.ts';
 import { askAnyMember, isApiError, type Past, type PastSource } from '../../znodes/past/past.ts';
 import { pointText, reachText } from '../../znodes/past/reach-text.ts';
 import { resolveMoment } from '../../znodes/past/resolve-moment.ts';
+import type {
+  ChildList,
+  TreeEntry,
+  TreeReader,
+  Walked,
+  WalkQuery,
+} from '../../znodes/tree/tree-port.ts';
 import type { Environment } from '../command/environment.ts';
-import type { TreeNode, TreeSource, WalkEntry, WalkOptions } from '../node/tree-source.ts';
 
 /** No path is deeper, and the API accepts no infinite depth. */
 const MAX_DEPTH = 1e9;
-
-/** A moment whose state a source knows. */
 
 /**
  * The tree as it was at a moment. Its first read finds the zxid of the moment, and prints it with
  * the reach of the history on standard error.
  */
-export class PastTree implements TreeSource {
+export class PastTree implements TreeReader {
   readonly #past: Past;
   readonly #moment: ApiMoment | null;
   readonly #ports: Pick<Environment, 'out' | 'time'>;
@@ -32,24 +35,25 @@ export class PastTree implements TreeSource {
     this.#ports = ports;
   }
 
-  async node(path: string): Promise<TreeNode> {
+  async read(paths: readonly string[]): Promise<TreeEntry[]> {
+    const path = paths[0]!;
     const { source, at } = await this.#find(path);
-    return toTreeNode((await source.api.node({ path, at }).catch(asZkError(path))).node);
+    return [fromApiNode((await source.api.node({ path, at }).catch(asZkError(path))).node)];
   }
 
-  async children(path: string): Promise<readonly string[]> {
+  async children(path: string): Promise<Pick<ChildList, 'names'>> {
     const { source, at } = await this.#find(path);
     const names: string[] = [];
     for (let after: string | null = null; ; ) {
       const query = { path, at, limit: 10_000, ...(after === null ? {} : { after }) };
       const page: ApiChildren = await source.api.children(query).catch(asZkError(path));
       for (const { name } of page.children) names.push(name);
-      if (page.next === null) return names;
+      if (page.next === null) return { names };
       after = page.next;
     }
   }
 
-  async *walk(path: string, { maxDepth }: WalkOptions): AsyncGenerator<WalkEntry> {
+  async *subtree({ path, depth: maxDepth }: WalkQuery): AsyncGenerator<readonly Walked[]> {
     const { source, at } = await this.#find(path);
     const isLimited = maxDepth !== undefined && maxDepth < MAX_DEPTH;
     const query = { path, at, ...(isLimited ? { depth: maxDepth } : {}) };
@@ -57,11 +61,12 @@ export class PastTree implements TreeSource {
       for await (const line of source.api.export(query)) {
         if (line.kind === 'start') continue;
         const depth = depthOf(line.path) - depthOf(path);
-        if (line.kind === 'denied') yield { kind: 'denied', path: line.path, depth };
-        else yield { kind: 'node', depth, ...toTreeNode(line) };
+        yield [
+          { path: line.path, depth, entry: line.kind === 'denied' ? 'denied' : fromApiNode(line) },
+        ];
       }
     } catch (error) {
-      if (isApiError(error, 'NO_AUTH')) yield { kind: 'denied', path, depth: 0 };
+      if (isApiError(error, 'NO_AUTH')) yield [{ path, depth: 0, entry: 'denied' }];
       else asZkError(path)(error);
     }
   }
@@ -77,11 +82,6 @@ export class PastTree implements TreeSource {
     });
     return this.#place;
   }
-}
-
-function toTreeNode(node: ApiNode): TreeNode {
-  const { path, data, acl, stat } = fromApiNode(node);
-  return { path, data, acl, stat: toNodeStat(stat) };
 }
 
 /** Returns a handler that throws the errors of a session in place of those of the API. */

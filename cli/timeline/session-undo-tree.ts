@@ -12,7 +12,8 @@ import {
   type UndoReader,
   type UndoWriter,
 } from '../../znodes/undo/undo-tree.ts';
-import { SessionTree } from '../node/session-tree.ts';
+import { ClientTree } from '../node/client-tree.ts';
+import { walkEntries } from '../node/read-tree.ts';
 
 /** The present tree of `okapi undo`. Methods reject with ZkError. */
 export class SessionUndoTree implements UndoReader, UndoWriter {
@@ -40,7 +41,7 @@ export class SessionUndoTree implements UndoReader, UndoWriter {
   async subtree(path: string): Promise<string[]> {
     const paths: string[] = [];
     try {
-      for await (const entry of new SessionTree(this.#client).walk(path, {})) {
+      for await (const entry of walkEntries(ClientTree.of(this.#client), { path, parts: 'stat' })) {
         paths.push(entry.path);
       }
     } catch (error) {

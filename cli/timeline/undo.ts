@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { ZOOKEEPER_PATH } from '../../protocol/path.ts';
+import { isBelow, ZOOKEEPER_PATH } from '../../protocol/path.ts';
 import type { Hex } from '../../znodes/api/api-types.ts';
 import { AuthorFinder } from '../../znodes/past/author-finder.ts';
 import { addToHex, type Past } from '../../znodes/past/past.ts';
@@ -17,7 +17,6 @@ import { requireConsent, YES_OPTION } from '../command/question.ts';
 import { paint } from '../command/visible-text.ts';
 import { resolvePath } from '../command/znode-path.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
-import { isBelow } from '../tool/path-option.ts';
 import { toPlural } from '../tool/text-table.ts';
 import { hexText, pathText } from '../tool/value-text.ts';
 import { MAX_MULTI_BYTES } from '../write/node-writer.ts';

@@ -11,9 +11,3 @@ export function pathFrom(args: Arguments): string | null {
   if (path.startsWith('/')) return path.replace(/\/+$/, '');
   throw new InvocationError(`--path ${path}: a path begins with a slash, as in --path /${path}`);
 }
-
-/** Whether `path` is `prefix` or below it. */
-export function isBelow(path: string, prefix: string): boolean {
-  if (prefix === '/') return true;
-  return path === prefix || path.startsWith(`${prefix}/`);
-}

@@ -1,13 +1,14 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, equalInt64, int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { isBelow } from '../../protocol/path.ts';
 import type { Txn, TxnOp } from '../../storage/txn/txn-codec.ts';
 import { type Arguments, parseId } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
 import type { WallClock } from '../command/environment.ts';
 import { InvocationError } from '../command/exit.ts';
 import { MOMENT_FORM, type Moment, parseMoment } from '../command/moment.ts';
-import { isBelow, pathFrom } from '../tool/path-option.ts';
+import { pathFrom } from '../tool/path-option.ts';
 import { isTypeName, pathsOf, typeName } from './txn-view.ts';
 
 /** Selects txns; a null field selects all. */

@@ -9,8 +9,9 @@ import { CommandError, Exit } from '../command/exit.ts';
 import { requireConsent, YES_OPTION } from '../command/question.ts';
 import { resolvePath } from '../command/znode-path.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
+import { ClientTree } from '../node/client-tree.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
-import { SessionTree } from '../node/session-tree.ts';
+import { walkEntries } from '../node/read-tree.ts';
 import { aclText, lineText } from '../tool/value-text.ts';
 import { IN_FLIGHT } from './node-writer.ts';
 import { isReserved } from './subtree.ts';
@@ -69,7 +70,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       continue;
     }
     const paths: string[] = [];
-    for await (const entry of new SessionTree(client).walk(top, { withAcl: wanted === null })) {
+    for await (const entry of walkEntries(ClientTree.of(client), {
+      path: top,
+      parts: wanted === null ? 'head' : 'stat',
+    })) {
       const { path } = entry;
       if (wanted !== null && isReserved(path, target) && !isReserved(top, target)) continue;
       if (entry.kind === 'denied') {

@@ -3,22 +3,21 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
-import { parentPath, validatePath } from '../../protocol/path.ts';
+import { childPath, isBelow, nameOf, parentPath, validatePath } from '../../protocol/path.ts';
 import type { SourceNode } from '../../znodes/transfer/export-reader.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption, Operand } from '../command/command.ts';
 import type { Context, Target } from '../command/context.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
 import { ADDRESS_FORM, resolveAddress } from '../command/znode-path.ts';
+import { ClientTree } from '../node/client-tree.ts';
+import { walkEntries } from '../node/read-tree.ts';
 import {
   hasSecondTarget,
   openSecondTarget,
   SECOND_TARGET_OPTIONS,
   serversOption,
 } from '../node/second-target.ts';
-import { SessionTree } from '../node/session-tree.ts';
-import { childPath, nameOf } from '../node/tree-source.ts';
-import { isBelow } from '../tool/path-option.ts';
 import { lineText } from '../tool/value-text.ts';
 import { chrootOf, isReserved } from './subtree.ts';
 
@@ -134,8 +133,11 @@ export async function* readSource(
   source: CopyEnd,
   { isRecursive }: { readonly isRecursive: boolean },
 ): AsyncGenerator<SourceNode & { readonly stat: NodeStat }> {
-  const options = { withData: true, withAcl: true, ...(isRecursive ? {} : { maxDepth: 0 }) };
-  for await (const entry of new SessionTree(source.client).walk(source.path, options)) {
+  for await (const entry of walkEntries(ClientTree.of(source.client), {
+    path: source.path,
+    parts: 'acl',
+    depth: isRecursive ? Infinity : 0,
+  })) {
     const { path } = entry;
     if (source.path === '/' && isReserved(path, source)) continue;
     if (entry.kind === 'denied') {

@@ -2,7 +2,8 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { Environment } from '../command/environment.ts';
-import { SessionTree } from '../node/session-tree.ts';
+import { ClientTree } from '../node/client-tree.ts';
+import { walkEntries } from '../node/read-tree.ts';
 import { lineText } from '../tool/value-text.ts';
 import { IN_FLIGHT, NodeWriter, SHORT_MULTI_BYTES } from './node-writer.ts';
 
@@ -21,7 +22,10 @@ export async function listSubtree(
 ): Promise<string[]> {
   const paths: string[] = [];
   progress.begin(`counting ${lineText(top)}`, null, 'znodes');
-  for await (const { kind, path } of new SessionTree(client).walk(top, {})) {
+  for await (const { kind, path } of walkEntries(ClientTree.of(client), {
+    path: top,
+    parts: 'stat',
+  })) {
     if (kind === 'denied' && unreadable === 'fail') {
       throw new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'getChildren' });
     }

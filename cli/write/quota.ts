@@ -1,7 +1,7 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { parentPath, QUOTA_PATH } from '../../protocol/path.ts';
+import { isBelow, nameOf, parentPath, QUOTA_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../storage/tree/quota.ts';
 import { StatsTrack } from '../../storage/tree/stats-track.ts';
@@ -10,10 +10,9 @@ import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../command/exit.ts';
 import { resolvePath } from '../command/znode-path.ts';
+import { ClientTree } from '../node/client-tree.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
-import { SessionTree } from '../node/session-tree.ts';
-import { nameOf } from '../node/tree-source.ts';
-import { isBelow } from '../tool/path-option.ts';
+import { walkEntries } from '../node/read-tree.ts';
 import { textTable, toCountText } from '../tool/text-table.ts';
 import { lineText } from '../tool/value-text.ts';
 import { isPresent, missingParents } from './missing-parents.ts';
@@ -181,7 +180,10 @@ async function connectToRoot(args: Arguments, context: Context): Promise<OkapiCl
 /** Returns the paths with a quota that are `path`, its ancestors or its descendants. */
 async function relatedQuotas(client: OkapiClient, path: string): Promise<string[]> {
   const found: string[] = [];
-  for await (const entry of new SessionTree(client).walk(QUOTA_PATH, {})) {
+  for await (const entry of walkEntries(ClientTree.of(client), {
+    path: QUOTA_PATH,
+    parts: 'stat',
+  })) {
     if (nameOf(entry.path) !== LIMITS_NODE) continue;
     const limited = parentPath(entry.path).slice(QUOTA_PATH.length);
     if (limited !== '' && (isBelow(limited, path) || isBelow(path, limited))) found.push(limited);

@@ -1,7 +1,6 @@
 import { parseConnectString } from '../../client/connect-string.ts';
-import { ZOOKEEPER_PATH } from '../../protocol/path.ts';
+import { isBelow, ZOOKEEPER_PATH } from '../../protocol/path.ts';
 import type { Target } from '../command/context.ts';
-import { isBelow } from '../tool/path-option.ts';
 
 /** Returns the chroot of a target; empty if it has none. */
 export function chrootOf({ connectString }: Pick<Target, 'connectString'>): string {

@@ -17,7 +17,11 @@ export async function openScratchFile(directory: string = tmpdir()): Promise<Scr
 }
 
 /** Resolves with fewer bytes only at the end of the file. */
-export async function readAt(handle: FileHandle, position: number, length: number): Promise<Buffer> {
+export async function readAt(
+  handle: FileHandle,
+  position: number,
+  length: number,
+): Promise<Buffer> {
   const buffer = Buffer.allocUnsafe(length);
   let filled = 0;
   while (filled < length) {

@@ -37,6 +37,7 @@ const READ_BYTES = 128 << 10;
 /** Time that a request waits for the leader, and the interval at which it looks for a new one. */
 const CATCH_UP_MS = 10_000;
 const POLL_MS = 20;
+const READ_OR_ADMIN = Permission.READ | Permission.ADMIN;
 const STAT_BYTES = 68;
 const ELSEWHERE = 'ask another member';
 
@@ -100,15 +101,15 @@ export class ServerTree implements Port.TreePort {
     const entries: (Port.TreeEntry | Port.Unread)[] = [];
     for (let bytes = 0; entries.length < paths.length && bytes < READ_BYTES; ) {
       const path = paths[entries.length]!;
-      const node = this.#find(tree, path);
+      const node = this.#find(tree, path, parts === 'head' ? READ_OR_ADMIN : Permission.READ);
       bytes += path.length;
       if (typeof node === 'string') {
         entries.push(node);
         continue;
       }
-      const data = parts === 'stat' ? null : tree.data(node);
+      const data = parts === 'stat' || parts === 'head' ? null : tree.data(node);
       bytes += data?.length ?? 0;
-      const acl = parts === 'acl' ? tree.acl(node) : [];
+      const acl = parts === 'stat' || parts === 'data' ? [] : tree.acl(node);
       bytes += aclBytes(acl);
       const isWhole = acl.length === 0 || this.#permits(tree, node, Permission.ADMIN);
       entries.push({
@@ -188,10 +189,10 @@ export class ServerTree implements Port.TreePort {
     throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
   }
 
-  #find(tree: DataTree, path: string): number | Port.Unread {
+  #find(tree: DataTree, path: string, permission: number = Permission.READ): number | Port.Unread {
     const node = tree.find(path);
     if (node < 0) return 'missing';
-    return this.#permits(tree, node, Permission.READ) ? node : 'denied';
+    return this.#permits(tree, node, permission) ? node : 'denied';
   }
 
   #permits(tree: DataTree, node: number, permission: number): boolean {

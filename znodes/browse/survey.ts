@@ -2,8 +2,8 @@
 import { toApiStat } from '../api/api-json.ts';
 import type * as Api from '../api/tree-types.ts';
 import { foldCase } from '../tree/sort-names.ts';
-import type { ReadParts } from '../tree/tree-port.ts';
-import { prefixOf, type TreeRequest, type Walked, walkTree } from '../tree/tree-walk.ts';
+import type { ReadParts, Walked } from '../tree/tree-port.ts';
+import { prefixOf, type TreeRequest, walkTree } from '../tree/tree-walk.ts';
 
 /** Time after which a walk ends with what it has found. */
 export const WALK_LIMIT_MS = 60_000;

@@ -3,14 +3,16 @@ import type { MonotonicClock, TurnClock } from '../../lib/clock.ts';
 /** Time for which a request lists, sorts or searches before other events are handled. */
 const SLICE_MS = 2;
 
+export type SliceClock = Pick<TurnClock, 'monotonicMs' | 'afterTurn'>;
+
 /** Divides long work into slices, between which the process handles other events. */
 export class Pace {
-  readonly #clock: TurnClock;
+  readonly #clock: SliceClock;
   readonly #signal: AbortSignal | null;
   #sinceMs: number;
 
   /** @param signal makes `step` reject with its reason */
-  constructor(clock: TurnClock, signal: AbortSignal | null = null) {
+  constructor(clock: SliceClock, signal: AbortSignal | null = null) {
     this.#clock = clock;
     this.#signal = signal;
     this.#sinceMs = clock.monotonicMs();

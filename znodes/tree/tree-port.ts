@@ -1,4 +1,4 @@
-/** What the routes on the present tree need. A server has it in memory; a command has a session. */
+/** The one port to a tree. A server has it in memory; a command has a session. */
 import type { Int64 } from 'jute-ts';
 import type { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
@@ -10,7 +10,7 @@ export type Unread = 'missing' | 'denied';
 
 /**
  * The present tree as one visitor may read and change it. Paths are valid. Methods reject with
- * ApiError, such as UNAVAILABLE.
+ * ApiError, such as UNAVAILABLE; in a command, also with the errors of its session.
  */
 export interface TreePort {
   /** Maximum size of a request in bytes: `jute.maxbuffer`. */
@@ -41,8 +41,33 @@ export interface TreePort {
 /** The names of the children, and the Stat of their parent at the same moment. */
 export type ChildList = { readonly names: readonly string[]; readonly stat: Stat };
 
-/** 'data' includes the Stat, and 'acl' includes both. */
-export type ReadParts = 'stat' | 'data' | 'acl';
+/** The reads of the port. A past tree has them too, and delivers a subtree as one stream. */
+export type TreeReader = Pick<TreePort, 'read'> & {
+  children(
+    path: string,
+  ): Promise<{ readonly names: readonly string[]; readonly stat?: Stat } | Unread>;
+  subtree?(query: WalkQuery): AsyncGenerator<readonly Walked[]>;
+};
+
+/** `depth` limits the levels below `path`. */
+export type WalkQuery = {
+  readonly path: string;
+  readonly parts: ReadParts;
+  readonly depth?: number | undefined;
+};
+
+/** A step of a walk. `depth` is 0 for the first znode. */
+export type Walked = {
+  readonly path: string;
+  readonly depth: number;
+  readonly entry: TreeEntry | 'denied';
+};
+
+/**
+ * 'data' includes the Stat, and 'acl' includes both. 'head' is the Stat and the ACL, which the
+ * permission ADMIN shows without READ.
+ */
+export type ReadParts = 'stat' | 'head' | 'data' | 'acl';
 
 export type TreeEntry = {
   readonly stat: Stat;

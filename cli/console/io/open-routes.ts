@@ -15,9 +15,9 @@ import type { Arguments } from '../../command/arguments.ts';
 import { type Context, DEFAULT_SERVER } from '../../command/context.ts';
 import { askOverHttp } from '../../command/io/http-client.ts';
 import type { SystemTarget } from '../../command/io/open-target.ts';
+import { ClientTree } from '../../node/client-tree.ts';
 import { undoUserOf } from '../../timeline/undo-user.ts';
-import { GIVE_PROOF } from '../api-failure.ts';
-import { ClientTree } from '../client-tree.ts';
+import { explained, GIVE_PROOF } from '../api-failure.ts';
 import { consoleHandlers } from '../console-handlers.ts';
 import { ConsolePast } from '../console-past.ts';
 import type { ConsoleRouterParts } from '../console-router.ts';
@@ -49,7 +49,7 @@ export async function openRoutes(
     (await login.token()) !== null || /^(digest:super|x509):/.test(target.auth ?? '');
   const hasFiles = args.text('from') !== null;
   const treeOf = (): ClientTree =>
-    new ClientTree({ reader: () => session.client(), connect: target.connect });
+    new ClientTree({ reader: () => session.client(), connect: target.connect, explained });
   const past = new ConsolePast(parts);
   const pastOf = (): ReturnType<ConsolePast['open']> => past.open();
   if (hasFiles) await past.openFiles();

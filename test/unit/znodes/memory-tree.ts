@@ -33,7 +33,7 @@ export class MemoryTree implements TreePort {
   /** Gets the number of the write, from 1. An ErrorCode other than OK refuses the write. */
   beforeWrite: (count: number) => number = () => ErrorCode.OK;
   writeCount = 0;
-  readonly request: TreeRequest = {
+  readonly request: TreeRequest & { clock: TurnClock } = {
     tree: this,
     clock: {
       monotonicMs: () => 0,

@@ -11,7 +11,7 @@ const READ_MS = 0.1;
 export function modelRequest(
   childrenOf: (path: string) => readonly string[],
   acl: readonly ACL[] = [],
-): TreeRequest & { readonly readsByTurn: number[] } {
+): TreeRequest & { clock: TurnClock; readsByTurn: number[] } {
   const readsByTurn = [0];
   let nowMs = 0;
   const statOf = (path: string) =>

@@ -21,20 +21,28 @@ import type {
   WriteOutcome,
   WriteSession,
 } from '../../znodes/tree/tree-port.ts';
-import { mapInFlight } from '../../znodes/undo/undo-tree.ts';
-import { explained, isLost } from './api-failure.ts';
 
 export type ClientTreePorts = {
-  /** Resolves with the session for reads. Rejects with ApiError. */
+  /** Resolves with the session for reads. */
   reader(): Promise<OkapiClient>;
-  /** Opens a further session, which the caller closes. */
-  connect(): Promise<OkapiClient>;
+  /** Opens a further session for writes, which the tree closes. Default: the reader writes. */
+  readonly connect?: () => Promise<OkapiClient>;
+  /** Replaces the errors of the session. Default: they stay ZkErrors. */
+  readonly explained?: <T>(work: Promise<T>) => Promise<T>;
 };
 
 /** The default of `jute.maxbuffer`. A client cannot ask a server for its limit. */
 export const MAX_REQUEST_BYTES = 0xfffff;
 /** Bytes of data that are asked for at a time. */
 const READ_BYTES = 4 << 20;
+/** Limit of a multiRead, in bytes of paths and expected results. The server builds it at once. */
+const MULTI_READ_BYTES = 64 << 10;
+const RESULT_BYTES = 100;
+/** Times in a row that a read can lose its connection, as at an election. */
+const MAX_LOSSES = 3;
+const NO_ACL: readonly ACL[] = [];
+
+type DataRead = { readonly data: Buffer | null; readonly stat: NodeStat } | Unread;
 
 /** The Stats that a session has read while `zxid` was the last transaction, or later. */
 type StatsRead = {
@@ -44,15 +52,21 @@ type StatsRead = {
   readonly entries: readonly (TreeEntry | Unread)[];
 };
 
-/** The present tree of any ZooKeeper server, for one HTTP request. */
+/** The present tree of any ZooKeeper server, for a command or for one HTTP request. */
 export class ClientTree implements TreePort {
   readonly maxRequestBytes: number = MAX_REQUEST_BYTES;
   readonly #ports: ClientTreePorts;
   #client: OkapiClient | null = null;
   #lastStats: StatsRead | null = null;
+  #hasMultiRead = true;
 
   constructor(ports: ClientTreePorts) {
     this.#ports = ports;
+  }
+
+  /** Returns the tree of a command's session. */
+  static of(client: OkapiClient): ClientTree {
+    return new ClientTree({ reader: async () => client });
   }
 
   sync(): Promise<void> {
@@ -83,17 +97,11 @@ export class ClientTree implements TreePort {
   read(paths: readonly string[], parts: ReadParts): Promise<(TreeEntry | Unread)[]> {
     return this.#use(async (client) => {
       if (parts === 'stat') return this.#readStats(client, paths);
-      const heads = await mapInFlight(paths, (path) => readHead(client, path, parts));
-      let bytes = 0;
-      const fitting = paths.filter((_, at) => {
-        const hasRoom = bytes < READ_BYTES;
-        const head = heads[at]!;
-        if (typeof head !== 'string') bytes += head.stat.dataLength;
-        return hasRoom;
-      });
-      return mapInFlight([...fitting.entries()], ([at, path]) =>
-        withData(client, { path, parts }, heads[at]!),
-      );
+      if (parts === 'data' && paths.length === 1) {
+        return [toEntry(await orUnread(client.getData(paths[0]!)), NO_ACL)];
+      }
+      const heads = await Promise.all(paths.map((path) => readHead(client, path, parts)));
+      return parts === 'head' ? heads : this.#withData(client, { paths, parts }, heads);
     });
   }
 
@@ -110,8 +118,9 @@ export class ClientTree implements TreePort {
 
   /** Without the reads of other requests, the last zxid of the session is that of its write. */
   async write<T>(work: (session: WriteSession) => Promise<T>): Promise<T> {
-    await this.#ports.reader();
-    const client = await explained(this.#ports.connect());
+    const { connect } = this.#ports;
+    const reader = await this.#ports.reader();
+    const client = connect === undefined ? reader : await this.#explained(connect());
     try {
       return await work({
         id: client.session!.id,
@@ -125,19 +134,73 @@ export class ClientTree implements TreePort {
           ),
       });
     } finally {
-      await client.close();
+      if (client !== reader) await client.close();
     }
   }
 
   async #use<T>(read: (client: OkapiClient) => Promise<T>): Promise<T> {
-    const attempt = async (): Promise<T> => {
-      this.#client = await this.#ports.reader();
-      return read(this.#client);
-    };
-    // An election closes the connection, and is over within the patience of `reader`.
-    return explained(
-      attempt().catch((error) => (isLost(error) ? attempt() : Promise.reject(error))),
-    );
+    for (let losses = 0; ; losses++) {
+      try {
+        this.#client = await this.#ports.reader();
+        return await read(this.#client);
+      } catch (error) {
+        const isPassing = isLost(error) || isZkError(error, ErrorCode.THROTTLEDOP);
+        if (!isPassing || losses === MAX_LOSSES) return this.#explained(Promise.reject(error));
+      }
+    }
+  }
+
+  #explained<T>(work: Promise<T>): Promise<T> {
+    return this.#ports.explained?.(work) ?? work;
+  }
+
+  /** Adds the data to the first of `heads`. Their Stats bound the memory of client and server. */
+  async #withData(
+    client: OkapiClient,
+    { paths, parts }: { readonly paths: readonly string[]; readonly parts: ReadParts },
+    heads: readonly (TreeEntry | Unread)[],
+  ): Promise<(TreeEntry | Unread)[]> {
+    const groups: string[][] = [];
+    let [count, bytes, groupBytes] = [0, 0, Infinity];
+    for (; count < heads.length && bytes < READ_BYTES; count++) {
+      const [head, path] = [heads[count]!, paths[count]!];
+      if (typeof head === 'string') continue;
+      if (groupBytes >= MULTI_READ_BYTES) {
+        groups.push([]);
+        groupBytes = 0;
+      }
+      groups.at(-1)!.push(path);
+      bytes += head.stat.dataLength;
+      groupBytes += 3 * path.length + RESULT_BYTES + head.stat.dataLength;
+    }
+    const reads = (await Promise.all(groups.map((it) => this.#readData(client, it)))).flat();
+    const entries = heads.slice(0, count);
+    for (let at = 0, readCount = 0; at < count; at++) {
+      const head = heads[at]!;
+      if (typeof head === 'string') continue;
+      const entry = toEntry(reads[readCount++]!, head.acl);
+      // The data must not get the ACL that the znode, or its predecessor, had a moment ago.
+      const isWhole = parts === 'data' || typeof entry === 'string' || hasSameAcl(entry, head);
+      entries[at] = isWhole ? entry : (await this.read([paths[at]!], parts))[0]!;
+    }
+    return entries;
+  }
+
+  async #readData(client: OkapiClient, paths: readonly string[]): Promise<DataRead[]> {
+    if (this.#hasMultiRead && paths.length > 2) {
+      const ops = paths.map((path) => ({ kind: 'getData', path }) as const);
+      // Servers before 3.6 lack multiRead, and close the connection.
+      const results = await client.multiRead(ops).catch((error: unknown) => {
+        this.#hasMultiRead = false;
+        if (isZkError(error, ErrorCode.UNIMPLEMENTED)) return [];
+        throw error;
+      });
+      if (results.length === paths.length) {
+        return results.map((it) => (it.kind === 'error' ? toUnread(it.error) : (it as DataRead)));
+      }
+      this.#hasMultiRead = false;
+    }
+    return Promise.all(paths.map((path) => orUnread(client.getData(path))));
   }
 
   /** A stream of events repeats its read. While nothing is written, one request suffices. */
@@ -148,50 +211,46 @@ export class ClientTree implements TreePort {
       if (equalInt64(client.lastZxidSeen, last.zxid)) return [...last.entries];
     }
     const zxid = client.lastZxidSeen;
-    const entries = await mapInFlight(paths, (path) => readHead(client, path, 'stat'));
+    const entries = await Promise.all(paths.map((path) => readHead(client, path, 'stat')));
     this.#lastStats = { client, zxid, paths, entries };
     return [...entries];
   }
 }
 
+/** Returns whether a request has failed because its connection or its session has ended. */
+export function isLost(error: unknown): boolean {
+  return isZkError(error, ErrorCode.CONNECTIONLOSS) || isZkError(error, ErrorCode.SESSIONEXPIRED);
+}
+
 /** Reads a znode without its data. */
-async function readHead(
+function readHead(
   client: OkapiClient,
   path: string,
   parts: ReadParts,
 ): Promise<TreeEntry | Unread> {
-  if (parts === 'acl') {
-    const read = await orUnread(client.getACL(path));
-    return typeof read === 'string' ? read : { stat: toStat(read.stat), data: null, acl: read.acl };
-  }
-  const stat = (await orUnread(client.exists(path))) ?? 'missing';
-  return typeof stat === 'string' ? stat : { stat: toStat(stat), data: null, acl: [] };
+  return parts === 'stat' || parts === 'data'
+    ? client
+        .exists(path)
+        .then((stat) => toEntry(stat === null ? 'missing' : { stat, data: null }, NO_ACL), toUnread)
+    : client.getACL(path).then(({ stat, acl }) => toEntry({ stat, data: null }, acl), toUnread);
 }
 
-async function withData(
-  client: OkapiClient,
-  { path, parts }: { readonly path: string; readonly parts: ReadParts },
-  head: TreeEntry | Unread,
-): Promise<TreeEntry | Unread> {
-  if (typeof head === 'string') return head;
-  const read = await orUnread(client.getData(path));
-  if (typeof read === 'string') return read;
-  const stat = toStat(read.stat);
-  const hasSameAcl =
-    stat.aversion === head.stat.aversion && equalInt64(stat.czxid, head.stat.czxid);
-  if (hasSameAcl || parts !== 'acl') return { stat, data: read.data, acl: head.acl };
-  // The data must not get the ACL that the znode, or its predecessor, had a moment ago.
-  return withData(client, { path, parts }, await readHead(client, path, parts));
+function toEntry(read: DataRead, acl: readonly ACL[]): TreeEntry | Unread {
+  return typeof read === 'string' ? read : { stat: toStat(read.stat), data: read.data, acl };
 }
 
-async function orUnread<T>(reply: Promise<T>): Promise<T | Unread> {
-  try {
-    return await reply;
-  } catch (error) {
-    if (isZkError(error, ErrorCode.NONODE)) return 'missing';
-    if (isZkError(error, ErrorCode.NOAUTH)) return 'denied';
-    throw error;
-  }
+function hasSameAcl({ stat: a }: TreeEntry, { stat: b }: TreeEntry): boolean {
+  return a.aversion === b.aversion && equalInt64(a.czxid, b.czxid);
+}
+
+function orUnread<T>(reply: Promise<T>): Promise<T | Unread> {
+  return reply.catch(toUnread);
+}
+
+function toUnread(error: unknown): Unread {
+  if (isZkError(error, ErrorCode.NONODE)) return 'missing';
+  if (isZkError(error, ErrorCode.NOAUTH)) return 'denied';
+  throw error;
 }
 
 type Results = Extract<WriteOutcome, { kind: 'done' }>['results'];
@@ -238,8 +297,21 @@ function indexOf(error: unknown): number {
   return error instanceof MultiError ? error.index : 0;
 }
 
-function toStat({ ctimeMs, mtimeMs, ...others }: NodeStat): Stat {
-  return { ...others, ctime: int64FromNumber(ctimeMs), mtime: int64FromNumber(mtimeMs) };
+/** Names each field, because a spread that adds one is many times slower in V8. */
+function toStat(stat: NodeStat): Stat {
+  return {
+    czxid: stat.czxid,
+    mzxid: stat.mzxid,
+    ctime: int64FromNumber(stat.ctimeMs),
+    mtime: int64FromNumber(stat.mtimeMs),
+    version: stat.version,
+    cversion: stat.cversion,
+    aversion: stat.aversion,
+    ephemeralOwner: stat.ephemeralOwner,
+    dataLength: stat.dataLength,
+    numChildren: stat.numChildren,
+    pzxid: stat.pzxid,
+  };
 }
 
 function toAclEntry({ perms, id: { scheme, id } }: ACL): ApiAclEntry {

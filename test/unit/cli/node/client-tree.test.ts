@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SessionWalk } from '../../../../cli/node/session-walk.ts';
+import { ClientTree } from '../../../../cli/node/client-tree.ts';
+import { walkEntries } from '../../../../cli/node/read-tree.ts';
 import {
   ErrorCode,
   type MultiReadOp,
   type OkapiClient,
   ZkError,
 } from '../../../../client/index.ts';
+import { INT64_ZERO } from '../../../../protocol/int64.ts';
 import { comparePaths } from '../../../../storage/timeline/path-filter.ts';
 import { Random } from '../../../support/random.ts';
 
@@ -27,27 +29,23 @@ class SimulatedServer {
   }
 
   async getData(path: string) {
-    return { data: null, stat: this.#stat('getData', path) };
+    return { data: Buffer.alloc(this.dataLength), stat: this.#stat('getData', path) };
   }
 
-  async getChildren(path: string) {
-    this.#stat('getChildren', path);
-    return this.children.get(path)!;
+  async getChildrenWithStat(path: string) {
+    return { stat: this.#stat('getChildren', path), children: this.children.get(path)! };
   }
 
   async multiRead(ops: readonly MultiReadOp[]) {
     this.#stat('multiRead', '/t');
-    const read = async ({ kind, path }: MultiReadOp) =>
-      kind === 'getData'
-        ? { kind, ...(await this.getData(path)) }
-        : { kind, children: await this.getChildren(path) };
+    const read = async ({ kind, path }: MultiReadOp) => ({ kind, ...(await this.getData(path)) });
     return Promise.all(ops.map((op) => read(op).catch((error) => ({ kind: 'error', error }))));
   }
 
   async walk(onEntry = (): void => {}): Promise<string[]> {
-    const walk = new SessionWalk(this as unknown as OkapiClient, '/t', { withData: true });
+    const tree = ClientTree.of(this as unknown as OkapiClient);
     const paths: string[] = [];
-    for await (const { path } of walk.entries()) {
+    for await (const { path } of walkEntries(tree, { path: '/t', parts: 'data' })) {
       paths.push(path);
       onEntry();
     }
@@ -57,7 +55,16 @@ class SimulatedServer {
   #stat(operation: string, path: string) {
     const code = this.before(operation, path);
     if (code !== undefined) throw new ZkError({ code, path, operation });
-    return { dataLength: this.dataLength, numChildren: this.children.get(path)!.length };
+    const zxid = INT64_ZERO;
+    const rest = {
+      czxid: zxid,
+      mzxid: zxid,
+      pzxid: zxid,
+      ephemeralOwner: zxid,
+      ctimeMs: 0,
+      mtimeMs: 0,
+    };
+    return { ...rest, dataLength: this.dataLength, numChildren: this.children.get(path)!.length };
   }
 }
 
@@ -113,7 +120,7 @@ test('a walk reads hundreds of znodes ahead, but only a few large values', async
     await server.walk(() => void ahead--);
     return most;
   };
-  assert.equal(await mostAhead(), 300);
+  assert.equal(await mostAhead(), 301);
   server.dataLength = 1 << 20;
-  assert.equal(await mostAhead(), 8);
+  assert.equal(await mostAhead(), 4);
 });

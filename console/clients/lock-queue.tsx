@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { ApiBlame, ApiOwner } from '../../server/http/api/ensemble-types.ts';
-import { get } from '../api/client.ts';
+import { get, lostSinceMs } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { href } from '../frame/router.ts';
 import { formatCount } from '../text/format.ts';
@@ -13,6 +13,8 @@ import { Absent, Unlock } from './partial-reply.tsx';
 
 /** Rows that are drawn at most. The end of a longer queue is only counted. */
 const MAX_ROWS = 200;
+/** For a page that has lost its server. */
+const PAST_TENSE = { holds: 'held', waits: 'waited', owns: 'owned' } as const;
 
 /** Holder and waiters of the lock at `path`, kept up to date. */
 export function LockQueue({ path }: { readonly path: string }): VNode {
@@ -65,11 +67,12 @@ export function Owners({ blame }: { readonly blame: ApiBlame }): VNode {
 
 function Owner({ owner, place }: { readonly owner: ApiOwner; readonly place: number }): VNode {
   const { state, mode, path, sinceMs, client } = owner;
+  const verb = lostSinceMs.value === undefined ? state : PAST_TENSE[state];
   return (
     <li>
       <span class={state === 'holds' ? 'badge accent' : 'badge'}>
         {state === 'holds' && <Icon name="lock" />}
-        {state === 'waits' ? `waits · ${place}` : state}
+        {state === 'waits' ? `${verb} · ${place}` : verb}
       </span>
       <div class="row">
         {client === null ? (

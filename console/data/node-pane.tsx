@@ -1,6 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ApiNode, ApiStat } from '../../znodes/api/api-types.ts';
+import { lostSinceMs } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';
 import { href } from '../frame/router.ts';
@@ -268,7 +269,7 @@ function UploadButton({ onFile }: { readonly onFile: (file: File) => void }): VN
 function SinceThen({ node, at }: { readonly node: ApiNode; readonly at: string }): VNode | null {
   const { path, stat } = node;
   const now = useQuery((abort) => readNode({ path }, abort), [], { everyMs: 3000 }).data;
-  if (now === undefined) return null;
+  if (now === undefined || lostSinceMs.value !== undefined) return null;
   const hasSameValue = now !== null && isSameBytes(toBytes(now.data), toBytes(node.data));
   const isSame =
     hasSameValue &&

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import type { ApiAdvice, ApiFinding } from '../../server/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
+import { isOutdated } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';
 import { Unlock } from '../clients/partial-reply.tsx';
 import { Loading, Problem, Status, type Tone } from '../ui/notices.tsx';
@@ -13,7 +14,7 @@ export function Advice({ verdict }: { readonly verdict: string }): VNode {
   const query = useQuery((abort) => get<ApiAdvice>('advice', {}, abort), [verdict], {
     everyMs: 15_000,
   });
-  const advice = query.data ?? query.latest;
+  const advice = isOutdated.value ? undefined : (query.data ?? query.latest);
   return (
     <section class="card" aria-label="Advice">
       <div class="card-head">
@@ -23,6 +24,7 @@ export function Advice({ verdict }: { readonly verdict: string }): VNode {
         </span>
       </div>
       {query.error && <Problem error={query.error} retry={query.reload} />}
+      {isOutdated.value && <p class="muted">None until the server answers.</p>}
       {advice === undefined && query.isLoading && <Loading />}
       {advice?.findings.length === 0 && <Status tone="ok">The checks have found nothing.</Status>}
       {advice !== undefined && advice.findings.length > 0 && (

@@ -1,7 +1,6 @@
 import type { VNode } from 'preact';
 import type { ApiEnsemble, ApiVerdict } from '../../server/http/api/ensemble-types.ts';
-import { get } from '../api/client.ts';
-import { ensemble as lastEnsemble } from '../api/ensemble.ts';
+import { isOutdated, loadEnsemble } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';
 import { Unlock } from '../clients/partial-reply.tsx';
 import { formatList } from '../clients/wording.ts';
@@ -14,6 +13,12 @@ import { isWaiting, MemberCard } from './member-card.tsx';
 import { memberLabel } from './member-label.ts';
 import { Traffic } from './traffic.tsx';
 
+const EVERY_MS = 1000;
+const WITHDRAWN = {
+  state: 'unknown',
+  text: 'The state of the ensemble is unknown. The figures below are from the last reply.',
+} as const;
+
 const TONES: Record<ApiVerdict['state'], Tone> = {
   healthy: 'ok',
   degraded: 'warn',
@@ -23,7 +28,7 @@ const TONES: Record<ApiVerdict['state'], Tone> = {
 
 /** The members and their load. Nothing here reads the tree, so it works without a quorum. */
 export function EnsembleScreen(): VNode {
-  const query = useQuery(loadEnsemble, [], { everyMs: 1000 });
+  const query = useQuery((abort) => loadEnsemble(abort, EVERY_MS), [], { everyMs: EVERY_MS });
   const { data: ensemble, error, reload } = query;
   return (
     <div class="page ensemble">
@@ -48,14 +53,8 @@ export function EnsembleScreen(): VNode {
   );
 }
 
-/** Also tells the frame, so that both show the same verdict. */
-async function loadEnsemble(abort: AbortSignal): Promise<ApiEnsemble> {
-  lastEnsemble.value = await get<ApiEnsemble>('ensemble', {}, abort);
-  return lastEnsemble.value;
-}
-
 function Verdict({ ensemble }: { readonly ensemble: ApiEnsemble }): VNode {
-  const { state, text } = ensemble.verdict;
+  const { state, text } = isOutdated.value ? WITHDRAWN : ensemble.verdict;
   return (
     <section class="ensemble-verdict" aria-label="Verdict" aria-live="polite">
       <Notice tone={TONES[state]}>

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { ApiDisk, ApiMember } from '../../server/http/api/ensemble-types.ts';
+import { isOutdated } from '../api/ensemble.ts';
 import { href } from '../frame/router.ts';
 import { capitalized, formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -13,22 +14,30 @@ export function MemberCard(props: MemberProps): VNode {
   const { name, state, problem, restart, version, isSelf, isOkapi } = member;
   const label = memberLabel(member);
   const software = version === null || isOkapi ? version : `Apache ZooKeeper ${version}`;
-  const about = [software, isSelf && 'serves this page'].filter(Boolean).join(' · ');
+  const about = [software, isSelf && `${isOutdated.value ? 'served' : 'serves'} this page`]
+    .filter(Boolean)
+    .join(' · ');
+  const isKnown = !isOutdated.value;
   return (
-    <li class={`card member ${state}`} aria-label={label}>
+    <li class={`card member ${isKnown ? state : 'unknown'}`} aria-label={label}>
       <div>
         <div class="row">
           <h2 class="grow">{marked(label)}</h2>
           {member.isDrained && <span class="badge warn">drained</span>}
-          <Role member={member} />
+          {isKnown ? (
+            <Role member={member} />
+          ) : (
+            <span class="badge">was {member.role ?? state}</span>
+          )}
         </div>
         <p class="muted small member-about">{label !== name && <Name text={name} />}</p>
         <p class="muted small member-about">{marked(about)}</p>
       </div>
-      {problem !== null && <p>{marked(capitalized(`${problem}.`))}</p>}
+      {isKnown && problem !== null && <p>{marked(capitalized(`${problem}.`))}</p>}
       {state === 'serves' && <Figures member={member} />}
       <div class="member-foot">
-        {state === 'serves' && (
+        {!isKnown && <Status tone="info">State unknown</Status>}
+        {isKnown && state === 'serves' && (
           <div>
             <Status tone={restart.isSafe ? 'ok' : 'warn'}>
               {restart.isSafe ? 'Can be restarted now' : 'Do not restart now'}
@@ -36,7 +45,7 @@ export function MemberCard(props: MemberProps): VNode {
             <p class="muted small">{marked(capitalized(restart.reason))}</p>
           </div>
         )}
-        <MemberActions {...props} />
+        {isKnown && <MemberActions {...props} />}
       </div>
     </li>
   );

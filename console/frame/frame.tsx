@@ -1,8 +1,8 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import type { ApiEnsemble, ApiVerdict } from '../../server/http/api/ensemble-types.ts';
-import { get, lostSinceMs } from '../api/client.ts';
-import { ensemble } from '../api/ensemble.ts';
+import type { ApiVerdict } from '../../server/http/api/ensemble-types.ts';
+import { lostSinceMs } from '../api/client.ts';
+import { ensemble, isOutdated, loadEnsemble } from '../api/ensemble.ts';
 import { notLive } from '../api/events.ts';
 import { useQuery } from '../api/use-query.ts';
 import { canLogIn, isLoginOpen, me, meFailure } from '../api/visitor.ts';
@@ -88,14 +88,14 @@ function Identity(): VNode {
   const isKnown = knowsMembers();
   const { error } = useQuery(
     async (abort) => {
-      if (isKnown) ensemble.value = await get<ApiEnsemble>('ensemble', {}, abort);
+      if (isKnown) await loadEnsemble(abort, VERDICT_MS);
     },
     [isKnown],
     { everyMs: VERDICT_MS },
   );
   const name = me.value?.console.name ?? ensemble.value?.name ?? location.host;
-  const isOutdated = lostSinceMs.value !== undefined || error !== undefined;
-  const verdict = isOutdated ? undefined : ensemble.value?.verdict;
+  const isUnknown = isOutdated.value || error !== undefined;
+  const verdict = isUnknown ? undefined : ensemble.value?.verdict;
   const title = [param('path'), TITLES[route.value.screen], name, 'Okapi'];
   useEffect(() => {
     document.title = visible(title.filter(Boolean).join(' · '));
@@ -108,7 +108,7 @@ function Identity(): VNode {
           <bdi>{marked(name)}</bdi>
         </strong>
         <Status tone={TONES[verdict?.state ?? 'unknown']}>
-          {verdict?.summary ?? (isOutdated ? 'state unknown' : 'asking…')}
+          {verdict?.summary ?? (isUnknown ? 'state unknown' : 'asking…')}
         </Status>
       </a>
     </div>
@@ -144,6 +144,7 @@ function Banner(): VNode | null {
         <span>
           <strong>The server does not answer.</strong> This page shows the state of{' '}
           <Time ms={lostSinceMs.value} show="time" />, and keeps trying.
+          <OtherConsoles />
         </span>
       </div>
     );
@@ -160,6 +161,18 @@ function Banner(): VNode | null {
       </span>
     </div>
   );
+}
+
+/** Links to the same view on the other members, with the page's own scheme where they have it. */
+function OtherConsoles(): VNode | null {
+  const view = href(route.value.screen, Object.fromEntries(route.value.params));
+  const isOfServer = me.value?.console.servedBy !== 'command';
+  const links = (ensemble.value?.members ?? []).flatMap(({ origins = [], isSelf, kind }) => {
+    const origin = origins.find((it) => it.startsWith(location.protocol)) ?? origins[0];
+    if (origin === undefined || (isSelf && isOfServer) || kind === 'witness') return [];
+    return [', ', <a href={`${origin}/ui/${view}`}>{marked(origin.replace(/^.*\//, ''))}</a>];
+  });
+  return links.length === 0 ? null : <span> Try another member: {links.slice(1)}</span>;
 }
 
 function NoVisitor(): VNode {

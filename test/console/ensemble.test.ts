@@ -125,7 +125,20 @@ describe('three members', { skip }, () => {
     assert(own !== undefined && other !== undefined);
     const page = await open(t, own);
 
+    // A request that hangs causes no error.
+    const orphan = await open(t, leader.sid);
+    const verdicts = orphan.getByText(/restart(ed)? now|tolerates|found nothing|^leader$|^Drain$/);
+    await orphan.route('**/v1/ensemble', () => {});
+    await verdict(orphan, /is unknown/);
+    assert.deepEqual(await verdicts.allTextContents(), []);
+
     await leader.end('SIGKILL');
+    const links = orphan.getByRole('alert').getByRole('link');
+    await links.first().waitFor();
+    assert.deepEqual(
+      await Promise.all((await links.all()).map((it) => it.getAttribute('href'))),
+      [own, other].map((sid) => servers.url('#/ensemble', sid)),
+    );
     await verdict(page, /tolerates no more failures/);
     await card(page, leader.sid).getByText('missing', { exact: true }).waitFor();
     const successor = await ensemble.leader();

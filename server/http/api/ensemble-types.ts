@@ -54,6 +54,8 @@ export type ApiMember = {
   readonly id: number | null;
   /** Whether this is the server that answers the visitor. */
   readonly isSelf: boolean;
+  /** Where an Okapi server answers HTTP, as in `https://zk2:2281`. Earlier releases omit it. */
+  readonly origins?: readonly string[];
   readonly state: 'serves' | 'missing' | 'unknown';
   /** `leader`, `follower`, `observer`, `witness`, `standalone` or `read-only`. */
   readonly role: string | null;

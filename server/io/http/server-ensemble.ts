@@ -109,6 +109,14 @@ export class ServerEnsemble implements EnsembleSource {
     return this.#known().hints;
   }
 
+  originsOf(address: Address): readonly string[] {
+    const { plain, secure } = this.#portsOf(address);
+    return [
+      ...(plain === null ? [] : [`http://${addressText(plain)}`]),
+      ...(secure === null ? [] : [`https://${addressText(secure)}`]),
+    ];
+  }
+
   /** Only Okapi's servers tell their ports. */
   isOkapi(address: Address): boolean {
     return this.#isOwn(address) || this.#toldAt(address) !== undefined;

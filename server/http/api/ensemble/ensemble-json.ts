@@ -22,6 +22,7 @@ export function ensembleJson(
   const members = round.rows.map((row) => ({
     ...memberJson(row, round.ensemble, visitor),
     isSelf: row.name === ownName,
+    origins: originsOf(row, round, source),
   }));
   const lacksDisk = members.some(({ version, disk }) => version !== null && disk === null);
   return {
@@ -37,6 +38,13 @@ export function ensembleJson(
       : null,
     wallMs: round.wallMs,
   };
+}
+
+function originsOf({ name, facts }: Row, round: Round, source: EnsembleSource): readonly string[] {
+  const addresses = round.ensemble.members.flatMap(({ address }) => address ?? []);
+  const address = addresses.find((it) => addressText(it) === name);
+  if (address === undefined || facts?.version?.startsWith('okapi') === false) return [];
+  return source.originsOf?.(address) ?? [`http${source.servers.usesTls ? 's' : ''}://${name}`];
 }
 
 function verdictJson({ ensemble, rows }: Round): ApiVerdict {

@@ -13,6 +13,8 @@ export interface EnsembleSource {
   readonly name: string | null;
   /** Returns what is known of the members before they are asked. */
   hints(): EnsembleHints;
+  /** Returns the origins of a member's ports for clients. Default: the one that is asked. */
+  originsOf?(address: Address): readonly string[];
   readonly servers: EnsemblePorts;
   /** Returns true if a server is known to be Okapi, so that it gets no four-letter word at all. */
   isOkapi?(address: Address): boolean;

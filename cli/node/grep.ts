@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../lib/as-buffer.ts';
+import { isGzip, MAX_OPENED_BYTES, openGzip } from '../../lib/gzip-value.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -18,7 +19,8 @@ export const grep: Command = {
     name: 'grep',
     description:
       'Searches the data of subtrees, and prints each matching line after the path of its znode. ' +
-      'A terminal shows the part of a long line that matches.\n\n' +
+      'A terminal shows the part of a long line that matches. Values in gzip are ' +
+      `opened, up to ${MAX_OPENED_BYTES >> 20} MiB each; other compression is not.\n\n` +
       'The exit code is 0 if a line matches, and 1 if none does. It is also 1, with a message on ' +
       'standard error, if the search fails or is partial.',
     operands: [
@@ -76,19 +78,28 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   let hasMatch = false;
+  let isPartial = false;
   for (const path of paths) {
     await visit.each(walkEntries(tree, { path, parts: 'data' }), (entry) => {
       if (entry.kind === 'denied' || entry.data === null) return true;
-      const matches = matchesIn(entry.data, pattern);
+      const data = isGzip(entry.data) ? openGzip(entry.data) : entry.data;
+      if (data === null) {
+        isPartial = true;
+        context.out.error(
+          `cannot search ${shownPath(entry.path, context.style)}: its gzip is damaged, or has over ${MAX_OPENED_BYTES >> 20} MiB; pipe okapi get into zgrep`,
+        );
+        return true;
+      }
+      const matches = matchesIn(data, pattern);
       if (matches.length === 0) return true;
       hasMatch = true;
-      const isBinary = !isUtf8(entry.data) || entry.data.includes(0);
+      const isBinary = !isUtf8(data) || data.includes(0);
       if (!isQuiet) print({ path: entry.path, matches, isBinary, pattern }, args, context);
       return !isQuiet;
     });
     if (hasMatch && isQuiet) return Exit.FINE;
   }
-  return visit.end() === Exit.FINE && hasMatch ? Exit.FINE : Exit.FOUND_PROBLEM;
+  return visit.end() === Exit.FINE && hasMatch && !isPartial ? Exit.FINE : Exit.FOUND_PROBLEM;
 }
 
 function matchesIn(data: Uint8Array, pattern: RegExp): Match[] {

@@ -16,10 +16,10 @@ import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading, PartialList, Problem } from '../ui/notices.tsx';
 import { ClaimLegend, marked, Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
+import { type SteadyRow, useSteadyOrder } from '../ui/use-steady-order.ts';
 import { VirtualList } from '../ui/virtual-list.tsx';
 import { memberOf, Users } from './client-name.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
-import { type SteadyRow, useSteadyOrder } from './use-steady-order.ts';
 import { formatFigure } from './wording.ts';
 
 /** Rows that are loaded beyond those in view. */

@@ -2,12 +2,16 @@
 import { signal } from '@preact/signals';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { toBytes } from '../text/bytes.ts';
-import { type EditableText, toEditable } from './value-codec.ts';
+import { toast } from '../ui/toast.tsx';
+import { unpacked } from './open-gzip.ts';
+import { type EditableText, isGzip, toEditable } from './value-codec.ts';
 
 export type Draft = EditableText & {
   /** The znode when editing began, and its text. */
   readonly base: ApiNode;
   readonly baseText: string;
+  /** Whether the znode has gzip. The data of `base` is then its content. */
+  readonly isPacked: boolean;
 };
 
 /** By path. */
@@ -17,9 +21,15 @@ export function isUnsaved(draft: Draft | undefined): boolean {
   return draft !== undefined && draft.text !== draft.baseText;
 }
 
-export function startDraft(base: ApiNode): void {
+export async function startDraft(node: ApiNode): Promise<void> {
+  const isPacked = isGzip(toBytes(node.data));
+  const base = isPacked ? await unpacked(node) : node;
+  if (isPacked && base === node) {
+    const problem = 'Cannot edit the value: its gzip is damaged or too large';
+    return toast(`${problem}; replace it with a file`, { tone: 'bad' });
+  }
   const editable = toEditable(toBytes(base.data));
-  setDraft(base.path, { ...editable, base, baseText: editable.text });
+  setDraft(base.path, { ...editable, base, baseText: editable.text, isPacked });
 }
 
 /** Stores the draft of a path, or ends it. The browser asks before it drops unsaved text. */

@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { readablePath } from '../../lib/text/readable-name.ts';
 import type { ApiNode, ApiStat } from '../../znodes/api/api-types.ts';
 import { lostSinceMs } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
@@ -9,10 +10,11 @@ import { toBytes } from '../text/bytes.ts';
 import { formatBytes } from '../text/format.ts';
 import { Command, CopyButton } from '../ui/command.tsx';
 import { Empty, Loading, Notice, Problem } from '../ui/notices.tsx';
-import { Name } from '../ui/text.tsx';
+import { Name, NodeName } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { AclDialog } from './acl-dialog.tsx';
 import { Action } from './action.tsx';
+import { ChildTable } from './child-table.tsx';
 import { CreateDialog } from './create-dialog.tsx';
 import { DeleteDialog } from './delete-dialog.tsx';
 import { drafts, startDraft } from './drafts.ts';
@@ -20,12 +22,12 @@ import { exportSubtrees } from './export-subtrees.ts';
 import { AclList, StatFacts } from './node-facts.tsx';
 import { OnDemand } from './on-demand.tsx';
 import { tree, treeVersion } from './open-tree.ts';
-import { decodedName, lineageOf, nameOf } from './paths.ts';
+import { lineageOf, nameOf } from './paths.ts';
 import { atOption, go, hasHistory, isWritable, linkTo } from './place.ts';
 import { putBack } from './put-back.tsx';
 import { readNode } from './requests.ts';
 import { SaveDialog } from './save-dialog.tsx';
-import { isGzip, isSameBytes } from './value-codec.ts';
+import { isSameBytes } from './value-codec.ts';
 import { ValueView } from './value-view.tsx';
 
 /** A znode with more children is not examined as a lock at each visit. */
@@ -50,7 +52,6 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
   const stat =
     node && typeof live === 'object' && liveVersion === versionOf(node.stat) ? live : node?.stat;
   const draft = at === undefined ? drafts.value.get(path) : undefined;
-  const decoded = decodedName(nameOf(path));
 
   // Until it is read again, a saved value must not be shown or edited in its old state.
   const [outdated, setOutdated] = useState<ApiNode | null>();
@@ -110,9 +111,9 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
           )}
         </div>
       </div>
-      {decoded !== undefined && (
+      {readablePath(path) !== path && (
         <p class="muted small">
-          Decoded name: <Name text={decoded} />
+          Stored as <Name text={path} />
         </p>
       )}
       {query.isLoading && draft === undefined && <Loading />}
@@ -147,11 +148,12 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
       {node && node !== outdated && draft === undefined && (
         <ValueView node={node}>
           {isWritable() && <UploadButton onFile={(file) => void upload(node, file)} />}
-          {isWritable() && !isPacked(node) && (
+          {isWritable() && (
             <Action icon="edit" label="Edit" isPrimary onClick={() => startDraft(node)} />
           )}
         </ValueView>
       )}
+      {stat && stat.numChildren > 0 && <ChildTable path={path} at={at} stat={stat} />}
       {node && stat && at === undefined && stat.numChildren <= MAX_LOCK_CHILDREN && (
         <OnDemand
           load={async () => (await import('../clients/node-clients.tsx')).NodeClients}
@@ -200,11 +202,6 @@ function versionOf({ mzxid, aversion }: ApiStat): string {
   return `${mzxid} ${aversion}`;
 }
 
-/** Gzip is not offered as text: compressing it again would change untouched bytes. */
-function isPacked({ data }: ApiNode): boolean {
-  return data !== null && 'base64' in data && isGzip(toBytes({ base64: data.base64.slice(0, 4) }));
-}
-
 function Breadcrumbs({ path }: { readonly path: string }): VNode {
   const ancestors = lineageOf(path).slice(1, -1);
   return (
@@ -212,12 +209,12 @@ function Breadcrumbs({ path }: { readonly path: string }): VNode {
       {path !== '/' && '/'}
       {ancestors.map((it) => [
         <a href={linkTo(it)}>
-          <Name text={nameOf(it)} />
+          <NodeName name={nameOf(it)} />
         </a>,
         '/',
       ])}
       <strong>
-        <Name text={nameOf(path)} />
+        <NodeName name={nameOf(path)} />
       </strong>
     </h1>
   );

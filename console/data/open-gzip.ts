@@ -1,4 +1,6 @@
-import { joinBytes } from './value-codec.ts';
+import type { ApiNode } from '../../znodes/api/api-types.ts';
+import { toBytes } from '../text/bytes.ts';
+import { joinBytes, toApiData } from './value-codec.ts';
 
 /** A value of 1 MB can expand to 1 GB; decompression stops at this size. */
 export const MAX_OPENED_BYTES: number = 8 * 1024 * 1024;
@@ -33,4 +35,15 @@ export async function openGzip(gzip: Uint8Array): Promise<OpenedGzip | null> {
   } catch {
     return null;
   }
+}
+
+export async function toGzip(bytes: Uint8Array): Promise<Uint8Array> {
+  const packed = new Blob([bytes.slice()]).stream().pipeThrough(new CompressionStream('gzip'));
+  return new Uint8Array(await new Response(packed).arrayBuffer());
+}
+
+/** Returns a znode with the content of its gzip as data; `node` itself if it has no whole gzip. */
+export async function unpacked(node: ApiNode): Promise<ApiNode> {
+  const opened = await openGzip(toBytes(node.data));
+  return opened === null || opened.isCut ? node : { ...node, data: toApiData(opened.bytes) };
 }

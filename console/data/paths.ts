@@ -8,15 +8,6 @@ export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1) || '/';
 }
 
-/** Returns the text of a name that is URL-encoded, as Dubbo's are; otherwise undefined. */
-export function decodedName(name: string): string | undefined {
-  try {
-    return name.includes('%') ? decodeURIComponent(name) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 export function childOf(parent: string, name: string): string {
   return parent === '/' ? `/${name}` : `${parent}/${name}`;
 }

@@ -1,4 +1,4 @@
-/** The address of the data screen: `#/data?path=…&at=…&filter=…&in=…&view=tree`. */
+/** The address of the data screen: `#/data?path=…&at=…&filter=…&in=…&sort=…&view=tree`. */
 import { me } from '../api/visitor.ts';
 import { href, navigate, type Params, param } from '../frame/router.ts';
 import { isWithin, lineageOf } from './paths.ts';
@@ -62,6 +62,7 @@ function toParams(change: Partial<Place>): Params {
     at,
     filter: kept?.text,
     in: kept?.parent !== path && kept?.parent,
+    sort: path === readPlace().path && param('sort'),
     view: pane === 'tree' && isNarrow() && 'tree',
   };
 }

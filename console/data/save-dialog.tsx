@@ -12,6 +12,7 @@ import { Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { toast } from '../ui/toast.tsx';
 import { mergeTexts } from './merge-texts.ts';
+import { toGzip, unpacked } from './open-gzip.ts';
 import { readNode, seen, sendChanges } from './requests.ts';
 import {
   fromEditable,
@@ -27,6 +28,8 @@ type SaveDialogProps = {
   readonly bytes: Uint8Array;
   /** The znode as it is now; null if it is gone, undefined if that is not known. */
   readonly present: ApiNode | null | undefined;
+  /** Whether the data above is the content of gzip, and is compressed for saving. */
+  readonly isPacked?: boolean;
   readonly onClose: () => void;
   readonly onSaved: () => void;
 };
@@ -35,7 +38,8 @@ type SaveDialogProps = {
  * Shows the difference of a new value, and writes it. It overwrites only a version that it has
  * shown, and after a conflict only when the visitor has chosen how.
  */
-export function SaveDialog({ base, bytes, present, onClose, onSaved }: SaveDialogProps): VNode {
+export function SaveDialog(props: SaveDialogProps): VNode {
+  const { base, bytes, present, isPacked, onClose, onSaved } = props;
   const { path } = base;
   const [target, setTarget] = useState(present === undefined ? base : present);
   const [choice, setChoice] = useState<'merge' | 'replace'>();
@@ -63,7 +67,7 @@ export function SaveDialog({ base, bytes, present, onClose, onSaved }: SaveDialo
   const run = async (): Promise<'stay' | undefined> => {
     const written =
       choice === 'merge' ? fromEditable({ text: result, lineEnd: 'lf', encoding }) : bytes;
-    const data = toApiData(written);
+    const data = toApiData(isPacked ? await toGzip(written) : written);
     try {
       await sendChanges([
         target === null
@@ -72,7 +76,8 @@ export function SaveDialog({ base, bytes, present, onClose, onSaved }: SaveDialo
       ]);
     } catch (error) {
       if (!hasCode(error, 'CONFLICT', 'NO_NODE', 'NODE_EXISTS')) throw error;
-      const now = await readNode({ path });
+      const stored = await readNode({ path });
+      const now = isPacked && stored !== null ? await unpacked(stored) : stored;
       if (now?.stat.mzxid === target?.stat.mzxid) throw error;
       // After a lost reply, the conflict can be with the visitor's own write.
       if (now === null || !isSameBytes(toBytes(now.data), written)) {
@@ -111,9 +116,11 @@ export function SaveDialog({ base, bytes, present, onClose, onSaved }: SaveDialo
       action="Save"
       isDisabled={hasConflict && choice === undefined}
       command={
-        target === null
-          ? ['create', path, '-']
-          : ['set', path, '-', '--version', `${target.stat.version}`]
+        isPacked
+          ? ['edit', path]
+          : target === null
+            ? ['create', path, '-']
+            : ['set', path, '-', '--version', `${target.stat.version}`]
       }
       onClose={onClose}
       run={run}
@@ -166,6 +173,7 @@ export function SaveDialog({ base, bytes, present, onClose, onSaved }: SaveDialo
           )}
         </>
       )}
+      {isPacked && <p class="muted">The value is saved as gzip.</p>}
       {isJson(before) && !isJson(result) && (
         <Notice tone="warn">The old value is valid JSON, and the new one is not.</Notice>
       )}

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { readablePath } from '../../lib/text/readable-name.ts';
 import type { ApiMatch, ApiSearchDone, ApiSearchLine } from '../../znodes/api/tree-types.ts';
 import { lines } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
@@ -120,7 +121,7 @@ function Results({ path, text, field }: Search): VNode {
       )}
       {done && matches.length === 0 && (
         <Empty icon="search" title="Nothing matches">
-          Try a shorter text, or a higher path. The search does not open compressed values.
+          Try a shorter text, or a higher path. The search opens gzip, but no other compression.
         </Empty>
       )}
       {done && (
@@ -132,14 +133,15 @@ function Results({ path, text, field }: Search): VNode {
 }
 
 function Match({ match, text }: { readonly match: ApiMatch; readonly text: string }): VNode {
-  const { path, stat, excerpt } = match;
+  const { stat, excerpt } = match;
+  const path = text.includes('%') ? match.path : readablePath(match.path);
   const start = text === '' ? -1 : path.toLowerCase().lastIndexOf(text.toLowerCase());
   const end = start + text.length;
   return (
     <li>
-      <a href={href('data', { path })}>
+      <a href={href('data', { path: match.path })}>
         <span class="match-head">
-          <bdi class="name grow" dir="ltr">
+          <bdi class={path === match.path ? 'name grow' : 'name grow decoded'} dir="ltr">
             {start < 0
               ? marked(path)
               : [
@@ -185,6 +187,11 @@ function Gaps({ done, onMore }: GapsProps): VNode {
       )}
       {done.endedBy === 'time' && (
         <PartialList>The search has run out of time; try a deeper path</PartialList>
+      )}
+      {done.unopened > 0 && (
+        <PartialList>
+          Not searched: {formatCount(done.unopened, 'value')} in gzip, damaged or too large
+        </PartialList>
       )}
       {done.denied > 0 && (
         <PartialList>

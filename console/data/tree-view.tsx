@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { useEvents } from '../api/events.ts';
 import { formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
-import { Name } from '../ui/text.tsx';
+import { NodeName } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { drafts, isUnsaved } from './drafts.ts';
 import { tree, treeVersion, useTreeAt } from './open-tree.ts';
@@ -269,7 +269,7 @@ function drawRow(row: Row, index: number, place: Place, checked?: ReadonlySet<st
       </span>
       {checked && <span class="tick">{checked.has(path) && <Icon name="check" />}</span>}
       <span class={isGone ? 'truncate gone' : 'truncate'}>
-        <Name text={child.name} />
+        <NodeName name={child.name} />
       </span>
       {isEphemeral && <Icon name="bolt" />}
       {isDenied && <Icon name="lock" />}

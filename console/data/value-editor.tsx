@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isJson } from '../../lib/text/is-json.ts';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
+import { useQuery } from '../api/use-query.ts';
 import { visible } from '../text/visible.ts';
 import { download } from '../ui/command.tsx';
 import { Notice } from '../ui/notices.tsx';
@@ -11,6 +12,7 @@ import { Action } from './action.tsx';
 import { type CodeEditor, openCodeEditor } from './code-editor.ts';
 import { type Draft, drafts, isUnsaved, setDraft } from './drafts.ts';
 import { formatJson } from './json-format.ts';
+import { unpacked } from './open-gzip.ts';
 import { nameOf } from './paths.ts';
 import { SaveDialog } from './save-dialog.tsx';
 import { fromEditable } from './value-codec.ts';
@@ -23,7 +25,11 @@ type ValueEditorProps = {
 };
 
 export function ValueEditor({ draft, present, onSaved }: ValueEditorProps): VNode {
-  const { base, text } = draft;
+  const { base, text, isPacked } = draft;
+  const content = useQuery(
+    async () => (isPacked && present ? unpacked(present) : present),
+    [present],
+  );
   const { path } = base;
   const host = useRef<HTMLDivElement>(null);
   const editor = useRef<CodeEditor | null>(null);
@@ -54,6 +60,7 @@ export function ValueEditor({ draft, present, onSaved }: ValueEditorProps): VNod
         <span class="grow muted small">
           {isUnsaved(draft) ? 'Unsaved changes' : 'Editing'} · version {base.stat.version}
           {draft.encoding !== 'UTF-8' && ` · ${draft.encoding}`}
+          {isPacked && ' · gzip'}
           {draft.lineEnd === 'crlf' && ' · CR LF'}
         </span>
         {isOneLine && isJson(text) && (
@@ -92,7 +99,8 @@ export function ValueEditor({ draft, present, onSaved }: ValueEditorProps): VNod
         <SaveDialog
           base={base}
           bytes={fromEditable(draft)}
-          present={present}
+          present={isPacked ? content.data : present}
+          isPacked={isPacked}
           onClose={() => setSaving(false)}
           onSaved={() => {
             setDraft(path, undefined);

@@ -48,6 +48,7 @@ export function ValueView({ node, children }: ValueViewProps): VNode {
     if (format === 'JSON') return <JsonBlock text={json!.slice(0, limit)} />;
     return <pre class="hex">{hexDump(bytes.subarray(0, limit / 4), isNarrow() ? 8 : 16)}</pre>;
   }, [format, text, limit]);
+  const emptiness = node.data === null ? 'No value (null)' : 'Empty value';
   return (
     <section class="value card" aria-label="Value">
       <div class="toolbar">
@@ -66,7 +67,7 @@ export function ValueView({ node, children }: ValueViewProps): VNode {
           </fieldset>
         )}
         <span class="grow muted small value-size">
-          <Size bytes={bytes.length} />
+          {bytes.length > 0 ? <Size bytes={bytes.length} /> : emptiness}
           {opened && ` gzip, ${opened.isCut ? 'over ' : ''}${formatBytes(content.length)} opened`}
           {encoding !== 'UTF-8' && `, ${encoding}`}
           {isPacked && opened === null && ', damaged gzip'}
@@ -83,11 +84,8 @@ export function ValueView({ node, children }: ValueViewProps): VNode {
         {children}
       </div>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll */}
-      <div class="value-body" tabIndex={0}>
+      <div class="value-body" tabIndex={0} hidden={bytes.length === 0}>
         {opened === undefined ? <Loading /> : body}
-        {bytes.length === 0 && (
-          <p class="muted">{node.data === null ? 'No value (null)' : 'Empty value'}</p>
-        )}
       </div>
       {length > limit && (
         <PartialList onMore={() => setLimit(limit * 8)}>

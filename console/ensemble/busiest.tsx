@@ -5,11 +5,11 @@ import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { ClientLink, Users } from '../clients/client-name.tsx';
 import { Absent, Unlock } from '../clients/partial-reply.tsx';
-import { useSteadyOrder } from '../clients/use-steady-order.ts';
 import { formatFigure } from '../clients/wording.ts';
 import { href } from '../frame/router.ts';
 import { Problem } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
+import { useSteadyOrder } from '../ui/use-steady-order.ts';
 
 const ROW_COUNT = 8;
 

@@ -1,7 +1,8 @@
 /** Everything that users or clients wrote goes through these components. */
 import type { ComponentChild, VNode } from 'preact';
+import { readableName } from '../../lib/text/readable-name.ts';
 import { formatBytes, formatCount } from '../text/format.ts';
-import { toPieces } from '../text/visible.ts';
+import { toPieces, visible } from '../text/visible.ts';
 
 /** Escapes beyond this number are plain text, because each mark is an element. */
 const MAX_MARKS = 2000;
@@ -12,6 +13,17 @@ export function Name({ text }: { readonly text: string }): VNode {
     <bdi class="name" dir="ltr">
       {marked(text)}
     </bdi>
+  );
+}
+
+/** The name of a znode. A URL-encoded one is decoded, marked, and shown as stored on hover. */
+export function NodeName({ name }: { readonly name: string }): VNode {
+  const text = readableName(name);
+  if (text === name) return <Name text={name} />;
+  return (
+    <span class="decoded" title={`Stored as ${visible(name)}`}>
+      <Name text={text} />
+    </span>
   );
 }
 

@@ -99,6 +99,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
   ofConsole('POST', 'login', CONSOLE),
   ofConsole('POST', 'logout', CONSOLE),
 
+  ofConsole('GET', 'table', AS_CLIENT),
   ofConsole('GET', 'search', AS_CLIENT),
   ofConsole('GET', 'sizes', AS_CLIENT),
   ofConsole('GET', 'download', AS_CLIENT),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, type TestContext, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Locator, Page } from 'playwright-core';
 import { CreateMode, digestId, type OkapiClient, Permission } from '../../client/index.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
@@ -185,7 +185,8 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await client.create('/slip/secret', '', { acl: OF_ANN });
     const page = await open(t, '');
     await typeInField(page, ' /slip/a%3A%2F%2Fb/ ');
-    await page.getByText('Decoded name: a://b').waitFor();
+    await page.getByText('Stored as /slip/a%3A%2F%2Fb').waitFor();
+    await selected(page, 'a://b');
     await button(page, 'Edit').click();
     await editor(page).press('End');
     await page.keyboard.type('2');
@@ -243,6 +244,35 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await page.getByLabel('Create it again').check();
     await confirm(page, 'Save');
     assert.equal(await read('/shared'), '#a=10\nb=2\n');
+  });
+
+  test('a parent has a table, also in the past, which leads to gzip that is edited', async (t) => {
+    await create({ '/t': null, '/t/10': gzipSync('a=1\nb=1\n'), '/t/9': 'nine' });
+    const { stat } = await client.createWithStat('/t/secret', 'hush', { acl: OF_ANN });
+    const page = await open(t, 'path=/t');
+    const table = page.getByRole('table');
+    const shows = (text: RegExp) => table.filter({ hasText: text }).waitFor();
+    await shows(/nine.*a=1 b=1.*may not be read/);
+    await button(table, 'Size').click();
+    await shows(/a=1 b=1.*nine/);
+    await client.create('/t/11', 'new');
+    await shows(/nine.*new/);
+    await assertAccessible(page);
+
+    await table.getByRole('link', { name: '10' }).click();
+    await value(page).getByText('a=1').waitFor();
+    await button(page, 'Edit').click();
+    await editor(page).press('#');
+    await button(page, 'Save…').click();
+    await page.getByRole('dialog').waitFor();
+    await client.setData('/t/10', gzipSync('a=1\nb=2\n'));
+    await submit(page, 'Save');
+    await page.getByLabel('Keep both changes').check();
+    await confirm(page, 'Save');
+    assert.equal(String(gunzipSync((await client.getData('/t/10')).data!)), '#a=1\nb=2\n');
+
+    await page.goto(servers.url(`#/data?path=/t&sort=-name&at=${zxidToString(stat.czxid)}`));
+    await shows(/hush10.*a=1 b=1.*nine/);
   });
 
   test('a selection is exported, deleted and put back, and its file is imported', async (t) => {

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Context } from '../../cli/command/context.ts';
 import { runCommand } from '../../cli/command/run-command.ts';
 import { parseAcl } from '../../cli/node/acl-operand.ts';
@@ -428,6 +429,12 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       assert.equal(await textOf('/e'), '\xff\r\na x');
       assert.equal((await succeed(['edit', '/e'], editor('true'))).out, '/e is unchanged');
       await fail(['edit', '/e'], /exit code 1/, editor('false'));
+      await client.setData('/e', gzipSync('packed'));
+      await succeed(['edit', '/e'], append);
+      assert.equal(String(gunzipSync((await client.getData('/e')).data!)), 'packed x');
+      assert.equal((await succeed(['grep', 'ked x', '/e'])).out, '/e:packed x');
+      await client.setData('/e', gzipSync('packed').subarray(0, -4));
+      await fail(['grep', 'ked', '/e'], /cannot search \/e: its gzip is damaged/);
       const conflicts = {
         changed: () => client.setData('/e', 'theirs'),
         replaced: () => client.transaction().delete('/e').create('/e', 'theirs').commit(),

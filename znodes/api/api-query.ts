@@ -137,6 +137,10 @@ function parseParameter(name: string, text: string): unknown {
       if (why !== null) throw invalid(why, 'write it as in /app/config');
       return text;
     }
+    case 'sort':
+      if (['name', 'size', 'time', 'children'].includes(text)) return text;
+      throw invalid('it is no column', 'write name, size, time or children');
+    case 'descending':
     case 'recursive':
     case 'ephemerals':
       if (['', 'true', '1'].includes(text)) return true;

@@ -40,6 +40,29 @@ export type ApiTreeChildren = Omit<ApiChildren, 'reach' | 'children'> & {
   readonly children: readonly ApiChild[];
 };
 
+/** Query of `table`: the first children in an order, now or at the moment `at`. */
+export type TableQuery = Pick<ChildrenQuery, 'path' | 'at' | 'filter'> & {
+  /** Default: by the decoded name in any case, with numbers by their value. */
+  readonly sort?: 'name' | 'size' | 'time' | 'children';
+  readonly descending?: boolean;
+  /** Number of rows; default 50, at most 1000. */
+  readonly limit?: number;
+};
+
+export type ApiTableRow = Omit<ApiChild, 'isGone'> & {
+  /** The beginning of the value as one line; `text` is null if it is binary. */
+  readonly preview: { readonly text: string | null; readonly isGzip: boolean } | null;
+};
+
+export type ApiTable = {
+  /** `preview` is null if the value is empty or above 64 KiB, or may not be read. */
+  readonly rows: readonly ApiTableRow[];
+  /** Number of children that match the filter, and were compared. */
+  readonly total: number;
+  /** 'time': further children were not compared. */
+  readonly endedBy: 'end' | 'time';
+};
+
 /** Query of `search`. Texts are substrings in any case; a znode must match all that are given. */
 export type SearchQuery = {
   readonly path: string;
@@ -79,6 +102,8 @@ export type ApiWalkEnd = 'end' | 'limit' | 'time';
 
 export type ApiSearchDone = Omit<ApiProgress, 'kind'> & {
   readonly kind: 'done';
+  /** Values in gzip that were not searched, because they are damaged or too large. */
+  readonly unopened: number;
   readonly endedBy: ApiWalkEnd;
 };
 
@@ -89,7 +114,7 @@ export type ApiSearchLine = ApiMatch | ApiProgress | ApiSearchDone;
 export type ApiSize = { readonly path: string; readonly count: number; readonly bytes: number };
 
 /** Result of `sizes?path&limit`; each list has at most `limit` entries, by default 20. */
-export type ApiSizes = Omit<ApiSearchDone, 'kind'> & {
+export type ApiSizes = Omit<ApiSearchDone, 'kind' | 'unopened'> & {
   readonly kind: 'sizes';
   readonly total: ApiSize;
   /** The subtrees of the children with the most bytes, and with the most znodes; largest first. */

@@ -1,7 +1,12 @@
 /** The routes `search` and `sizes`, which walk a subtree for a limited time. */
+
+import { isGzip, openGzip } from '../../lib/gzip-value.ts';
 import { toApiStat } from '../api/api-json.ts';
 import type * as Api from '../api/tree-types.ts';
-import { foldCase } from '../tree/sort-names.ts';
+
+import { Pace } from '../tree/pace.ts';
+
+import { foldCase, nameContains } from '../tree/sort-names.ts';
 import type { ReadParts, Walked } from '../tree/tree-port.ts';
 import { prefixOf, type TreeRequest, walkTree } from '../tree/tree-walk.ts';
 
@@ -12,6 +17,8 @@ const DEFAULT_MATCHES = 200;
 const DEFAULT_SIZES = 20;
 /** Characters of an excerpt before and after the match. */
 const CONTEXT = 60;
+/** A value is opened and searched in one step, for which clients wait. */
+export const MAX_SEARCHED_BYTES: number = 4 << 20;
 
 export async function* search(
   request: TreeRequest,
@@ -20,7 +27,8 @@ export async function* search(
   const { path, limit = DEFAULT_MATCHES } = query;
   const [name, text, any] = [query.name, query.text, query.any].map((it) => it && foldCase(it));
   const survey = new Survey(request);
-  let count = 0;
+  const pace = new Pace(request.clock, request.signal);
+  let [count, unopened] = [0, 0];
   for await (const step of survey.walk(path, text || any ? 'data' : 'stat')) {
     if ('kind' in step) {
       yield step;
@@ -28,13 +36,19 @@ export async function* search(
     }
     for (const { path, entry } of step) {
       if (name && !hasName(path, name)) continue;
-      const data = entry === 'denied' ? '' : (entry.data?.toString() ?? '');
+      let bytes = entry === 'denied' ? null : entry.data;
+      if (bytes !== null && isGzip(bytes)) {
+        await pace.step();
+        bytes = openGzip(bytes, MAX_SEARCHED_BYTES);
+        if (bytes === null) unopened += 1;
+      }
+      const data = bytes?.toString() ?? '';
       const wanted = text || any;
       const excerpt = wanted ? excerptOf(data, wanted) : null;
       if (text && excerpt === null) continue;
       if (any && !hasName(path, any) && (text ? excerptOf(data, any) : excerpt) === null) continue;
       if (count++ === limit) {
-        yield { kind: 'done', ...survey.counts, endedBy: 'limit' };
+        yield { kind: 'done', ...survey.counts, unopened, endedBy: 'limit' };
         return;
       }
       yield {
@@ -45,7 +59,7 @@ export async function* search(
       };
     }
   }
-  yield { kind: 'done', ...survey.counts, endedBy: survey.endedBy };
+  yield { kind: 'done', ...survey.counts, unopened, endedBy: survey.endedBy };
 }
 
 export async function* sizes(
@@ -151,7 +165,7 @@ class Largest<Item> {
 }
 
 function hasName(path: string, text: string): boolean {
-  return foldCase(text.includes('/') ? path : path.slice(path.lastIndexOf('/') + 1)).includes(text);
+  return nameContains(text.includes('/') ? path : path.slice(path.lastIndexOf('/') + 1), text);
 }
 
 function excerptOf(data: string, text: string): Api.ApiMatch['excerpt'] {

@@ -19,7 +19,7 @@ import {
 } from '../api/api-json.ts';
 import { cursorText, DEFAULT_CHILDREN, parseCursor, parseMoment } from '../api/api-query.ts';
 import type * as Api from '../api/api-types.ts';
-import { foldCase } from '../tree/sort-names.ts';
+import { foldCase, nameContains } from '../tree/sort-names.ts';
 import { countActivity } from './activity.ts';
 import {
   ALL_RIGHTS,
@@ -174,7 +174,7 @@ export class PastReader implements Api.PastApi {
     let [offset, matchCount, characters] = [0, 0, 0];
     for await (const { node, view } of below) {
       const name = node.path.slice(nameAt);
-      if (filter !== '' && !foldCase(name).includes(filter)) continue;
+      if (filter !== '' && !nameContains(name, filter)) continue;
       matchCount += 1;
       if (offset < wanted || name < from || (after !== undefined && name <= after)) offset += 1;
       else if (children.length < limit && characters < PAGE_CHARACTERS) {

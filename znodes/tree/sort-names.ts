@@ -1,7 +1,10 @@
 /** Sorts and filters names in steps of well below a millisecond. The order is that of `<`. */
+import { readablePath } from '../../lib/text/readable-name.ts';
 
 /** Names that are compared or copied in a step. */
 const STEP_NAMES = 2048;
+/** A filter may have to decode each name. */
+const FILTER_STEP_NAMES = 256;
 
 /** Returns a sorted copy. */
 export function* sortNames(names: readonly string[]): Generator<void, string[]> {
@@ -52,10 +55,16 @@ export function* resortNames(
 export function* filterNames(names: readonly string[], text: string): Generator<void, string[]> {
   const found: string[] = [];
   for (let at = 0; at < names.length; at++) {
-    if (foldCase(names[at]!).includes(text)) found.push(names[at]!);
-    if (at % STEP_NAMES === 0) yield;
+    if (nameContains(names[at]!, text)) found.push(names[at]!);
+    if (at % FILTER_STEP_NAMES === 0) yield;
   }
   return found;
+}
+
+/** Returns whether a name or path contains a result of {@link foldCase}, as stored or decoded. */
+export function nameContains(name: string, text: string): boolean {
+  if (foldCase(name).includes(text)) return true;
+  return name.includes('%') && foldCase(readablePath(name)).includes(text);
 }
 
 /** Returns a text in lower case. Each character keeps its position, and ignores its neighbours. */

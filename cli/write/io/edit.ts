@@ -3,9 +3,11 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import type { NodeStat } from '../../../client/node-stat.ts';
 import { isFinal, type OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { isGzip, openGzip } from '../../../lib/gzip-value.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
 import { nameOf } from '../../../protocol/path.ts';
@@ -26,7 +28,8 @@ export const edit: Command = {
     name: 'edit',
     description:
       'Opens the data of a znode in $VISUAL or $EDITOR, which can have arguments, and stores what ' +
-      'you save. If the data has no line end at its end, it gets none from the editor.\n\n' +
+      'you save. If the data has no line end at its end, it gets none from the editor. ' +
+      'Gzip is opened, and compressed again.\n\n' +
       'If another client has changed or replaced the znode meanwhile, edit stores nothing, and ' +
       'names the file that has your text. Only you can read that file.',
     operands: [PATH_OPERAND],
@@ -42,36 +45,38 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const target = await context.openTarget(args);
   let client = await target.connect();
   const original = await client.getData(path);
+  const opened = original.data !== null && isGzip(original.data) ? openGzip(original.data) : null;
+  const shown = opened ?? original.data;
   // Only the owner can enter the directory, which also has the editor's swap files.
   const directory = await mkdtemp(join(tmpdir(), 'okapi-edit-'));
-  // Editors choose the syntax by the end of the name.
+  // Editors choose the syntax by the end of the name, and some would compress a file `.gz`.
   const file = join(
     directory,
-    nameOf(path)
+    (opened === null ? nameOf(path) : nameOf(path).replace(/\.gz$/, ''))
       .replace(/[^\w.-]/g, '_')
       .slice(-100) || 'root',
   );
   let data: Uint8Array | null = null;
   let stat = original.stat;
   try {
-    await writeFile(file, original.data ?? '', { mode: 0o600 });
+    await writeFile(file, shown ?? '', { mode: 0o600 });
     context.out.flush();
     const failure = await runEditor(editor, file);
-    data = editedData(original.data, await readFile(file));
+    data = editedData(shown, await readFile(file));
     if (failure !== null) {
       throw new CommandError(
         `${lineText(path)} is unchanged: the editor (${lineText(editor)}) ${failure}`,
       );
     }
     if (data !== null) {
-      const isDoubtful = context.canAsk() && breaksJson(original.data, data);
+      const isDoubtful = context.canAsk() && breaksJson(shown, data);
       if (isDoubtful && !(await context.confirm(`Store it, although ${BROKEN_JSON}?`))) {
         throw new CommandError(`${lineText(path)} is unchanged: the answer was not yes`);
       }
       // A session expires while a laptop sleeps.
       await client.sync(path).catch(() => null);
       if (isFinal(client.state)) client = await target.connect();
-      stat = await store(client, path, data, original.stat);
+      stat = await store(client, path, opened === null ? data : gzipSync(data), original.stat);
     }
   } catch (error) {
     if (data === null) {
@@ -79,7 +84,8 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       throw error;
     }
     await writeFile(file, data).catch(() => null);
-    const command = `${repeatedCommand(['set', path, '-'], args)} < ${pastedWord(file)}`;
+    const [set, input] = [repeatedCommand(['set', path, '-'], args), `< ${pastedWord(file)}`];
+    const command = opened === null ? `${set} ${input}` : `gzip ${input} | ${set}`;
     throw new CommandError(
       `${(error as Error).message}; your text is in ${file}\nTo store it regardless: ${command}`,
     );

@@ -3,7 +3,8 @@ import type { TurnClock } from '../../../../lib/clock.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { parseCall, parseQuery } from '../../../../znodes/api/api-query.ts';
 import type { ChildrenQuery, NodeQuery, PastApi } from '../../../../znodes/api/api-types.ts';
-import type { SearchQuery } from '../../../../znodes/api/tree-types.ts';
+import type { SearchQuery, TableQuery } from '../../../../znodes/api/tree-types.ts';
+import { MAX_TABLE_ROWS, pastTable, presentTable } from '../../../../znodes/browse/child-table.ts';
 import { presentChildren, presentNode } from '../../../../znodes/browse/read-present.ts';
 import { SortedChildren } from '../../../../znodes/browse/sorted-children.ts';
 import { search, sizes } from '../../../../znodes/browse/survey.ts';
@@ -25,7 +26,7 @@ import { MAX_WATCHED, treeEvents } from './tree-events.ts';
 export type TreeRoutePorts = {
   /** Returns the tree as the visitor of a request may read and change it. */
   readonly treeOf: (request: ApiRequest) => TreePort | Promise<TreePort>;
-  /** Returns the past for `download` with `at`; absent if there is none. */
+  /** Returns the past for `download` and `table` with `at`; absent if there is none. */
   readonly pastOf?: (request: ApiRequest) => PastExport | Promise<PastExport>;
   /** Returns whether the process stops, so that streams of events end. */
   readonly isStopping?: () => boolean;
@@ -46,6 +47,11 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
   const { budget } = rounds;
   // Short requests must not wait for long ones, and writes not for reads.
   const [pages, walks, writes] = [new QuerySlots(), new QuerySlots(), new QuerySlots()];
+  const tables = new QuerySlots();
+  const openPast = async (request: ApiRequest): Promise<PastExport['api']> => {
+    if (pastOf !== undefined) return (await pastOf(request)).api;
+    throw new ApiError('NOT_SUPPORTED', 'there is no history', 'omit at');
+  };
   const open = async (request: ApiRequest): Promise<TreeRequest> => ({
     tree: await ports.treeOf(request),
     clock,
@@ -86,6 +92,16 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
         budget.count(() => presentChildren(tree, lists, query)),
       );
     },
+    'GET table': (request) => {
+      const known = ['path', 'at', 'filter', 'sort', 'descending', 'limit'];
+      const query = parseQuery('table', known, request.query, MAX_TABLE_ROWS) as TableQuery;
+      const { at } = query;
+      return json(tables, request, async (tree) =>
+        at === undefined
+          ? budget.count(() => presentTable(tree, lists, query))
+          : pastTable(tree, await openPast(request), { ...query, at }),
+      );
+    },
     'GET search': (request) => {
       const known = ['path', 'name', 'text', 'any', 'limit'];
       const query = parseQuery('search', known, request.query) as SearchQuery;
@@ -109,12 +125,10 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
       if (query.at === undefined) {
         return { kind: 'file', name, lines: walk(request, (tree) => downloadPresent(tree, path)) };
       }
-      if (pastOf === undefined)
-        throw new ApiError('NOT_SUPPORTED', 'there is no history', 'omit at');
       return {
         kind: 'file',
         name,
-        lines: downloadPast((await pastOf(request)).api.export(query), path),
+        lines: downloadPast((await openPast(request)).export(query), path),
       };
     },
     'GET events': async (request) => {

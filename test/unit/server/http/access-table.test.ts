@@ -83,6 +83,7 @@ const API_NEEDS: Readonly<
   'POST login': 'nothing',
   'POST logout': 'nothing',
 
+  'GET table': 'client',
   'GET search': 'client',
   'GET sizes': 'client',
   'GET download': 'client',

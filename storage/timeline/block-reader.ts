@@ -4,8 +4,9 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
-import { pathText } from '../../protocol/path-bytes.ts';
+import { isSamePath, pathText } from '../../protocol/path-bytes.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { isCounterChild } from '../../protocol/raising.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { adler32Of } from '../adler32.ts';
@@ -35,19 +36,26 @@ export type TxnFacts = {
 };
 
 /** An operation that has changed a znode. */
-export type LoggedOp = {
+export type LoggedOp<Data = Buffer | null> = {
   readonly txn: TxnFacts;
   readonly op: ChangeOp;
   readonly path: string;
   /** Of a create or set; a copy. */
-  readonly data: Buffer | null;
+  readonly data: Data;
   /** Of a create or acl. */
   readonly acl: readonly ACL[];
   /** The raw ephemeralOwner of a create. */
   readonly owner: Int64;
   /** See `EncodedOp.value`. */
   readonly value: number;
+  /** Of a create: the first version of the znode. Of a set: the version without a jump. */
+  readonly version: number;
+  /** Whether the znode only raises the counter of its parent. */
+  readonly isHelper: boolean;
 };
+
+/** The `value` of a create before Apache ZooKeeper 3.4, which did not name the parent's counter. */
+export const UNNUMBERED = -1;
 
 /** Zxids above `after` and up to `upTo`. */
 export type ZxidRange = { readonly after: Zxid; readonly upTo: Zxid };
@@ -124,7 +132,7 @@ export class BlockReader {
 
   /**
    * Returns the operations of a transaction that the filter selects, in their order. A failed multi
-   * has none.
+   * has none. A create without data and the set that follows it are one create.
    *
    * @throws RecoveryError BAD_TXN
    */
@@ -135,10 +143,12 @@ export class BlockReader {
     const wallMs = int64ToNumber(header.time);
     const txn = { zxid: header.zxid, wallMs, session: header.clientId, type };
     const selected: LoggedOp[] = [];
-    for (const part of type === OpCode.multi || type === OpCode.closeSession ? ops : [op]) {
+    const parts = type === OpCode.multi || type === OpCode.closeSession ? ops : [op];
+    for (let i = 0; i < parts.length; i++) {
+      const part = parts[i]!;
       const kind = changeOpOf(part.type);
       if (kind === null || !filter(part.type, part.view, part.pathAt, part.pathBytes)) continue;
-      selected.push(loggedOp(txn, kind, part));
+      if (!isFirstData(parts, i)) selected.push(loggedOp(txn, kind, parts, i));
     }
     return selected;
   }
@@ -222,9 +232,29 @@ export function changeOpOf(type: number): ChangeOp | null {
   return isCreate(type) ? 'create' : null;
 }
 
-function loggedOp(txn: TxnFacts, op: ChangeOp, part: EncodedOp): LoggedOp {
-  const { data, acl, owner, value } = part;
+/** A leader writes a raised number as two operations; see `prepareRaisingMulti`. */
+function loggedOp(txn: TxnFacts, op: ChangeOp, parts: readonly EncodedOp[], i: number): LoggedOp {
+  const part = parts[i]!;
+  const { owner, value } = part;
   const path = pathText(part) || ROOT_PATH;
-  const copy = data === null ? null : Buffer.from(data);
-  return { txn, op, path, data: copy, acl: acl ?? OPEN_ACL_UNSAFE, owner, value };
+  const content = isFirstData(parts, i + 1) ? parts[i + 1]! : part;
+  const view = content.data;
+  const data = view === null ? null : Buffer.from(view);
+  const before = partBefore(parts, i, OpCode.setData);
+  const versioned = before?.type === OpCode.check ? before : content;
+  const version = isCreate(versioned.type) ? 0 : versioned.value;
+  const created = partBefore(parts, op === 'create' ? i + 1 : i, OpCode.delete);
+  const isHelper = created !== null && isCreate(created.type) && isCounterChild(path);
+  return { txn, op, path, data, acl: part.acl ?? OPEN_ACL_UNSAFE, owner, value, version, isHelper };
+}
+
+function isFirstData(parts: readonly EncodedOp[], i: number): boolean {
+  const before = partBefore(parts, i, OpCode.setData);
+  return before !== null && isCreate(before.type) && before.dataBytes < 0;
+}
+
+/** Returns the operation before the one at `i`, if that has this type, and both have one path. */
+function partBefore(parts: readonly EncodedOp[], i: number, type: number): EncodedOp | null {
+  if (i === 0 || i >= parts.length || parts[i]!.type !== type) return null;
+  return isSamePath(parts[i - 1]!, parts[i]!) ? parts[i - 1]! : null;
 }

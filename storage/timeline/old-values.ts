@@ -9,8 +9,10 @@ import {
   blocksWithin,
   changeOpOf,
   type LoggedOp,
+  UNNUMBERED,
   type ZxidRange,
 } from './block-reader.ts';
+import type { OldNode } from './change-of.ts';
 import { type PathFilter, PathHashes } from './path-filter.ts';
 import { basesUpTo, type Piece } from './pieces.ts';
 import { lifetimeOf } from './replay.ts';
@@ -22,8 +24,11 @@ type Dated<T> = { readonly value: T | 'unknown'; readonly since: Zxid };
 /** What is known about a znode; undefined while a field is being searched for. */
 type Wanted = {
   content: Pick<NodeValue, 'data' | 'version'> | undefined;
-  acl: Dated<readonly ACL[]> | undefined;
+  acl: (Dated<readonly ACL[]> & Pick<OldNode, 'aversion'>) | undefined;
   lifetime: Dated<Lifetime> | undefined;
+  sequence: OldNode['sequence'] | undefined;
+  /** Later creates of children that do not name the counter. */
+  unnumbered: number;
 };
 
 /** Fields that rarely change, so that their origin is often far back. */
@@ -40,7 +45,7 @@ export type OldValueSource = {
 };
 
 const MAX_REMEMBERED = 65_536;
-const UNKNOWN = { value: 'unknown', since: INT64_MINUS_ONE } as const;
+const UNKNOWN = { value: 'unknown', aversion: 'unknown', since: INT64_MINUS_ONE } as const;
 const UNKNOWN_CONTENT = { data: 'unknown', version: 'unknown' } as const;
 
 /**
@@ -65,18 +70,19 @@ export class OldValues {
   async before(
     ops: readonly LoggedOp[],
     older: readonly LoggedOp[],
-  ): Promise<Map<string, NodeValue> | null> {
+  ): Promise<Map<string, OldNode> | null> {
     const maxBytes = ops.length === 1 ? Number.POSITIVE_INFINITY : this.#source.maxBytes;
     const search = new Search(this.#wantedBy(ops), maxBytes);
     for (let i = older.length - 1; i >= 0; i--) search.onOp(older[i]!);
     await this.#searchFiles(search, previousZxid((older[0] ?? ops[0]!).txn.zxid));
     if (search.isOverLimit) return null;
     if (this.#remembered.size > MAX_REMEMBERED) this.#remembered.clear();
-    const values = new Map<string, NodeValue>();
+    const values = new Map<string, OldNode>();
     for (const [path, wanted] of search.nodes) {
       const { content = UNKNOWN_CONTENT, acl = UNKNOWN, lifetime = UNKNOWN } = wanted;
       const { data, version } = content;
-      values.set(path, { data, version, acl: acl.value, lifetime: lifetime.value });
+      const value = { data, version, acl: acl.value, lifetime: lifetime.value };
+      values.set(path, { value, aversion: acl.aversion, sequence: wanted.sequence ?? 'unknown' });
       this.#remembered.set(path, { acl, lifetime });
     }
     return values;
@@ -90,14 +96,20 @@ export class OldValues {
   #wantedBy(ops: readonly LoggedOp[]): Map<string, Wanted> {
     const { zxid } = ops[0]!.txn;
     const { aclsUpTo } = this.#source;
-    const valid = <T>(field: Dated<T> | undefined): Dated<T> | undefined =>
+    const valid = <T extends Dated<unknown>>(field: T | undefined): T | undefined =>
       field !== undefined && compareInt64(field.since, zxid) < 0 ? field : undefined;
     const nodes = new Map<string, Wanted>();
     const created = new Set<string>();
     const want = (path: string): Wanted | undefined => {
       if (created.has(path) || nodes.has(path)) return nodes.get(path);
       const { acl, lifetime } = this.#remembered.get(path) ?? {};
-      const wanted = { content: UNKNOWN_CONTENT, acl: valid(acl), lifetime: valid(lifetime) };
+      const wanted: Wanted = {
+        content: UNKNOWN_CONTENT,
+        acl: valid(acl),
+        lifetime: valid(lifetime),
+        sequence: 'unknown',
+        unnumbered: 0,
+      };
       nodes.set(path, wanted);
       return wanted;
     };
@@ -108,6 +120,7 @@ export class OldValues {
       const wanted = created.has(path) ? undefined : want(path);
       // The data of a mere parent is not searched for.
       if (wanted !== undefined) wanted.content = undefined;
+      if (wanted !== undefined && op === 'delete') wanted.sequence = undefined;
     }
     return nodes;
   }
@@ -154,9 +167,12 @@ export class OldValues {
       if (wanted === undefined || bytes > search.bytesLeft) return;
       const data = wanted.content === undefined ? dataOf(node) : null;
       bytes += data?.length ?? 0;
-      const { version, ephemeralOwner } = statOf(node);
+      const { version, aversion, cversion: sequence, ephemeralOwner } = statOf(node);
       const lifetime = lifetimeOf(ephemeralOwner);
-      found.push({ path, value: { data: data && Buffer.from(data), version, acl, lifetime } });
+      found.push({
+        path,
+        value: { data: data && Buffer.from(data), version, acl, aversion, lifetime, sequence },
+      });
     });
     if (facts === null || compareInt64(facts.exactFrom, upTo) > 0) return false;
     if (needsDigest && facts.digest === null) return false;
@@ -170,6 +186,8 @@ type KnownValue = {
   readonly version?: number;
   readonly acl?: readonly ACL[];
   readonly lifetime?: Lifetime;
+  readonly aversion?: number;
+  readonly sequence?: number;
 };
 
 /** Collects fields from operations that it receives newest first: the first one counts. */
@@ -178,15 +196,19 @@ class Search {
   bytesLeft: number;
   readonly #incomplete: PathHashes;
   readonly #withoutContent: PathHashes;
+  readonly #withoutSequence: PathHashes;
   #incompleteCount = 0;
+  #withoutSequenceCount = 0;
 
   constructor(nodes: ReadonlyMap<string, Wanted>, maxBytes: number) {
     this.nodes = nodes;
     this.bytesLeft = maxBytes;
     this.#incomplete = new PathHashes(nodes.size);
+    this.#withoutSequence = new PathHashes(nodes.size);
     this.#withoutContent = new PathHashes(nodes.size);
     for (const [path, wanted] of nodes) {
       if (wanted.content === undefined) this.#withoutContent.count(path, 1);
+      if (wanted.sequence === undefined) this.#countWithoutSequence(path, 1);
       if (isComplete(wanted)) continue;
       this.#incomplete.count(path, 1);
       this.#incompleteCount++;
@@ -205,17 +227,23 @@ class Search {
   readonly filter: PathFilter = (type, view, at, length) => {
     const op = changeOpOf(type);
     if (op === 'delete') return false;
+    const mayCount = op === 'create' && this.#withoutSequenceCount > 0;
+    if (mayCount && this.#withoutSequence.hasParentOf(view, at, length)) return true;
     return (op === 'set' ? this.#withoutContent : this.#incomplete).has(view, at, length);
   };
 
-  onOp({ txn, op, path, data, acl, owner, value }: LoggedOp): void {
+  onOp({ txn, op, path, data, acl, owner, value, version }: LoggedOp): void {
     if (op === 'set') this.onValue(path, { data, version: value }, txn.zxid);
-    if (op === 'acl') this.onValue(path, { acl }, txn.zxid);
+    if (op === 'acl') this.onValue(path, { acl, aversion: value }, txn.zxid);
     if (op !== 'create') return;
-    this.onValue(path, { data, version: 0, acl, lifetime: lifetimeOf(owner) }, txn.zxid);
+    this.onValue(path, { data, version, acl, lifetime: lifetimeOf(owner), sequence: 0 }, txn.zxid);
+    const above = parentPath(path);
+    if (value !== UNNUMBERED) this.onValue(above, { sequence: value }, txn.zxid);
+    else if (this.nodes.has(above)) this.nodes.get(above)!.unnumbered++;
   }
 
-  onValue(path: string, { data = null, version, acl, lifetime }: KnownValue, since: Zxid): void {
+  onValue(path: string, known: KnownValue, since: Zxid): void {
+    const { data = null, version, acl, aversion = 0, lifetime, sequence } = known;
     const wanted = this.nodes.get(path);
     if (wanted === undefined || isComplete(wanted)) return;
     if (wanted.content === undefined && version !== undefined) {
@@ -223,16 +251,27 @@ class Search {
       this.bytesLeft -= data?.length ?? 0;
       this.#withoutContent.count(path, -1);
     }
-    if (acl !== undefined) wanted.acl ??= { value: acl, since };
+    if (acl !== undefined) wanted.acl ??= { value: acl, aversion, since };
+    if (wanted.sequence === undefined && sequence !== undefined) {
+      wanted.sequence = sequence + wanted.unnumbered;
+      this.#countWithoutSequence(path, -1);
+    }
     if (lifetime !== undefined) wanted.lifetime ??= { value: lifetime, since };
     if (!isComplete(wanted)) return;
     this.#incomplete.count(path, -1);
     this.#incompleteCount--;
   }
+
+  #countWithoutSequence(path: string, difference: 1 | -1): void {
+    this.#withoutSequence.count(path, difference);
+    this.#withoutSequenceCount += difference;
+  }
 }
 
-function isComplete({ content, acl, lifetime }: Wanted): boolean {
-  return content !== undefined && acl !== undefined && lifetime !== undefined;
+function isComplete({ content, acl, lifetime, sequence }: Wanted): boolean {
+  return (
+    content !== undefined && acl !== undefined && lifetime !== undefined && sequence !== undefined
+  );
 }
 
 /** Returns the ancestors of a path in the subtree at `top`, from its parent up to `top`. */

@@ -135,7 +135,7 @@ class Page {
     }
   }
 
-  #create({ txn, path, data, acl, owner, value }: LoggedOp): void {
+  #create({ txn, path, data, acl, owner, value, version }: LoggedOp): void {
     const { zxid } = txn;
     const parent = this.#parentOf(path);
     if (this.#uncertain.has(path)) this.#counted.add(path);
@@ -152,7 +152,7 @@ class Page {
       mzxid: zxid,
       ctime: time,
       mtime: time,
-      version: 0,
+      version,
       cversion: 0,
       aversion: 0,
       ephemeralOwner: owner,

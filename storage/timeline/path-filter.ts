@@ -44,6 +44,12 @@ export class PathHashes {
     return this.#counts[this.#slotOf(view, at, length)] !== 0;
   }
 
+  hasParentOf(view: DataView, at: number, length: number): boolean {
+    let slash = length - 1;
+    while (slash > 0 && view.getUint8(at + slash) !== SLASH) slash--;
+    return this.has(view, at, slash);
+  }
+
   /** FNV-1a, without the first slash, so that both forms of the root are equal. */
   #slotOf(view: DataView, at: number, length: number): number {
     let hash = 0x811c_9dc5 | 0;

@@ -1,16 +1,23 @@
-import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Base } from './base-reader.ts';
-import { blocksWithin, changeOpOf, type LoggedOp, type ZxidRange } from './block-reader.ts';
+import {
+  blocksWithin,
+  changeOpOf,
+  type LoggedOp,
+  UNNUMBERED,
+  type ZxidRange,
+} from './block-reader.ts';
+import { changeOf, type OldNode } from './change-of.ts';
 import type { LogBlock } from './log-index.ts';
 import { ancestorsOf, type OldValueSource, OldValues, previousZxid } from './old-values.ts';
 import { type PathFilter, subtreeFilter } from './path-filter.ts';
 import { findBase, firstState } from './pieces.ts';
-import { lifetimeOf, Replay } from './replay.ts';
-import type { Change, ChangeCause, ChangesQuery, NodeValue } from './timeline-types.ts';
+import { Replay } from './replay.ts';
+import type { Change, ChangesQuery } from './timeline-types.ts';
 
 /**
  * Operations for which old values are searched together. A search can cost as much as reading a
@@ -21,19 +28,17 @@ const BATCH_OPS = 32_768;
 /** A batch also ends after this many blocks, so that rare changes are not held back. */
 const BATCH_BLOCKS = 64;
 
-const UNKNOWN_VALUE: NodeValue = {
-  data: 'unknown',
-  version: 'unknown',
-  acl: 'unknown',
-  lifetime: 'unknown',
-};
-
 /** Reads the changes that a query selects in one piece, newest first. */
 export class PieceChanges {
   readonly #filter: PathFilter;
   /** The parent of the query's path, whose ACL is followed; null for the root. */
   readonly #parent: string | null;
   readonly #withParent: PathFilter;
+  /** Also selects the creates of children, which a query without them needs for a delete. */
+  readonly #withChildren: PathFilter;
+  #needsChildren = false;
+  /** The path of a query that is not recursive. */
+  readonly #only: string | null;
   readonly #source: OldValueSource;
   readonly #oldValues: OldValues;
   /** The deletes that a closeSession does not list, oldest first, complete above `after`. */
@@ -47,6 +52,11 @@ export class PieceChanges {
     this.#withParent = (type, view, at, length) =>
       filter(type, view, at, length) ||
       ((type === OpCode.setACL || isCreate(type)) && isParent(type, view, at, length));
+    const isChild = subtreeFilter(path, 1);
+    this.#withChildren = (type, view, at, length) =>
+      this.#withParent(type, view, at, length) ||
+      (isCreate(type) && isChild(type, view, at, length));
+    this.#only = isRecursive ? null : path;
     this.#source = source;
     this.#oldValues = new OldValues(source);
   }
@@ -57,6 +67,7 @@ export class PieceChanges {
     for (let maxOps = FIRST_BATCH_OPS; blocks.length > 0; maxOps = BATCH_OPS) {
       const batch: LoggedOp[][] = [];
       let [count, bytes] = [0, 0];
+      this.#needsChildren = false;
       while (count < maxOps && bytes < this.#source.maxBytes && batch.length < BATCH_BLOCKS) {
         const block = blocks.pop();
         if (block === undefined) break;
@@ -73,12 +84,12 @@ export class PieceChanges {
     ops: readonly LoggedOp[],
     older: readonly LoggedOp[],
   ): AsyncGenerator<readonly Change[]> {
-    if (ops.every(({ path }) => path === this.#parent)) return;
+    if (!ops.some((op) => this.#isShown(op))) return;
     const values = await this.#oldValues.before(ops, older);
     const middle = values === null ? ops.length >> 1 : await this.#firstKnown(ops, values);
     if (values !== null && middle <= 0) {
       const changes = ops.map((op) => this.#apply(op, values));
-      yield changes.filter(({ path }) => path !== this.#parent).reverse();
+      yield changes.filter((_, i) => this.#isShown(ops[i]!)).reverse();
       return;
     }
     const olderPart = ops.slice(0, middle);
@@ -94,20 +105,24 @@ export class PieceChanges {
    * If old values are unknown, returns the index of the first operation that follows a known state,
    * from which on they can be found. Otherwise, or if there is none, returns −1.
    */
-  async #firstKnown(ops: readonly LoggedOp[], values: Map<string, NodeValue>): Promise<number> {
-    const isKnown = ({ acl, lifetime }: NodeValue): boolean =>
+  async #firstKnown(ops: readonly LoggedOp[], values: Map<string, OldNode>): Promise<number> {
+    const isKnown = ({ value: { acl, lifetime } }: OldNode): boolean =>
       acl !== 'unknown' && lifetime !== 'unknown';
     if ([...values.values()].every(isKnown)) return -1;
     const first = await firstState(this.#source.piece, this.#source.bases);
     return first === null ? -1 : ops.findIndex(({ txn }) => compareInt64(txn.zxid, first) > 0);
   }
 
-  #apply(op: LoggedOp, values: Map<string, NodeValue>): Change {
+  #isShown({ path, isHelper }: LoggedOp): boolean {
+    return !isHelper && (this.#only === null ? path !== this.#parent : path === this.#only);
+  }
+
+  #apply(op: LoggedOp, values: Map<string, OldNode>): Change {
     const { aclsUpTo } = this.#source;
     const change = apply(op, values);
     if (aclsUpTo === null) return change;
     const ancestors = ancestorsOf(op.path, aclsUpTo);
-    const ancestorAcls = ancestors.map((path) => values.get(path)?.acl ?? 'unknown');
+    const ancestorAcls = ancestors.map((path) => values.get(path)?.value.acl ?? 'unknown');
     // A copy with one more field would be many times slower.
     return Object.assign(change, { ancestorAcls });
   }
@@ -115,16 +130,23 @@ export class PieceChanges {
   async #opsOf(block: LogBlock, range: ZxidRange): Promise<LoggedOp[]> {
     const { reader } = this.#source;
     const unlisted = block.hasUnlistedClose ? await this.#unlistedIn(block) : [];
-    const ops: LoggedOp[] = [];
-    for (const at of await reader.load(block, range)) {
-      for (const op of reader.opsAt(at, this.#withParent)) ops.push(op);
-    }
+    const positions = await reader.load(block, range);
+    let ops = this.#select(positions, this.#withParent);
+    this.#needsChildren ||= this.#only !== null && ops.some(({ op }) => op === 'delete');
+    if (this.#needsChildren) ops = this.#select(positions, this.#withChildren);
     if (unlisted.length === 0) return ops;
     const within = unlisted.filter(
       ({ txn }) =>
         compareInt64(txn.zxid, range.after) > 0 && compareInt64(txn.zxid, range.upTo) <= 0,
     );
     return ops.concat(within).sort((a, b) => compareInt64(a.txn.zxid, b.txn.zxid));
+  }
+
+  #select(positions: readonly number[], filter: PathFilter): LoggedOp[] {
+    const ops: LoggedOp[] = [];
+    for (const at of positions)
+      for (const op of this.#source.reader.opsAt(at, filter)) ops.push(op);
+    return ops;
   }
 
   /** One replay from a base serves all blocks back to that base. */
@@ -170,57 +192,20 @@ export class PieceChanges {
 }
 
 /** Applies an operation to the values, and returns its change. */
-function apply(op: LoggedOp, values: Map<string, NodeValue>): Change {
-  const { txn, path } = op;
-  const parentAcl = values.get(parentPath(path))?.acl ?? 'unknown';
-  const before = op.op === 'create' ? null : valueBefore(op, values.get(path));
-  const after = valueAfter(op, before ?? UNKNOWN_VALUE);
-  if (after === null) values.delete(path);
-  else values.set(path, after);
-  const { zxid, wallMs, session } = txn;
-  const cause = causeOf(op, before);
-  return {
-    kind: 'change',
-    zxid,
-    wallMs,
-    session,
-    op: op.op,
-    cause,
-    path,
-    before,
-    after,
-    parentAcl,
-  };
-}
-
-/** A version that is skipped reveals a gap that nothing else shows. */
-function valueBefore({ txn, op, value }: LoggedOp, found: NodeValue = UNKNOWN_VALUE): NodeValue {
-  const { version } = found;
-  if (op !== 'set' || txn.type === OpCode.reconfig || version === 'unknown') return found;
-  // Apache's server skips −1, which means «any version».
-  const isNext = value === ((version + 1) | 0) || (version === -2 && value === 0);
-  return isNext ? found : UNKNOWN_VALUE;
-}
-
-function valueAfter({ op, data, acl, owner, value }: LoggedOp, old: NodeValue): NodeValue | null {
-  switch (op) {
-    case 'create':
-      return { data, version: 0, acl, lifetime: lifetimeOf(owner) };
-    case 'set':
-      return { data, version: value, acl: old.acl, lifetime: old.lifetime };
-    case 'acl':
-      return { data: old.data, version: old.version, acl, lifetime: old.lifetime };
-    case 'delete':
-      return null;
+function apply(logged: LoggedOp, values: Map<string, OldNode>): Change {
+  const { op, path, value } = logged;
+  const [parent, old] = [values.get(parentPath(path)), values.get(path)];
+  const change = changeOf(logged, old, parent?.value.acl ?? 'unknown');
+  if (change.after === null) values.delete(path);
+  else if (op === 'create') values.set(path, { value: change.after, aversion: 0, sequence: 0 });
+  else {
+    // After a gap that a version reveals, the other numbers are not known either.
+    const isGap = old === undefined || change.before !== old.value;
+    const aversion = op === 'acl' ? value : isGap ? 'unknown' : old.aversion;
+    values.set(path, { value: change.after, aversion, sequence: isGap ? 'unknown' : old.sequence });
   }
-}
-
-function causeOf({ txn, op }: LoggedOp, before: NodeValue | null): ChangeCause {
-  if (txn.type === OpCode.closeSession) return 'session end';
-  const lifetime = before?.lifetime ?? 'unknown';
-  const kind = lifetime === 'unknown' ? lifetime : lifetime.kind;
-  if (txn.type === OpCode.deleteContainer) return kind === 'ttl' ? 'ttl' : 'container';
-  // Okapi 0.1.0 deleted the ephemerals of a large session in multis without a session.
-  const isByServer = op === 'delete' && equalInt64(txn.session, INT64_ZERO);
-  return isByServer && kind === 'ephemeral' ? 'session end' : 'client';
+  if (op !== 'create' || parent === undefined) return change;
+  if (value !== UNNUMBERED) parent.sequence = value;
+  else if (parent.sequence !== 'unknown') parent.sequence += 1;
+  return change;
 }

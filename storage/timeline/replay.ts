@@ -84,7 +84,17 @@ export class Replay {
 }
 
 function deleteOf(txn: TxnFacts, path: string): LoggedOp {
-  return { txn, op: 'delete', path, data: null, acl: OPEN_ACL_UNSAFE, owner: INT64_ZERO, value: 0 };
+  return {
+    txn,
+    op: 'delete',
+    path,
+    data: null,
+    acl: OPEN_ACL_UNSAFE,
+    owner: INT64_ZERO,
+    value: 0,
+    version: 0,
+    isHelper: false,
+  };
 }
 
 const PERSISTENT: Lifetime = { kind: 'persistent' };

@@ -116,6 +116,10 @@ export type NodeValue = {
   readonly version: number | 'unknown';
   readonly acl: readonly ACL[] | 'unknown';
   readonly lifetime: Lifetime | 'unknown';
+  /** Only before a delete: the number that the next sequential child would have got. */
+  readonly sequence?: number | 'unknown';
+  /** Only before a delete: the version of the ACL. */
+  readonly aversion?: number | 'unknown';
 };
 
 export type ChangeOp = 'create' | 'set' | 'acl' | 'delete';

@@ -161,6 +161,10 @@ export type ApiValue = {
   readonly version: number | 'unknown';
   readonly acl: readonly ApiAclEntry[] | 'unknown';
   readonly lifetime: ApiLifetime | 'unknown';
+  /** Only before a delete: the number that the next sequential child would have got. */
+  readonly sequence?: number | 'unknown';
+  /** Only before a delete: the version of the ACL. */
+  readonly aversion?: number | 'unknown';
 };
 
 export type ApiOp = 'create' | 'set' | 'acl' | 'delete';

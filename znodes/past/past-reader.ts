@@ -270,14 +270,15 @@ function toApiChange(change: ViewedChange, hasData: boolean): Api.ApiChange {
   const { wallMs, op, cause, path } = change;
   const toValue = (value: ViewedValue | null): Api.ApiChange['before'] => {
     if (value === null) return null;
-    const { view, data, version, acl, lifetime } = value;
+    const { view, data, version, acl, lifetime, sequence, aversion = 'unknown' } = value;
     if (view === 'denied') return view;
-    return {
+    const shown: Api.ApiValue = {
       data: data === 'unknown' ? data : hasData ? toApiData(data) : 'omitted',
       version,
       acl: acl === 'unknown' ? acl : toApiAcl(acl, view),
       lifetime: lifetime === 'unknown' ? lifetime : toApiLifetime(lifetime),
     };
+    return sequence === undefined ? shown : Object.assign(shown, { sequence, aversion });
   };
   const [zxid, session] = [toHex(change.zxid), toHex(change.session)];
   const [before, after] = [toValue(change.before), toValue(change.after)];

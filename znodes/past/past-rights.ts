@@ -189,8 +189,10 @@ export class VisitorRights implements PastRights {
 }
 
 /** Names each field, because a spread that adds one is many times slower in V8. */
-function withView({ data, version, acl, lifetime }: NodeValue, view: View): ViewedValue {
-  return { data, version, acl, lifetime, view };
+function withView(value: NodeValue, view: View): ViewedValue {
+  const { data, version, acl, lifetime, sequence, aversion = 'unknown' } = value;
+  if (sequence === undefined) return { data, version, acl, lifetime, view };
+  return { data, version, acl, lifetime, sequence, aversion, view };
 }
 
 function withValues(

@@ -1,4 +1,6 @@
 import { JuteReader } from 'jute-ts';
+import { Chroot } from '../../../client/chroot.ts';
+import { multi } from '../../../client/multi.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { compareInt64, int64Key } from '../../../protocol/int64.ts';
@@ -155,6 +157,7 @@ export class TimelineRun {
   #write(): request.Operation {
     const { random } = this;
     if (random.chance(10)) return request.setAcl(this.#path(), random.pick(ACLS));
+    if (random.chance(10)) return this.#raise();
     if (random.chance(75)) return this.#operation();
     const parts = Array.from({ length: random.between(1, 3) }, () => this.#operation());
     // A multi that changes one znode several times.
@@ -163,6 +166,16 @@ export class TimelineRun {
       parts.push(request.create(path), request.setData(path, this.#data()), request.remove(path));
     }
     return request.multi(OpCode.multi, parts);
+  }
+
+  #raise(): request.Operation {
+    const { random } = this;
+    const [path, kind] = [this.#path(), random.pick(['create', 'setData'] as const)];
+    const ops = [
+      { kind, path, data: this.#data(), minVersion: random.below(20) },
+      { kind: 'raise', path, sequence: random.below(20) },
+    ] as const;
+    return request.fromClient(multi(ops, new Chroot('')));
   }
 
   #operation(): request.Operation {

@@ -4,6 +4,7 @@ import { int64Key } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { parentPath } from '../../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { COUNTER_CHILD } from '../../../protocol/raising.ts';
 import type { Database } from '../../../storage/database.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { MultiOp, Txn } from '../../../storage/txn/txn-codec.ts';
@@ -36,12 +37,17 @@ export function leaderTxn(random: Random, zxid: number, database: Database): Txn
   const { tree } = database;
   if (kind < 0.2) {
     const ops = Array.from({ length: 1 + random.below(4) }, () => leaderOp(random, zxid, tree));
-    return make.txn(zxid, make.multi(...apart(ops)), session);
+    const parts = apart(ops).flatMap((op) => (zxid % 2 === 0 ? withJumps(op, tree) : op));
+    return make.txn(zxid, make.multi(...parts), session);
   }
   if (kind < 0.3) {
     const path = random.pick(pathsOf(tree));
     const acl = random.pick([OPEN_ACL_UNSAFE, make.READ_ONLY, aclOf(random)]);
-    return make.txn(zxid, make.setAcl(path, acl, tree.aversion(tree.find(path)) + 1), session);
+    return make.txn(
+      zxid,
+      make.setAcl(path, acl, tree.aversion(tree.find(path)) + 1 + (zxid % 3)),
+      session,
+    );
   }
   return make.txn(zxid, leaderOp(random, zxid, tree), session);
 }
@@ -82,6 +88,30 @@ function leaderOp(random: Random, zxid: number, tree: DataTree): MultiOp {
     make.createTtl(path, 1 + random.below(1e6)),
   ]);
   return { ...created, body: { ...created.body, parentCVersion } } as MultiOp;
+}
+
+/** Returns an operation as a raisingMulti logs it, with jumps of the version and the counter. */
+function withJumps(op: MultiOp, tree: DataTree): MultiOp[] {
+  if (op.type === OpCode.delete) return [op];
+  const { path, data } = op.body as { readonly path: string; readonly data: Uint8Array | null };
+  const child = join(path, COUNTER_CHILD);
+  const raise = (parentCVersion: number): MultiOp[] => [
+    make.create(child, { parentCVersion }),
+    make.remove(child),
+  ];
+  if (op.type !== OpCode.setData) {
+    const created = [
+      { ...op, body: { ...op.body, data: null } } as MultiOp,
+      make.setData(path, data, 40),
+    ];
+    return 'ephemeral' in op.body && op.body.ephemeral ? created : [...created, ...raise(500)];
+  }
+  const { version } = op.body;
+  return [
+    { type: OpCode.check, body: { path, version } },
+    make.setData(path, data, version + 70),
+    ...(mayHaveChildren(tree, path) ? raise(tree.cversion(tree.find(path)) + 900) : []),
+  ];
 }
 
 /**

@@ -4,6 +4,7 @@ import { readStat } from '../../../../protocol/generated/data.ts';
 import { compareInt64, INT64_ZERO, int64ToNumber } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { CONFIG_PATH, parentPath } from '../../../../protocol/path.ts';
+import { COUNTER_CHILD } from '../../../../protocol/raising.ts';
 import { isCreate } from '../../../../protocol/write-request.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import { TimelineError } from '../../../../storage/timeline/timeline-error.ts';
@@ -36,7 +37,12 @@ export class PastModel {
   constructor(txns: Iterable<Txn>) {
     this.states.push({ zxid: INT64_ZERO, nodes: this.#subtree('/') });
     for (const txn of txns) {
-      for (const op of this.#opsOf(txn)) this.#apply(txn, op);
+      let last: Change | null = null;
+      for (const op of this.#opsOf(txn)) {
+        const change = this.#apply(txn, op);
+        if (change !== null) this.#add(change, last);
+        last = change;
+      }
       this.states.push({ zxid: txn.header.zxid, nodes: this.#subtree('/') });
     }
   }
@@ -52,12 +58,25 @@ export class PastModel {
     return txn.body.ops.some(({ type }) => type === OpCode.error) ? [] : txn.body.ops;
   }
 
-  #apply({ header }: Txn, part: TxnOp): void {
+  /** Hides how numbers are raised. `last` is the operation before in the same transaction. */
+  #add(change: Change, last: Change | null): void {
+    const isNew = last?.op === 'create' && last.path === change.path;
+    if (isNew && change.op === 'delete' && change.path.endsWith(COUNTER_CHILD)) this.changes.pop();
+    else if (isNew && change.op === 'set' && last.after!.data === null) {
+      this.changes.splice(-1, 1, { ...last, after: change.after });
+    } else this.changes.push(change);
+  }
+
+  #apply({ header }: Txn, part: TxnOp): Change | null {
     const op = isCreate(part.type) ? 'create' : OPS.get(part.type);
-    if (op === undefined) return;
+    if (op === undefined) return null;
     const { path } = part.body as { readonly path: string };
     const parentAcl = this.#tree.nodes.get(parentPath(path))!.acl;
     const before = this.#valueOf(path);
+    if (op === 'delete') {
+      const { cversion: sequence, aversion } = this.#tree.nodes.get(path)!;
+      Object.assign(before!, { sequence, aversion });
+    }
     this.#tree.apply({ ...part, header, ...(op === 'delete' && { type: OpCode.delete }) } as Txn);
     let cause: ChangeCause = header.type === OpCode.closeSession ? 'session end' : 'client';
     if (header.type === OpCode.deleteContainer) {
@@ -65,7 +84,7 @@ export class PastModel {
     }
     const who = { zxid: header.zxid, wallMs: int64ToNumber(header.time), session: header.clientId };
     const after = this.#valueOf(path);
-    this.changes.push({ kind: 'change', ...who, op, cause, path, before, after, parentAcl });
+    return { kind: 'change', ...who, op, cause, path, before, after, parentAcl };
   }
 
   #valueOf(path: string): NodeValue | null {

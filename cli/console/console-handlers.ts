@@ -22,14 +22,12 @@ import { type PastCall, parseCall, parseQuery } from '../../znodes/api/api-query
 import type { NodeQuery, PastApi } from '../../znodes/api/api-types.ts';
 import type { Past } from '../../znodes/past/past.ts';
 import type { TreePort } from '../../znodes/tree/tree-port.ts';
-import type { UndoUser } from '../../znodes/undo/undo-steps.ts';
 import { commandRemedy } from './api-failure.ts';
 import type { ServerConsole } from './server-console.ts';
 
 export type ConsoleHandlerPorts = {
   readonly treeOf: () => TreePort;
   readonly pastOf: () => Promise<Past>;
-  readonly userOf: () => Promise<UndoUser>;
   /** The routes about members and clients, as the command answers them by asking each member. */
   readonly ensemble: ApiHandlers;
   /** Answers those routes instead, if it can. */
@@ -43,7 +41,7 @@ export type ConsoleHandlerPorts = {
 const FIRST_POINT_MS = 5000;
 
 export function consoleHandlers(ports: ConsoleHandlerPorts): ApiHandlers {
-  const { treeOf, pastOf, userOf, clock } = ports;
+  const { treeOf, pastOf, clock } = ports;
   const ensemble: ApiHandlers = Object.fromEntries(
     Object.entries(ports.ensemble).map(([key, own]) => [key, forwarding(key, own, ports)]),
   );
@@ -68,7 +66,7 @@ export function consoleHandlers(ports: ConsoleHandlerPorts): ApiHandlers {
     'GET changes': past('changes'),
     'GET authors': past('authors'),
     ...pastRoutes(pastOf, clock),
-    ...undoRoutes({ pastOf, userOf, treeOf, clock }),
+    ...undoRoutes({ pastOf, treeOf, clock }),
     ...ensemble,
   };
 }

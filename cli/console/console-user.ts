@@ -5,7 +5,7 @@ import { ApiError } from '../../znodes/api/api-error.ts';
 import type { ApiMe } from '../../znodes/api/api-types.ts';
 import type { Past } from '../../znodes/past/past.ts';
 import { MAX_REQUEST_BYTES } from '../node/client-tree.ts';
-import { identitiesOf } from '../timeline/undo-user.ts';
+import { identitiesOf } from '../node/session-user.ts';
 import { GIVE_PROOF } from './api-failure.ts';
 
 export type ConsoleUserParts = {

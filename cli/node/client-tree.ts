@@ -1,7 +1,7 @@
 import { MultiError } from '../../client/multi.ts';
 import { isEphemeralNode, type NodeStat, toNodeStat } from '../../client/node-stat.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
-import { isZkError } from '../../client/zk-error.ts';
+import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import { equalInt64, INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
@@ -11,22 +11,30 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { toApiData, toApiStat, toHex } from '../../znodes/api/api-json.ts';
 import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
+import { permitsAll } from '../../znodes/tree/acls.ts';
 import type {
   ChildList,
   ReadParts,
   TreeEntry,
   TreePort,
+  TreeUser,
   Unread,
   WriteOp,
   WriteOutcome,
   WriteSession,
 } from '../../znodes/tree/tree-port.ts';
+import { isOfLength } from '../../znodes/write/multis.ts';
+import { RefusedWrite } from '../../znodes/write/write-refusal.ts';
+import type { SessionLogin } from './session-user.ts';
+import { askPermission, sessionUser } from './session-user.ts';
 
 export type ClientTreePorts = {
   /** Resolves with the session for reads. */
   reader(): Promise<OkapiClient>;
   /** Opens a further session for writes, which the tree closes. Default: the reader writes. */
   readonly connect?: () => Promise<OkapiClient>;
+  /** What the session has logged in with. Without it, fewer rights are certain. */
+  readonly login?: SessionLogin | undefined;
   /** Replaces the errors of the session. Default: they stay ZkErrors. */
   readonly explained?: <T>(work: Promise<T>) => Promise<T>;
 };
@@ -59,14 +67,17 @@ export class ClientTree implements TreePort {
   #client: OkapiClient | null = null;
   #lastStats: StatsRead | null = null;
   #hasMultiRead = true;
+  #user: Promise<TreeUser> | null = null;
+  /** The answers of the server about a permission and an ACL. */
+  readonly #permitted = new Map<string, boolean>();
 
   constructor(ports: ClientTreePorts) {
     this.#ports = ports;
   }
 
   /** Returns the tree of a command's session. */
-  static of(client: OkapiClient): ClientTree {
-    return new ClientTree({ reader: async () => client });
+  static of(client: OkapiClient, login?: SessionLogin): ClientTree {
+    return new ClientTree({ reader: async () => client, login });
   }
 
   sync(): Promise<void> {
@@ -116,6 +127,23 @@ export class ClientTree implements TreePort {
     return this.#use(async (client) => (await client.getFeatures()).canRaise);
   }
 
+  user(): Promise<TreeUser> {
+    this.#user ??= this.#use((client) => sessionUser(client, this.#ports.login ?? { auth: null }));
+    return this.#user;
+  }
+
+  async permits(path: string, acl: readonly ACL[] | null, permission: number): Promise<boolean> {
+    if (acl !== null) {
+      if (permitsAll(acl, permission) || (await this.user()).isGranted(acl, permission))
+        return true;
+    }
+    const key = JSON.stringify([permission, acl ?? path]);
+    const isPermitted =
+      this.#permitted.get(key) ?? (await this.#use((it) => askPermission(it, path, permission)));
+    this.#permitted.set(key, isPermitted);
+    return isPermitted;
+  }
+
   /** Without the reads of other requests, the last zxid of the session is that of its write. */
   async write<T>(work: (session: WriteSession) => Promise<T>): Promise<T> {
     const { connect } = this.#ports;
@@ -124,15 +152,20 @@ export class ClientTree implements TreePort {
     try {
       return await work({
         id: client.session!.id,
-        multi: (ops) => outcomeOf(client, sendOps(client, ops)),
+        multi: (ops) =>
+          this.#outcomeOf(client, sendOps(client, ops, { withStat: client !== reader })),
         setAcl: (path, acl, aversion, minAversion) =>
-          outcomeOf(
+          this.#outcomeOf(
             client,
             client
               .setACL(path, acl, aversion, { minAversion })
               .then((stat) => [{ path, stat: toStat(stat) }]),
           ),
       });
+    } catch (error) {
+      if (!(error instanceof RefusedWrite) || this.#ports.explained !== undefined) throw error;
+      const { kind, path } = error.op;
+      throw new ZkError({ code: error.code, path, operation: kind === 'setAcl' ? 'setACL' : kind });
     } finally {
       if (client !== reader) await client.close();
     }
@@ -147,6 +180,33 @@ export class ClientTree implements TreePort {
         const isPassing = isLost(error) || isZkError(error, ErrorCode.THROTTLEDOP);
         if (!isPassing || losses === MAX_LOSSES) return this.#explained(Promise.reject(error));
       }
+    }
+  }
+
+  async #outcomeOf(client: OkapiClient, reply: Promise<Results>): Promise<WriteOutcome> {
+    try {
+      const results = await reply;
+      return { kind: 'done', zxid: client.lastZxidSeen, results };
+    } catch (error) {
+      if (!isZkError(error)) throw error;
+      const isOfCommand = this.#ports.explained === undefined;
+      if (isLost(error) || isZkError(error, ErrorCode.REQUESTTIMEOUT)) {
+        if (isOfCommand) throw error;
+        const problem = 'the connection has ended before the reply, so the outcome is unknown';
+        throw new ApiError('OUTCOME_UNKNOWN', problem, 'look at the znode before you repeat it');
+      }
+      const { code } = error as { code: number };
+      if (code === ErrorCode.MARSHALLINGERROR && !isOfCommand) {
+        const problem = 'the change is too large: a request can have at most 1 MiB';
+        throw new ApiError('TOO_LARGE', problem, 'shorten or split the data');
+      }
+      const index = indexOf(error);
+      return {
+        kind: 'refused',
+        code,
+        index: index ?? 0,
+        isTooLong: index === null && isOfLength(code),
+      };
     }
   }
 
@@ -255,7 +315,12 @@ function toUnread(error: unknown): Unread {
 
 type Results = Extract<WriteOutcome, { kind: 'done' }>['results'];
 
-async function sendOps(client: OkapiClient, ops: readonly WriteOp[]): Promise<Results> {
+/** @param withStat false for commands, which need none: not every server has create2 */
+async function sendOps(
+  client: OkapiClient,
+  ops: readonly WriteOp[],
+  { withStat }: { readonly withStat: boolean },
+): Promise<Results> {
   // The longest value fits only into a request without the headers of a multi.
   const only = ops.length === 1 && !ops.some(raises) ? ops[0] : undefined;
   if (only?.kind === 'setData') {
@@ -264,37 +329,19 @@ async function sendOps(client: OkapiClient, ops: readonly WriteOp[]): Promise<Re
   }
   if (only?.kind === 'create') {
     const { kind: _, path, data, ...options } = only;
+    if (!withStat) return [{ path: await client.create(path, data, options), stat: null }];
     const created = await client.createWithStat(path, data, options);
     return [{ path: created.path, stat: toStat(created.stat) }];
   }
-  const sent = ops.map((op) => (op.kind === 'create' ? { ...op, withStat: true } : op));
+  const sent = ops.map((op) => (op.kind === 'create' && withStat ? { ...op, withStat } : op));
   return (await client.multi(sent)).map((result, at) => ({
     path: result.kind === 'create' ? result.path : ops[at]!.path,
     stat: 'stat' in result && result.stat !== null ? toStat(result.stat) : null,
   }));
 }
 
-async function outcomeOf(client: OkapiClient, reply: Promise<Results>): Promise<WriteOutcome> {
-  try {
-    const results = await reply;
-    return { kind: 'done', zxid: client.lastZxidSeen, results };
-  } catch (error) {
-    if (!isZkError(error)) throw error;
-    if (isLost(error) || isZkError(error, ErrorCode.REQUESTTIMEOUT)) {
-      const problem = 'the connection has ended before the reply, so the outcome is unknown';
-      throw new ApiError('OUTCOME_UNKNOWN', problem, 'look at the znode before you repeat it');
-    }
-    const { code } = error as { code: number };
-    if (code === ErrorCode.MARSHALLINGERROR) {
-      const problem = 'the change is too large: a request can have at most 1 MiB';
-      throw new ApiError('TOO_LARGE', problem, 'shorten or split the data');
-    }
-    return { kind: 'refused', code, index: indexOf(error) };
-  }
-}
-
-function indexOf(error: unknown): number {
-  return error instanceof MultiError ? error.index : 0;
+function indexOf(error: unknown): number | null {
+  return error instanceof MultiError ? error.index : null;
 }
 
 /** Names each field, because a spread that adds one is many times slower in V8. */

@@ -5,9 +5,15 @@ import { AuthorFinder } from '../../znodes/past/author-finder.ts';
 import { addToHex, type Past } from '../../znodes/past/past.ts';
 import { pointText, reachText } from '../../znodes/past/reach-text.ts';
 import { caveats, MAY_BE_CUT, mayBeCut, REASONS } from '../../znodes/undo/plan-words.ts';
-import { findForbidden, sendUndo, UndoStoppedError } from '../../znodes/undo/send-undo.ts';
+import {
+  findForbidden,
+  isAtomic,
+  rehearse,
+  sendUndo,
+  UndoStoppedError,
+} from '../../znodes/undo/send-undo.ts';
 import { countOthers, type Planned, planRow, planToMoment } from '../../znodes/undo/undo-goals.ts';
-import { isAtomic, stepsOf, type UndoStep } from '../../znodes/undo/undo-steps.ts';
+import type { WriterTally } from '../../znodes/write/node-writer.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -16,17 +22,16 @@ import { MOMENT_FORM } from '../command/moment.ts';
 import { requireConsent, YES_OPTION } from '../command/question.ts';
 import { paint } from '../command/visible-text.ts';
 import { resolvePath } from '../command/znode-path.ts';
+import { ClientTree } from '../node/client-tree.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
+import { requestOn } from '../node/read-tree.ts';
 import { toPlural } from '../tool/text-table.ts';
 import { hexText, pathText } from '../tool/value-text.ts';
-import { MAX_MULTI_BYTES } from '../write/node-writer.ts';
 import { repeatedCommand } from '../write/repeated-command.ts';
 import { openPast } from './open-past.ts';
 import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from './past-options.ts';
 import { actionJson, actionLines, countsText, findingLines } from './plan-text.ts';
 import { headLines, safePath, wrapped } from './row-text.ts';
-import { SessionUndoTree } from './session-undo-tree.ts';
-import { undoUserOf } from './undo-user.ts';
 
 export const undo: Command = {
   text: {
@@ -81,7 +86,7 @@ const REPEATED_OPTIONS = ['max-bytes', 'from', 'log-dir', 'token-file'] as const
 type Proposal = {
   readonly path: string;
   readonly planned: Planned;
-  readonly steps: readonly UndoStep[];
+  readonly steps: WriterTally;
   readonly past: Past;
 };
 
@@ -97,9 +102,8 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const client = await target.connect();
   // The plan must know all writes that were complete when the command began.
   await client.sync(path);
-  const user = await undoUserOf(client, target.auth);
   const past = await openPast(args, context, { session: { target, client } });
-  const tree = new SessionUndoTree(client);
+  const tree = requestOn(ClientTree.of(client, target));
   const ports = { past, tree, time, pathText };
   // The root is never deleted, so its own rows lack the delete of its children.
   const isRecursive = args.flag('recursive') || path === '/';
@@ -107,14 +111,15 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     ? planRow({ path, isRecursive, zxid: row && hexText(row) }, ports)
     : planToMoment(path, to, ports));
   const { plan, present } = planned;
-  const steps = stepsOf(plan, user, args.count('max-bytes') ?? MAX_MULTI_BYTES);
+  const work = { tree, plan, present, maxBytes: args.count('max-bytes') ?? undefined };
+  const steps = await rehearse(work);
   const proposal = { path, planned, steps, past };
   if (args.flag('json')) printJson(proposal, args, context);
   else await printPlan(proposal, args, context);
   out.flush();
   if (plan.obstacles.length > 0 && !args.flag('partial')) throw obstacleError(proposal);
-  if (steps.length === 0) return endWithoutWrites(proposal, args, context);
-  const forbidden = await findForbidden(tree, { steps, present, user });
+  if (steps.steps === 0) return endWithoutWrites(proposal, args, context);
+  const forbidden = await findForbidden(work);
   if (forbidden !== null) {
     throw new CommandError(
       `nothing was changed: an ACL does not permit ${forbidden.kind} of ${pathText(forbidden.path)}; log in with --auth, or see why with okapi auth explain`,
@@ -122,10 +127,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   if (args.flag('dry-run')) return Exit.FINE;
   await requireConsent(`Undo: ${countsText(plan, 'plan')}?`, args, context);
-  progress.begin('undoing', steps.length, 'steps');
+  progress.begin('undoing', steps.steps, 'steps');
   try {
-    for await (const count of sendUndo(tree, tree, { steps, present, user }))
-      progress.advance(count);
+    await sendUndo(work, (tally) => progress.advance(tally.steps));
   } catch (error) {
     throw error instanceof UndoStoppedError ? stopError(error, repetition(proposal, args)) : error;
   }
@@ -167,9 +171,7 @@ async function printPlan(proposal: Proposal, args: Arguments, context: Context):
   }
   say(reachText(planned.reach, { past, time }));
   if (isAtomic(steps)) return;
-  const why = steps.some(({ kind }) => kind === 'acls')
-    ? 'a multi cannot set ACLs'
-    : 'it is too large for one multi';
+  const why = steps.acls > 0 ? 'a multi cannot set ACLs' : 'it is too large for one multi';
   say(`Not atomic: ${why}, so clients can see a part of it. After an interruption, repeat:`);
   out.line(`  ${repetition(proposal, args)}`);
 }

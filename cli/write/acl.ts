@@ -2,6 +2,7 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
+import { IN_FLIGHT } from '../../znodes/write/multis.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -13,7 +14,6 @@ import { ClientTree } from '../node/client-tree.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
 import { walkEntries } from '../node/read-tree.ts';
 import { aclText, lineText } from '../tool/value-text.ts';
-import { IN_FLIGHT } from './node-writer.ts';
 import { isReserved } from './subtree.ts';
 import { lockOutQuestion } from './warnings.ts';
 

@@ -1,9 +1,13 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
+import { asBuffer } from '../../lib/as-buffer.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { missingParents } from '../../znodes/tree/present-nodes.ts';
+import type { NodeChange } from '../../znodes/write/node-change.ts';
+import { writeNodes } from '../../znodes/write/node-writer.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -11,10 +15,9 @@ import { connect } from '../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../command/exit.ts';
 import { resolvePath } from '../command/znode-path.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
+import { ClientTree } from '../node/client-tree.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND, valueOperand } from '../node/node-arguments.ts';
 import { lineText } from '../tool/value-text.ts';
-import { missingParents } from './missing-parents.ts';
-import { type NodeWrite, writeNodes } from './node-writer.ts';
 import { openChildWarning } from './warnings.ts';
 
 export const create: Command = {
@@ -64,7 +67,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     if (args.flag('parents')) await createParents(client, path, acl, []);
     created = await client.create(path, data, { mode: CreateMode.PERSISTENT_SEQUENTIAL, acl });
   } else if (args.flag('parents')) {
-    await createParents(client, path, acl, [{ kind: 'create', path, data, acl }]);
+    await createParents(client, path, acl, [
+      { kind: 'create', path, data: data && asBuffer(data), acl },
+    ]);
   } else {
     await client.create(path, data, { acl }).catch((error: unknown) => {
       if (!isZkError(error, ErrorCode.NONODE)) throw error;
@@ -86,13 +91,13 @@ async function createParents(
   client: OkapiClient,
   path: string,
   acl: readonly ACL[],
-  rest: readonly NodeWrite[],
+  rest: readonly NodeChange[],
 ): Promise<void> {
   for (let attemptsLeft = path.split('/').length; ; attemptsLeft--) {
-    const parents = await missingParents(client, path);
-    const writes = parents.map((it): NodeWrite => ({ kind: 'create', path: it, data: null, acl }));
+    const parents = await missingParents(ClientTree.of(client), path);
+    const writes = parents.map((it): NodeChange => ({ kind: 'create', path: it, data: null, acl }));
     try {
-      return await writeNodes(client, [...writes, ...rest]);
+      return await writeNodes(ClientTree.of(client), [...writes, ...rest]);
     } catch (error) {
       const isRace = isZkError(error, ErrorCode.NODEEXISTS) && error.path !== path;
       if (!isRace || attemptsLeft === 0) throw error;

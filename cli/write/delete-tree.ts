@@ -1,11 +1,14 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { IN_FLIGHT, SHORT_MULTI_BYTES } from '../../znodes/write/multis.ts';
+import type { NodeChange } from '../../znodes/write/node-change.ts';
+import type { WriterTally } from '../../znodes/write/node-writer.ts';
+import { writeNodes } from '../../znodes/write/node-writer.ts';
 import type { Environment } from '../command/environment.ts';
 import { ClientTree } from '../node/client-tree.ts';
 import { walkEntries } from '../node/read-tree.ts';
 import { lineText } from '../tool/value-text.ts';
-import { IN_FLIGHT, NodeWriter, SHORT_MULTI_BYTES } from './node-writer.ts';
 
 /**
  * Returns the paths of a subtree, children first.
@@ -49,16 +52,15 @@ export async function deleteAll(
   onDeleted: (count: number) => void = () => {},
 ): Promise<void> {
   let doneCount = 0;
-  const onWritten = ({ length }: readonly unknown[]): void => {
-    doneCount += length;
+  const onStep = ({ znodes }: WriterTally): void => {
+    onDeleted(znodes - doneCount);
+    doneCount = znodes;
     progress.advance(doneCount);
-    onDeleted(length);
   };
   progress.begin('deleting', paths.length, 'znodes');
   try {
-    const writer = new NodeWriter(client, { maxBytes: SHORT_MULTI_BYTES, onWritten });
-    for (const path of paths) await writer.add({ kind: 'delete', path, version: -1 });
-    await writer.end();
+    const deletes = paths.map((path): NodeChange => ({ kind: 'delete', path, version: -1 }));
+    await writeNodes(ClientTree.of(client), deletes, { maxBytes: SHORT_MULTI_BYTES, onStep });
   } catch (error) {
     // Each missing znode would fail another multi. A server with a small `jute.maxbuffer` closes
     // the connection at each multi.

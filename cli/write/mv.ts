@@ -3,10 +3,16 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import type { SourceNode } from '../../znodes/transfer/export-reader.ts';
+import { isPresent } from '../../znodes/tree/present-nodes.ts';
+import { IN_FLIGHT } from '../../znodes/write/multis.ts';
+import type { NodeChange } from '../../znodes/write/node-change.ts';
+import { changeBytes } from '../../znodes/write/node-change.ts';
+import { writeNodes } from '../../znodes/write/node-writer.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../command/exit.ts';
+import { ClientTree } from '../node/client-tree.ts';
 import { CLIENT_OPTIONS } from '../node/node-arguments.ts';
 import { toPlural } from '../tool/text-table.ts';
 import { lineText } from '../tool/value-text.ts';
@@ -18,8 +24,6 @@ import {
   readSource,
   statOf,
 } from './copy-ends.ts';
-import { isPresent } from './missing-parents.ts';
-import { IN_FLIGHT, type NodeWrite, writeBytes, writeNodes } from './node-writer.ts';
 import { isReserved } from './subtree.ts';
 import {
   type CopyRules,
@@ -77,7 +81,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   if ((await overlapOf({ source: destination, destination: source })) !== null) {
     throw new CommandError(`cannot move ${from} onto its ancestor ${to}; name another destination`);
   }
-  if (rules.existing !== 'overwrite' && (await isPresent(destination.client, destination.path))) {
+  if (
+    rules.existing !== 'overwrite' &&
+    (await isPresent(ClientTree.of(destination.client), destination.path))
+  ) {
     throw new CommandError(
       `cannot move ${from}: ${to} exists; end it with a slash to move below it, or add --overwrite`,
     );
@@ -106,7 +113,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     copy.report('moved', planned);
     return Exit.FINE;
   }
-  const deleteBytes = originals.reduce((sum, it) => sum + writeBytes(deletionOf(it)), 0);
+  const deleteBytes = originals.reduce((sum, it) => sum + changeBytes(deletionOf(it)), 0);
   // An overwritten znode can get an interim ACL, or its final ACL only after the multi.
   const isAtomic = isShared && planned.overwritten === 0 && copy.fitsOneMulti(deleteBytes);
   const counts = await copy.write(async () => {
@@ -134,7 +141,7 @@ async function deleteOriginals(
     while (deletedCount < originals.length) {
       const some = originals.slice(deletedCount, deletedCount + 4 * IN_FLIGHT);
       if (deletedCount > 0) await requireUnchanged(client, some, { hasLostChildren: true });
-      await writeNodes(client, some.map(deletionOf), { maxBytes });
+      await writeNodes(ClientTree.of(client), some.map(deletionOf), { maxBytes });
       deletedCount += some.length;
       progress.advance(deletedCount);
     }
@@ -172,6 +179,6 @@ async function requireUnchanged(
   }
 }
 
-function deletionOf({ path, stat }: Original): NodeWrite {
+function deletionOf({ path, stat }: Original): NodeChange {
   return { kind: 'delete', path, version: stat.version };
 }

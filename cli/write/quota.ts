@@ -1,10 +1,14 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
+import { asBuffer } from '../../lib/as-buffer.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { isBelow, nameOf, parentPath, QUOTA_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../storage/tree/quota.ts';
 import { StatsTrack } from '../../storage/tree/stats-track.ts';
+import { isPresent, missingParents } from '../../znodes/tree/present-nodes.ts';
+import type { NodeChange } from '../../znodes/write/node-change.ts';
+import { writeNodes } from '../../znodes/write/node-writer.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -15,8 +19,6 @@ import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
 import { walkEntries } from '../node/read-tree.ts';
 import { textTable, toCountText } from '../tool/text-table.ts';
 import { lineText } from '../tool/value-text.ts';
-import { isPresent, missingParents } from './missing-parents.ts';
-import { type NodeWrite, writeNodes } from './node-writer.ts';
 import { chrootOf, isReserved } from './subtree.ts';
 
 /** The limits of a quota: the option, its letter in zkCli, and the key in `zookeeper_limits`. */
@@ -115,7 +117,7 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   const client = await connectToRoot(args, context);
-  if (!(await isPresent(client, path)))
+  if (!(await isPresent(ClientTree.of(client), path)))
     throw new CommandError(fail('it does not exist; create it first'));
   const related = await relatedQuotas(client, path);
   const other = related.find((it) => it !== path);
@@ -126,15 +128,15 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
   }
   if (related.length > 0) await changeLimits(client, path, given);
   else {
-    const create = (at: string, data: Uint8Array | null = null): NodeWrite => ({
+    const create = (at: string, data: Buffer | null = null): NodeChange => ({
       kind: 'create',
       path: at,
       data,
       acl: OPEN_ACL_UNSAFE,
     });
-    await writeNodes(client, [
-      ...(await missingParents(client, limitsPath(path))).map((it) => create(it)),
-      create(limitsPath(path), limitsData({ ...limitsOf(null), ...given })),
+    await writeNodes(ClientTree.of(client), [
+      ...(await missingParents(ClientTree.of(client), limitsPath(path))).map((it) => create(it)),
+      create(limitsPath(path), asBuffer(limitsData({ ...limitsOf(null), ...given }))),
       // The server counts the subtree when this znode is created.
       create(statsPath(path), Buffer.from('count=0,bytes=0')),
     ]);
@@ -146,7 +148,7 @@ async function set(args: Arguments, context: Context): Promise<Exit> {
 async function remove(args: Arguments, context: Context): Promise<Exit> {
   const path = resolvePath(args.operand(0), context);
   const client = await connectToRoot(args, context);
-  if (path === '/' || !(await isPresent(client, limitsPath(path)))) {
+  if (path === '/' || !(await isPresent(ClientTree.of(client), limitsPath(path)))) {
     throw new CommandError(`${lineText(path)} has no quota; okapi quota lists all quotas`);
   }
   const named = LIMITS.filter(({ name }) => args.flag(name));
@@ -155,7 +157,7 @@ async function remove(args: Arguments, context: Context): Promise<Exit> {
     await print(client, [path], args, context);
     return Exit.FINE;
   }
-  const hasStats = await isPresent(client, statsPath(path));
+  const hasStats = await isPresent(ClientTree.of(client), statsPath(path));
   const paths = [limitsPath(path), ...(hasStats ? [statsPath(path)] : [])];
   await client.multi(paths.map((it) => ({ kind: 'delete', path: it })));
   try {

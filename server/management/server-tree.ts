@@ -10,6 +10,7 @@ import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { toApiNode } from '../../znodes/api/api-json.ts';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
+import { userOfIds } from '../../znodes/tree/acls.ts';
 import { delay, Pace } from '../../znodes/tree/pace.ts';
 import type * as Port from '../../znodes/tree/tree-port.ts';
 import { aclBytes } from '../../znodes/tree/tree-walk.ts';
@@ -137,6 +138,15 @@ export class ServerTree implements Port.TreePort {
   async canRaise(): Promise<boolean> {
     await this.#afterHandOver();
     return this.#service().canRaise;
+  }
+
+  async user(): Promise<Port.TreeUser> {
+    return userOfIds(this.#visitor.ids);
+  }
+
+  async permits(path: string, _acl: unknown, permission: number): Promise<boolean> {
+    await this.#afterHandOver();
+    return this.#find(this.#service().database.tree, path, permission) !== 'denied';
   }
 
   async write<T>(work: (session: Port.WriteSession) => Promise<T>): Promise<T> {

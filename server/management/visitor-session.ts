@@ -11,6 +11,7 @@ import { OpCode } from '../../protocol/op-code.ts';
 import { raises } from '../../protocol/raising.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import type { WriteOp, WriteOutcome, WriteSession } from '../../znodes/tree/tree-port.ts';
+import { isOfLength } from '../../znodes/write/multis.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
 
 export type VisitorSessionParts = {
@@ -75,7 +76,9 @@ export class VisitorSession implements WriteSession {
       }
       proto.writeMultiHeader(writer, { type: -1, done: true, err: -1 });
     });
-    if (reader.remaining === 0) return { kind: 'refused', code: err, index: 0 };
+    if (reader.remaining === 0) {
+      return { kind: 'refused', code: err, index: 0, isTooLong: isOfLength(err) };
+    }
     const results: Result[] = [];
     for (const [index, op] of ops.entries()) {
       if (proto.readMultiHeader(reader).type !== OpCode.error) {

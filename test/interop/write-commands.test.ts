@@ -8,9 +8,12 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import type { Context } from '../../cli/command/context.ts';
 import { runCommand } from '../../cli/command/run-command.ts';
 import { parseAcl } from '../../cli/node/acl-operand.ts';
-import { type NodeWrite, NodeWriter, writeNodes } from '../../cli/write/node-writer.ts';
+import { ClientTree } from '../../cli/node/client-tree.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { comparePaths } from '../../storage/timeline/path-filter.ts';
+import type { NodeChange } from '../../znodes/write/node-change.ts';
+import { NodeWriter, writeNodes } from '../../znodes/write/node-writer.ts';
 import { EventQueue } from '../support/event-queue.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
@@ -46,7 +49,7 @@ const ACLS = [
 ].map(parseAcl);
 
 /** Returns the creates of a tree with hostile names and values, and ACLs that forbid children. */
-function randomTree(top: string, random: Random): NodeWrite[] {
+function randomTree(top: string, random: Random): NodeChange[] {
   const paths = new Set([top]);
   while (paths.size < 40) paths.add(`${random.pick([...paths])}/${random.pick(NAMES)}`);
   const texts = [
@@ -63,7 +66,7 @@ function randomTree(top: string, random: Random): NodeWrite[] {
     random.bytes(90_000),
     ...texts.map((it) => Buffer.from(it)),
   ];
-  return [...paths].map((path) => ({
+  return [...paths].sort(comparePaths).map((path) => ({
     kind: 'create',
     path,
     data: random.pick(values),
@@ -71,7 +74,7 @@ function randomTree(top: string, random: Random): NodeWrite[] {
   }));
 }
 
-function create(path: string, acl = OPEN_ACL_UNSAFE, data: Uint8Array | null = null): NodeWrite {
+function create(path: string, acl = OPEN_ACL_UNSAFE, data: Buffer | null = null): NodeChange {
   return { kind: 'create', path, data, acl };
 }
 
@@ -184,7 +187,9 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
     test('export with import, and cp to another ensemble, keep every name, byte and ACL', async () => {
       for (const seed of [1, 2, 3]) {
         const top = `/seed${index}${seed}`;
-        await writeNodes(client, randomTree(top, new Random(seed)), { maxBytes: 100_000 });
+        await writeNodes(ClientTree.of(client), randomTree(top, new Random(seed)), {
+          maxBytes: 100_000,
+        });
         const content = await contentOf(client, top);
         const file = join(folder.path, 'export.jsonl');
         const { out } = await succeed(['export', top, ...BOB]);
@@ -206,7 +211,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
 
     test('import changes nothing if the file is cut off or a znode differs', async () => {
       await writeNodes(
-        client,
+        ClientTree.of(client),
         ['/i', '/i/a', '/i/b'].map((path) => create(path)),
       );
       const { out } = await succeed(['export', '/i']);
@@ -230,11 +235,14 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
     test('an unfinished copy shows no protected data, and its repetition sets the final ACL', async () => {
       const acl = ACLS[3]!;
       const secret = Buffer.from('secret');
-      await writeNodes(client, [create('/whole', acl, secret), create('/whole/a')]);
+      await writeNodes(ClientTree.of(client), [create('/whole', acl, secret), create('/whole/a')]);
       const anonymous = await connect({ servers: address });
-      const writer = new NodeWriter(client, { maxBytes: 1 });
-      await writer.add({ kind: 'create', path: '/half', acl, data: secret, hasChildren: true });
-      await writer.add(create('/half/a'));
+      const tree = ClientTree.of(client);
+      await tree.write(async (session) => {
+        const writer = new NodeWriter(tree, session, { maxBytes: 1 });
+        await writer.add(create('/half', acl, secret));
+        await writer.add(create('/half/a'));
+      });
       await assert.rejects(anonymous.getData('/half'), { name: 'NOAUTH' });
       await assert.rejects(anonymous.setACL('/half', OPEN_ACL_UNSAFE), { name: 'NOAUTH' });
       await anonymous.close();
@@ -252,7 +260,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
     });
 
     test('cp names masked hashes and ephemerals, and logs in to each side separately', async () => {
-      await writeNodes(client, [
+      await writeNodes(ClientTree.of(client), [
         create('/m'),
         create('/m/a', parseAcl(`${BOB_ID}:cdrwa,world:anyone:r`)),
       ]);
@@ -329,7 +337,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
 
     test('mv is one transaction, and refuses itself under any address', async () => {
       await writeNodes(
-        client,
+        ClientTree.of(client),
         ['/v', '/v/a', '/v/a/b'].map((path) => create(path)),
       );
       for (const to of ['/v', '/v/a/x', `${address}/v`, `${address}/v/x`]) {
@@ -345,7 +353,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
 
     test('mv to another ensemble deletes nothing if a znode was replaced during the copy', async () => {
       await writeNodes(
-        client,
+        ClientTree.of(client),
         ['/x', '/x/a', '/x/b'].map((path) => create(path)),
       );
       const line = ['mv', '/x', `127.0.0.1:${other.port}/x${index}`];
@@ -361,7 +369,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
 
     test('rm -r counts and asks, and tolerates znodes that others delete meanwhile', async () => {
       const children = Array.from({ length: 1500 }, (_, at) => create(`/r/${at}`));
-      await writeNodes(client, [create('/r'), ...children]);
+      await writeNodes(ClientTree.of(client), [create('/r'), ...children]);
       await fail(['rm', '/r'], /has children; rm -r/);
       await fail(['rm', '-r', '/r'], /nothing was changed/, { canAsk: () => true });
       const confirm = async (question: string) => {
@@ -378,7 +386,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
 
     test('an unfinished rm -r offers no undo of an older change of its top', async () => {
       const children = Array.from({ length: 1500 }, (_, at) => create(`/p/${at}`));
-      await writeNodes(client, [create('/p'), ...children]);
+      await writeNodes(ClientTree.of(client), [create('/p'), ...children]);
       await client.setData('/p', 'stays');
       const confirm = async () => (await client.create('/p/new')) !== '';
       const { out } = await fail(['rm', '-r', '/p'], /not counted/, {
@@ -412,7 +420,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       after(() => small.stop());
       const there = `127.0.0.1:${small.port}`;
       const children = Array.from({ length: 300 }, (_, at) => create(`/small/${at}`));
-      await writeNodes(client, [create('/small'), ...children]);
+      await writeNodes(ClientTree.of(client), [create('/small'), ...children]);
       await fail(['cp', '-r', '/small', `${there}/small`], /--max-bytes/);
       await succeed(['cp', '-r', '/small', `${there}/small`, '--max-bytes', '4000']);
       await succeed(['delete', '--recursive', '/small', '-s', there]);
@@ -462,7 +470,10 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
         out,
       });
       assert.equal(await out.queue.next(), 'watching /t, which does not exist yet');
-      await writeNodes(client, [create('/t'), create('/t/a', OPEN_ACL_UNSAFE, Buffer.from('1'))]);
+      await writeNodes(ClientTree.of(client), [
+        create('/t'),
+        create('/t/a', OPEN_ACL_UNSAFE, Buffer.from('1')),
+      ]);
       assert.match(await out.queue.next(), / created +\/t {2}null$/);
       assert.match(await out.queue.next(), / created +\/t\/a {2}"1"$/);
       proxy.cut();

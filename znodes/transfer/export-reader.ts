@@ -6,7 +6,7 @@ import { ExportError, type Line, lineError } from './export-lines.ts';
 /** A znode of a file or of an ensemble, with its path there. */
 export type SourceNode = {
   readonly path: string;
-  readonly data: Uint8Array | null;
+  readonly data: Buffer | null;
   readonly acl: readonly ACL[];
   readonly isEphemeral: boolean;
 };
@@ -168,7 +168,7 @@ function readPath(path: unknown): string {
   return path as string;
 }
 
-function readValue(value: unknown): Uint8Array | null {
+function readValue(value: unknown): Buffer | null {
   if (value === null) return null;
   const { text, base64 }: Fields = isFields(value) ? value : {};
   if (typeof text === 'string' && base64 === undefined) {

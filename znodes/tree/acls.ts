@@ -1,15 +1,11 @@
-/** Comparisons of ACLs, and the ACL that a znode has while an undo works on it. */
-import type { ACL } from '../../protocol/generated/data.ts';
-import { Permission } from '../../protocol/permission.ts';
-
-/** Grants nothing. It marks an interim ACL, for a repeated undo and for people. */
-const INTERIM_MARK: ACL = { perms: 0, id: { scheme: 'digest', id: 'okapi-undo:unfinished' } };
+/** Comparisons of ACLs, and what they certainly grant. */
+import type { ACL, Id } from '../../protocol/generated/data.ts';
+import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
+import type { TreeUser } from './tree-port.ts';
 
 /** Returns whether two ACLs have the same entries, in any order. */
 export function equalAcls(a: readonly ACL[], b: readonly ACL[]): boolean {
-  const has = (acl: readonly ACL[], entry: ACL): boolean =>
-    acl.some((it) => it.perms === entry.perms && hasSameId(it, entry));
-  return a.every((entry) => has(b, entry)) && b.every((entry) => has(a, entry));
+  return a.every((entry) => hasEntry(b, entry)) && b.every((entry) => hasEntry(a, entry));
 }
 
 /** Returns whether a digest id lacks its hash, as for a client without the permission ADMIN. */
@@ -25,30 +21,52 @@ export function maskedAcl(acl: readonly ACL[]): readonly ACL[] {
   }));
 }
 
-/** Returns whether an undo has set this ACL, and has not replaced it yet. */
-export function isInterimAcl(acl: readonly ACL[]): boolean {
-  return acl.some(({ perms, id }) => perms === 0 && id.id?.startsWith('okapi-undo:') === true);
-}
-
-/** Returns an ACL that grants what both `a` and `b` grant, and `own` to the user of the undo. */
-export function interimAcl(a: readonly ACL[], b: readonly ACL[], own: ACL): readonly ACL[] {
-  const common = (from: readonly ACL[], other: readonly ACL[]): ACL[] =>
-    from.map((entry) => ({ id: entry.id, perms: entry.perms & granted(other, entry) }));
-  const entries = a === b ? a : [...common(a, b), ...common(b, a)];
-  return [...entries.filter(({ perms }) => perms !== 0), own, INTERIM_MARK];
-}
-
 /** Returns whether each client that may read by `a`, or may let itself read, may also by `b`. */
 export function hasNoOtherReaders(a: readonly ACL[], b: readonly ACL[]): boolean {
   const reading = Permission.READ | Permission.ADMIN;
-  return a.every((entry) => (entry.perms & reading) === 0 || (granted(b, entry) & reading) !== 0);
+  return a.every((entry) => (entry.perms & reading) === 0 || (grantedTo(b, entry) & reading) !== 0);
 }
 
 /** Returns the permissions that `acl` certainly grants to the id of `entry`. */
-function granted(acl: readonly ACL[], entry: ACL): number {
+export function grantedTo(acl: readonly ACL[], entry: ACL): number {
   return acl
     .filter((it) => it.id.scheme === 'world' || hasSameId(it, entry))
     .reduce((sum, { perms }) => sum | perms, 0);
+}
+
+/** Compares ACLs, and ignores the hashes if one of them lacks them. */
+export function looksEqual(a: readonly ACL[], b: readonly ACL[]): boolean {
+  return isMaskedAcl(a) || isMaskedAcl(b) ? equalAcls(maskedAcl(a), maskedAcl(b)) : equalAcls(a, b);
+}
+
+/** Returns whether every client has all these permissions. */
+export function permitsAll(acl: readonly ACL[], perms: number): boolean {
+  return (grantedTo(acl, OPEN_ACL_UNSAFE[0]!) & perms) === perms;
+}
+
+export function hasEntry(acl: readonly ACL[], entry: ACL): boolean {
+  return acl.some((it) => it.perms === entry.perms && hasSameId(it, entry));
+}
+
+/** Returns the user who has these identities. Rights of a network count as not certain. */
+export function userOfIds(own: readonly Id[]): TreeUser {
+  const ids = [{ scheme: 'world', id: 'anyone' }, ...own];
+  const isSuper = ids.some(({ scheme }) => scheme === 'super');
+  const address = ids.find(({ scheme }) => scheme === 'ip');
+  const hasLogin = ids.some(({ scheme }) => scheme !== 'world' && scheme !== 'ip');
+  return {
+    isGranted: (acl, perms) => {
+      const granted = acl
+        .filter(({ id }) => ids.some((it) => it.scheme === id.scheme && it.id === id.id))
+        .reduce((sum, entry) => sum | entry.perms, 0);
+      return isSuper || (granted & perms) === perms;
+    },
+    // Other clients can have the same address, so it gets no permission to read.
+    entry:
+      hasLogin || address === undefined
+        ? { perms: Permission.ALL, id: { scheme: 'auth', id: '' } }
+        : { perms: Permission.ALL & ~Permission.READ, id: address },
+  };
 }
 
 function hasSameId(a: ACL, b: ACL): boolean {

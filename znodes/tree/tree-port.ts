@@ -34,9 +34,24 @@ export interface TreePort {
   children(path: string, earlier?: ChildList): Promise<ChildList | Unread>;
   /** Whether writes can have `minVersion`, `minAversion` and `raise`; see `protocol/raising.ts`. */
   canRaise(): Promise<boolean>;
+  user(): Promise<TreeUser>;
+  /**
+   * Returns whether an existing znode gives one permission other than READ to the visitor.
+   *
+   * @param acl as it was read; null if it may not be read
+   */
+  permits(path: string, acl: readonly ACL[] | null, permission: number): Promise<boolean>;
   /** Runs `work` with a session of the visitor, which is valid until `work` settles. */
   write<T>(work: (session: WriteSession) => Promise<T>): Promise<T>;
 }
+
+/** The user who sends the requests. */
+export type TreeUser = {
+  /** Returns whether an ACL certainly grants all these permissions to the user. */
+  isGranted(acl: readonly ACL[], perms: number): boolean;
+  /** The entry for the user in an interim ACL. */
+  readonly entry: ACL;
+};
 
 /** The names of the children, and the Stat of their parent at the same moment. */
 export type ChildList = { readonly names: readonly string[]; readonly stat: Stat };
@@ -119,4 +134,10 @@ export type WriteOutcome =
       readonly results: readonly { readonly path: string; readonly stat: Stat | null }[];
     }
   /** Nothing has changed. `code` is the ErrorCode of the operation at `index`. */
-  | { readonly kind: 'refused'; readonly code: number; readonly index: number };
+  | {
+      readonly kind: 'refused';
+      readonly code: number;
+      readonly index: number;
+      /** Whether the request as a whole exceeds a limit. */
+      readonly isTooLong?: boolean;
+    };

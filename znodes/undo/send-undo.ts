@@ -1,25 +1,35 @@
 /** Sends the steps of an undo, as long as its znodes are as they were when it was planned. */
 
-import { CreateMode } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
-import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { childPath, parentPath } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
-import type { PresentNodes, PresentStat } from './undo-plan.ts';
-import type { AclWrite, UndoStep, UndoUser, UndoWrite } from './undo-steps.ts';
-import {
-  mapInFlight,
-  type UndoFailure,
-  type UndoReader,
-  type UndoWriter,
-  windowsOf,
-} from './undo-tree.ts';
+import { COUNTER_CHILD } from '../../protocol/raising.ts';
+import { comparePaths } from '../../storage/timeline/path-filter.ts';
+import { ApiError } from '../api/api-error.ts';
+import type { PresentNode } from '../tree/present-nodes.ts';
+import type { TreeRequest } from '../tree/tree-walk.ts';
+import { readAll } from '../tree/tree-walk.ts';
+import { IN_FLIGHT } from '../write/multis.ts';
+import type { NodeChange } from '../write/node-change.ts';
+import type { WriterTally } from '../write/node-writer.ts';
+import { NodeWriter, REHEARSAL } from '../write/node-writer.ts';
+import { RefusedWrite } from '../write/write-refusal.ts';
+import type { SeenNodes, UndoPlan } from './undo-plan.ts';
 
 export type Undo = {
-  readonly steps: readonly UndoStep[];
+  readonly tree: TreeRequest;
+  readonly plan: UndoPlan;
   /** The znodes as the plan has seen them. */
-  readonly present: PresentNodes;
-  readonly user: UndoUser;
+  readonly present: SeenNodes;
+  readonly maxBytes?: number | undefined;
+};
+
+/** `code` is an ErrorCode; CONNECTIONLOSS means that the outcome is unknown. */
+export type UndoFailure = {
+  readonly code: number;
+  readonly path: string | null;
+  readonly message: string;
 };
 
 /** A step of an undo has failed. */
@@ -36,158 +46,126 @@ export class UndoStoppedError extends Error {
   }
 }
 
-/** No znode has this version, so a write with it fails after its ACL was checked. */
-const NO_VERSION = -2;
-const NEEDED: Readonly<Record<(UndoWrite | AclWrite)['kind'], number>> = {
-  create: Permission.CREATE,
-  delete: Permission.DELETE,
-  setData: Permission.WRITE,
-  setACL: Permission.ADMIN,
-};
+const RULES = { interimForm: 'marked', isPredictable: true } as const;
 
-/**
- * Returns a write that a present ACL forbids; null if there is none. Where the ACL leaves a doubt,
- * the server is asked by a write that cannot succeed.
- */
-export async function findForbidden(
-  writer: UndoWriter,
-  { steps, present, user }: Undo,
-): Promise<UndoWrite | AclWrite | null> {
-  const passed = new Set<string>();
+/** Returns the steps that the undo will take. */
+export async function rehearse({ tree, plan, maxBytes }: Undo): Promise<WriterTally> {
+  const writer = new NodeWriter(tree.tree, REHEARSAL, { ...RULES, maxBytes });
+  for (const change of changesOf(plan)) await writer.add(change);
+  await writer.end();
+  return writer.tally;
+}
+
+/** Returns whether the steps take effect at once or not at all. */
+export function isAtomic({ multis, acls }: WriterTally): boolean {
+  return multis + acls <= 1;
+}
+
+/** Returns a write that a present ACL forbids; null if there is none. */
+export async function findForbidden({
+  tree,
+  plan,
+  present,
+}: Undo): Promise<{ readonly kind: string; readonly path: string } | null> {
   const hasOtherAcl = new Set<string>();
-  for (const write of steps.flatMap(({ writes }): readonly (UndoWrite | AclWrite)[] => writes)) {
-    const isOfChild = write.kind === 'create' || write.kind === 'delete';
-    const path = isOfChild ? parentPath(write.path) : write.path;
+  const { CREATE, DELETE, WRITE, ADMIN } = Permission;
+  for (const change of changesOf(plan)) {
+    const kind = change.kind !== 'change' ? change.kind : change.acl ? 'setACL' : 'setData';
+    const path = change.kind === 'change' ? change.path : parentPath(change.path);
     const node = present.get(path);
     if (node === undefined || hasOtherAcl.has(path)) continue;
-    if (write.kind === 'setACL') hasOtherAcl.add(path);
-    if (node !== 'hidden' && user.isGranted(node.acl, NEEDED[write.kind])) continue;
-    const key = JSON.stringify([write.kind, node === 'hidden' ? path : node.acl]);
-    if (passed.has(key)) continue;
-    if (await isForbidden(writer, write)) return write;
-    passed.add(key);
+    if (kind === 'setACL') hasOtherAcl.add(path);
+    const needed = { create: CREATE, delete: DELETE, setData: WRITE, setACL: ADMIN }[kind];
+    if (!(await tree.tree.permits(path, node === 'hidden' ? null : node.acl, needed)))
+      return { kind, path: change.path };
   }
   return null;
 }
 
-async function isForbidden(writer: UndoWriter, write: UndoWrite | AclWrite): Promise<boolean> {
-  const { kind, path } = write;
-  const [acl, mode, data] = [OPEN_ACL_UNSAFE, CreateMode.PERSISTENT, null];
-  try {
-    if (kind === 'setACL') await writer.setAcl({ kind, path, acl, version: NO_VERSION });
-    else {
-      await writer.multi([
-        kind === 'create'
-          ? { kind, path, data, acl, mode, ttlMs: 0 }
-          : { kind, path, data, version: -1 },
-        { kind: 'check', path: ROOT_PATH, version: NO_VERSION },
-      ]);
-    }
-    return false;
-  } catch (error) {
-    const failure = writer.failureOf(error);
-    if (failure === null) throw error;
-    return failure.code === ErrorCode.NOAUTH && failure.index === 0;
-  }
-}
-
 /**
- * Sends the steps one after the other. The server compares versions. It cannot tell a znode from a
- * successor with the same version, so each Stat is read again: all before the first step, and those
- * of a later step before it.
- *
- * Yields the number of finished steps after each.
+ * The server compares versions. It cannot tell a znode from a successor with the same version, so
+ * each Stat is read again: all at first, and each once more before it is written.
  *
  * @throws UndoStoppedError
  */
-export async function* sendUndo(
-  reader: UndoReader,
-  writer: UndoWriter,
-  { steps, present }: Undo,
-): AsyncGenerator<number> {
-  const expected = new Map<string, Expected>();
-  for (const [path, node] of present) {
-    if (node !== 'hidden') expected.set(path, { ...node.stat, isWritten: false });
-  }
-  for (const { path } of steps.flatMap(({ writes }): readonly { path: string }[] => writes)) {
-    const stat = expected.get(path);
-    if (stat !== undefined) expected.set(path, { ...stat, isWritten: true });
-  }
-  let isUnchanged = true;
-  try {
-    for (const [i, step] of steps.entries()) {
-      const path = await findChanged(reader, i === 0 ? steps : [step], expected);
-      if (path !== null) {
-        const failure = { code: ErrorCode.BADVERSION, path, index: 0, message: 'it has changed' };
-        throw new UndoStoppedError(failure, isUnchanged);
+export function sendUndo(undo: Undo, onStep: (tally: WriterTally) => void): Promise<void> {
+  const { tree, plan, maxBytes } = undo;
+  return tree.tree.write(async (session) => {
+    const writer = new NodeWriter(tree.tree, session, { ...RULES, maxBytes, onStep });
+    const changes = changesOf(plan);
+    try {
+      const parents = changes.flatMap(({ kind, path }) =>
+        kind === 'create' ? parentPath(path) : [],
+      );
+      await requireSeen(undo, [...new Set(parents)], 'czxid');
+      for (let at = 0; at < changes.length; at += IN_FLIGHT) {
+        const some = changes.slice(at, at + IN_FLIGHT);
+        await requireSeen(
+          undo,
+          (at === 0 ? changes : some).map(({ path }) => path),
+          'mzxid',
+        );
+        for (const change of some) await writer.add(change);
       }
-      const wasUnchanged: boolean = isUnchanged;
-      isUnchanged = false;
-      try {
-        await sendStep(writer, step, expected);
-      } catch (error) {
-        const isOne = step.kind === 'multi' || step.writes.length === 1;
-        isUnchanged = wasUnchanged && isOne && !isUncertain(writer.failureOf(error));
-        throw error;
-      }
-      yield i + 1;
+      await writer.end();
+    } catch (error) {
+      const failure = failureOf(error);
+      const isUnknown =
+        failure.code === ErrorCode.CONNECTIONLOSS || failure.code === ErrorCode.REQUESTTIMEOUT;
+      throw new UndoStoppedError(
+        failure,
+        writer.tally.multis + writer.tally.acls === 0 && !isUnknown,
+      );
     }
-  } catch (error) {
-    const failure = writer.failureOf(error);
-    throw failure === null ? error : new UndoStoppedError(failure, isUnchanged);
-  }
+  });
 }
 
-/** The data of a parent that is not written may change. */
-type Expected = Pick<PresentStat, 'czxid' | 'mzxid' | 'aversion'> & { readonly isWritten: boolean };
-
-/** Returns a znode of the steps that is not as expected; null if there is none. */
-async function findChanged(
-  reader: UndoReader,
-  steps: readonly UndoStep[],
-  expected: ReadonlyMap<string, Expected>,
-): Promise<string | null> {
-  const paths = new Set<string>();
-  for (const { writes } of steps) {
-    for (const { kind, path } of writes) paths.add(kind === 'create' ? parentPath(path) : path);
+/** @throws the error if it is a bug */
+function failureOf(error: unknown): UndoFailure {
+  if (error instanceof RefusedWrite)
+    return { code: error.code, path: error.op.path, message: error.message };
+  if (error instanceof ApiError) {
+    const isUnknown = error.problem.code === 'OUTCOME_UNKNOWN';
+    const code = isUnknown ? ErrorCode.CONNECTIONLOSS : ErrorCode.SYSTEMERROR;
+    return { code, path: null, message: error.problem.message };
   }
-  await reader.sync();
-  for (const some of windowsOf([...paths].filter((path) => expected.has(path)))) {
-    for (const [i, now] of (await reader.stats(some)).entries()) {
-      const then = expected.get(some[i]!)!;
-      const isSame =
-        now !== null &&
-        equalInt64(now.czxid, then.czxid) &&
-        now.aversion === then.aversion &&
-        (!then.isWritten || equalInt64(now.mzxid, then.mzxid));
-      if (!isSame) return some[i]!;
-    }
-  }
-  return null;
+  // The errors of a command's session have an ErrorCode.
+  const { code, message } = error as Partial<UndoFailure> & Error;
+  if (typeof code !== 'number') throw error;
+  return { code, path: null, message };
 }
 
-/** Sends a step, and notes in `expected` what it has changed. */
-async function sendStep(
-  writer: UndoWriter,
-  { kind, writes }: UndoStep,
-  expected: Map<string, Expected>,
+async function requireSeen(
+  { tree, present }: Undo,
+  all: readonly string[],
+  zxid: 'czxid' | 'mzxid',
 ): Promise<void> {
-  if (kind === 'multi') {
-    for (const [i, stat] of (await writer.multi(writes)).entries()) {
-      if (stat === null) expected.delete(writes[i]!.path);
-      else expected.set(writes[i]!.path, { ...stat, isWritten: true });
-    }
-    return;
-  }
-  for (const some of windowsOf(writes)) {
-    await mapInFlight(some, async (write) => {
-      const { aversion } = await writer.setAcl(write);
-      const known = expected.get(write.path);
-      if (known !== undefined) expected.set(write.path, { ...known, aversion });
-    });
+  const paths = all.filter((path) => typeof present.get(path) === 'object');
+  if (paths.length > 0) await tree.tree.sync();
+  for (const [at, now] of (await readAll(tree, paths, 'head')).entries()) {
+    const path = paths[at]!;
+    const { stat } = present.get(path) as PresentNode;
+    const isSame =
+      typeof now === 'object' &&
+      now.stat.aversion === stat.aversion &&
+      equalInt64(now.stat[zxid], stat[zxid]);
+    if (!isSame) throw new RefusedWrite({ kind: 'check', path }, ErrorCode.BADVERSION);
   }
 }
 
-function isUncertain(failure: UndoFailure | null): boolean {
-  return failure?.code === ErrorCode.CONNECTIONLOSS || failure?.code === ErrorCode.REQUESTTIMEOUT;
+/** Returns the changes in the order of the writer. */
+function changesOf({ actions, counters }: UndoPlan): NodeChange[] {
+  const placed = actions.map((it): [string, NodeChange] =>
+    it.kind === 'delete'
+      ? [`${it.path}/\uffff`, { kind: 'delete', path: it.path, version: it.present.stat.version }]
+      : [it.path, it],
+  );
+  for (const [parent, count] of counters) {
+    const path = childPath(parent, COUNTER_CHILD);
+    for (let i = 0; i < count; i++) {
+      placed.push([path, { kind: 'create', path, data: null, acl: OPEN_ACL_UNSAFE }]);
+      placed.push([path, { kind: 'delete', path, version: 0 }]);
+    }
+  }
+  return placed.sort(([a], [b]) => comparePaths(a, b)).map(([, change]) => change);
 }

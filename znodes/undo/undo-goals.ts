@@ -1,6 +1,7 @@
 /** Finds in the past what an undo is to take back. */
 
 import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { COUNTER_CHILD } from '../../protocol/raising.ts';
 import { ancestorsOf } from '../../storage/timeline/old-values.ts';
 import { isFolded } from '../../storage/timeline/rows.ts';
 import { ApiError } from '../api/api-error.ts';
@@ -26,34 +27,36 @@ import {
 } from '../past/past.ts';
 import { gapText, type PastClock, reachText } from '../past/reach-text.ts';
 import { resolveMoment } from '../past/resolve-moment.ts';
-import { isInterimAcl } from '../tree/acls.ts';
-import { aclBytes } from '../tree/tree-walk.ts';
+import type { PresentNode } from '../tree/present-nodes.ts';
+import { equalData, PresentNodes } from '../tree/present-nodes.ts';
+import type { TreeRequest } from '../tree/tree-walk.ts';
+import { aclBytes, walkIfPresent } from '../tree/tree-walk.ts';
+import { isMarkedInterim } from '../write/interim-acl.ts';
 import {
-  equalData,
   type GoalChange,
   type GoalValue,
   goalsOfChanges,
   goalsOfState,
-  type PresentNodes,
   planUndo,
+  type SeenNodes,
   type UndoPlan,
 } from './undo-plan.ts';
-import { COUNTER_CHILD } from './undo-steps.ts';
-import { readPresent, type UndoReader } from './undo-tree.ts';
 
 export type UndoPorts = {
   readonly past: Past;
-  readonly tree: UndoReader;
+  readonly tree: TreeRequest;
   readonly time: PastClock;
   /** Writes a path for a message. */
   readonly pathText: (path: string) => string;
   /** Is told the size of each old znode or change that is read, and throws to end the plan. */
   readonly weigh?: (bytes: number) => void;
+  /** The same for present znodes. */
+  readonly weighPresent?: (bytes: number) => void;
 };
 
 export type Planned = {
   readonly plan: UndoPlan;
-  readonly present: PresentNodes;
+  readonly present: SeenNodes;
   readonly reach: ApiReach;
 } & (
   | { readonly kind: 'moment'; readonly at: ApiPoint }
@@ -100,14 +103,18 @@ export async function planToMoment(
     if (!isApiError(error, 'NO_NODE')) throw error;
   }
   // Whether a znode below a denied one existed then is unknown, so it must not be deleted.
-  const paths = (await tree.subtree(path)).filter(
+  const paths = (await presentPaths(tree, path, ports.weighPresent)).filter(
     (it) => !isSystemPath(it) && !ancestorsOf(it, ROOT_PATH).some((above) => denied.has(above)),
   );
   const ancestors = past.size === 0 ? [] : ancestorsOf(path, ROOT_PATH);
-  const present = await readPresent(tree, [...ancestors, ...past.keys(), ...paths]);
+  const present = await readSeen(
+    tree,
+    [...ancestors, ...past.keys(), ...paths],
+    ports.weighPresent,
+  );
   for (const above of ancestors) {
     const node = present.get(above);
-    if (node === 'hidden' || (node !== undefined && !isInterimAcl(node.acl))) continue;
+    if (node === 'hidden' || (node !== undefined && !isMarkedInterim(node.acl))) continue;
     past.set(above, goalValueOf((await source.api.node({ path: above, at: at.zxid })).node));
   }
   if (past.size === 0 && paths.length === 0) {
@@ -196,12 +203,13 @@ async function planChanges(
   row: FoundRow,
   changes: readonly GoalChange[],
   reach: ApiReach,
-  { tree }: UndoPorts,
+  { tree, weighPresent }: UndoPorts,
 ): Promise<PlannedRow> {
   const goals = goalsOfChanges(changes);
-  const present = await readPresent(
+  const present = await readSeen(
     tree,
     goals.map(({ path }) => path),
+    weighPresent,
   );
   const plan = planUndo(goals, present, fromHex(addToHex(row.firstZxid, -1)));
   return { kind: 'row', plan, present, reach, row, isContinued: false };
@@ -246,7 +254,7 @@ async function findUnfinished(
 }
 
 function isInterim(value: GoalValue | null): boolean {
-  return value !== null && value.acl !== 'unknown' && isInterimAcl(value.acl);
+  return value !== null && value.acl !== 'unknown' && isMarkedInterim(value.acl);
 }
 
 function isOtherData(a: GoalValue['data'], b: GoalValue['data']): boolean {
@@ -305,4 +313,36 @@ function gapError(gap: ApiGap, time: PastClock): ApiError {
     `cannot undo across a gap: ${gapText(gap, time)}`,
     'name a backup that has them with --from, or use okapi export --at and okapi import',
   );
+}
+
+async function presentPaths(
+  tree: TreeRequest,
+  path: string,
+  weigh: UndoPorts['weigh'],
+): Promise<string[]> {
+  const paths: string[] = [];
+  for await (const batch of walkIfPresent(tree, { path, parts: 'stat' })) {
+    for (const it of batch) {
+      weigh?.(it.path.length);
+      paths.push(it.path);
+    }
+  }
+  return paths;
+}
+
+/** Reads these znodes and their parents. */
+async function readSeen(
+  tree: TreeRequest,
+  paths: readonly string[],
+  weigh: UndoPorts['weigh'],
+): Promise<SeenNodes> {
+  const seen = new Map<string, PresentNode | 'hidden'>();
+  const items = [...new Set([...paths, ...paths.map(parentPath)])].map((path) => ({ path }));
+  for await (const pairs of new PresentNodes(tree).beside(items)) {
+    for (const [{ path }, node] of pairs) {
+      if (typeof node === 'object') weigh?.(bytesOf(node));
+      if (node !== 'missing') seen.set(path, node === 'denied' ? 'hidden' : node);
+    }
+  }
+  return seen;
 }

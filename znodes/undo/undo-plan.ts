@@ -1,19 +1,16 @@
 /**
- * Decides what an undo changes, from past and present znodes. `undo-steps.ts` turns the result into
+ * Decides what an undo changes, from past and present znodes. `send-undo.ts` turns the result into
  * requests. A plan only has what still differs, so an interrupted undo continues with a new plan.
  */
-import type { ACL, Stat } from '../../protocol/generated/data.ts';
+import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { ChangeOp, Lifetime, NodeValue } from '../../storage/timeline/timeline-types.ts';
-import {
-  equalAcls,
-  hasNoOtherReaders,
-  isInterimAcl,
-  isMaskedAcl,
-  maskedAcl,
-} from '../tree/acls.ts';
+import { hasNoOtherReaders, looksEqual, maskedAcl } from '../tree/acls.ts';
+import type { PresentNode } from '../tree/present-nodes.ts';
+import { equalData } from '../tree/present-nodes.ts';
+import { isMarkedInterim } from '../write/interim-acl.ts';
 
 export type GoalValue = Pick<NodeValue, 'data' | 'acl' | 'lifetime'> & {
   /** Version of the ACL; absent if it is unknown. */
@@ -40,26 +37,14 @@ export type Goal = {
   readonly hasAcl: boolean;
 };
 
-export type PresentStat = Pick<
-  Stat,
-  'czxid' | 'mzxid' | 'version' | 'cversion' | 'aversion' | 'numChildren' | 'ephemeralOwner'
->;
-
-export type PresentNode = {
-  /** 'unknown' if the user has the permission ADMIN, but not READ. */
-  readonly data: Uint8Array | null | 'unknown';
-  readonly acl: readonly ACL[];
-  readonly stat: PresentStat;
-};
-
 /** The znodes of the goals and their parents. A path that is absent does not exist. */
-export type PresentNodes = ReadonlyMap<string, PresentNode | 'hidden'>;
+export type SeenNodes = ReadonlyMap<string, PresentNode | 'hidden'>;
 
 export type UndoAction =
   | {
       readonly kind: 'create';
       readonly path: string;
-      readonly data: Uint8Array | null;
+      readonly data: Buffer | null;
       readonly acl: readonly ACL[];
       readonly lifetime: Lifetime;
     }
@@ -69,7 +54,7 @@ export type UndoAction =
       readonly path: string;
       readonly present: PresentNode;
       /** Absent if it stays. */
-      readonly data?: Uint8Array | null;
+      readonly data?: Buffer | null;
       /** Absent if it stays. */
       readonly acl?: readonly ACL[];
     };
@@ -140,7 +125,7 @@ export function goalsOfState(
 }
 
 /** @param sinceZxid the znodes of the goals had been created by this transaction */
-export function planUndo(goals: readonly Goal[], present: PresentNodes, sinceZxid: Zxid): UndoPlan {
+export function planUndo(goals: readonly Goal[], present: SeenNodes, sinceZxid: Zxid): UndoPlan {
   const sorted = [...goals].sort((a, b) => (a.path < b.path ? -1 : 1));
   const verdicts = new Map<string, Verdict>();
   for (const goal of sorted) {
@@ -170,11 +155,6 @@ export function planUndo(goals: readonly Goal[], present: PresentNodes, sinceZxi
     }
   }
   return { actions, counters, obstacles, limits };
-}
-
-/** Returns whether two values have the same bytes. Null differs from an empty value. */
-export function equalData(a: Uint8Array | null, b: Uint8Array | null): boolean {
-  return a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
 }
 
 type Verdict =
@@ -244,9 +224,9 @@ function judgeData(
   { data }: GoalValue,
   left: Goal['left'],
   node: PresentNode,
-): { readonly data: Uint8Array | null } | ObstacleReason | null {
+): { readonly data: Buffer | null } | ObstacleReason | null {
   if (data === 'unknown') return 'unknownValue';
-  if (node.data === 'unknown') return isInterimAcl(node.acl) ? { data } : 'hidden';
+  if (node.data === 'unknown') return isMarkedInterim(node.acl) ? { data } : 'hidden';
   if (equalData(data, node.data)) return null;
   if (left === 'any') return { data };
   if (left === null) return 'createdLater';
@@ -265,15 +245,10 @@ function judgeAcl(
   // Masked hashes cannot be compared, but versions can.
   if (isMasked === true) return !isNew && node.stat.aversion === aversion ? null : 'maskedAcl';
   if (looksEqual(acl, node.acl)) return null;
-  if (left === 'any' || isInterimAcl(node.acl)) return { acl };
+  if (left === 'any' || isMarkedInterim(node.acl)) return { acl };
   if (left === null) return 'createdLater';
   if (left.acl === 'unknown') return 'unknownValue';
   return looksEqual(left.acl, node.acl) ? { acl } : 'changedLater';
-}
-
-/** Compares ACLs, and ignores the hashes if one of them lacks them. */
-function looksEqual(a: readonly ACL[], b: readonly ACL[]): boolean {
-  return isMaskedAcl(a) || isMaskedAcl(b) ? equalAcls(maskedAcl(a), maskedAcl(b)) : equalAcls(a, b);
 }
 
 /** Withdraws the delete of each znode that keeps a child. `verdicts` has parents first. */
@@ -301,7 +276,7 @@ function keepParentsOfRemaining(verdicts: Map<string, Verdict>): void {
  */
 function missingNumbers(
   verdicts: ReadonlyMap<string, Verdict>,
-  present: PresentNodes,
+  present: SeenNodes,
   sinceZxid: Zxid,
 ): Map<string, number> {
   const needed = new Map<string, number>();

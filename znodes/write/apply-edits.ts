@@ -1,11 +1,11 @@
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
-import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import { toApiStat, toHex } from '../api/api-json.ts';
 import type { ApiChanged } from '../api/tree-types.ts';
 import { Pace } from '../tree/pace.ts';
+import { missingParents } from '../tree/present-nodes.ts';
 import type { WriteOp, WriteOutcome, WriteSession } from '../tree/tree-port.ts';
 import {
   readAll,
@@ -15,7 +15,7 @@ import {
   withoutAbort,
 } from '../tree/tree-walk.ts';
 import type { Edit } from './edits.ts';
-import { opBytes, SHORT_MULTI_BYTES, toMultis } from './multis.ts';
+import { divided, opBytes, SHORT_MULTI_BYTES } from './multis.ts';
 import { afterPart, refusalError } from './write-refusal.ts';
 
 /** An operation, and the position of its edit. Only one operation of an edit `isOwn`. */
@@ -82,7 +82,7 @@ class EditRun {
       const { path } = edit;
       if (edit.kind === 'create' && edit.createsParents) {
         const parent = { ...edit, data: Buffer.alloc(0), mode: CreateMode.PERSISTENT };
-        for (const it of await missingParents(this.#request, path, exists)) {
+        for (const it of await missingParents(this.#request.tree, path, exists)) {
           add({ ...parent, path: it, index, isOwn: false });
         }
       } else if (edit.kind === 'delete' && edit.isRecursive) {
@@ -97,7 +97,7 @@ class EditRun {
     // The port knows the exact size of a single operation.
     if (steps.length <= 1 || bytes <= maxRequestBytes) return [steps];
     if (steps.every(({ kind }) => kind === 'delete')) {
-      return toMultis(steps, Math.min(maxRequestBytes, SHORT_MULTI_BYTES));
+      return divided(steps, opBytes, Math.min(maxRequestBytes, SHORT_MULTI_BYTES));
     }
     const problem = `the changes exceed the ${maxRequestBytes} bytes of jute.maxbuffer`;
     throw new ApiError('TOO_LARGE', problem, 'send them in parts');
@@ -233,32 +233,6 @@ class EditRun {
     }
     return paths.slice(1).reverse();
   }
-}
-
-/**
- * Returns the ancestors of a path that do not exist, parents first.
- *
- * @param exists what earlier operations will have created or deleted
- */
-export async function missingParents(
-  { tree }: TreeRequest,
-  path: string,
-  exists: ReadonlyMap<string, boolean> = new Map(),
-): Promise<string[]> {
-  const missing: string[] = [];
-  let characters = 0;
-  for (let parent = parentPath(path); parent !== ROOT_PATH; parent = parentPath(parent)) {
-    if (exists.get(parent) ?? (await tree.read([parent], 'stat'))[0] !== 'missing') break;
-    missing.push(parent);
-    characters += parent.length;
-    if (characters <= tree.maxRequestBytes) continue;
-    throw new ApiError(
-      'TOO_LARGE',
-      'the missing parents exceed jute.maxbuffer',
-      'create them in parts',
-    );
-  }
-  return missing.reverse();
 }
 
 function tooMany(): ApiError {

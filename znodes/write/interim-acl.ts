@@ -1,41 +1,46 @@
-import type { ACL, Id } from '../../protocol/generated/data.ts';
+/**
+ * An interim ACL is what a znode has while it is written, if its final ACL would forbid that. It
+ * has one entry for the writer, and grants to others only what the old and the final ACL both do.
+ */
+
+import type { ACL } from '../../protocol/generated/data.ts';
 import { Permission } from '../../protocol/permission.ts';
+import { grantedTo, hasEntry } from '../tree/acls.ts';
 
 /**
- * An interim ACL is what a znode has while it is written: its final ACL, and one further entry that
- * lets the writer create the children and set the final ACL. That entry permits no reading.
+ * 'marked' has an entry that says so, since an undo also works on znodes whose final ACL it cannot
+ * compare. 'plain' has none, and the writer's entry permits no reading.
  */
-const WRITER_PERMS = Permission.ALL & ~Permission.READ;
+export type InterimForm = 'marked' | 'plain';
 
-/** The scheme `auth` stands for the identities with which the session has logged in. */
-export const OWN_IDENTITIES: Id = { scheme: 'auth', id: '' };
+const MARK: ACL = { perms: 0, id: { scheme: 'digest', id: 'okapi-undo:unfinished' } };
+const PLAIN_PERMS = Permission.ALL & ~Permission.READ;
 
-/** Returns `acl` with the entry of the writer. */
-export function interimAcl(acl: readonly ACL[], writer: Id): readonly ACL[] {
-  return [...acl, { perms: WRITER_PERMS, id: writer }];
+/** @param from the same as `to` for a new znode */
+export function interimAcl(
+  { from, to }: { readonly from: readonly ACL[]; readonly to: readonly ACL[] },
+  own: ACL,
+  form: InterimForm,
+): readonly ACL[] {
+  const common = (one: readonly ACL[], other: readonly ACL[]): ACL[] =>
+    one
+      .map((entry) => ({ id: entry.id, perms: entry.perms & grantedTo(other, entry) }))
+      .filter(({ perms }) => perms !== 0);
+  const entries = from === to ? to : [...common(to, from), ...common(from, to)];
+  return [...entries, ...(form === 'marked' ? [own, MARK] : [{ perms: PLAIN_PERMS, id: own.id }])];
 }
 
-/** Returns whether an interrupted writer of `wanted` can have left the ACL `present`. */
-export function isInterimAcl(present: readonly ACL[], wanted: readonly ACL[]): boolean {
+/** Returns whether an ACL is an interim one of the form 'marked'. */
+export function isMarkedInterim(acl: readonly ACL[]): boolean {
+  return acl.some(({ perms, id }) => perms === 0 && id.id?.startsWith('okapi-undo:') === true);
+}
+
+/** Returns whether `present` can be the interim ACL of the form 'plain' of a new znode. */
+export function isPlainInterim(present: readonly ACL[], wanted: readonly ACL[]): boolean {
   const further = present.filter((entry) => !hasEntry(wanted, entry));
   return (
     further.length > 0 &&
-    further.every(({ perms, id }) => perms === WRITER_PERMS && id.scheme !== 'world') &&
+    further.every(({ perms, id }) => perms === PLAIN_PERMS && id.scheme !== 'world') &&
     wanted.every((entry) => hasEntry(present, entry))
   );
-}
-
-/** Returns an ACL that protects both the old and the new data, while one replaces the other. */
-export function aclForBoth(from: readonly ACL[], to: readonly ACL[]): readonly ACL[] {
-  if (permitsAll(from, Permission.READ)) return to;
-  return permitsAll(to, Permission.READ) ? from : to.filter((entry) => hasEntry(from, entry));
-}
-
-/** Returns whether every client has a permission. */
-export function permitsAll(acl: readonly ACL[], permission: number): boolean {
-  return acl.some(({ perms, id }) => id.scheme === 'world' && (perms & permission) !== 0);
-}
-
-function hasEntry(acl: readonly ACL[], { perms, id }: ACL): boolean {
-  return acl.some((it) => it.perms === perms && it.id.scheme === id.scheme && it.id.id === id.id);
 }

@@ -1,6 +1,12 @@
 /** Sizes of multis. */
+
+import { ErrorCode } from '../../protocol/error-code.ts';
 import type { WriteOp } from '../tree/tree-port.ts';
 
+/** A little less than the default of `jute.maxbuffer`, which a client cannot ask for. */
+export const MAX_MULTI_BYTES = 1_000_000;
+/** Number of single requests that are sent before their replies are awaited. */
+export const IN_FLIGHT = 256;
 /** Limit of a multi where several are needed anyway: other clients' writes wait for each. */
 export const SHORT_MULTI_BYTES = 100_000;
 /** Bytes of an operation besides path, data and ACL, in the request or in the transaction. */
@@ -15,18 +21,27 @@ export function opBytes(op: WriteOp): number {
   return bytes;
 }
 
-/** Divides operations into multis of at most `maxBytes`. A larger operation is alone. */
-export function toMultis<Op extends WriteOp>(ops: readonly Op[], maxBytes: number): Op[][] {
-  const multis: Op[][] = [];
+/** Divides items into multis of at most `maxBytes`. A larger item is alone. */
+export function divided<Item>(
+  items: readonly Item[],
+  bytesOf: (item: Item) => number,
+  maxBytes: number,
+): Item[][] {
+  const multis: Item[][] = [];
   let bytes = Infinity;
-  for (const op of ops) {
-    const own = opBytes(op);
+  for (const item of items) {
+    const own = bytesOf(item);
     if (bytes + own > maxBytes) {
       multis.push([]);
       bytes = 0;
     }
     bytes += own;
-    multis.at(-1)!.push(op);
+    multis.at(-1)!.push(item);
   }
   return multis;
+}
+
+/** Returns whether the error of a whole multi means that it is too long. */
+export function isOfLength(code: number): boolean {
+  return code === ErrorCode.MARSHALLINGERROR || code === ErrorCode.BADARGUMENTS;
 }

@@ -7,6 +7,19 @@ import type { TreePort, WriteOp } from '../tree/tree-port.ts';
 
 export type RefusedOp = { readonly kind: WriteOp['kind'] | 'setAcl'; readonly path: string };
 
+/** The server has refused a write, which has changed nothing. `code` is an ErrorCode. */
+export class RefusedWrite extends Error {
+  override readonly name: string = 'RefusedWrite';
+  readonly op: RefusedOp;
+  readonly code: number;
+
+  constructor({ kind, path }: RefusedOp, code: number) {
+    super(`the server has refused a write of ${path} with ${errorCodeName(code)}`);
+    this.op = { kind, path };
+    this.code = code;
+  }
+}
+
 const VERBS = {
   create: 'create',
   setData: 'change',

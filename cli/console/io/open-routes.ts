@@ -16,7 +16,6 @@ import { type Context, DEFAULT_SERVER } from '../../command/context.ts';
 import { askOverHttp } from '../../command/io/http-client.ts';
 import type { SystemTarget } from '../../command/io/open-target.ts';
 import { ClientTree } from '../../node/client-tree.ts';
-import { undoUserOf } from '../../timeline/undo-user.ts';
 import { explained, GIVE_PROOF } from '../api-failure.ts';
 import { consoleHandlers } from '../console-handlers.ts';
 import { ConsolePast } from '../console-past.ts';
@@ -49,7 +48,12 @@ export async function openRoutes(
     (await login.token()) !== null || /^(digest:super|x509):/.test(target.auth ?? '');
   const hasFiles = args.text('from') !== null;
   const treeOf = (): ClientTree =>
-    new ClientTree({ reader: () => session.client(), connect: target.connect, explained });
+    new ClientTree({
+      reader: () => session.client(),
+      connect: target.connect,
+      explained,
+      login: target,
+    });
   const past = new ConsolePast(parts);
   const pastOf = (): ReturnType<ConsolePast['open']> => past.open();
   if (hasFiles) await past.openFiles();
@@ -131,7 +135,6 @@ export async function openRoutes(
   const handlers = consoleHandlers({
     treeOf,
     pastOf,
-    userOf: async () => undoUserOf(await session.client(), target.auth),
     ensemble: ensemble.handlers,
     serverConsole,
     chroot,

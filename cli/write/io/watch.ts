@@ -3,6 +3,7 @@ import type { WatchEvent, WatchEventType } from '../../../client/watch.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { WatcherType } from '../../../protocol/watch-event.ts';
+import { IN_FLIGHT } from '../../../znodes/write/multis.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
@@ -10,7 +11,6 @@ import { CommandError, Exit } from '../../command/exit.ts';
 import { resolvePath } from '../../command/znode-path.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../../node/node-arguments.ts';
 import { dataJson, dataText, hexText, lineText } from '../../tool/value-text.ts';
-import { IN_FLIGHT } from '../node-writer.ts';
 import {
   connectPatiently,
   isConnectionError,

@@ -5,7 +5,6 @@
  */
 
 import type { Log } from '../../../lib/log.ts';
-import { userOfIds } from '../../../znodes/undo/undo-steps.ts';
 import type { PastRunner } from '../../http/api/api-backend.ts';
 import type { ApiHandlers, ApiRequest } from '../../http/api/api-handler.ts';
 import { EnsembleApi } from '../../http/api/ensemble/ensemble-api.ts';
@@ -46,6 +45,6 @@ export function serverConsoleRoutes(parts: ConsoleEntryParts): ApiHandlers {
       clock,
     }),
     ...pastRoutes(pastOf, clock),
-    ...undoRoutes({ pastOf, treeOf, userOf: ({ visitor }) => userOfIds(visitor.ids), clock }),
+    ...undoRoutes({ pastOf, treeOf, clock }),
   };
 }

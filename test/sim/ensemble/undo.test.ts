@@ -250,7 +250,7 @@ function interrupted(client: OkapiClient, writes: number): OkapiClient {
   const lost = (): never => {
     throw new ZkError({ code: ErrorCode.CONNECTIONLOSS, path: null, operation: 'write' });
   };
-  for (const name of ['multi', 'setACL', 'setData', 'createWithStat'] as const) {
+  for (const name of ['multi', 'setACL', 'setData', 'create'] as const) {
     const send = client[name].bind(client) as (...args: unknown[]) => Promise<unknown>;
     const limited = async (...args: unknown[]): Promise<unknown> => {
       const isLast = --left === 0;

@@ -5,10 +5,12 @@ import type { ACL, Stat } from '../../../protocol/generated/data.ts';
 import { INT64_ZERO, int64FromNumber } from '../../../protocol/int64.ts';
 import { parentPath } from '../../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { userOfIds } from '../../../znodes/tree/acls.ts';
 import type {
   ChildList,
   TreeEntry,
   TreePort,
+  TreeUser,
   Unread,
   WriteOp,
   WriteOutcome,
@@ -53,6 +55,14 @@ export class MemoryTree implements TreePort {
 
   put(path: string, fields: Partial<Znode> = {}): void {
     this.nodes.set(path, { ...EMPTY, ...fields });
+  }
+
+  async user(): Promise<TreeUser> {
+    return userOfIds([]);
+  }
+
+  async permits(): Promise<boolean> {
+    return true;
   }
 
   async sync(): Promise<void> {}

@@ -1,6 +1,7 @@
 import type { TurnClock } from '../../../lib/clock.ts';
 import type { ACL, Stat } from '../../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
+import { userOfIds } from '../../../znodes/tree/acls.ts';
 import type { TreePort } from '../../../znodes/tree/tree-port.ts';
 import type { TreeRequest } from '../../../znodes/tree/tree-walk.ts';
 
@@ -15,9 +16,16 @@ export function modelRequest(
   const readsByTurn = [0];
   let nowMs = 0;
   const statOf = (path: string) =>
-    ({ numChildren: childrenOf(path).length, dataLength: 0, version: 0 }) as Stat;
+    ({
+      numChildren: childrenOf(path).length,
+      dataLength: 0,
+      version: 0,
+      ephemeralOwner: INT64_ZERO,
+    }) as Stat;
   const tree: TreePort = {
     maxRequestBytes: 1 << 20,
+    user: async () => userOfIds([]),
+    permits: async () => true,
     sync: async () => {},
     canRaise: async () => false,
     lastZxid: () => INT64_ZERO,

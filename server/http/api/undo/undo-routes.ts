@@ -11,12 +11,13 @@ import type { ApiUndoLine, ApiUndoPlan, UndoTarget } from '../../../../znodes/ap
 import { addToHex } from '../../../../znodes/past/past.ts';
 import { Pace } from '../../../../znodes/tree/pace.ts';
 import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
-import { type TreeRequest, withoutAbort } from '../../../../znodes/tree/tree-walk.ts';
+import { withoutAbort } from '../../../../znodes/tree/tree-walk.ts';
 import { countsOf, fingerprintOf, planJson } from '../../../../znodes/undo/plan-json.ts';
 import { caveats, MAY_BE_CUT, mayBeCut, REASONS } from '../../../../znodes/undo/plan-words.ts';
-import { portReader, portWriter } from '../../../../znodes/undo/port-undo-tree.ts';
 import {
   findForbidden,
+  isAtomic,
+  rehearse,
   sendUndo,
   type Undo,
   UndoStoppedError,
@@ -27,8 +28,7 @@ import {
   planRow,
   planToMoment,
 } from '../../../../znodes/undo/undo-goals.ts';
-import { isAtomic, stepsOf, type UndoUser } from '../../../../znodes/undo/undo-steps.ts';
-import type { UndoReader } from '../../../../znodes/undo/undo-tree.ts';
+import type { WriterTally } from '../../../../znodes/write/node-writer.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
 import type { PastOf } from '../past/past-routes.ts';
 import { QuerySlots } from '../query-slots.ts';
@@ -38,20 +38,17 @@ export type UndoRoutePorts = {
   readonly pastOf: PastOf;
   readonly treeOf: (request: ApiRequest) => TreePort | Promise<TreePort>;
   readonly clock: TurnClock;
-  readonly userOf: (request: ApiRequest) => UndoUser | Promise<UndoUser>;
 };
 
 /** Limits of a plan, for the past and again for the present. A plan is made in one turn. */
 const MAX_ZNODES = 10_000;
 const MAX_BYTES = 16 << 20;
-/** A larger multi would hold up other writes. */
-const MAX_MULTI_BYTES = 1_000_000;
 const UTC = { formatLocal: isoUtcTime, parse: parseTime };
 
 type Proposal = Undo & {
   readonly planned: Planned;
   readonly fingerprint: string;
-  readonly tree: TreeRequest;
+  readonly steps: WriterTally;
 };
 
 export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
@@ -89,22 +86,21 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
 async function propose(
   target: UndoTarget,
   request: ApiRequest,
-  { pastOf, treeOf, userOf, clock }: UndoRoutePorts,
+  { pastOf, treeOf, clock }: UndoRoutePorts,
 ): Promise<Proposal> {
   const past = await pastOf(request);
   const tree = { tree: await treeOf(request), clock, signal: request.signal };
-  const user = await userOf(request);
   const { path } = target;
   // The walk of a subtree and the reading of its znodes each count once, and parents are added.
-  const reader = portReader(tree, scale(2 * MAX_ZNODES + 100));
-  const ports = { past, tree: reader, time: UTC, pathText: String, weigh: scale(MAX_ZNODES) };
-  await reader.sync();
+  const weighPresent = scale(2 * MAX_ZNODES + 100);
+  const ports = { past, tree, weighPresent, time: UTC, pathText: String, weigh: scale(MAX_ZNODES) };
+  await tree.tree.sync();
   const planned = await ('to' in target
     ? planToMoment(path, target.to, ports)
     : planRow({ path, isRecursive: target.recursive === true, zxid: target.row }, ports));
   const fingerprint = await new Pace(tree.clock, tree.signal).finish(fingerprintOf(planned.plan));
-  const steps = stepsOf(planned.plan, user, Math.min(tree.tree.maxRequestBytes, MAX_MULTI_BYTES));
-  return { planned, fingerprint, tree, steps, user, present: planned.present };
+  const undo = { tree, plan: planned.plan, present: planned.present };
+  return { ...undo, planned, fingerprint, steps: await rehearse(undo) };
 }
 
 /** Returns a function that adds up znodes and their bytes, and throws beyond the limits. */
@@ -130,7 +126,7 @@ async function describe(
     notes.push('Sequential numbers: some are skipped, so new ones sort last');
   const shown = {
     ...planJson(plan, path),
-    steps: steps.length,
+    steps: steps.steps,
     isAtomic: isAtomic(steps),
     fingerprint,
   };
@@ -167,23 +163,17 @@ function checkAgreed(
 async function execute(proposal: Proposal, report: (line: ApiUndoLine) => void): Promise<void> {
   const { tree, steps, planned } = proposal;
   tree.signal.throwIfAborted();
-  // Half of an undo can leave interim ACLs, and nobody would be told.
-  const reader: UndoReader = portReader(withoutAbort(tree), () => {});
-  if (steps.length > 0) {
-    await tree.tree.write(async (session) => {
-      const writer = portWriter(session);
-      const forbidden = await findForbidden(writer, proposal);
-      if (forbidden !== null) {
-        const problem = `nothing was changed: an ACL does not permit ${forbidden.kind} of ${forbidden.path}`;
-        throw new ApiError('NO_AUTH', problem, 'log in as a user that the ACL names');
-      }
-      try {
-        for await (const done of sendUndo(reader, writer, proposal)) {
-          report({ kind: 'progress', done, steps: steps.length });
-        }
-      } catch (error) {
-        throw error instanceof UndoStoppedError ? stopError(error) : error;
-      }
+  const forbidden = await findForbidden(proposal);
+  if (forbidden !== null) {
+    const problem = `nothing was changed: an ACL does not permit ${forbidden.kind} of ${forbidden.path}`;
+    throw new ApiError('NO_AUTH', problem, 'log in as a user that the ACL names');
+  }
+  if (steps.steps > 0) {
+    // Half of an undo can leave interim ACLs, and nobody would be told.
+    await sendUndo({ ...proposal, tree: withoutAbort(tree) }, (tally) =>
+      report({ kind: 'progress', done: tally.steps, steps: steps.steps }),
+    ).catch((error: unknown) => {
+      throw error instanceof UndoStoppedError ? stopError(error) : error;
     });
   }
   report({ kind: 'done', counts: countsOf(planned.plan), leftOut: planned.plan.obstacles.length });

@@ -1,18 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CreateMode } from '../../../../protocol/create-mode.ts';
-import type { ACL } from '../../../../protocol/generated/data.ts';
+import type { ACL, Stat } from '../../../../protocol/generated/data.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
-import { interimAcl } from '../../../../znodes/tree/acls.ts';
-import {
-  type Goal,
-  type GoalValue,
-  type PresentNode,
-  type PresentStat,
-  planUndo,
-} from '../../../../znodes/undo/undo-plan.ts';
-import { stepsOf, userOfIds } from '../../../../znodes/undo/undo-steps.ts';
+import type { PresentNode } from '../../../../znodes/tree/present-nodes.ts';
+import { type Goal, type GoalValue, planUndo } from '../../../../znodes/undo/undo-plan.ts';
+import { interimAcl } from '../../../../znodes/write/interim-acl.ts';
+import type { NodeChange } from '../../../../znodes/write/node-change.ts';
+import { opsOf } from '../../../../znodes/write/node-change.ts';
 
 const SINCE = int64FromNumber(10);
 const LATER = int64FromNumber(11);
@@ -25,15 +21,18 @@ function value(text: string | null, other: Partial<GoalValue> = {}): GoalValue {
   return { data, acl: OPEN_ACL_UNSAFE, lifetime: { kind: 'persistent' }, ...other };
 }
 
-function node(text: string, stat: Partial<PresentStat> = {}, acl = OPEN_ACL_UNSAFE): PresentNode {
+function node(text: string, stat: Partial<Stat> = {}, acl = OPEN_ACL_UNSAFE): PresentNode {
   const ids = { czxid: SINCE, mzxid: SINCE, ephemeralOwner: int64FromNumber(0) };
   const counts = { version: 0, cversion: 0, aversion: 0, numChildren: 0 };
-  return { data: Buffer.from(text), acl, stat: { ...ids, ...counts, ...stat } };
+  return { data: Buffer.from(text), acl, stat: { ...ids, ...counts, ...stat } as Stat };
 }
 
 const NEW = node('1', { czxid: LATER });
 const UNREADABLE: PresentNode = { ...node(''), data: 'unknown' };
-const INTERIM: PresentNode = { ...UNREADABLE, acl: interimAcl(BOB, BOB, BOB[0]!) };
+const INTERIM: PresentNode = {
+  ...UNREADABLE,
+  acl: interimAcl({ from: BOB, to: BOB }, BOB[0]!, 'marked'),
+};
 const NO_DATA = value('', { data: 'unknown' });
 const NO_ACL = value('1', { acl: 'unknown' });
 
@@ -121,7 +120,7 @@ test('a znode with a time to live is created with it again', () => {
   const wanted = value('1', { lifetime: { kind: 'ttl', ttlMs: 5000 } });
   const goal = { path: '/a', wanted, left: null, hasData: true, hasAcl: true };
   const plan = planUndo([goal], new Map([['/', node('')]]), SINCE);
-  const [write] = stepsOf(plan, userOfIds([]), 1000)[0]!.writes;
+  const [write] = opsOf(plan.actions[0] as NodeChange);
   assert(write?.kind === 'create');
   assert.deepEqual([write.mode, write.ttlMs], [CreateMode.PERSISTENT_WITH_TTL, 5000]);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../../../protocol/error-code.ts';
-import { OPEN_ACL_UNSAFE, Permission } from '../../../../../../protocol/permission.ts';
+import { OPEN_ACL_UNSAFE } from '../../../../../../protocol/permission.ts';
 import type { ApiRequest } from '../../../../../../server/http/api/api-handler.ts';
 import { runnerApi } from '../../../../../../server/http/api/past/runner-api.ts';
 import { undoRoutes } from '../../../../../../server/http/api/undo/undo-routes.ts';
@@ -44,10 +44,6 @@ async function undo(
     pastOf: async () => ({ name: 'zk1', api, isFiles: false, others: async () => NO_OTHERS }),
     treeOf: () => tree,
     clock: tree.request.clock,
-    userOf: () => ({
-      isGranted: () => true,
-      entry: { perms: Permission.ALL, id: { scheme: 'auth', id: '' } },
-    }),
   });
   const post = (name: string, body: object) =>
     routes[`POST ${name}`]!({

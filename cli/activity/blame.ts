@@ -1,6 +1,4 @@
 import { parseConnectString } from '../../client/connect-string.ts';
-import { isZkError } from '../../client/zk-error.ts';
-import { ErrorCode } from '../../protocol/error-code.ts';
 import {
   askBlameFacts,
   type Blamed,
@@ -16,10 +14,10 @@ import { CommandError, Exit } from '../command/exit.ts';
 import { paint, shownPath, visibleLine } from '../command/visible-text.ts';
 import { resolvePath } from '../command/znode-path.ts';
 import { SERVER_OPTIONS } from '../maintenance/server-command.ts';
+import { ClientTree } from '../node/client-tree.ts';
 import { PATH_OPERAND } from '../node/node-arguments.ts';
 import { fittedTable } from '../tool/fitted-table.ts';
 import { toPlural } from '../tool/text-table.ts';
-import { sessionLockReader } from './session-lock-reader.ts';
 import { NEEDS_PROOF, TargetSurvey } from './target-survey.ts';
 import { usersText } from './users-text.ts';
 
@@ -50,10 +48,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const client = await ports.connect();
   // The member in use can lag behind the one through which the lock was taken.
   await client.sync(path);
-  const read = await readOwners(sessionLockReader(client), path).catch((error: unknown) => {
-    if (isZkError(error, ErrorCode.NOAUTH)) return null;
-    throw error;
-  });
+  const read = await readOwners(ClientTree.of(client), path);
   const held = read?.owners[0]?.path ?? path;
   const survey = new TargetSurvey(ports);
   const facts = await askBlameFacts(

@@ -6,7 +6,6 @@ import type {
   EnsembleVisitor,
   MemberProof,
 } from '../../../server/http/api/ensemble/ensemble-port.ts';
-import { treeLockReader } from '../../../server/http/api/ensemble/tree-lock-reader.ts';
 import type { Clock } from '../../../server/ports.ts';
 import { toHex } from '../../../znodes/api/api-json.ts';
 import { TICKET_HEADER } from '../../../znodes/api/api-query.ts';
@@ -96,7 +95,7 @@ export async function openRoutes(
     proofRemedy: GIVE_PROOF,
     // The servers apply their own whitelists.
     allowsWord: () => true,
-    locks: treeLockReader(treeOf),
+    openTree: treeOf,
     chroot,
     findings: async () => ({
       findings: [],

@@ -1,3 +1,7 @@
+import { equalInt64, INT64_ZERO, int64ToNumber } from '../../../protocol/int64.ts';
+import { parentPath } from '../../../protocol/path.ts';
+import { toHex } from '../../../znodes/api/api-json.ts';
+import type { TreeEntry, TreeReader, Unread } from '../../../znodes/tree/tree-port.ts';
 import { type Contender, contendersOf, holdersOf } from './lock-queue.ts';
 
 /** The part of a Stat that tells who has a znode, and since when. Ids are as in `0x1f`. */
@@ -7,18 +11,7 @@ export type Ownership = {
   readonly ctimeMs: number;
   readonly mtimeMs: number;
   readonly mzxid: string;
-  readonly childCount: number;
 };
-
-/** Reads the tree with the rights of one client. */
-export interface LockReader {
-  /** Resolves with null if there is no such znode. Rejects if it may not be read. */
-  ownership(path: string): Promise<Ownership | null>;
-  /** Resolves with no names if there is no such znode. Rejects if it may not be read. */
-  childNames(path: string): Promise<readonly string[]>;
-  /** Returns whether a rejection means that an ACL denies reading. */
-  isDenial(error: unknown): boolean;
-}
 
 /** A znode that stands for a client: the path itself, or one of its children. */
 export type Owner = {
@@ -46,31 +39,56 @@ export type Owners = {
 
 /** Most children whose Stat is read, all at once. */
 const MAX_CHILDREN = 1000;
+const NOBODY = { owners: [], isAssumed: false, skippedCount: 0 } as const;
 
-/** Reads who holds the lock at a path, and who waits. Rejects as `reader` does. */
-export async function readOwners(reader: LockReader, path: string): Promise<Owners> {
-  const stat = await reader.ownership(path);
-  if (stat === null) return { stat, owners: [], isAssumed: false, skippedCount: 0 };
-  if (stat.session === null) return { stat, ...(await readChildren(reader, path)) };
-  const slash = path.lastIndexOf('/');
+/**
+ * Reads who holds the lock at a path, and who waits. Resolves with null if it may not be read.
+ *
+ * @param maxListed a parent with more children is not examined
+ */
+export async function readOwners(
+  tree: TreeReader,
+  path: string,
+  maxListed: number = Infinity,
+): Promise<Owners | null> {
+  const stat = (await readOwnerships(tree, [path]))[0]!;
+  if (stat === 'forbidden') return null;
+  if (stat === null) return { stat, ...NOBODY };
   // The znode of one contender says nothing without the others.
-  if (contendersOf([path.slice(slash + 1)])[0]?.isRecipe === true) {
-    return { stat, ...(await readChildren(reader, path.slice(0, slash) || '/')) };
+  const isContender = contendersOf([path.slice(path.lastIndexOf('/') + 1)])[0]?.isRecipe === true;
+  if (stat.session === null || isContender) {
+    const below = await readChildren(
+      tree,
+      stat.session === null ? path : parentPath(path),
+      maxListed,
+    );
+    return below && { stat, ...below };
   }
-  const owners = [{ state: 'holds', mode: 'exclusive', path, ...factsOf(stat) } as const];
-  return { stat, owners, isAssumed: false, skippedCount: 0 };
+  return {
+    stat,
+    ...NOBODY,
+    owners: [{ state: 'holds', mode: 'exclusive', path, ...factsOf(stat) }],
+  };
 }
 
-async function readChildren(reader: LockReader, parent: string): Promise<Omit<Owners, 'stat'>> {
-  const names = await reader.childNames(parent);
+async function readChildren(
+  tree: TreeReader,
+  parent: string,
+  maxListed: number,
+): Promise<Omit<Owners, 'stat'> | null> {
+  const [entry] = await tree.read([parent], 'stat');
+  const childCount = typeof entry === 'object' ? entry.stat.numChildren : 0;
+  if (childCount > maxListed) return { ...NOBODY, skippedCount: childCount };
+  const list = await tree.children(parent);
+  if (typeof list === 'string') return list === 'denied' ? null : NOBODY;
+  const { names } = list;
   const contenders = contendersOf(names);
   const sequential = new Set(contenders.map(({ name }) => name));
   const others = names.filter((name) => !sequential.has(name)).sort();
   const pathOf = (name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
   const examined = [...sequential, ...others].slice(0, MAX_CHILDREN);
-  const stats = new Map(
-    await Promise.all(examined.map(async (it) => [it, await statOf(reader, pathOf(it))] as const)),
-  );
+  const read = await readOwnerships(tree, examined.map(pathOf));
+  const stats = new Map(examined.map((name, at) => [name, read[at]!]));
   const isEphemeral = (name: string): boolean => {
     const stat = stats.get(name) ?? null;
     return stat !== null && stat !== 'forbidden' && stat.session !== null;
@@ -99,10 +117,23 @@ async function readChildren(reader: LockReader, parent: string): Promise<Omit<Ow
   };
 }
 
-function statOf(reader: LockReader, path: string): Promise<Ownership | 'forbidden' | null> {
-  return reader.ownership(path).catch((error: unknown) => {
-    if (reader.isDenial(error)) return 'forbidden' as const;
-    throw error;
+/** Resolves with null for each znode that does not exist. */
+async function readOwnerships(
+  tree: TreeReader,
+  paths: readonly string[],
+): Promise<(Ownership | 'forbidden' | null)[]> {
+  const entries: (TreeEntry | Unread)[] = [];
+  while (entries.length < paths.length)
+    entries.push(...(await tree.read(paths.slice(entries.length), 'stat')));
+  return entries.map((entry) => {
+    if (typeof entry === 'string') return entry === 'denied' ? 'forbidden' : null;
+    const { ephemeralOwner, ctime, mtime, mzxid } = entry.stat;
+    return {
+      session: equalInt64(ephemeralOwner, INT64_ZERO) ? null : toHex(ephemeralOwner),
+      ctimeMs: int64ToNumber(ctime),
+      mtimeMs: int64ToNumber(mtime),
+      mzxid: toHex(mzxid),
+    };
   });
 }
 

@@ -25,7 +25,6 @@ import type {
   MemberReply,
 } from '../../http/api/ensemble/ensemble-port.ts';
 import { OUTCOME } from '../../http/api/ensemble/member-actions.ts';
-import { treeLockReader } from '../../http/api/ensemble/tree-lock-reader.ts';
 import { blameReply, topReply } from '../../http/blame-route.ts';
 import { sessionEndReply } from '../../http/commands/end-session-command.ts';
 import { MAINTENANCE_COMMANDS } from '../../http/commands/maintenance-commands.ts';
@@ -152,11 +151,11 @@ export class ServerEnsemble implements EnsembleSource {
       }),
       proofRemedy,
       allowsWord: (word) => allowsWord(word, config),
-      locks: treeLockReader(() => {
+      openTree: () => {
         const parts = loaded();
         if (parts !== null) return new ServerTree(parts, visitor);
         throw new ApiError('UNAVAILABLE', 'the server is loading its data', 'try again later');
-      }),
+      },
       chroot: '',
       findings: () => {
         const name = addressText(this.#known().hints.own.address);

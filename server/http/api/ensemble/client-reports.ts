@@ -12,7 +12,7 @@ import {
   withCounts,
 } from '../../../ensemble/activity/member-sessions.ts';
 import { type Member, membersOf } from '../../../ensemble/activity/member-survey.ts';
-import { type LockReader, readOwners } from '../../../ensemble/activity/read-owners.ts';
+import { readOwners } from '../../../ensemble/activity/read-owners.ts';
 import { COUNTERS, SESSION_DETAIL } from '../../../ensemble/activity/report-shapes.ts';
 import { type Reading, type Sample, topView } from '../../../ensemble/activity/top-report.ts';
 import { parseCons, parseGroups } from '../../../ensemble/activity/word-replies.ts';
@@ -167,29 +167,18 @@ export class ClientReports {
   }
 
   async blame(round: Round, visitor: EnsembleVisitor, path: string): Promise<ApiBlame> {
-    const { locks, chroot, proof } = visitor;
+    const { chroot, proof } = visitor;
     const members = membersOf(round.ensemble);
     // Apache's server knows no proofs, so its whitelist alone decides.
     const asksMembers = proof !== null || members.serving.every(({ isOkapi }) => !isOkapi);
-    let unlistedCount = 0;
-    const reader: LockReader = {
-      ownership: (it) => locks.ownership(it),
-      isDenial: (error) => locks.isDenial(error),
-      childNames: async (parent) => {
-        const count = (await locks.ownership(parent))?.childCount ?? 0;
-        if (count > MAX_LOCK_CHILDREN) unlistedCount = count;
-        return count === 0 || unlistedCount > 0 ? [] : locks.childNames(parent);
-      },
-    };
-    const read = await readOwners(reader, path).catch((error: unknown) => {
-      if (!locks.isDenial(error)) throw error;
-      if (proof !== null) return null;
+    const read = await readOwners(visitor.openTree(), path, MAX_LOCK_CHILDREN);
+    if (read === null && proof === null) {
       throw new ApiError(
         'NO_AUTH',
         'cannot read the znode: its ACL does not permit that',
         'log in',
       );
-    });
+    }
     const rooted = (it: string): string => (it === '/' ? chroot || '/' : chroot + it);
     const held = read?.owners[0]?.path ?? path;
     const survey = this.#surveyOf(visitor);
@@ -210,7 +199,7 @@ export class ClientReports {
         client,
       })),
       isAssumed: read?.isAssumed ?? false,
-      skippedCount: (read?.skippedCount ?? 0) + unlistedCount,
+      skippedCount: read?.skippedCount ?? 0,
       lastWrite: lastWrite && {
         operation: lastWrite.operation,
         wallMs: lastWrite.atMs,

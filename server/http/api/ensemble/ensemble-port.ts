@@ -1,4 +1,4 @@
-import type { LockReader } from '../../../ensemble/activity/read-owners.ts';
+import type { TreeReader } from '../../../../znodes/tree/tree-port.ts';
 import type { Address } from '../../../ensemble/address.ts';
 import type { EnsemblePorts } from '../../../ensemble/ensemble-ports.ts';
 import type { EnsembleHints } from '../../../ensemble/learned-ensemble.ts';
@@ -42,8 +42,8 @@ export interface EnsembleVisitor {
   readonly proofRemedy: string;
   /** Returns whether the visitor may see the reply to a word; equal for equal proofs. */
   allowsWord(word: string): boolean;
-  /** Reads znodes with the visitor's rights. Rejects with ApiError. */
-  readonly locks: LockReader;
+  /** Returns the tree with the visitor's rights. Throws ApiError. */
+  openTree(): TreeReader;
   /** Prefix of the visitor's paths on the servers; empty without a chroot. */
   readonly chroot: string;
   /** Resolves with the findings about the machine of this console's server, if it has one. */

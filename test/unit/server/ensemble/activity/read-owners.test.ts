@@ -1,50 +1,40 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  type LockReader,
-  readOwners,
-} from '../../../../../server/ensemble/activity/read-owners.ts';
+import { readOwners } from '../../../../../server/ensemble/activity/read-owners.ts';
+import { MemoryTree } from '../../../znodes/memory-tree.ts';
 
-const DENIAL = new Error('denied');
-
-/** Returns a reader of /lock, whose children have these sessions, or fail with these errors. */
-function readerOf(children: Readonly<Record<string, string | null | Error>>): LockReader {
-  return {
-    childNames: async (path) => (path === '/lock' ? Object.keys(children) : []),
-    ownership: async (path) => {
-      const session = children[path.slice('/lock/'.length)] ?? null;
-      if (session instanceof Error) throw session;
-      return { session, ctimeMs: 1, mtimeMs: 1, mzxid: '0x1', childCount: 0 };
-    },
-    isDenial: (error) => error === DENIAL,
-  };
+/** Returns a tree with /lock, whose children have these sessions; 0 is none. */
+function treeOf(children: Readonly<Record<string, number>>): MemoryTree {
+  const tree = new MemoryTree('/lock', ...Object.keys(children).map((it) => `/lock/${it}`));
+  const statOf = tree.statOf.bind(tree);
+  tree.statOf = (path) => ({
+    ...statOf(path),
+    cversion: 10,
+    ephemeralOwner: { hi: 0, lo: children[path.slice('/lock/'.length)] ?? 0 },
+  });
+  return tree;
 }
 
-async function ownersOf(reader: LockReader, path: string): Promise<string[]> {
-  const { owners } = await readOwners(reader, path);
+async function ownersOf(tree: MemoryTree, path: string): Promise<string[]> {
+  const { owners } = (await readOwners(tree, path))!;
   return owners.map((it) => `${it.session} ${it.state} ${it.path}`);
 }
 
 test('the znode of a contender is shown in its queue, and other ephemerals after it', async () => {
-  const reader = readerOf({
-    worker: '0x3',
-    note: null,
-    'lock-0000000002': '0x2',
-    'lock-0000000001': '0x1',
-  });
-  assert.deepEqual(await ownersOf(reader, '/lock/lock-0000000002'), [
+  const tree = treeOf({ worker: 3, note: 0, 'lock-0000000002': 2, 'lock-0000000001': 1 });
+  assert.deepEqual(await ownersOf(tree, '/lock/lock-0000000002'), [
     '0x1 holds /lock/lock-0000000001',
     '0x2 waits /lock/lock-0000000002',
     '0x3 owns /lock/worker',
   ]);
 });
 
-test('an unreadable contender keeps its place; another failure is not hidden', async () => {
-  const withFirst = (error: Error) =>
-    ownersOf(readerOf({ 'lock-0000000001': error, 'lock-0000000002': '0x2' }), '/lock');
-  assert.deepEqual(await withFirst(DENIAL), [
+test('an unreadable contender keeps its place', async () => {
+  const tree = treeOf({ 'lock-0000000001': 1, 'lock-0000000002': 2 });
+  tree.denied.add('/lock/lock-0000000001');
+  assert.deepEqual(await ownersOf(tree, '/lock'), [
     'null holds /lock/lock-0000000001',
     '0x2 waits /lock/lock-0000000002',
   ]);
-  await assert.rejects(withFirst(new Error('connection lost')), /connection lost/);
+  assert.equal(await readOwners(tree, '/lock/lock-0000000001'), null);
 });

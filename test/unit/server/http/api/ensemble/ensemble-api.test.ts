@@ -16,6 +16,7 @@ import type {
 import { RecentTraffic } from '../../../../../../server/metrics/recent-traffic.ts';
 import { ApiError } from '../../../../../../znodes/api/api-error.ts';
 import { addressesOf, linesOf, ModelNetwork } from '../../../../cli/ensemble/model-network.ts';
+import { MemoryTree } from '../../../../znodes/memory-tree.ts';
 import { request } from '../../http-request.ts';
 import { simRouter } from '../../sim-router.ts';
 
@@ -44,7 +45,7 @@ function consoleOf(network: ModelNetwork, hints: EnsembleHints = { named: addres
       proof: state.proof,
       proofRemedy: 'log in',
       allowsWord: () => false,
-      locks: { ownership: async () => null, childNames: async () => [], isDenial: () => false },
+      openTree: () => new MemoryTree(),
       chroot: '',
       findings: async () => ({ findings: [], hidden: null }),
     }),

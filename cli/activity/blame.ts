@@ -26,9 +26,9 @@ export const blame: Command = {
     name: 'blame',
     description:
       'Shows who holds a lock and who waits for it, in order; who watches a znode; and who has ' +
-      'written it last, whichever member these clients use. A lock is an ephemeral znode, or a ' +
-      'znode with sequential children, as in the locks and elections of Curator and kazoo. Other ' +
-      `ephemeral children are listed with their owners.\n\n${NEEDS_PROOF}`,
+      'written it last, whichever member these clients use. A lock is a znode whose children ' +
+      'have the names of a known recipe, as in the locks and elections of Curator and kazoo. Other ' +
+      `ephemeral znodes are listed with their owners.\n\n${NEEDS_PROOF}`,
     operands: [PATH_OPERAND],
     options: SERVER_OPTIONS,
     examples: [
@@ -71,7 +71,6 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   else for (const line of linesOf(blamed, context)) out.line(line);
   const notes = [
     read === null && `the ACL of ${path} hides its children; log in with --auth`,
-    read?.isAssumed && 'these names are of no known recipe; the lowest number is taken to hold',
     read?.skippedCount &&
       `${toPlural(read.skippedCount, 'further child', 'further children')} not examined`,
     ...facts.absent.map(absentLine),
@@ -102,13 +101,13 @@ function jsonOf({ owners, lastWrite, ...rest }: Blamed, { time }: Context): obje
 }
 
 function linesOf(blamed: Blamed, { style, time }: Context): string[] {
-  const { path, exists, owners, watchers, watcherCount, lastWrite } = blamed;
+  const { path, exists, isLock, owners, watchers, watcherCount, lastWrite } = blamed;
   const today = time.formatLocal(time.nowMs()).slice(0, 11);
   const timeText = (ms: number): string => time.formatLocal(ms).replace(today, '');
   let place = 0;
   const rows = [
     ...owners.map(({ state, mode, sinceMs, client, path: znode }) => [
-      `${state}${state === 'waits' ? ` ${++place}` : ''}${mode === 'exclusive' ? '' : ` (${mode})`}`,
+      `${isLock ? state : 'owns'}${state === 'waits' ? ` ${++place}` : ''}${mode === 'exclusive' ? '' : ` (${mode})`}`,
       ...clientCells(client, sinceMs === null ? '?' : 'persistent'),
       sinceMs === null ? '' : timeText(sinceMs),
       znode === path && owners.length === 1
@@ -129,7 +128,9 @@ function linesOf(blamed: Blamed, { style, time }: Context): string[] {
   const nobody = exists === null ? 'holder unknown' : 'no holder';
   const summary = [
     ...(exists === false ? ['does not exist'] : []),
-    count('holds') === 0 ? nobody : toPlural(count('holds'), 'holder'),
+    ...(isLock ? [toPlural(count('holds'), 'holder')] : []),
+    ...(!isLock && count('holds') > 0 ? ['ephemeral'] : []),
+    ...(owners.length === 0 ? [nobody] : []),
     ...(count('waits') === 0 ? [] : [`${count('waits')} waiting`]),
     ...(count('owns') === 0
       ? []

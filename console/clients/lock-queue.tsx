@@ -6,7 +6,7 @@ import { href } from '../frame/router.ts';
 import { formatCount } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Loading, PartialList, Problem } from '../ui/notices.tsx';
-import { Name } from '../ui/text.tsx';
+import { NodeName } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { ClientLink, Users } from './client-name.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
@@ -29,7 +29,14 @@ export function LockQueue({ path }: { readonly path: string }): VNode {
     <div class="stack">
       {owners.length === 0 && (
         <p class="muted">
-          No session holds this lock: the znode is not ephemeral, and has no ephemeral children.
+          {query.data.skippedCount > 0
+            ? 'The holder is unknown: there are too many children to examine.'
+            : 'No session holds this znode: it is not ephemeral, and has no ephemeral children.'}
+        </p>
+      )}
+      {owners.length > 0 && !isLock(query.data) && (
+        <p class="muted">
+          This is no lock of a known recipe. These sessions own its ephemeral znodes.
         </p>
       )}
       <Owners blame={query.data} />
@@ -39,15 +46,23 @@ export function LockQueue({ path }: { readonly path: string }): VNode {
   );
 }
 
+/** `okapi console` can pass on the reply of an earlier release. */
+export function isLock(blame: ApiBlame): boolean {
+  return blame.isLock ?? (!blame.isAssumed && blame.owners.some((it) => it.state === 'holds'));
+}
+
 /** The holders and waiters in a reply of `blame`, in the order in which they get the lock. */
 export function Owners({ blame }: { readonly blame: ApiBlame }): VNode {
-  const { owners, isAssumed, skippedCount } = blame;
+  const { skippedCount } = blame;
+  const owners = blame.owners.map(
+    (it): ApiOwner => (isLock(blame) ? it : { ...it, state: 'owns' }),
+  );
   const holderCount = owners.filter((it) => it.state === 'holds').length;
   const restCount = skippedCount + Math.max(0, owners.length - MAX_ROWS);
   return (
     <>
       {owners.length > 0 && (
-        <ol class="lock-queue" aria-label="Holder and waiters">
+        <ol class="lock-queue" aria-label={isLock(blame) ? 'Holder and waiters' : 'Owners'}>
           {owners.slice(0, MAX_ROWS).map((owner, index) => (
             <Owner key={owner.path} owner={owner} place={index + 1 - holderCount} />
           ))}
@@ -55,11 +70,6 @@ export function Owners({ blame }: { readonly blame: ApiBlame }): VNode {
       )}
       {restCount > 0 && (
         <PartialList>{formatCount(restCount, 'more child', 'more children')} not shown</PartialList>
-      )}
-      {isAssumed && (
-        <p class="muted small">
-          No known recipe makes these names, so the lowest number is assumed to hold the lock.
-        </p>
       )}
     </>
   );
@@ -86,7 +96,7 @@ function Owner({ owner, place }: { readonly owner: ApiOwner; readonly place: num
       </div>
       <div class="owner-node small muted">
         <a class="truncate" href={href('data', { path })}>
-          <Name text={path.slice(path.lastIndexOf('/') + 1)} />
+          <NodeName name={path.slice(path.lastIndexOf('/') + 1)} />
         </a>
         {sinceMs !== null && <Time ms={sinceMs} show="age" />}
       </div>

@@ -6,7 +6,7 @@ import { useQuery } from '../api/use-query.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { PartialList } from '../ui/notices.tsx';
 import { ClientLink, Users } from './client-name.tsx';
-import { Owners } from './lock-queue.tsx';
+import { isLock, Owners } from './lock-queue.tsx';
 import { Absent, Unlock } from './partial-reply.tsx';
 
 const MAX_WATCHERS = 10;
@@ -17,7 +17,7 @@ const PLAIN_MS = 10_000;
 type NodeClientsProps = { readonly path: string; readonly hasChildren: boolean };
 
 /**
- * The cards of the data screen for holder, waiters and watchers of a znode. Draws nothing if it has
+ * The cards of the data screen for the owners and watchers of a znode. Draws nothing if it has
  * none, or if they cannot be read: the znode's own errors are shown there.
  */
 export function NodeClients({ path, hasChildren }: NodeClientsProps): VNode | null {
@@ -27,15 +27,17 @@ export function NodeClients({ path, hasChildren }: NodeClientsProps): VNode | nu
     [path, hasChildren],
     { everyMs },
   );
-  const isLock = blame?.owners.some((it) => it.state === 'holds') === true;
-  useEffect(() => setEveryMs(isLock ? LOCK_MS : PLAIN_MS), [isLock]);
+  const hasQueue = blame !== undefined && isLock(blame);
+  useEffect(() => setEveryMs(hasQueue ? LOCK_MS : PLAIN_MS), [hasQueue]);
+  const owners = blame?.owners ?? [];
   const watchers = blame?.watchers ?? [];
-  if (blame?.path !== path || (!isLock && watchers.length === 0)) return null;
-  const title = blame.owners.length === 1 ? 'Holder' : 'Holder and waiters';
+  if (blame?.path !== path || (owners.length === 0 && watchers.length === 0)) return null;
+  const titles = hasQueue ? ['Holder', 'Holder and waiters'] : ['Owner', 'Owners'];
+  const title = titles[owners.length === 1 ? 0 : 1];
   const watcherCount = blame.watcherCount ?? watchers.length;
   return (
     <div class="grid">
-      {isLock && (
+      {owners.length > 0 && (
         <section class="card" aria-label={title}>
           <h2 class="card-head">{title}</h2>
           <Owners blame={blame} />
@@ -60,7 +62,7 @@ export function NodeClients({ path, hasChildren }: NodeClientsProps): VNode | nu
               {formatNumber(watcherCount - MAX_WATCHERS)} more are not shown
             </PartialList>
           )}
-          {!isLock && <Absent absent={blame.absent} />}
+          {owners.length === 0 && <Absent absent={blame.absent} />}
         </section>
       )}
     </div>

@@ -213,7 +213,7 @@ describe('with a standalone server as it is installed', () => {
     for (const [line, shown] of [
       [['top'], / standalone +1 /],
       [['clients'], / has 1 client$/m],
-      [['blame', '/leader'], new RegExp(`^holds +${sessionOf(client)} `, 'm')],
+      [['blame', '/leader'], new RegExp(`^owns +${sessionOf(client)} `, 'm')],
     ] as const) {
       const { stdout, stderr } = await okapi({}, ...line, '-s', address);
       assert.match(stdout, shown);

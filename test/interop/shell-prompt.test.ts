@@ -84,7 +84,7 @@ test('the prompt has a directory, completion, both kinds of commands, and a hist
   assert.match(await screen.enter('get job-0000000001 --json'), /^\{"path":"\/app\/job-0+1"/);
   assert.match(await screen.enter('ls -s /'), /^\[app, zookeeper\]\ncZxid/);
   assert.match(await screen.enter('ls -l'), /job-0+1\b/);
-  assert.match(await screen.enter('blame .'), /^\/app: 1 holder/);
+  assert.match(await screen.enter('blame .'), /^\/app: 1 ephemeral child/);
   assert.match(await screen.enter('gett x'), /did you mean get\?/);
   assert.match(await screen.enter('set "open'), /a quote is not closed/);
   for (const line of (await screen.enter('help')).split('\n')) assert(line.length <= 80, line);

@@ -37,6 +37,7 @@ export type Blamed = {
   readonly path: string;
   /** Null if the user may not read the znode. */
   readonly exists: boolean | null;
+  readonly isLock: boolean;
   readonly owners: readonly (Owner & { readonly client: Client | null })[];
   readonly watchers: readonly Client[] | null;
   readonly watcherCount: number | null;
@@ -132,6 +133,7 @@ export function joinBlame(path: string, read: Owners | null, facts: BlameFacts):
   return {
     path,
     exists: read === null ? null : stat !== null,
+    isLock: read?.isLock ?? false,
     owners: (read?.owners ?? ownHolder).map((it) => ({
       ...it,
       client: it.session === null ? null : clientOf(it.session),

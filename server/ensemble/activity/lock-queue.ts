@@ -1,10 +1,8 @@
-/** A child of a lock's znode, whose name ends with a sequence number. */
+/** A child of a lock's znode, whose name is that of a known recipe. */
 export type Contender = {
   readonly name: string;
   /** `read` shares the lock with other readers, and `lease` is one of a semaphore's. */
   readonly mode: 'exclusive' | 'read' | 'lease';
-  /** Whether a known recipe makes such names. */
-  readonly isRecipe: boolean;
 };
 
 const SEQUENCE_DIGITS = 10;
@@ -15,12 +13,22 @@ const RECIPES: readonly (readonly [RegExp, Contender['mode']])[] = [
   [/(__READ__|__rlock__|(^|-)read-)$/, 'read'],
   [/(^|-)lease-$/, 'lease'],
   [/(__WRIT__|__lock__|(^|-)(lock|latch|write)-)$/, 'exclusive'],
+  // The election of the manual, which Solr uses; that of ClickHouse; Apache's WriteLock.
+  [/((^|-)n_|^leader_election-|^x--?\d+-)$/, 'exclusive'],
 ];
 
-/** Returns the names that end with a sequence number, in the order in which they get the lock. */
-export function contendersOf(names: readonly string[]): Contender[] {
-  const contenders = names.filter((name) => SEQUENTIAL.test(name)).map(contenderOf);
+/**
+ * Returns the names of known recipes, in the order in which they get the lock.
+ *
+ * @param cversion of the parent. A higher number, such as a time, is none of its sequence.
+ */
+export function contendersOf(names: readonly string[], cversion: number = -1): Contender[] {
   const numberOf = ({ name }: Contender): number => Number(name.slice(-SEQUENCE_DIGITS));
+  const contenders = names
+    .filter((name) => SEQUENTIAL.test(name))
+    .flatMap(contenderOf)
+    // It also counts deletes, and so becomes negative before the sequence does.
+    .filter((it) => cversion < 0 || numberOf(it) <= cversion);
   // A writer of Curator's that also takes the read lock gives that znode its own number.
   const rankOf = ({ mode }: Contender): number => (mode === 'read' ? 1 : 0);
   return contenders.sort((a, b) => numberOf(a) - numberOf(b) || rankOf(a) - rankOf(b));
@@ -37,8 +45,8 @@ export function holdersOf(queue: readonly Contender[]): boolean[] {
   });
 }
 
-function contenderOf(name: string): Contender {
+function contenderOf(name: string): Contender[] {
   const prefix = name.slice(0, -SEQUENCE_DIGITS);
   const mode = RECIPES.find(([pattern]) => pattern.test(prefix))?.[1];
-  return { name, mode: mode ?? 'exclusive', isRecipe: mode !== undefined };
+  return mode === undefined ? [] : [{ name, mode }];
 }

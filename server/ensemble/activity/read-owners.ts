@@ -15,7 +15,7 @@ export type Ownership = {
 
 /** A znode that stands for a client: the path itself, or one of its children. */
 export type Owner = {
-  /** `owns` is for an ephemeral child that is in no queue. */
+  /** `owns` is for an ephemeral child that is in no queue. An ephemeral path itself `holds`. */
   readonly state: 'holds' | 'waits' | 'owns';
   readonly mode: Contender['mode'];
   readonly path: string;
@@ -31,15 +31,15 @@ export type Owners = {
   readonly stat: Ownership | null;
   /** Holders first, then those that wait, in order. */
   readonly owners: readonly Owner[];
-  /** Whether the order is that of names that no known recipe makes. */
-  readonly isAssumed: boolean;
+  /** Whether the znodes are those of a known recipe. Otherwise nobody waits. */
+  readonly isLock: boolean;
   /** Number of children that were not examined. */
   readonly skippedCount: number;
 };
 
 /** Most children whose Stat is read, all at once. */
 const MAX_CHILDREN = 1000;
-const NOBODY = { owners: [], isAssumed: false, skippedCount: 0 } as const;
+const NOBODY = { owners: [], isLock: false, skippedCount: 0 } as const;
 
 /**
  * Reads who holds the lock at a path, and who waits. Resolves with null if it may not be read.
@@ -54,15 +54,15 @@ export async function readOwners(
   const stat = (await readOwnerships(tree, [path]))[0]!;
   if (stat === 'forbidden') return null;
   if (stat === null) return { stat, ...NOBODY };
-  // The znode of one contender says nothing without the others.
-  const isContender = contendersOf([path.slice(path.lastIndexOf('/') + 1)])[0]?.isRecipe === true;
-  if (stat.session === null || isContender) {
-    const below = await readChildren(
-      tree,
-      stat.session === null ? path : parentPath(path),
-      maxListed,
-    );
+  if (stat.session === null) {
+    const below = await readChildren(tree, path, maxListed);
     return below && { stat, ...below };
+  }
+  // The znode of one contender says nothing without the others.
+  if (contendersOf([path.slice(path.lastIndexOf('/') + 1)]).length > 0) {
+    const queue = await readChildren(tree, parentPath(path), maxListed);
+    if (queue === null || queue.isLock || queue.skippedCount > 0)
+      return queue && { stat, ...queue };
   }
   return {
     stat,
@@ -82,7 +82,7 @@ async function readChildren(
   const list = await tree.children(parent);
   if (typeof list === 'string') return list === 'denied' ? null : NOBODY;
   const { names } = list;
-  const contenders = contendersOf(names);
+  const contenders = contendersOf(names, list.stat?.cversion);
   const sequential = new Set(contenders.map(({ name }) => name));
   const others = names.filter((name) => !sequential.has(name)).sort();
   const pathOf = (name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
@@ -93,10 +93,10 @@ async function readChildren(
     const stat = stats.get(name) ?? null;
     return stat !== null && stat !== 'forbidden' && stat.session !== null;
   };
-  // A persistent znode with the name of a recipe blocks the lock, too.
+  // A persistent znode with the name of a recipe blocks the lock, too, but makes none.
   const present = contenders.filter(({ name }) => (stats.get(name) ?? null) !== null);
-  const ofRecipes = present.filter(({ isRecipe }) => isRecipe);
-  const queue = ofRecipes.length > 0 ? ofRecipes : present.filter(({ name }) => isEphemeral(name));
+  const isLock = present.some(({ name }) => isEphemeral(name) || stats.get(name) === 'forbidden');
+  const queue = isLock ? present : [];
   const queued = new Set(queue.map(({ name }) => name));
   const holds = holdersOf(queue);
   const ownerOf = (name: string, state: Owner['state'], mode: Owner['mode']): Owner => ({
@@ -112,7 +112,7 @@ async function readChildren(
         .filter((name) => isEphemeral(name) && !queued.has(name))
         .map((name) => ownerOf(name, 'owns', 'exclusive')),
     ],
-    isAssumed: queue.length > 0 && ofRecipes.length === 0,
+    isLock,
     skippedCount: names.length - examined.length,
   };
 }

@@ -216,7 +216,9 @@ export type ApiBlame = ApiPartial & {
   readonly exists: boolean;
   /** Holders first, then those that wait, in order; then other ephemeral children. */
   readonly owners: readonly ApiOwner[];
-  /** Whether the order is that of names that no known recipe makes. */
+  /** Whether the znodes are those of a known recipe. Earlier releases omit it. */
+  readonly isLock?: boolean;
+  /** True only from earlier releases, which took any numbered children for a queue. */
   readonly isAssumed: boolean;
   /** Number of children that were not examined. */
   readonly skippedCount: number;
@@ -232,7 +234,7 @@ export type ApiBlame = ApiPartial & {
 };
 
 export type ApiOwner = {
-  /** `owns` is for an ephemeral child that is in no queue. */
+  /** `owns` is for an ephemeral child that is in no queue. An ephemeral path itself `holds`. */
   readonly state: 'holds' | 'waits' | 'owns';
   /** `read` shares the lock with other readers, and `lease` is one of a semaphore's. */
   readonly mode: 'exclusive' | 'read' | 'lease';

@@ -198,7 +198,8 @@ export class ClientReports {
         sinceMs,
         client,
       })),
-      isAssumed: read?.isAssumed ?? false,
+      isLock: read?.isLock ?? false,
+      isAssumed: false,
       skippedCount: read?.skippedCount ?? 0,
       lastWrite: lastWrite && {
         operation: lastWrite.operation,

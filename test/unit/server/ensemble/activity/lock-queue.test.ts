@@ -15,6 +15,7 @@ for (const [what, prefixes, holds] of [
   ],
   ['kazoo’s writer', ['f__lock__', 'e__rlock__', 'a__lock__'], [true, false, false]],
   ['kazoo’s readers', ['f__rlock__', 'e__rlock__'], [true, true]],
+  ['Solr’s election', ['72-b:8983_solr-n_', '71-a:8983_solr-n_'], [true, false]],
   ['Okapi’s lock', ['1f-9-lock-', '1a-2-lock-'], [true, false]],
   ['Okapi’s readers', ['1f-9-__READ__', '1e-2-__READ__', '1a-2-__WRIT__'], [true, true, false]],
 ] as const) {
@@ -25,7 +26,6 @@ for (const [what, prefixes, holds] of [
       queue.map(({ name }) => name),
       names,
     );
-    assert(queue.every(({ isRecipe }) => isRecipe));
     assert.deepEqual(holdersOf(queue), holds);
   });
 }
@@ -33,9 +33,4 @@ for (const [what, prefixes, holds] of [
 test('a writer of Curator’s holds the read lock that has its number', () => {
   const queue = contendersOf([named('a__READ__', 1), named('b__WRIT__', 1), named('c__READ__', 2)]);
   assert.deepEqual(holdersOf(queue), [true, true, false]);
-});
-
-test('other sequential names are ordered, and marked as those of no recipe', () => {
-  const [first] = contendersOf([named('n_', 2), named('thread-', 1)]);
-  assert.deepEqual(first, { name: named('thread-', 1), mode: 'exclusive', isRecipe: false });
 });

@@ -38,3 +38,22 @@ test('an unreadable contender keeps its place', async () => {
   ]);
   assert.equal(await readOwners(tree, '/lock/lock-0000000001'), null);
 });
+
+test('only the znodes of a known recipe are a lock', async () => {
+  for (const stem of [
+    'rs.example.org,16020,179834880141',
+    'dubbo%3A%2F%2Fa%3Ftimestamp%3D179834880141',
+    'member_000000000',
+    'block-000000000',
+    'write-179834880',
+  ]) {
+    const tree = treeOf({ [`${stem}1`]: 1, [`${stem}2`]: 2 });
+    assert.deepEqual(await ownersOf(tree, '/lock'), [
+      `0x1 owns /lock/${stem}1`,
+      `0x2 owns /lock/${stem}2`,
+    ]);
+    const one = (await readOwners(tree, `/lock/${stem}2`))!;
+    assert.deepEqual([one.isLock, one.owners.length], [false, 1]);
+  }
+  assert.deepEqual(await ownersOf(treeOf({ n_0000000001: 0, n_0000000002: 0 }), '/lock'), []);
+});

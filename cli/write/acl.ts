@@ -1,20 +1,17 @@
-import type { OkapiClient } from '../../client/okapi-client.ts';
-import { isZkError } from '../../client/zk-error.ts';
-import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { IN_FLIGHT } from '../../znodes/write/multis.ts';
+import { setSubtreeAcl } from '../../znodes/write/subtree-acl.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
-import { CommandError, Exit } from '../command/exit.ts';
+import { Exit } from '../command/exit.ts';
 import { requireConsent, YES_OPTION } from '../command/question.ts';
 import { resolvePath } from '../command/znode-path.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
 import { ClientTree } from '../node/client-tree.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../node/node-arguments.ts';
-import { walkEntries } from '../node/read-tree.ts';
+import { requestOn, walkEntries } from '../node/read-tree.ts';
 import { aclText, lineText } from '../tool/value-text.ts';
-import { isReserved } from './subtree.ts';
+import { chrootOf } from './subtree.ts';
 import { lockOutQuestion } from './warnings.ts';
 
 export const acl: Command = {
@@ -69,36 +66,22 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       else await client.setACL(top, wanted);
       continue;
     }
-    const paths: string[] = [];
-    for await (const entry of walkEntries(ClientTree.of(client), {
-      path: top,
-      parts: wanted === null ? 'head' : 'stat',
-    })) {
-      const { path } = entry;
-      if (wanted !== null && isReserved(path, target) && !isReserved(top, target)) continue;
+    const tree = ClientTree.of(client);
+    if (wanted !== null) {
+      await setSubtreeAcl(requestOn(tree), {
+        path: top,
+        acl: wanted,
+        hasChroot: chrootOf(target) !== '',
+      });
+      continue;
+    }
+    for await (const entry of walkEntries(tree, { path: top, parts: 'head' })) {
       if (entry.kind === 'denied') {
-        const problem = `${lineText(path)} may not be read`;
-        if (wanted !== null) {
-          throw new CommandError(
-            `${problem}, so no ACL in ${lineText(top)} was set; log in with --auth`,
-          );
-        }
-        context.out.error(`okapi acl: ${problem}; log in with --auth`);
+        context.out.error(`okapi acl: ${lineText(entry.path)} may not be read; log in with --auth`);
         exit = Exit.FOUND_PROBLEM;
-      } else if (wanted === null) print(path, entry.acl);
-      else paths.push(path);
+      } else print(entry.path, entry.acl);
       await context.out.drained();
     }
-    if (wanted !== null) await setAll(client, paths, wanted);
   }
   return exit;
-}
-
-/** Sets the ACL of znodes that other clients can delete meanwhile. */
-async function setAll(client: OkapiClient, paths: string[], acl: readonly ACL[]): Promise<void> {
-  const set = (path: string): Promise<unknown> =>
-    client.setACL(path, acl).catch((error: unknown) => {
-      if (!isZkError(error, ErrorCode.NONODE)) throw error;
-    });
-  while (paths.length > 0) await Promise.all(paths.splice(-IN_FLIGHT).map(set));
 }

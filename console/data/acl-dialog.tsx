@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { DIGEST_ID_PATTERN } from '../../lib/text/digest-form.ts';
 import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
 import { me } from '../api/visitor.ts';
+import { formatCount } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
@@ -29,17 +30,19 @@ const DIGEST_ID = {
 
 type AclDialogProps = { readonly node: ApiNode; readonly onClose: () => void };
 
-/** Edits the ACL of a znode. A visitor who may lose access to it has to accept that first. */
+/** Edits the ACL of a znode or subtree. A visitor who may lose access has to accept that first. */
 export function AclDialog({ node, onClose }: AclDialogProps): VNode {
   const { path, stat } = node;
   const [acl, setAcl] = useState(node.acl);
   const [accepted, setAccepted] = useState<readonly ApiAclEntry[]>();
+  const [recursive, setRecursive] = useState(false);
+  const isUnchanged = acl === node.acl && !recursive;
   const visitor = me.value!;
   // The login of a visitor who has none yet is part of the confirmation.
   const users = visitor.isLoggedIn ? visitor.users : [...visitor.users, 'digest:'];
   const kept = certainPermissions(acl, node.acl, { ...visitor, users });
   const lost = [kept & READ ? [] : 'read this znode', kept & ADMIN ? [] : 'change its ACL again'];
-  const risk = acl === node.acl ? '' : lost.flat().join(' or ');
+  const risk = isUnchanged ? '' : lost.flat().join(' or ');
   const isMasked = acl.some((it) => it.isMasked);
   return (
     <Confirm
@@ -50,14 +53,13 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
       }
       isWide
       action="Change ACL"
-      isDisabled={
-        acl === node.acl || acl.length === 0 || isMasked || (risk !== '' && accepted !== acl)
-      }
-      command={['acl', path, '--set', toOperand(acl)]}
+      isDisabled={isUnchanged || acl.length === 0 || isMasked || (risk !== '' && accepted !== acl)}
+      command={['acl', recursive && '-R', path, '--set', toOperand(acl)]}
       onClose={onClose}
       run={async () => {
-        await sendChanges([{ op: 'acl', path, version: stat.aversion, czxid: stat.czxid, acl }]);
-        toast('Changed the ACL');
+        const seen = { path, version: stat.aversion, czxid: stat.czxid };
+        const { results } = await sendChanges([{ op: 'acl', ...seen, acl, recursive }]);
+        toast(`Changed the ACL of ${formatCount(results[0]!.count, 'znode')}`);
       }}
     >
       {acl.map((entry, index) => (
@@ -76,6 +78,25 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
         />
         <span class="muted">Create and delete apply to children. Children inherit nothing.</span>
       </div>
+      {stat.numChildren > 0 && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={recursive}
+            onChange={() => {
+              setRecursive(!recursive);
+              setAccepted(undefined);
+            }}
+          />
+          Also replace the ACLs of all descendants{path === '/' && ', except /zookeeper'}
+        </label>
+      )}
+      {recursive && (
+        <Notice tone="warn">
+          Descendants lose their own entries, also stricter ones. Znodes that clients create later
+          do not get this ACL.
+        </Notice>
+      )}
       {isMasked && (
         <Notice>
           The hashes are hidden, because you lack the permission admin. Log in as a user who has it.

@@ -172,7 +172,9 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
                 <button
                   type="button"
                   class="button small"
-                  onClick={() => setDialog(<AclDialog node={node} onClose={onClose} />)}
+                  onClick={() =>
+                    setDialog(<AclDialog node={{ ...node, stat }} onClose={onClose} />)
+                  }
                 >
                   Change ACL
                 </button>

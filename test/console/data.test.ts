@@ -331,13 +331,17 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await confirm(page, 'Create');
     await value(page).getByText('Empty value').waitFor();
     assert(await page.getByRole('tree').isHidden());
+    await client.create('/a-phone/new/below');
+    await page.getByRole('table').waitFor();
     await button(page, 'Change ACL').click();
+    await page.getByLabel('all descendants').check();
     await page.getByLabel('admin').uncheck();
     await page.getByText('You may lock yourself out').waitFor();
     assert(await button(page.getByRole('dialog'), 'Change ACL').isDisabled());
     await page.getByLabel('Change it anyway').check();
     await confirm(page, 'Change ACL');
     assert.equal((await client.getACL('/a-phone/new')).acl[0]!.perms, 15);
+    assert.equal((await client.getACL('/a-phone/new/below')).acl[0]!.perms, 15);
     await button(page, 'Back to the tree').click();
     await selected(page, 'new');
   });

@@ -252,6 +252,9 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
 
     test('create -p works without a login where the ACL forbids children', async () => {
       await succeed(['create', '-p', '/closed/a/b', 'x', '--acl', 'world:anyone:r']);
+      await succeed(['create', '-p', '/sealed/a/b']);
+      await succeed(['acl', '-R', '/sealed', '--set', 'world:anyone:da']);
+      assert.equal((await succeed(['acl', '/sealed/a/b'])).out, 'world:anyone:da');
       const { out } = await succeed(['acl', '-R', '/closed']);
       assert.equal(
         out,

@@ -183,7 +183,12 @@ export type ApiEdit =
       readonly count?: number;
     })
   /** Must be alone, since a multi cannot have it. `version` is the `aversion`. */
-  | (ApiSeen & { readonly op: 'acl'; readonly acl: readonly ApiAclEntry[] });
+  | (ApiSeen & {
+      readonly op: 'acl';
+      readonly acl: readonly ApiAclEntry[];
+      /** Also for all descendants, each in a transaction. Below `/`, it spares `/zookeeper`. */
+      readonly recursive?: boolean;
+    });
 
 /** Body of `POST changes`. */
 export type ChangesBody = { readonly changes: readonly ApiEdit[] };
@@ -197,7 +202,7 @@ export type ApiChanged = {
     /** Number of znodes that were created, changed or deleted. */
     readonly count: number;
   }[];
-  /** More than 1 if a recursive delete was too large for one multi. */
+  /** More than 1 for the ACL of a subtree, and for deletes that exceed one multi. */
   readonly transactions: number;
   /** The row of the history. */
   readonly session: Hex;

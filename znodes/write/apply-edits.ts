@@ -16,6 +16,7 @@ import {
 } from '../tree/tree-walk.ts';
 import type { Edit } from './edits.ts';
 import { divided, opBytes, SHORT_MULTI_BYTES } from './multis.ts';
+import { setSubtreeAcl } from './subtree-acl.ts';
 import { afterPart, refusalError } from './write-refusal.ts';
 
 /** An operation, and the position of its edit. Only one operation of an edit `isOwn`. */
@@ -29,7 +30,7 @@ const MAX_PLANS = 5;
 
 /**
  * Executes `POST changes`. The edits are one transaction. Only deletes that exceed the limit of a
- * request are divided, children first.
+ * request are divided, children first, and so is the ACL of a subtree.
  *
  * The server checks a version within the transaction. ZooKeeper has no such check for a `czxid`, so
  * it is compared just before: a znode that is deleted and created again within that round trip, and
@@ -41,6 +42,10 @@ export async function applyEdits(
   request: TreeRequest,
   edits: readonly Edit[],
 ): Promise<ApiChanged> {
+  if (edits[0]?.kind === 'setAcl' && edits[0].isRecursive) {
+    const limits = { count: MAX_DELETED, characters: MAX_DELETED_CHARACTERS };
+    return setSubtreeAcl(request, { ...edits[0], limits });
+  }
   const run = new EditRun(request, edits);
   await request.tree.sync();
   const multis = await run.plan();

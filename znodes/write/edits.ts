@@ -17,7 +17,11 @@ export type Edit =
   | (Extract<WriteOp, { kind: 'create' }> & { readonly createsParents: boolean })
   | (Seen & { readonly kind: 'setData'; readonly data: Buffer | null })
   | (Seen & { readonly kind: 'delete'; readonly isRecursive: boolean; readonly maxCount: number })
-  | (Seen & { readonly kind: 'setAcl'; readonly acl: readonly ACL[] });
+  | (Seen & {
+      readonly kind: 'setAcl';
+      readonly acl: readonly ACL[];
+      readonly isRecursive: boolean;
+    });
 
 type Seen = { readonly path: string; readonly version: number; readonly czxid: Zxid | null };
 
@@ -28,7 +32,7 @@ const FIELDS_OF: ReadonlyMap<unknown, readonly string[]> = new Map([
   ['create', ['data', 'acl', 'mode', 'ttlMs', 'sequential', 'parents']],
   ['set', ['version', 'czxid', 'data']],
   ['delete', ['version', 'czxid', 'recursive', 'count']],
-  ['acl', ['version', 'czxid', 'acl']],
+  ['acl', ['version', 'czxid', 'acl', 'recursive']],
 ]);
 
 /** Returns the changes of a `ChangesBody`. @throws ApiError */
@@ -56,12 +60,13 @@ function parseEdit(change: unknown, place: string): Edit {
     czxid: fields.has('czxid') ? fromHex(fields.text('czxid')) : null,
   };
   if (op === 'set') return { kind: 'setData', ...seen, data: fields.data('data') };
-  if (op === 'acl') return { kind: 'setAcl', ...seen, acl: fields.acl('acl') };
+  const isRecursive = fields.flag('recursive', false);
+  if (op === 'acl') return { kind: 'setAcl', ...seen, acl: fields.acl('acl'), isRecursive };
   if (isSpecialPath(seen.path)) {
     throw new ApiError('BAD_REQUEST', `cannot delete ${seen.path}: it belongs to the server`);
   }
   const maxCount = fields.has('count') ? fields.integer('count', 1, MAX_INT) : MAX_INT;
-  return { kind: 'delete', ...seen, isRecursive: fields.flag('recursive', false), maxCount };
+  return { kind: 'delete', ...seen, isRecursive, maxCount };
 }
 
 function parseCreate(fields: JsonFields): Edit {

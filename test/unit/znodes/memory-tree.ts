@@ -100,7 +100,8 @@ export class MemoryTree implements TreePort {
       multi: async (ops) => this.#commit(ops, (op) => this.#apply(op)),
       setAcl: async (path, acl, aversion) =>
         this.#commit([{ path }], () => {
-          if (aversion !== 0) return ErrorCode.BADVERSION;
+          if (!this.nodes.has(path)) return ErrorCode.NONODE;
+          if (aversion > 0) return ErrorCode.BADVERSION;
           this.put(path, { ...this.nodes.get(path), acl });
           return ErrorCode.OK;
         }),

@@ -1,0 +1,98 @@
+import { ErrorCode } from '../../protocol/error-code.ts';
+import type { ACL } from '../../protocol/generated/data.ts';
+import { equalInt64 } from '../../protocol/int64.ts';
+import { isBelow, ZOOKEEPER_PATH } from '../../protocol/path.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import { ApiError } from '../api/api-error.ts';
+import { toApiStat, toHex } from '../api/api-json.ts';
+import type { ApiChanged } from '../api/tree-types.ts';
+import type { WriteOutcome } from '../tree/tree-port.ts';
+import { aclBytes, readOne, type TreeRequest, walkTree } from '../tree/tree-walk.ts';
+import { IN_FLIGHT } from './multis.ts';
+import { afterPart, refusalError } from './write-refusal.ts';
+
+export type SubtreeAcl = {
+  readonly path: string;
+  readonly acl: readonly ACL[];
+  /** The `aversion` and `czxid` that the top must have; by default any. */
+  readonly version?: number;
+  readonly czxid?: Zxid | null;
+  /** Limits for the descendants, and for the characters of their paths; by default none. */
+  readonly limits?: { readonly count: number; readonly characters: number };
+  /** Whether `/zookeeper` is an ordinary znode, and not the server's. Default: false. */
+  readonly hasChroot?: boolean;
+};
+
+/** Bytes of ACLs in flight. */
+const ROUND_BYTES = 1 << 20;
+
+/**
+ * Gives one ACL to a znode and to the descendants that it has when they are listed. Below `/`, it
+ * spares the server's znodes. A multi cannot set an ACL, so each znode is a transaction.
+ *
+ * @throws ApiError; `details.applied` counts the znodes that are known to be changed
+ */
+export async function setSubtreeAcl(request: TreeRequest, change: SubtreeAcl): Promise<ApiChanged> {
+  const { tree } = request;
+  const { path, acl, version = -1, czxid = null } = change;
+  const refusal = (at: string, code: number): Promise<ApiError> =>
+    refusalError(tree, { kind: 'setAcl', path: at }, code, 0);
+  await tree.sync();
+  // The new ACL can forbid listing.
+  const descendants = await listDescendants(request, change);
+  const roundCount = Math.min(IN_FLIGHT, Math.ceil(ROUND_BYTES / aclBytes(acl)));
+  request.signal.throwIfAborted();
+  return tree.write(async (session) => {
+    if (czxid !== null && !equalInt64(czxid, (await readOne(tree, path, 'stat')).stat.czxid)) {
+      throw await refusal(path, ErrorCode.BADVERSION);
+    }
+    // The top comes first and alone, so that a conflict or an invalid ACL changes nothing.
+    const top = await session.setAcl(path, acl, version);
+    if (top.kind === 'refused') throw await refusal(path, top.code);
+    let [count, lastZxid] = [1, top.zxid];
+    const record = async (at: string, outcome: WriteOutcome): Promise<void> => {
+      if (outcome.kind === 'done') [count, lastZxid] = [count + 1, outcome.zxid];
+      else if (outcome.code !== ErrorCode.NONODE) throw await refusal(at, outcome.code);
+    };
+    for (let start = 0; start < descendants.length; start += roundCount) {
+      const round = descendants.slice(start, start + roundCount);
+      const settled = await Promise.allSettled(
+        round.map(async (it) => record(it, await session.setAcl(it, acl, -1))),
+      );
+      for (const it of settled) if (it.status === 'rejected') throw afterPart(it.reason, count);
+    }
+    return {
+      results: [{ path, stat: toApiStat(top.results[0]!.stat!), count }],
+      transactions: count,
+      session: toHex(session.id),
+      firstZxid: toHex(top.zxid),
+      lastZxid: toHex(lastZxid),
+    };
+  });
+}
+
+async function listDescendants(request: TreeRequest, change: SubtreeAcl): Promise<string[]> {
+  const { path: top, limits, hasChroot = false } = change;
+  const failure = `no ACL in ${top} was set`;
+  const paths: string[] = [];
+  let characters = 0;
+  for await (const batch of walkTree(request, { path: top, parts: 'stat' })) {
+    for (const { path, entry } of batch) {
+      if (top === '/' && !hasChroot && isBelow(path, ZOOKEEPER_PATH)) continue;
+      if (entry === 'denied') {
+        const remedy = 'log in as a user that its ACL names';
+        throw new ApiError('NO_AUTH', `${failure}: ${path} may not be read`, remedy);
+      }
+      if (path !== top) paths.push(path);
+      characters += path.length;
+    }
+    if (limits !== undefined && (paths.length > limits.count || characters > limits.characters)) {
+      throw new ApiError(
+        'TOO_LARGE',
+        `${failure}: the subtree is too large for a request`,
+        'use okapi acl -R --set',
+      );
+    }
+  }
+  return paths;
+}

@@ -1,4 +1,5 @@
 import { Chroot } from '../../client/chroot.ts';
+import { isBelow, ROOT_PATH } from '../../protocol/path.ts';
 import type { ApiChange, ApiGap, ApiRow, PastApi } from '../../znodes/api/api-types.ts';
 
 /** Returns an API whose paths are below `prefix`, as those of a session with this chroot. */
@@ -11,8 +12,18 @@ export function chrootApi(api: PastApi, prefix: string): PastApi {
   });
   const toClient = <T extends object>(value: T): T =>
     'path' in value ? { ...value, path: chroot.toClient(value.path as string) } : value;
+  /** An action can reach beyond the chroot. */
+  const topToClient = <T extends { readonly path: string }>(value: T): T =>
+    isBelow(value.path, prefix) ? toClient(value) : { ...value, path: ROOT_PATH };
   const rowToClient = (row: ApiRow | ApiGap): ApiRow | ApiGap =>
-    row.kind === 'gap' ? row : { ...toClient(row), changes: row.changes.map<ApiChange>(toClient) };
+    row.kind === 'gap'
+      ? row
+      : {
+          ...toClient(row),
+          changes: row.changes.map<ApiChange>(toClient),
+          ...(row.action && { action: topToClient(row.action) }),
+          ...(row.whole && { whole: topToClient(row.whole) }),
+        };
   return {
     async history(query) {
       const page = await api.history(toServer(query));

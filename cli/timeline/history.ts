@@ -1,7 +1,8 @@
 import { isFolded } from '../../storage/timeline/rows.ts';
+import { KINDS, MAX_ROWS, parseKinds } from '../../znodes/api/api-query.ts';
 import type { ApiGap, ApiReach } from '../../znodes/api/api-types.ts';
-import { AuthorFinder } from '../../znodes/past/author-finder.ts';
-import { type FoundRow, openHistory } from '../../znodes/past/history-rows.ts';
+import { AuthorFinder, isAuthor } from '../../znodes/past/author-finder.ts';
+import { type FoundRow, openHistory, type RowsQuery } from '../../znodes/past/history-rows.ts';
 import { isApiError, type Past } from '../../znodes/past/past.ts';
 import { gapText, reachText } from '../../znodes/past/reach-text.ts';
 import type { Arguments } from '../command/arguments.ts';
@@ -25,8 +26,9 @@ export const history: Command = {
   text: {
     name: 'history',
     description:
-      'Shows when a znode was changed, by whom, and how, newest first. A multi or a recursive ' +
-      'delete is one row. The last line says how far back the logs reach.\n\n' +
+      'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
+      'recursive delete or change of ACLs is one row. Repeated changes of a znode by one session ' +
+      'are folded. The last line says how far back the logs reach.\n\n' +
       'An old value needs the permission to read, by the ACL of then and of today. Authors need an ' +
       'administrator, or --from. A digest user is only what the client has claimed.',
     operands: [PATH_OPERAND],
@@ -40,6 +42,14 @@ export const history: Command = {
         isCount: true,
         describe: `number of rows; default all, or ${TERMINAL_ROWS} on a terminal without --since`,
       },
+      { name: 'kind', value: 'kinds', describe: `only rows with such changes: some of ${KINDS}` },
+      {
+        name: 'author',
+        value: 'who',
+        describe: 'only the rows of a user, an address or a session (0x…)',
+      },
+      { name: 'unfold', value: null, describe: 'show each of the repeated changes of a znode' },
+      { name: 'fold', value: null, conflicts: 'unfold', describe: 'fold them also with --json' },
       { name: 'ephemerals', value: null, describe: 'also show ephemeral znodes below the path' },
       ...FROM_OPTIONS,
       TOKEN_OPTION,
@@ -48,6 +58,7 @@ export const history: Command = {
     examples: [
       ['history /app/config', 'who has changed or deleted it'],
       ['history -r /app --since 14:00', 'all changes in a subtree'],
+      ['history -r / --kind delete,acl --author bob', 'the deletes and new ACLs of one user'],
       ['history /app --from /var/lib/zookeeper', 'from files, without a server'],
     ],
   },
@@ -62,24 +73,42 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const isScreen = style.isTerminal === true && !isJson && since === null;
   const limit = args.count('limit') ?? (isScreen ? TERMINAL_ROWS : Number.POSITIVE_INFINITY);
   if (limit === 0) throw new InvocationError('--limit 0: no row would be shown; write 1 or more');
+  const { wanted, ...filter } = filterOf(args);
+  const isFiltered = wanted !== null || Object.keys(filter).length > 0;
+  const fold = args.flag('fold') || !(isJson || args.flag('unfold'));
   const past = await openPast(args, context);
   const recursive = args.flag('recursive');
-  const query = { path, recursive, ...(since === null ? {} : { since }) };
-  const { reach, pages } = await openHistory(past, query);
+  const query = {
+    path,
+    recursive,
+    ...filter,
+    ...(since !== null && { since }),
+    ...(fold && { fold }),
+  };
   const authors = new AuthorFinder(past);
-  const tally = { rows: 0, folded: 0, isCut: false };
-  for await (const page of pages) {
+  if (wanted !== null) await authors.checkMayFilter();
+  // Ephemerals count toward the size of a page, and a fold ends with its page.
+  const history = await openHistory(past, query, fold ? MAX_ROWS : 1);
+  const tally = { rows: 0, folded: 0, anonymous: 0, hasRepeats: false, isCut: false };
+  const isHidden = (row: FoundRow): boolean => !args.flag('ephemerals') && isFolded(row, path);
+  for await (const page of history.pages) {
+    const rows = page.filter((row) => row.kind === 'row').filter((row) => !isHidden(row));
+    const found = await authors.find(wanted === null ? rows.slice(0, limit - tally.rows) : rows);
     const shown: (FoundRow | ApiGap)[] = [];
     for (const row of page) {
-      if (row.kind === 'row' && !args.flag('ephemerals') && isFolded(row, path)) tally.folded++;
+      if (row.kind === 'row' && isHidden(row)) tally.folded++;
+      else if (row.kind === 'row' && wanted !== null && !found.has(row)) {
+        if (row.session !== '0x0') tally.anonymous++;
+      } else if (row.kind === 'row' && wanted !== null && !isAuthor(found.get(row)!, wanted))
+        continue;
       else if (tally.rows === limit) tally.isCut = true;
       else {
         shown.push(row);
         if (row.kind === 'row') tally.rows++;
+        tally.hasRepeats ||= 'repeats' in row;
       }
       if (tally.isCut) break;
     }
-    const found = await authors.find(shown.filter((row) => row.kind === 'row'));
     for (const row of shown) {
       if (row.kind === 'gap') printGap(row, isJson, context);
       else {
@@ -91,15 +120,26 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     await out.drained();
     if (tally.isCut) break;
   }
-  if (tally.rows + tally.folded === 0) await checkExists(path, { past, reach, since }, context);
+  const { reach, unread } = history;
+  if (tally.rows + tally.folded === 0 && !isFiltered && unread.length === 0)
+    await checkExists(path, { past, reach, since }, context);
   if (isJson) {
-    const { folded, isCut } = tally;
-    out.json({ kind: 'end', reach, foldedRows: folded, hasMore: isCut, note: authors.note });
+    const { folded, isCut, anonymous } = tally;
+    out.json({
+      kind: 'end',
+      reach,
+      foldedRows: folded,
+      hasMore: isCut,
+      note: authors.note,
+      anonymous,
+      unread,
+    });
     return Exit.FINE;
   }
   const below = recursive ? ' or below it' : '; -r includes the znodes below it';
   const notes = [
-    tally.rows === 0 && `No changes of ${safePath(path, style)}${below}.`,
+    tally.rows === 0 &&
+      `No ${isFiltered ? 'such ' : ''}changes of ${safePath(path, style)}${below}.`,
     // Who asks what has changed since a time often means the subtree.
     tally.rows > 0 &&
       since !== null &&
@@ -109,12 +149,32 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     tally.isCut && 'There are older rows: --since or --limit shows them.',
     tally.folded > 0 &&
       `Not shown: ${toPlural(tally.folded, 'row')} of ephemeral znodes; --ephemerals shows them.`,
+    tally.anonymous > 0 && `Not shown: ${toPlural(tally.anonymous, 'row')} of unknown clients.`,
+    tally.hasRepeats && 'Undo takes back only the last of repeated changes; --unfold shows each.',
+    isFiltered && tally.rows > 0 && 'Undo knows no filter: name one of these rows with --row.',
     authors.note,
+    !tally.isCut && unread.length > 0 && `Could not ask ${unread.join(', ')} for older rows.`,
     reachText(reach, { past, time }),
   ].filter((note) => typeof note === 'string');
   if (style.isTerminal === true && tally.rows > 0) out.line('');
   for (const note of notes) out.line(paint(wrapped(note, style), 'dim', style));
   return Exit.FINE;
+}
+
+/** `wanted` is a user or an address. @throws InvocationError */
+function filterOf(
+  args: Arguments,
+): Pick<RowsQuery, 'kinds' | 'session'> & { wanted: string | null } {
+  const [kind, author] = [args.text('kind'), args.text('author')];
+  const kinds = kind === null ? undefined : parseKinds(kind);
+  if (kinds === null)
+    throw new InvocationError(`--kind ${kind}: no such kind; write some of ${KINDS}`);
+  const isSession = author !== null && /^0x[\da-f]{1,16}$/i.test(author);
+  return {
+    ...(kinds && { kinds }),
+    ...(isSession && { session: author.toLowerCase() }),
+    wanted: isSession ? null : author,
+  };
 }
 
 function printRow(
@@ -127,8 +187,8 @@ function printRow(
     context.out.line(rowLines(row, author, path, context).join('\n'));
     return;
   }
-  const { source: _source, scope: _scope, changes, ...fields } = row;
-  const time = context.time.format(row.lastWallMs);
+  const { source: _source, next: _next, changes, ...fields } = row;
+  const time = context.time.format(row.firstWallMs);
   context.out.json({ ...fields, time, author: author === 'hidden' ? null : author, changes });
 }
 

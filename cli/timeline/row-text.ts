@@ -1,4 +1,6 @@
 /** The rows of a history, for people. */
+import { actionDoubt } from '../../lib/text/action-doubt.ts';
+import { countOf } from '../../lib/text/repeats.ts';
 import { fromApiAcl, fromApiData } from '../../znodes/api/api-json.ts';
 import type { ApiAuthor, ApiChange, ApiData, ApiOp, ApiRow } from '../../znodes/api/api-types.ts';
 import type { Environment, TextStyle } from '../command/environment.ts';
@@ -43,17 +45,31 @@ const TERMINAL_LINES = 12;
 export function rowLines(row: ApiRow, author: RowAuthor, path: string, ports: TextPorts): string[] {
   const { style } = ports;
   const details = detailLines(row, path, style).map((line) => fitted(INDENT + line, style));
-  return [...headLines(row, author, ports), ...details];
+  const { repeats, whole } = row;
+  const notes = [
+    repeats &&
+      `The last of ${toCountText(repeats.count)} such changes since ${ports.time.formatLocal(repeats.firstWallMs)}.`,
+    whole &&
+      `It may be a part. For the whole: okapi undo ${safePath(whole.path, style)} --to ${whole.to}`,
+  ].flatMap((note) => (note ? noteLines(note, style) : []));
+  return [...headLines(row, author, ports), ...notes, ...details];
 }
 
 /** Returns when, what and who: in one line, or in two if the terminal is too narrow. */
 export function headLines(row: ApiRow, author: RowAuthor, { style, time }: TextPorts): string[] {
-  const when = paint(time.formatLocal(row.lastWallMs), 'bold', style);
+  const when = paint(time.formatLocal(row.firstWallMs), 'bold', style);
   const head = `${when}  ${paint(row.lastZxid, 'dim', style)}  ${whatText(row, style)}`;
   const who = `by ${whoText(row, author, style)}`;
   const fits = style.width >= WIDE_COLUMNS && textWidth(`${head}  ${who}`) <= style.width;
   const isOneLine = style.isTerminal !== true || fits;
-  return isOneLine ? [`${head}  ${who}`] : [head, ...whoLines(who, style)];
+  const lines = isOneLine ? [`${head}  ${who}`] : [head, ...whoLines(who, style)];
+  const doubt = actionDoubt(row.action);
+  return doubt === null ? lines : [...lines, ...noteLines(doubt, style)];
+}
+
+function noteLines(note: string, style: TextStyle): string[] {
+  const lines = wrapped(note, { ...style, width: style.width - INDENT.length }).split('\n');
+  return lines.map((line) => INDENT + paint(line, 'yellow', style));
 }
 
 /** Gives the session a line of its own, if the terminal would otherwise break it. */
@@ -116,7 +132,7 @@ function whatText(row: ApiRow, style: TextStyle): string {
   if (count === 1) return `${verb(ops[0]!)} ${path}${ending}`;
   if (ops.length > 1) {
     const parts = ops.map((op) => `${verb(op)} ${toCountText(row.counts[op])}`);
-    return `${parts.join(', ')} in ${path}${ending}`;
+    return `${parts.join(', ')} in ${path}${row.action?.kind === 'move' ? ' (a move)' : ending}`;
   }
   const hasTop = ops[0] === 'delete' && row.changes[0]?.path === row.path;
   const what = `${verb(ops[0]!)} ${toPlural(count, 'znode')}`;
@@ -173,10 +189,13 @@ function changeLines({ op, before, after }: ApiChange, style: TextStyle): string
     return op !== 'acl' && isOpenAcl(acl) ? null : aclText(acl);
   });
   const acls = op === 'set' ? [] : aclLines(oldAcl ?? null, newAcl ?? null, style);
-  const unknown = note('the old value is older than the logs');
+  const unknown = note('the old value is lost: it is older than the logs');
   if (op === 'acl') return before?.acl === 'unknown' ? [unknown, ...acls] : acls;
   const [old, now] = [before?.data ?? null, after?.data ?? null];
-  if (old === 'omitted' || now === 'omitted' || now === 'unknown') {
+  if (now === 'unknown') {
+    return [note('the value is lost: the ACL that protected it is older than the logs'), ...acls];
+  }
+  if (old === 'omitted' || now === 'omitted') {
     return [note('the value is too long for a row; okapi get --at prints it'), ...acls];
   }
   const bytes = (data: ApiData): Uint8Array | null => {
@@ -191,8 +210,4 @@ function changeLines({ op, before, after }: ApiChange, style: TextStyle): string
     ...(lines[0]?.includes('@@ -') === true && lines.length > 1 ? lines.slice(1) : lines),
     ...acls,
   ];
-}
-
-function countOf({ counts }: ApiRow): number {
-  return counts.create + counts.set + counts.acl + counts.delete;
 }

@@ -125,6 +125,24 @@ export class BlockReader {
     return this.#view.getInt32(at + TXN_TYPE_OFFSET);
   }
 
+  bytesAt(at: number): number {
+    return this.#view.getInt32(at - 4);
+  }
+
+  /** Returns whether a transaction, or an operation of a multi, has failed with this error. */
+  failsWith(at: number, code: number): boolean {
+    const view = this.#view;
+    const [type, end] = [this.typeAt(at), at + this.bytesAt(at)];
+    let next = at + TXN_HEADER_BYTES + 4;
+    if (next > end || (type !== OpCode.error && type !== OpCode.multi)) return false;
+    if (type === OpCode.error) return view.getInt32(next - 4) === code;
+    for (let left = view.getInt32(next - 4); left > 0 && next + 12 <= end; left--) {
+      if (view.getInt32(next) === OpCode.error && view.getInt32(next + 8) === code) return true;
+      next += 8 + Math.max(view.getInt32(next + 4), 0);
+    }
+    return false;
+  }
+
   factsAt(at: number): TxnFacts {
     const session = longAt(this.#view, at);
     return { zxid: this.zxidAt(at), wallMs: this.wallMsAt(at), session, type: this.typeAt(at) };

@@ -5,6 +5,7 @@
 import type { Int64 } from 'jute-ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import type { StepLog } from './step-types.ts';
 
 /**
  * A view of the files as they were when it was opened (`openTimeline`). Methods reject with
@@ -28,6 +29,8 @@ export interface Timeline {
   nodesAt(query: NodesQuery): AsyncGenerator<PastNode>;
   /** Yields changes, newest first (also within a transaction), with gaps in their places. */
   changes(query: ChangesQuery): AsyncGenerator<Change | Gap>;
+  /** Returns the transactions that no gap divides from this one; null if it is not logged. */
+  stepsAround(zxid: Zxid): StepLog | null;
 }
 
 export type Moment =
@@ -145,9 +148,30 @@ export type Change = {
   readonly ancestorAcls?: readonly (readonly ACL[] | 'unknown')[];
 };
 
+/** One command of a client, which can have many transactions with others in between. */
+export type Action = {
+  readonly kind: 'delete' | 'acl' | 'copy' | 'move';
+  /** Is, or is above, each changed znode. */
+  readonly path: string;
+  readonly firstZxid: Zxid;
+  readonly lastZxid: Zxid;
+  /** The longest time between two of its transactions. */
+  readonly longestPauseMs: number;
+  /** How often a delete has begun again, to delete znodes that were created meanwhile. */
+  readonly retryCount: number;
+  /** The state before further transactions that may belong to it; null if there are none. */
+  readonly whole: { readonly path: string; readonly to: Zxid } | null;
+  has(zxid: Zxid): boolean;
+};
+
+export interface Actions {
+  /** Returns the action that has a transaction: the same object for each of them, newest first. */
+  of(zxid: Zxid): Promise<Action | null>;
+}
+
 /**
- * What a person calls one step: a transaction, or a run of one session's creates or deletes in one
- * subtree. It consists of all changes of the query by `session` from `firstZxid` to `lastZxid`.
+ * What a person calls one step, as far as it is within a query: an action, a transaction, or a run
+ * of one session's creates or deletes in one subtree.
  */
 export type Row = {
   readonly kind: 'row';
@@ -164,13 +188,15 @@ export type Row = {
   readonly isEphemeral: boolean;
   /** The newest changes, newest first; `counts` shows whether there are more. */
   readonly changes: readonly Change[];
+  readonly action: Action | null;
   /** Continues after this row. */
   readonly next: RowCursor;
 };
 
-/** Pass `before` to `Timeline.changes`, and the cursor to `rows`. */
 export type RowCursor = {
   readonly before: Zxid;
-  /** Rows that were yielded and reach below `before`. */
+  /** A transaction of each action that was yielded and reaches below `before`. */
+  readonly actions: readonly Zxid[];
+  /** Runs that were yielded and reach below `before`. */
   readonly yielded: readonly { readonly session: Int64; readonly firstZxid: Zxid }[];
 };

@@ -4,7 +4,7 @@ import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { type DataDirectories, findDataFiles } from '../files/data-directories.ts';
 import { SILENT_PROGRESS } from '../ports.ts';
 import { BaseReader, type SnapshotCache } from './base-reader.ts';
-import { BlockReader } from './block-reader.ts';
+import { BlockReader, blocksWithin } from './block-reader.ts';
 import { indexLog, type LogIndex } from './log-index.ts';
 import { previousZxid } from './old-values.ts';
 import { pastSubtree } from './past-subtree.ts';
@@ -17,6 +17,8 @@ import {
   type Piece,
   type RecordedPiece,
 } from './pieces.ts';
+import { type BlockKeys, PieceSteps } from './step-log.ts';
+import type { StepLog } from './step-types.ts';
 import {
   countEarlier,
   type LoggedPoint,
@@ -76,10 +78,11 @@ const DEFAULT_LIMITS: TimelineLimits = {
 /** Limit of attempts to open that fail because a server purges at the same time. */
 const MAX_ATTEMPTS = 10;
 
-/** What is known about files, by path: a few hundred bytes for each MiB of log. */
+/** What is known about files: mostly a few hundred bytes for each MiB of log, at most 33 KiB. */
 export class TimelineCache {
   readonly logs: Map<string, LogIndex> = new Map();
   readonly snapshots: SnapshotCache = new Map();
+  readonly blockKeys: BlockKeys = new WeakMap();
 }
 
 /**
@@ -144,6 +147,7 @@ export class FileTimeline implements Timeline {
   readonly #limits: TimelineLimits;
   readonly #source: FileSource;
   readonly #bases: BaseReader;
+  #steps: { readonly piece: Piece; readonly log: StepLog } | null = null;
 
   constructor(
     pieces: readonly Piece[],
@@ -207,6 +211,20 @@ export class FileTimeline implements Timeline {
       if (gap === null || compareInt64(gap.before.zxid, after) <= 0) return;
       if (compareInt64(gap.after.zxid, upTo) <= 0) yield gap;
     }
+  }
+
+  stepsAround(zxid: Zxid): StepLog | null {
+    const piece = this.#pieces.find(({ end }) => compareInt64(zxid, end.zxid) <= 0);
+    if (
+      piece === undefined ||
+      blocksWithin(piece.blocks, { after: previousZxid(zxid), upTo: zxid }).length === 0
+    )
+      return null;
+    if (this.#steps?.piece !== piece) {
+      const keys = this.#options.cache?.blockKeys ?? new WeakMap();
+      this.#steps = { piece, log: new PieceSteps(piece.blocks, this.#source, keys) };
+    }
+    return this.#steps.log;
   }
 
   /** Finds the place of a time among the transactions, whether or not the state there is known. */

@@ -19,6 +19,7 @@ import { rows } from '../../storage/timeline/rows.ts';
 import { openTimeline } from '../../storage/timeline/timeline.ts';
 import type { Timeline } from '../../storage/timeline/timeline-types.ts';
 import { OPEN_ACL_KEY, snapshotNode } from '../../storage/tree/node-record.ts';
+import { ActionFinder } from '../../znodes/past/actions/action-finder.ts';
 import { bytesOfTxn } from '../support/encode-txn.ts';
 import * as make from '../unit/storage/tree-txns.ts';
 import { entryOf, LOG_HEADER } from '../unit/storage/txn-log-fixtures.ts';
@@ -41,7 +42,11 @@ const CASES: Record<string, (timeline: Timeline, count: number) => AsyncIterable
 };
 
 function historyOf(timeline: Timeline, path: string): AsyncIterable<unknown> {
-  return rows(timeline.changes({ path, isRecursive: path === '/' }));
+  return rows({
+    changes: (before) =>
+      timeline.changes({ path, isRecursive: path === '/', ...(before && { before }) }),
+    actions: new ActionFinder(timeline),
+  });
 }
 
 async function* first(count: number, items: AsyncIterable<unknown>): AsyncGenerator<unknown> {

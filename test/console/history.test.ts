@@ -89,7 +89,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
 
     await row.getByRole('button', { name: 'Put back' }).click();
     await page.getByText('create 4 znodes').waitFor();
-    await page.getByText(/^okapi undo -s 127\.0\.0\.1:\d+ \/app -r --row 0x/).waitFor();
+    await page.getByText(/^okapi undo -s 127\.0\.0\.1:\d+ \/app\/config -r --row 0x/).waitFor();
     await assertAccessible(page);
     await submit(page, 'Put back');
     await page.getByText('Done: created 4 znodes.').waitFor();

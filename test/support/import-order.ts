@@ -41,7 +41,7 @@ export const SERVER_ORDER: readonly string[] = [
 ];
 
 /** The folders of `znodes/`, by the same rule. */
-const ZNODES_ORDER = ['undo/', 'transfer/', 'write/', 'browse/', 'past/', 'tree/', 'api/'];
+const ZNODES_ORDER = ['undo/', 'transfer/', 'past/', 'write/', 'browse/', 'tree/', 'api/'];
 
 const ORDERS = [
   { top: 'server/', name: 'SERVER_ORDER', order: SERVER_ORDER },

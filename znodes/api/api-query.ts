@@ -8,6 +8,7 @@ import { fromHex, toHex } from './api-json.ts';
 import type {
   ActivityQuery,
   ApiMoment,
+  ApiOp,
   ApiTxn,
   ChangesQuery,
   ChildrenQuery,
@@ -29,6 +30,7 @@ export type PastCall =
 export const API_PREFIX = '/api/v1/';
 /** Header for the ticket of a ZooKeeper connection. */
 export const TICKET_HEADER = 'okapi-ticket';
+export const KINDS: readonly ApiOp[] = ['delete', 'acl', 'create', 'set'];
 export const MAX_ROWS = 1000;
 export const DEFAULT_CHILDREN = 1000;
 export const MAX_CHILDREN = 10_000;
@@ -39,8 +41,20 @@ export const MAX_AUTHORS = 200;
 
 /** A misspelt parameter is an error: without `at`, the reply would be the present. */
 const PARAMETERS: Readonly<Record<PastCall['route'], readonly string[]>> = {
-  history: ['path', 'recursive', 'since', 'before', 'limit', 'until', 'session', 'ephemerals'],
-  activity: ['path', 'recursive', 'since', 'until', 'session', 'ephemerals'],
+  history: [
+    'path',
+    'recursive',
+    'since',
+    'before',
+    'limit',
+    'until',
+    'session',
+    'ephemerals',
+    'kinds',
+    'fold',
+    'asOf',
+  ],
+  activity: ['path', 'recursive', 'since', 'until', 'session', 'ephemerals', 'kinds'],
   changes: ['path', 'recursive', 'session', 'firstZxid', 'lastZxid'],
   node: ['path', 'at'],
   children: ['path', 'at', 'filter', 'after', 'offset', 'from', 'limit'],
@@ -113,19 +127,28 @@ export function parseMoment(text: ApiMoment): Moment {
   throw new ApiError('BAD_REQUEST', `${JSON.stringify(text)} is no moment`, remedy);
 }
 
-/** Returns the `next` of a page of history: `0xBEFORE[,0xSESSION@0xZXID…]`. */
-export function cursorText({ before, yielded }: RowCursor): string {
-  const rows = yielded.map(({ session, firstZxid }) => `${toHex(session)}@${toHex(firstZxid)}`);
-  return [toHex(before), ...rows].join(',');
+/** Returns the `next` of a page of history: `0xBEFORE[,0xSESSION@0xZXID…][,0xACTION…]`. */
+export function cursorText({ before, yielded, actions }: RowCursor): string {
+  const runs = yielded.map(({ session, firstZxid }) => `${toHex(session)}@${toHex(firstZxid)}`);
+  return [toHex(before), ...runs, ...actions.map(toHex)].join(',');
 }
 
 /** @throws ApiError BAD_REQUEST */
 export function parseCursor(text: string): RowCursor {
   const [before = '', ...rows] = text.split(',');
   const yielded = rows
+    .filter((it) => it.includes('@'))
     .map(parseTxn)
     .map(({ session, zxid }) => ({ session: fromHex(session), firstZxid: fromHex(zxid) }));
-  return { before: fromHex(before), yielded };
+  const actions = rows.filter((it) => !it.includes('@')).map(fromHex);
+  return { before: fromHex(before), yielded, actions };
+}
+
+/** Returns the kinds of a list such as `delete,acl` or `deletes,ACLs`; null if one is unknown. */
+export function parseKinds(text: string): ApiOp[] | null {
+  const words = text.toLowerCase().split(',');
+  const kinds = words.flatMap((word) => KINDS.filter((it) => word === it || word === `${it}s`));
+  return kinds.length === words.length ? kinds : null;
 }
 
 function parseParameter(name: string, text: string): unknown {
@@ -140,7 +163,13 @@ function parseParameter(name: string, text: string): unknown {
     case 'sort':
       if (['name', 'size', 'time', 'children'].includes(text)) return text;
       throw invalid('it is no column', 'write name, size, time or children');
+    case 'kinds': {
+      const kinds = parseKinds(text);
+      if (kinds === null) throw invalid('it has an unknown kind', `write some of ${KINDS}`);
+      return kinds;
+    }
     case 'descending':
+    case 'fold':
     case 'recursive':
     case 'ephemerals':
       if (['', 'true', '1'].includes(text)) return true;

@@ -41,15 +41,22 @@ export type HistoryQuery = {
   readonly kinds?: readonly ApiOp[];
   /** Whether rows are included that have only ephemeral znodes below `path`. Default true. */
   readonly ephemerals?: boolean;
+  /** Whether repeated changes are one row with `repeats`. A page can then exceed `limit`. */
+  readonly fold?: boolean;
+  /** Forms the rows as if no change had followed this transaction. */
+  readonly asOf?: Hex;
   /** The `next` of the previous page, or a zxid: only changes with a lower one. */
   readonly before?: string;
   /** Number of rows; default 50, at most 1000. */
   readonly limit?: number;
 };
 
-export type ActivityQuery = Omit<HistoryQuery, 'before' | 'limit'>;
+export type ActivityQuery = Omit<HistoryQuery, 'before' | 'limit' | 'fold' | 'asOf'>;
 
-/** The changes of a row are those of its query with its `session`, `firstZxid` and `lastZxid`. */
+/**
+ * The changes of a row are those of its query with its `session`, `firstZxid` and `lastZxid`. If
+ * both ends belong to one action, the session's other changes between them are left out.
+ */
 export type ChangesQuery = {
   readonly path: string;
   readonly recursive?: boolean;
@@ -185,7 +192,23 @@ export type ApiChange = {
   readonly after: ApiValue | 'denied' | null;
 };
 
-/** A transaction, or a run of one session's creates or deletes, as far as it is visible. */
+/** One command of a client: a recursive delete or setACL, a copy in several multis, or a move. */
+export type ApiAction = {
+  readonly kind: 'delete' | 'acl' | 'copy' | 'move';
+  /** Is, or is above, each changed znode. */
+  readonly path: string;
+  readonly firstZxid: Hex;
+  readonly lastZxid: Hex;
+  /** The longest pause in it, at which it may be two commands; 0 if none exceeds 2 s. */
+  readonly pauseMs: number;
+  /** How often a delete has begun again, to delete znodes that were created meanwhile. */
+  readonly retryCount: number;
+};
+
+/**
+ * An action, a transaction, or a run of one session's creates or deletes, as far as it is visible
+ * and within the query.
+ */
 export type ApiRow = {
   readonly kind: 'row';
   readonly firstZxid: Hex;
@@ -203,6 +226,16 @@ export type ApiRow = {
   readonly changes: readonly ApiChange[];
   /** Present if the row is, or may be, a part: returning `path` to `to` takes back the whole. */
   readonly whole?: { readonly path: string; readonly to: Hex };
+  /** It can reach beyond the query. Absent, as is `next`, in the rows of earlier releases. */
+  readonly action?: ApiAction | null;
+  /** The cursor that continues after this row. */
+  readonly next?: string;
+  /** With `fold`: this row is the newest of `count` in which its session has set these znodes. */
+  readonly repeats?: {
+    readonly count: number;
+    readonly firstZxid: Hex;
+    readonly firstWallMs: number;
+  };
 };
 
 // -- replies --------------------------------------------------------------------------------------

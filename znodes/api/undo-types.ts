@@ -14,12 +14,12 @@ import type {
 // -- GET rows -------------------------------------------------------------------------------------
 
 // The query is a `HistoryQuery` with a `limit` of at most 200. `live=true` marks one that a page
-// repeats by itself.
+// repeats by itself. `author` is a user or an address, and needs an administrator.
 
 /** The query of `changes` and of `undo/plan` that has all changes of a row. */
 export type ApiScope = { readonly path: string; readonly recursive: boolean };
 
-/** A row as `okapi history` shows it: the delete of a znode is the recursive delete around it. */
+/** A row as `okapi history` shows it: with the whole action around the changes of the query. */
 export type ApiAuthoredRow = ApiRow & {
   readonly scope: ApiScope;
   /** Null if no member knows the client, or if the visitor may not see authors. */
@@ -37,6 +37,10 @@ export type ApiRows = {
   readonly authorsRemedy: string | null;
   /** Members that may know a missing author, and did not answer. */
   readonly unasked: readonly string[];
+  /** Members that may have older rows or values, and could not be asked for them. */
+  readonly unread: readonly string[];
+  /** Number of rows that `author` has left out of this page because their client is unknown. */
+  readonly anonymous: number;
   /** Time for which the page should send no further query with `live=true`; 0 without it. */
   readonly pauseMs: number;
 };

@@ -35,6 +35,7 @@ export async function countActivity(
       break;
     }
     if (session !== null && !equalInt64(change.session, session)) continue;
+    if (query.kinds?.includes(change.op) === false) continue;
     if (query.ephemerals === false && change.path !== query.path && isOfEphemeral(change)) continue;
     add(change.wallMs, 1, change.op === 'delete' ? 1 : 0);
     while (intervals.size > MAX_INTERVALS) {

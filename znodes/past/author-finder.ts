@@ -38,6 +38,17 @@ export class AuthorFinder {
     return this.#remedy !== null;
   }
 
+  /** @throws ApiError NOT_ADMINISTRATOR: a filter by author would tell who it was */
+  async checkMayFilter(): Promise<void> {
+    try {
+      await this.#past.api.authors([{ session: '0x0', zxid: '0x0' }]);
+    } catch (error) {
+      if (!isApiError(error, 'NOT_ADMINISTRATOR')) throw error;
+      const problem = 'cannot filter by user or address: authors need an administrator';
+      throw new ApiError('NOT_ADMINISTRATOR', problem, error.problem.remedy);
+    }
+  }
+
   /** Returns the author of each row that has a known one. */
   async find(rows: readonly ApiRow[]): Promise<Map<ApiRow, ApiAuthor>> {
     const found = new Map<ApiRow, ApiAuthor>();
@@ -69,6 +80,13 @@ export class AuthorFinder {
     }
     if (rows.some((row) => !found.has(row))) for (const name of unasked) this.#unasked.add(name);
   }
+}
+
+/** @param wanted as in `bob`, `digest:bob`, `10.0.0.5`, `10.0.0.5:4711` or `[::1]:4711` */
+export function isAuthor({ address, port, users }: ApiAuthor, wanted: string): boolean {
+  const names = users.flatMap(({ scheme, name }) => [name || scheme, `${scheme}:${name}`]);
+  const host = address?.includes(':') === true ? `[${address}]` : address;
+  return [...names, address, host, `${host}:${port}`].includes(wanted);
 }
 
 async function ask(

@@ -1,25 +1,92 @@
 /** One row of a history, and all of its changes. */
-import type { ApiChange, ApiGap, ApiReach, Hex } from '../api/api-types.ts';
-import { type FoundRow, openHistory } from './history-rows.ts';
-import { addToHex, compareHex, type Past } from './past.ts';
+import { isoUtcTime } from '../../lib/utc-time.ts';
+import { isBelow, ROOT_PATH } from '../../protocol/path.ts';
+import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
+import type { ApiChange, ApiGap, ApiReach, ApiRow, Hex } from '../api/api-types.ts';
+import { type FoundRow, openHistory, type RowsQuery } from './history-rows.ts';
+import { addToHex, compareHex, NO_OTHERS, type Past, type PastSource } from './past.ts';
+import { unlessDenied, wholeOf } from './whole-rows.ts';
 
 export type RowQuery = { readonly path: string; readonly recursive: boolean; readonly zxid: Hex };
 
-/** Returns the row that has a transaction; the gap in which it lies; or null. */
-export async function findRow(
-  past: Past,
-  { zxid, ...scope }: RowQuery,
-): Promise<{ row: FoundRow | ApiGap | null; reach: ApiReach }> {
-  const { reach, pages } = await openHistory(past, { ...scope, before: addToHex(zxid, 1) });
-  for await (const [row] of pages) {
-    if (row === undefined) continue;
-    return { row: row.kind === 'gap' || compareHex(row.lastZxid, zxid) >= 0 ? row : null, reach };
+type Found = { row: FoundRow | ApiGap | null; reach: ApiReach };
+
+/**
+ * Returns the row that has a transaction; the gap in which it lies; or null.
+ *
+ * A row can later become a part of a larger one, as when its session deletes the parent too. Its
+ * `scope` and `lastZxid` then still find the same changes, and `whole` names the larger row.
+ */
+export async function findRow(past: Past, { zxid, ...scope }: RowQuery): Promise<Found> {
+  const { row, reach } = await rowAt(past, scope, zxid);
+  if (row === null) return { row: await actionOutside(past, scope, zxid), reach };
+  if (row.kind === 'gap' || row.action === undefined) return { row, reach };
+  const { source, session, action } = row;
+  /** Returns whether the session has a matching row from `zxid` on, before its next pause. */
+  const goesOn = (query: RowsQuery, last: ApiRow, matches: (it: ApiRow) => boolean) => {
+    const until = isoUtcTime(last.lastWallMs + MAX_PAUSE_MS);
+    const range = { ...query, session, since: addToHex(zxid, -1), until };
+    return hasRow(source, range, (it) => it.lastZxid !== last.lastZxid && matches(it));
+  };
+  if (action === null) {
+    const isRun = row.counts.set + row.counts.acl === 0;
+    const isPart = isRun && (await goesOn(scope, row, (it) => it.firstZxid === row.lastZxid));
+    return { row: isPart ? { ...row, whole: wholeOf({ ...row, ...scope }) } : row, reach };
   }
-  return { row: null, reach };
+  if (compareHex(action.lastZxid, zxid) === 0 && isBelow(action.path, scope.path))
+    return { row, reach };
+  const alone = { ...past, ...source, others: async () => NO_OTHERS };
+  const { row: then } = await rowAt(alone, { ...scope, asOf: zxid }, zxid);
+  if (then?.kind !== 'row') return { row, reach };
+  if (then.scope.path !== scope.path || then.scope.recursive !== scope.recursive)
+    return { row, reach };
+  const [last] = then.changes;
+  const wasComplete =
+    (then.action?.kind === action.kind && then.action.path !== action.path) ||
+    (scope.recursive && last?.op === 'delete' && last.path === scope.path) ||
+    !(await goesOn(row.scope, then, (it) => it.action?.lastZxid === action.lastZxid));
+  return { row: wasComplete ? { ...then, whole: wholeOf(action) } : row, reach };
 }
 
 /** Yields exactly the changes of a row, newest first. */
 export function rowChanges(row: FoundRow): AsyncGenerator<ApiChange | ApiGap> {
   const { source, scope, session, firstZxid, lastZxid } = row;
   return source.api.changes({ ...scope, session, firstZxid, lastZxid });
+}
+
+async function rowAt(past: Past, query: RowsQuery, zxid: Hex): Promise<Found> {
+  const history = await openHistory(past, { ...query, before: addToHex(zxid, 1) });
+  for await (const [row] of history.pages) {
+    if (row === undefined) continue;
+    // A cursor begins with the row's newest transaction within the query.
+    const isFound =
+      row.kind === 'gap' || compareHex(row.next?.split(',')[0] ?? row.lastZxid, zxid) >= 0;
+    return { row: isFound ? row : null, reach: history.reach };
+  }
+  return { row: null, reach: history.reach };
+}
+
+/** Returns the action that has changed `scope`, although not by the transaction `zxid`. */
+async function actionOutside(past: Past, scope: RowsQuery, zxid: Hex): Promise<FoundRow | null> {
+  const since = addToHex(zxid, -1);
+  const below = (path: string) => rowAt(past, { path, recursive: true, since }, zxid);
+  const { row } = (await unlessDenied(below(ROOT_PATH))) ?? (await below(scope.path));
+  if (row?.kind !== 'row' || !row.action) return null;
+  const { session, action } = row;
+  const range = { ...scope, session, since: addToHex(row.firstZxid, -1), until: row.lastZxid };
+  return (await hasRow(row.source, range, (it) => it.action?.lastZxid === action.lastZxid))
+    ? row
+    : null;
+}
+
+async function hasRow(
+  { api }: PastSource,
+  query: RowsQuery,
+  matches: (row: ApiRow) => boolean,
+): Promise<boolean> {
+  for (let page = await api.history(query); ; ) {
+    if (page.rows.some((it) => it.kind === 'row' && matches(it))) return true;
+    if (page.next === null) return false;
+    page = await api.history({ ...query, before: page.next, limit: 1000 });
+  }
 }

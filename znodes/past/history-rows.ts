@@ -1,15 +1,16 @@
-/** Reads the rows of a history: page by page, from other members for gaps, whole deletes. */
-import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
+/** Reads the rows of a history page by page, from whichever member has them. */
+import { foldRepeats } from '../../lib/text/repeats.ts';
 import { parseTime } from '../api/api-query.ts';
 import type {
   ApiGap,
   ApiHistory,
+  ApiPoint,
   ApiReach,
   ApiRow,
-  ApiTxn,
   Hex,
   HistoryQuery,
 } from '../api/api-types.ts';
+import { cutPage, hasKind } from './page-filter.ts';
 import {
   addToHex,
   askAnyMember,
@@ -19,18 +20,21 @@ import {
   type PastSource,
   unlessRefused,
 } from './past.ts';
+import { type FoundRow, wholeRows } from './whole-rows.ts';
 
-/** A row, with the source and the query that have its changes. */
-export type FoundRow = ApiRow & {
-  readonly source: PastSource;
-  readonly scope: { readonly path: string; readonly recursive: boolean };
-};
+export type { FoundRow };
 
 export type RowsQuery = Omit<HistoryQuery, 'limit'>;
 
-export type History = {
-  /** How far the source of the first rows reaches. */
-  readonly reach: ApiReach;
+/** What is known about the pages that have been read. */
+type Progress = {
+  /** How far their best source reaches. */
+  reach: ApiReach;
+  /** Members that may have older rows or values, and could not be asked for them. */
+  unread: readonly string[];
+};
+
+export type History = Readonly<Progress> & {
   /** Newest first. A gap remains only if no member has its transactions. */
   readonly pages: AsyncGenerator<readonly (FoundRow | ApiGap)[]>;
 };
@@ -38,19 +42,36 @@ export type History = {
 /** The first page is one row, which is printed before older logs are read. */
 const PAGE_ROWS = [1, 10, 100, 1000] as const;
 
-/** Starts to read a history. @throws ApiError, or what the first source throws */
-export async function openHistory(past: Past, { kinds, ...query }: RowsQuery): Promise<History> {
-  const start = await findStart(past, { ...query, limit: PAGE_ROWS[0] });
+/**
+ * Starts to read a history.
+ *
+ * @param firstRows the least size of a page; repetitions are folded only within one
+ * @throws ApiError, or what the first source throws
+ */
+export async function openHistory(past: Past, query: RowsQuery, firstRows = 1): Promise<History> {
+  const limitOf = (number: number): number =>
+    Math.max(PAGE_ROWS[number] ?? PAGE_ROWS[3], firstRows);
+  let start = await findStart(past, { ...query, limit: limitOf(0) });
+  const progress: Progress = { reach: start.page.reach, unread: [] };
   async function* pages(): History['pages'] {
-    for await (const page of pagesOf(past, query, start, new Set([start.source]))) {
-      yield page.filter((it) => it.kind === 'gap' || (kinds?.some((op) => it.counts[op]) ?? true));
+    let part = query;
+    for (let number = 1; ; number++) {
+      const { source, page, unread } = start;
+      Object.assign(progress, { reach: page.reach, unread: unread ?? [] });
+      yield* rowsOf(past, part, start, new Set([source]));
+      if (page.next === null) return;
+      part = { ...query, before: page.next };
+      const next = { ...part, limit: limitOf(number) };
+      start = { source, page: await ask(source, next), unread };
+      if (unread === undefined || start.page.next === null) start = await bestOf(past, next, start);
     }
   }
-  return { reach: start.page.reach, pages: pages() };
+  return Object.assign(progress, { pages: pages() });
 }
 
 export type RowsPage = Pick<ApiHistory, 'next' | 'reach' | 'folded'> & {
   readonly rows: readonly (FoundRow | ApiGap)[];
+  readonly unread: readonly string[];
 };
 
 /** Reads one page of a history. */
@@ -58,69 +79,110 @@ export async function readPage(
   past: Past,
   query: HistoryQuery & { readonly limit: number },
 ): Promise<RowsPage> {
-  // A query for what is new has no reason to look for older logs.
-  const { source, page } =
-    query.since?.startsWith('0x') === true
-      ? await askFirst(past, query)
-      : await findStart(past, query);
-  const only = { source, page: { ...page, next: null } };
+  const start = await findStart(past, query);
+  const { source, page, unread = [] } = start;
   const rows: (FoundRow | ApiGap)[] = [];
-  let count = 0;
-  for await (const found of pagesOf(past, query, only, new Set([source]))) {
-    for (const row of found) {
-      rows.push(row);
-      // Only the rows that fill a gap can exceed the limit.
-      if (row.kind === 'gap' || ++count <= query.limit) continue;
-      return { ...page, rows, next: `${row.lastZxid},${row.session}@${row.firstZxid}` };
-    }
+  for await (const found of rowsOf(past, query, start, new Set([source]))) {
+    rows.push(...found);
+    // The rows that fill a gap can be any number.
+    const cut = rows.length > page.rows.length ? cutPage(rows, query.limit) : null;
+    if (cut !== null) return { ...page, ...cut, unread };
   }
-  return { ...page, rows };
+  return { ...page, rows, unread };
 }
 
-function askFirst(past: Past, query: HistoryQuery): Promise<Start> {
-  return askAnyMember(past, async (source) => ({ source, page: await source.api.history(query) }));
+type Start = {
+  readonly source: PastSource;
+  readonly page: ApiHistory;
+  /** Undefined if there was no reason to ask the other members. */
+  readonly unread?: readonly string[] | undefined;
+};
+
+/** Reads a page. An earlier release refuses `kinds` and `fold`, so they are then applied here. */
+async function ask({ api }: PastSource, query: HistoryQuery): Promise<ApiHistory> {
+  const { kinds, fold, ...known } = query;
+  try {
+    return await api.history(query);
+  } catch (error) {
+    if (!isApiError(error, 'BAD_REQUEST') || (kinds ?? fold) === undefined) throw error;
+    const page = await api.history(known);
+    const rows = page.rows.filter((it) => it.kind === 'gap' || hasKind(it, kinds));
+    return { ...page, rows: fold === true ? foldRepeats(rows) : rows };
+  }
 }
 
 async function findStart(past: Past, query: HistoryQuery): Promise<Start> {
-  const start = await askFirst(past, query);
-  const { rows, next, reach } = start.page;
-  if (rows.length > 0 || next !== null || reach.from?.zxid === '0x0') return start;
-  // A new member has no logs of the time before it joined.
-  for (const source of (await past.others()).sources) {
-    const page = await unlessRefused(source.api.history(query));
-    if (page?.rows.some(({ kind }) => kind === 'row') === true) return { source, page };
-  }
-  return start;
+  const first = await askAnyMember(past, async (source) => ({
+    source,
+    page: await ask(source, query),
+  }));
+  return bestOf(past, query, first);
 }
 
-type Start = { readonly source: PastSource; readonly page: ApiHistory };
+/** A member with a new disk, or one that has purged more, lacks the beginning that others have. */
+async function bestOf(past: Past, query: HistoryQuery, start: Start): Promise<Start> {
+  const { rows, next, reach } = start.page;
+  const from = reach.gaps.at(-1)?.before ?? reach.from;
+  if (from?.zxid === '0x0') return start;
+  const isCovered = from !== null && isFrom(query.since, from);
+  const isAtEnd = next === null && !isCovered;
+  if (!isAtEnd && !rows.some((it) => it.kind === 'row' && mayLack(it))) return start;
+  const { sources, unreachable } = await past.others();
+  const unread = [...unreachable];
+  let best = start;
+  for (const source of sources.filter((it) => it !== start.source)) {
+    // The answer to an empty period has the reach, and costs little.
+    const probe = await unlessRefused(
+      source.api.history({ path: query.path, since: reach.to.zxid, until: reach.to.zxid }),
+    );
+    if (probe !== null && !reachesFurther(probe.reach, best.page.reach, isAtEnd)) continue;
+    const page = probe && (await unlessRefused(ask(source, query)));
+    if (page === null) unread.push(source.name);
+    else best = { source, page };
+  }
+  const isWhole = best.page.reach.from?.zxid === '0x0' && best.page.reach.gaps.length === 0;
+  return { ...best, unread: isCovered || isWhole ? [] : unread.sort() };
+}
 
-async function* pagesOf(
+/** Returns whether older logs can add to a row: an old value, or the beginning of its action. */
+function mayLack({ action, counts, changes, isEphemeral }: ApiRow): boolean {
+  if (action || (!isEphemeral && counts.delete + counts.acl > 0)) return true;
+  return changes.some(({ before }) => before !== 'denied' && before?.data === 'unknown');
+}
+
+/** @param isAtEnd whether older rows are worth more gaps */
+function reachesFurther(a: ApiReach, b: ApiReach, isAtEnd: boolean): boolean {
+  if (compareHex(a.to.zxid, b.to.zxid) < 0 && b.changesFrom !== null) return false;
+  const order = (key: 'changesFrom' | 'from'): number =>
+    a[key] && b[key] ? compareHex(a[key].zxid, b[key].zxid) : Number(!a[key]) - Number(!b[key]);
+  const moreGaps = a.gaps.length - b.gaps.length;
+  return (isAtEnd || moreGaps <= 0) && (order('changesFrom') || moreGaps || order('from')) < 0;
+}
+
+/** Yields the rows of one page, and those that other members have for its gaps. */
+async function* rowsOf(
   past: Past,
   query: RowsQuery,
-  { source, page: first }: Start,
+  { source, page }: Start,
   asked: ReadonlySet<PastSource>,
 ): AsyncGenerator<readonly (FoundRow | ApiGap)[]> {
-  const scope = { path: query.path, recursive: query.recursive === true };
-  const deletes = new WholeDeletes(source, query.path);
+  const complete = wholeRows(source, query);
   let lastZxid: Hex | null = null;
-  for (let page = first, number = 1; ; number++) {
-    let found: (FoundRow | ApiGap)[] = [];
-    for (const row of page.rows) {
-      if (row.kind === 'row') {
-        lastZxid = row.firstZxid;
-        found.push((await deletes.around(row, scope.recursive)) ?? { ...row, source, scope });
-        continue;
-      }
-      yield found;
-      found = [];
-      yield* fillGap(past, query, { gap: row, lastZxid }, asked);
+  const found: (FoundRow | ApiGap)[] = [];
+  for (const row of page.rows) {
+    if (row.kind === 'row') {
+      const { firstZxid } = row.repeats ?? row;
+      if (lastZxid === null || compareHex(firstZxid, lastZxid) < 0) lastZxid = firstZxid;
+      const whole = await complete(row);
+      found.push(whole);
+      // It took a query, and the reader may need no more rows.
+      if (whole.changes !== row.changes) yield found.splice(0);
+      continue;
     }
-    yield found;
-    if (page.next === null) return;
-    const limit = PAGE_ROWS[Math.min(number, PAGE_ROWS.length - 1)]!;
-    page = await source.api.history({ ...query, before: page.next, limit });
+    yield found.splice(0);
+    yield* fillGap(past, query, { gap: row, lastZxid }, asked);
   }
+  yield found;
 }
 
 /**
@@ -134,84 +196,34 @@ async function* fillGap(
   { gap, lastZxid }: { readonly gap: ApiGap; readonly lastZxid: Hex | null },
   asked: ReadonlySet<PastSource>,
 ): AsyncGenerator<readonly (FoundRow | ApiGap)[]> {
-  const ends = [addToHex(gap.before.zxid, 1), lastZxid, query.before?.split(',')[0]];
+  // The cursor also names the first transactions of the runs that have been yielded.
+  const cursor = query.before?.split(',').map((it) => it.split('@').at(-1)) ?? [];
+  const ends = [addToHex(gap.before.zxid, 1), lastZxid, ...cursor];
   const before = ends.filter((it) => typeof it === 'string').sort(compareHex)[0]!;
-  const since = isWithin(query.since, gap) ? query.since! : gap.after.zxid;
-  const part = { ...query, since, before };
-  for (const source of (await past.others()).sources.filter((it) => !asked.has(it))) {
-    const page = await unlessRefused(source.api.history({ ...part, limit: PAGE_ROWS[0] }));
+  const since = isFrom(query.since, { ...gap.after, wallMs: gap.after.wallMs ?? 0 })
+    ? query.since!
+    : gap.after.zxid;
+  let part = { ...query, since, before };
+  const limit = PAGE_ROWS[2];
+  for (const source of [past, ...(await past.others()).sources].filter((it) => !asked.has(it))) {
+    let page = await unlessRefused(ask(source, { ...part, limit }));
     const from = page?.reach.changesFrom ?? null;
     if (page === null || from === null) continue;
     if (compareHex(from.zxid, addToHex(gap.after.zxid, 1)) > 0) continue;
     if (compareHex(page.reach.to.zxid, gap.before.zxid) < 0) continue;
-    return yield* pagesOf(past, part, { source, page }, new Set([...asked, source]));
+    for (;;) {
+      yield* rowsOf(past, part, { source, page }, new Set([...asked, source]));
+      if (page.next === null) return;
+      part = { ...part, before: page.next };
+      page = await ask(source, { ...part, limit });
+    }
   }
   yield [gap];
 }
 
-function isWithin(moment: string | undefined, { after }: ApiGap): boolean {
+/** Returns whether a moment is not before a point. */
+function isFrom(moment: string | undefined, { zxid, wallMs }: ApiPoint): boolean {
   if (moment === undefined) return false;
-  if (moment.startsWith('0x')) return compareHex(moment, after.zxid) > 0;
-  return after.wallMs === null || (parseTime(moment) ?? 0) > after.wallMs;
-}
-
-/** Finds the recursive delete to which the delete of a znode belongs. Rows come newest first. */
-class WholeDeletes {
-  readonly #source: PastSource;
-  readonly #path: string;
-  /** The deletes of each ancestor since `from`, oldest last: each log is read once for it. */
-  readonly #ancestors = new Map<string, { from: Hex | null; deletes: ApiTxn[] }>();
-
-  constructor(source: PastSource, path: string) {
-    this.#source = source;
-    this.#path = path;
-  }
-
-  /** Returns the row of the whole delete; null if `row` is no part of one, or is all of it. */
-  async around(row: ApiRow, isRecursive: boolean): Promise<FoundRow | null> {
-    const [last] = row.changes;
-    if (last?.op !== 'delete' || last.path !== this.#path) return null;
-    if (row.cause !== 'client' || row.isEphemeral) return null;
-    const tops = [{ path: this.#path, zxid: row.lastZxid }];
-    for (let path = parentPath(this.#path); path !== ROOT_PATH; path = parentPath(path)) {
-      const next = await this.#nextDelete(path, row.lastZxid);
-      if (next?.session !== row.session) break;
-      tops.push({ path, zxid: next.zxid });
-    }
-    // After a pause, the delete of an ancestor is another row.
-    for (const { path, zxid } of tops.slice(isRecursive ? 1 : 0).reverse()) {
-      const scope = { path, recursive: true };
-      const query = { ...scope, before: addToHex(zxid, 1), limit: 1 };
-      const whole = (await unlessDenied(this.#source.api.history(query)))?.rows[0];
-      if (whole?.kind !== 'row' || whole.session !== row.session) continue;
-      if (compareHex(whole.firstZxid, row.firstZxid) > 0) continue;
-      return { ...whole, source: this.#source, scope };
-    }
-    return null;
-  }
-
-  /** Returns the first delete of `path` at or after `zxid`. */
-  async #nextDelete(path: string, zxid: Hex): Promise<ApiTxn | undefined> {
-    const known = this.#ancestors.get(path) ?? { from: null, deletes: [] };
-    this.#ancestors.set(path, known);
-    const end = known.from === null ? {} : { lastZxid: addToHex(known.from, -1) };
-    const read = async (): Promise<void> => {
-      for await (const it of this.#source.api.changes({ path, firstZxid: zxid, ...end })) {
-        if (it.kind !== 'change' || it.op !== 'delete') continue;
-        known.deletes.push({ session: it.session, zxid: it.zxid });
-      }
-    };
-    await unlessDenied(read());
-    known.from = zxid;
-    return known.deletes.at(-1);
-  }
-}
-
-async function unlessDenied<T>(answer: Promise<T>): Promise<T | null> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (isApiError(error, 'NO_AUTH')) return null;
-    throw error;
-  }
+  if (moment.startsWith('0x')) return compareHex(moment, zxid) >= 0;
+  return wallMs !== null && (parseTime(moment) ?? 0) > wallMs;
 }

@@ -1,9 +1,11 @@
+import { canRepeat, RepeatFolder } from '../../lib/text/repeats.ts';
 import { equalInt64, incrementInt64 } from '../../protocol/int64.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import type { AuthorReader } from '../../storage/timeline/authors.ts';
 import { previousZxid } from '../../storage/timeline/old-values.ts';
-import { rows as foldRows, isFolded } from '../../storage/timeline/rows.ts';
+import { rows as foldRows, isFolded, MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
 import { TimelineError } from '../../storage/timeline/timeline-error.ts';
-import type { ChangesQuery, Row, Timeline } from '../../storage/timeline/timeline-types.ts';
+import type { Action, ChangesQuery, Row, Timeline } from '../../storage/timeline/timeline-types.ts';
 import { ApiError } from '../api/api-error.ts';
 import {
   fromHex,
@@ -20,7 +22,9 @@ import {
 import { cursorText, DEFAULT_CHILDREN, parseCursor, parseMoment } from '../api/api-query.ts';
 import type * as Api from '../api/api-types.ts';
 import { foldCase, nameContains } from '../tree/sort-names.ts';
+import { ActionFinder } from './actions/action-finder.ts';
 import { countActivity } from './activity.ts';
+import { cutPage, hasKind } from './page-filter.ts';
 import {
   ALL_RIGHTS,
   type PastRights,
@@ -45,6 +49,8 @@ const ROW_DATA_BYTES = 2 << 20;
 
 /** Rows that a filter leaves out before a page ends, which bounds the time of one request. */
 const MAX_SKIPPED_ROWS = 50_000;
+/** Rows beyond the limit among which repetitions are looked for. */
+const FOLD_ROWS = 1000;
 
 /** Answers the routes of the past from files, within the rights of one visitor. */
 export class PastReader implements Api.PastApi {
@@ -77,7 +83,9 @@ export class PastReader implements Api.PastApi {
     const session = query.session === undefined ? null : fromHex(query.session);
     const after = firstZxid === undefined ? null : previousZxid(fromHex(firstZxid));
     try {
-      const changes = this.#rights.changes(await this.#open(path), {
+      const timeline = await this.#open(path);
+      const action = await actionOf(query, timeline);
+      const changes = this.#rights.changes(timeline, {
         path,
         isRecursive: recursive,
         ...(after === null ? {} : { since: { kind: 'zxid', zxid: after } }),
@@ -85,6 +93,7 @@ export class PastReader implements Api.PastApi {
       });
       for await (const it of changes) {
         if (it.kind === 'gap') yield toApiGap(it);
+        else if (action?.has(it.zxid) === false) continue;
         else if (session === null || equalInt64(it.session, session)) yield toApiChange(it, true);
       }
     } catch (error) {
@@ -135,29 +144,56 @@ export class PastReader implements Api.PastApi {
     const session = query.session === undefined ? null : fromHex(query.session);
     const timeline = await this.#open(path);
     const reach = toApiReach(await timeline.reach());
-    const changes = this.#rights.changes(timeline, {
-      ...changesOf(query),
-      ...(cursor === undefined ? {} : { before: cursor.before }),
-    });
+    const source = {
+      changes: (below: Zxid | undefined) =>
+        this.#rights.changes(timeline, { ...changesOf(query), ...(below && { before: below }) }),
+      actions: new ActionFinder(
+        timeline,
+        query.asOf === undefined ? null : { zxid: fromHex(query.asOf), path },
+      ),
+    };
     const rows: (Api.ApiRow | Api.ApiGap)[] = [];
+    const repeats = query.fold === true ? new RepeatFolder<Api.ApiRow | Api.ApiGap>() : null;
+    const add = (row: Api.ApiRow | Api.ApiGap): unknown =>
+      repeats ? repeats.add(row) : rows.push(row);
     let [count, characters, skipped, folded] = [0, 0, 0, 0];
-    const page = (end: Api.ApiPage): Api.ApiHistory =>
-      query.ephemerals === false ? { rows, folded, ...end, reach } : { rows, ...end, reach };
-    // Rights come first, so that neither counts nor cursors reflect hidden changes. Filters come
-    // last, so that a row is the same with and without them.
-    for await (const row of foldRows(changes, cursor)) {
+    /** The value of `folded` at the cursor of each row. */
+    const foldedAt = new Map<string | null | undefined, number>();
+    const page = (end: Api.ApiPage): Api.ApiHistory => {
+      const cut = repeats && cutPage(repeats.entries, limit);
+      const own = cut
+        ? { ...cut, endedBy: 'limit' as const }
+        : { rows: repeats?.entries ?? rows, ...end };
+      return {
+        ...own,
+        ...(query.ephemerals === false && { folded: foldedAt.get(own.next) ?? folded }),
+        reach,
+      };
+    };
+    // Rights come first, so that counts do not reflect hidden changes. Filters come last, so that a
+    // row is the same with and without them.
+    for await (const row of foldRows(source, cursor)) {
       if (row.kind === 'gap') {
-        rows.push(toApiGap(row));
+        add(toApiGap(row));
         continue;
       }
-      if (session !== null && !equalInt64(row.session, session)) skipped += 1;
+      if (!hasKind(row, query.kinds) || !equalInt64(row.session, session ?? row.session))
+        skipped += 1;
       else if (query.ephemerals === false && isFolded(row, path)) folded += 1;
       else {
-        rows.push(toApiRow(row));
-        count += 1;
-        characters += JSON.stringify(rows.at(-1)).length;
+        const [json, keptCount] = [toApiRow(row), repeats?.count ?? 0];
+        add(json);
+        if (repeats !== null && canRepeat(json)) skipped += 1;
+        else count += 1;
+        if (repeats === null || repeats.count > keptCount) {
+          characters += JSON.stringify(json).length;
+          foldedAt.set(json.next, folded);
+        }
       }
-      const isLarge = characters >= PAGE_CHARACTERS || skipped + folded >= MAX_SKIPPED_ROWS;
+      const isLarge =
+        characters >= PAGE_CHARACTERS ||
+        skipped + folded >= MAX_SKIPPED_ROWS ||
+        (repeats?.count ?? 0) >= limit + FOLD_ROWS;
       if (count < limit && !isLarge) continue;
       return page({ next: cursorText(row.next), endedBy: count < limit ? 'size' : 'limit' });
     }
@@ -243,8 +279,25 @@ function changesOf({ path, recursive = false, since, until }: Api.ActivityQuery)
   };
 }
 
+/** Returns the action whose row a query names: as it was at the row's end, or else as it is now. */
+async function actionOf(
+  { path, session, firstZxid, lastZxid }: Api.ChangesQuery,
+  timeline: Timeline,
+): Promise<Action | null> {
+  if (session === undefined || firstZxid === undefined || lastZxid === undefined) return null;
+  const [first, last] = [fromHex(firstZxid), fromHex(lastZxid)];
+  if (equalInt64(first, last)) return null;
+  const step = await timeline.stepsAround(last)?.at(last);
+  if (step === undefined || !equalInt64(step.session, fromHex(session))) return null;
+  for (const asOf of [{ zxid: last, path }, null]) {
+    const action = await new ActionFinder(timeline, asOf).of(last);
+    if (action?.has(first) === true) return action;
+  }
+  return null;
+}
+
 function toApiRow(row: Row): Api.ApiRow {
-  const { firstWallMs, lastWallMs, cause, path, counts, isEphemeral } = row;
+  const { firstWallMs, lastWallMs, cause, path, counts, isEphemeral, action } = row;
   let bytes = 0;
   // A row has the objects that were folded.
   const changes = (row.changes as readonly ViewedChange[]).map((change, index) => {
@@ -263,6 +316,16 @@ function toApiRow(row: Row): Api.ApiRow {
     counts,
     isEphemeral,
     changes,
+    action: action && {
+      kind: action.kind,
+      path: action.path,
+      firstZxid: toHex(action.firstZxid),
+      lastZxid: toHex(action.lastZxid),
+      retryCount: action.retryCount,
+      pauseMs: action.longestPauseMs > MAX_PAUSE_MS ? action.longestPauseMs : 0,
+    },
+    ...(action?.whole && { whole: { path: action.whole.path, to: toHex(action.whole.to) } }),
+    next: cursorText(row.next),
   };
 }
 

@@ -4,8 +4,9 @@ import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { parseCall } from '../../../../znodes/api/api-query.ts';
 import type { ActivityQuery, HistoryQuery } from '../../../../znodes/api/api-types.ts';
 import type { ApiRows } from '../../../../znodes/api/undo-types.ts';
-import { AuthorFinder } from '../../../../znodes/past/author-finder.ts';
+import { AuthorFinder, isAuthor } from '../../../../znodes/past/author-finder.ts';
 import { readPage } from '../../../../znodes/past/history-rows.ts';
+import { cutPage } from '../../../../znodes/past/page-filter.ts';
 import type { Past } from '../../../../znodes/past/past.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
 import { WorkBudget } from '../work-budget.ts';
@@ -15,6 +16,8 @@ export type PastOf = (request: ApiRequest) => Past | Promise<Past>;
 
 const DEFAULT_ROWS = 50;
 const MAX_ROWS = 200;
+/** Rows among which one request looks for those of an author. */
+const SEARCHED_ROWS = 1000;
 /** For the queries with which pages keep their rows up to date. */
 const LIVE_LIMITS = { share: 0.01, burstMs: 250, maxPauseMs: 120_000 } as const;
 
@@ -25,11 +28,13 @@ export function pastRoutes(pastOf: PastOf, clock: MonotonicClock): ApiHandlers {
       const params = new URLSearchParams(request.query);
       const isLive = params.get('live') === 'true';
       if (isLive) params.delete('live');
+      const author = params.getAll('author').length === 1 ? params.get('author') : null;
+      if (author !== null) params.delete('author');
       const query = parseCall('history', params).query as HistoryQuery;
       const past = await pastOf(request);
       const rows = await (isLive
-        ? budget.count(() => readRows(past, query))
-        : readRows(past, query));
+        ? budget.count(() => readRows(past, query, author))
+        : readRows(past, query, author));
       return {
         kind: 'json',
         value: { ...rows, pauseMs: isLive ? budget.pauseMs : 0 } satisfies ApiRows,
@@ -42,13 +47,19 @@ export function pastRoutes(pastOf: PastOf, clock: MonotonicClock): ApiHandlers {
   };
 }
 
-async function readRows(past: Past, query: HistoryQuery): Promise<Omit<ApiRows, 'pauseMs'>> {
+async function readRows(
+  past: Past,
+  query: HistoryQuery,
+  author: string | null,
+): Promise<Omit<ApiRows, 'pauseMs'>> {
   const { limit = DEFAULT_ROWS } = query;
   if (limit > MAX_ROWS) {
     throw new ApiError('BAD_REQUEST', `limit=${limit} is out of range`, `use 1 to ${MAX_ROWS}`);
   }
-  const { rows, next, reach, folded = 0 } = await readPage(past, { ...query, limit });
   const finder = new AuthorFinder(past);
+  if (author !== null) await finder.checkMayFilter();
+  const page = await readPage(past, { ...query, limit: author === null ? limit : SEARCHED_ROWS });
+  const { rows, next, reach, folded = 0, unread } = page;
   const authors = await finder.find(rows.filter((row) => row.kind === 'row'));
   const authored = rows.map((row) => {
     if (row.kind === 'gap') return row;
@@ -56,5 +67,13 @@ async function readRows(past: Past, query: HistoryQuery): Promise<Omit<ApiRows, 
     return { ...fields, author: authors.get(row) ?? null };
   });
   const { remedy: authorsRemedy, unasked } = finder;
-  return { rows: authored, next, reach, folded, authorsRemedy, unasked };
+  const all = { rows: authored, next, reach, folded, authorsRemedy, unasked, unread, anonymous: 0 };
+  if (author === null) return all;
+  const own = authored.filter(
+    (it) => it.kind === 'gap' || (it.author && isAuthor(it.author, author)),
+  );
+  const cut = cutPage(own, limit);
+  const passed = cut === null ? authored : authored.slice(0, authored.indexOf(cut.rows.at(-1)!));
+  const unknown = passed.filter((it) => it.kind === 'row' && !it.author && it.session !== '0x0');
+  return { ...all, rows: own, ...cut, anonymous: unknown.length };
 }

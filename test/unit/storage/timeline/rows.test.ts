@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MAX_PAUSE_MS, ROW_CHANGES, rows } from '../../../../storage/timeline/rows.ts';
-import type { Change, ChangeOp, Gap, Row } from '../../../../storage/timeline/timeline-types.ts';
+import { MAX_PAUSE_MS, ROW_CHANGES, rows as rowsOf } from '../../../../storage/timeline/rows.ts';
+import type {
+  Change,
+  ChangeOp,
+  Gap,
+  Row,
+  RowCursor,
+} from '../../../../storage/timeline/timeline-types.ts';
 import { Random } from '../../../support/random.ts';
 import { zxid } from '../txn-log-fixtures.ts';
 import { collect } from './past-model.ts';
@@ -28,6 +34,12 @@ function changesOf(lines: readonly string[]): (Change | Gap)[] {
   return items.reverse();
 }
 
+const NO_ACTIONS = { of: async () => null };
+
+function rows(changes: readonly (Change | Gap)[], cursor?: RowCursor): AsyncGenerator<Row | Gap> {
+  return rowsOf({ changes: () => changes, actions: NO_ACTIONS }, cursor);
+}
+
 function textOf(row: Row | Gap): string {
   if (row.kind === 'gap') return 'gap';
   const count = Object.values(row.counts).reduce((a, b) => a + b);
@@ -36,7 +48,7 @@ function textOf(row: Row | Gap): string {
 
 for (const [title, lines, expected] of [
   [
-    'a recursive delete is one row, also with writes of others in between',
+    'a run is one row, also with writes of others in between',
     '1 delete /a/b/c, 2 set /x, 1 delete /a/b /a/d, 2 set /x, 1 delete /a',
     '1-5 /a 4, 4-4 /x 1, 2-2 /x 1',
   ],
@@ -86,19 +98,20 @@ test('the cursor of each row continues with the same rows, and a row is its rang
   }
 });
 
-test('the data of whole runs counts toward what may wait behind an unfinished run', async () => {
+test('rows with too much data do not wait behind an unfinished run, but are read again', async () => {
   // Each run of session 2 has 19 MiB, and its newest change has none.
   const group = [...Array(19).fill('2 create /b/large'), '2 create /b/small', '2 set /b'];
   const lines = Array.from({ length: 10 }, () => [...group, '1 delete /a/x']).flat();
   const after = { ...VALUE, data: Buffer.alloc(1 << 20) };
-  let readBytes = 0;
-  function* changes(): Generator<Change> {
-    for (const change of changesOf(lines) as Change[]) {
-      const isLarge = change.path === '/b/large';
-      if (isLarge) readBytes += after.data.length;
-      yield isLarge ? { ...change, after } : change;
-    }
-  }
-  await rows(changes()).next();
-  assert(readBytes < 40 << 20, `${readBytes >> 20} MiB are held before the first row`);
+  const all = (changesOf(lines) as Change[]).map((it) =>
+    it.path === '/b/large' ? { ...it, after } : it,
+  );
+  let passCount = 0;
+  const changes = (): Change[] => {
+    passCount += 1;
+    return all;
+  };
+  const found = await collect(rowsOf({ changes, actions: NO_ACTIONS }));
+  assert.deepEqual(found.map(textOf), (await collect(rows(changesOf(lines)))).map(textOf));
+  assert.equal(passCount, 2);
 });

@@ -60,6 +60,7 @@ test('a gap is filled from other members, and named if none has its transactions
     [pastOf([1, 2, 5, 6], [4, 5, 6]), '6 5 gap 2 1'],
     [pastOf([1, 2, 5, 6], [1, 2, 3, 5, 6]), '6 5 gap 3 2 1'],
     [pastOf([], [5, 6]), '6 5'],
+    [pastOf([5, 6], [4, 5, 6], [2, 3, 4, 5, 6]), '6 5 4 3 2'],
   ] as const) {
     const rows = [];
     for await (const page of (await openHistory(past, { path: '/a' })).pages) rows.push(...page);
@@ -127,7 +128,18 @@ test('a member that refuses, or whose log ends before the gap, does not fill it'
 test('a page ends within a gap whose rows exceed the limit, and says where to go on', async () => {
   const past = pastOf([1, 6], [1, 2, 3, 4, 5, 6]);
   const { rows, next } = await readPage(past, { path: '/a', limit: 2 });
-  assert.deepEqual([rows.length, next], [3, '0x4,0x1@0x4']);
+  assert.deepEqual([rows.length, next], [2, '0x5,0x1@0x5']);
+});
+
+test('a member that may have older rows, and cannot be asked, is named', async () => {
+  for (const [zxids, since, expected] of [
+    [[5, 6], '0x1', ['down:2181']],
+    [[5, 6], '0x5', []],
+    [[1, 2, 3, 4, 5, 6], '0x1', []],
+  ] as const) {
+    const { unread } = await readPage(pastOf(zxids), { path: '/a', since, limit: 9 });
+    assert.deepEqual(unread, expected);
+  }
 });
 
 test('members that refuse to tell authors are named', async () => {

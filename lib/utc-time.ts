@@ -74,10 +74,3 @@ function daysIn(month: number, year: number): number {
   if (month === 1) return (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0 ? 29 : 28;
   return month === 3 || month === 5 || month === 8 || month === 10 ? 30 : 31;
 }
-
-/** Parses the format of {@link isoUtcTime}. Returns ms since 1970; null for any other text. */
-export function parseIsoUtcTime(text: string): number | null {
-  const [, seconds, fraction = '0'] = /^([\d-]{10}T[\d:]{8})(?:\.(\d{3}))?Z$/.exec(text) ?? [];
-  const ms = parseCompactUtcTime(`${seconds?.replace(/[-:]/g, '')}Z`);
-  return ms === null ? null : ms + Number(fraction);
-}

@@ -70,7 +70,7 @@ export interface WallClock {
   /** Formats a time in the local zone, as `2026-03-01 13:00:00`, which `parse` reads. */
   formatLocal(ms: number): string;
   /**
-   * Returns the milliseconds since 1970 of an ISO 8601 time, which is local unless it has a zone;
+   * Returns the milliseconds since 1970 of a date and time, which is local unless it has a zone;
    * null if it is invalid.
    */
   parse(text: string): number | null;

@@ -24,7 +24,7 @@ export type ConsoleRouterParts = {
   readonly me: () => Promise<ApiMe>;
   readonly handlers: ApiHandlers;
   readonly files: StaticFiles;
-  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly clock: Pick<Clock, 'setTimer' | 'wallMs'>;
   readonly log: Log;
 };
 

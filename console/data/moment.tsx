@@ -5,6 +5,7 @@ import type { ApiHistory } from '../../znodes/api/api-types.ts';
 import type { ApiTreeNode } from '../../znodes/api/tree-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
+import { formatLocal, momentProblem, toMoment } from '../history/moment-text.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { PastBand } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
@@ -14,10 +15,10 @@ import { go, readPlace } from './place.ts';
 
 const MINUTE_MS = 60_000;
 const PRESETS = [
-  ['1 minute ago', MINUTE_MS],
-  ['15 minutes ago', 15 * MINUTE_MS],
-  ['1 hour ago', 60 * MINUTE_MS],
-  ['Yesterday', 1440 * MINUTE_MS],
+  ['1 minute ago', '1m'],
+  ['15 minutes ago', '15m'],
+  ['1 hour ago', '1h'],
+  ['Yesterday', '1d'],
 ] as const;
 
 /** The striped band, with the time of the moment `at`. */
@@ -28,7 +29,7 @@ export function MomentBand({ at }: { readonly at: string }): VNode {
     async (abort) => isZxid && (await get<ApiTreeNode>('node', { path: '/', at }, abort)).at.wallMs,
     [at],
   );
-  const ms = isZxid ? point.data : Date.parse(at);
+  const ms = isZxid ? point.data : Date.parse(toMoment(at, Date.now()) ?? '');
   return (
     <>
       <PastBand onLeave={() => go({ at: undefined })}>
@@ -47,14 +48,14 @@ export function MomentBand({ at }: { readonly at: string }): VNode {
 type MomentDialogProps = { readonly ms?: number | undefined; readonly onClose: () => void };
 
 export function MomentDialog({ ms, onClose }: MomentDialogProps): VNode {
-  const [local, setLocal] = useState(() => toLocal(ms ?? Date.now() - MINUTE_MS));
+  const [local, setLocal] = useState(() => formatLocal(ms ?? Date.now() - MINUTE_MS));
   const reach = useQuery(async (abort) => {
     const { path } = readPlace();
     return (await get<ApiHistory>('history', { path, limit: 1 }, abort)).reach;
   }, []).data;
   const oldestMs = reach?.from?.wallMs ?? reach?.changesFrom?.wallMs ?? undefined;
-  const show = (chosenMs: number): void => {
-    go({ at: new Date(chosenMs).toISOString() });
+  const show = (typed: string): void => {
+    go({ at: toMoment(typed, Date.now())! });
     onClose();
   };
   return (
@@ -62,24 +63,25 @@ export function MomentDialog({ ms, onClose }: MomentDialogProps): VNode {
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          show(new Date(local).getTime());
+          show(local);
         }}
       >
         <div class="dialog-body">
           <div class="row">
-            {PRESETS.map(([label, ageMs]) => (
-              <Action key={label} label={label} onClick={() => show(Date.now() - ageMs)} />
+            {PRESETS.map(([label, age]) => (
+              <Action key={label} label={label} onClick={() => show(age)} />
             ))}
           </div>
           <label class="field">
-            Local time
+            Local time, age (1h30m) or zxid
             <input
-              type="datetime-local"
-              step={1}
               required
-              max={toLocal(Date.now() + MINUTE_MS)}
+              spellcheck={false}
               value={local}
-              onInput={(event) => setLocal(event.currentTarget.value)}
+              onInput={({ currentTarget: input }) => {
+                input.setCustomValidity(momentProblem(input.value));
+                setLocal(input.value);
+              }}
             />
           </label>
           <p class="muted">
@@ -101,9 +103,4 @@ export function MomentDialog({ ms, onClose }: MomentDialogProps): VNode {
       </form>
     </Dialog>
   );
-}
-
-/** Returns a time as the value of a field of the type `datetime-local`. */
-function toLocal(ms: number): string {
-  return new Date(ms - new Date(ms).getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 19);
 }

@@ -3,10 +3,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { setParams } from '../frame/router.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Name } from '../ui/text.tsx';
-import { toMoment, toTyped } from './moment-text.ts';
+import { momentProblem, toMoment, toTyped } from './moment-text.ts';
 import type { Filter } from './use-feed.ts';
-
-const MOMENT_FORMS = 'Write 1h, 14:05, 2026-03-01 14:05, or a zxid';
 
 export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
   const { path, recursive, ephemerals, since, until, session } = filter;
@@ -16,7 +14,7 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
   };
   const setMoment = (name: 'since' | 'until') => (text: string) => {
     const moment = text.trim() === '' ? undefined : toMoment(text, Date.now());
-    if (moment === null) return MOMENT_FORMS;
+    if (moment === null) return momentProblem(text);
     setParams({ [name]: moment, row: undefined });
     return null;
   };

@@ -46,7 +46,7 @@ export type HttpRouterOptions = {
   readonly past: PastRunner;
   readonly consoleRoutes: ApiRoutesParts['consoleRoutes'];
   readonly consoleFiles: StaticFiles;
-  readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
+  readonly clock: Pick<Clock, 'setTimer' | 'wallMs' | 'monotonicMs'>;
   /** Returns an unpredictable text of letters, digits, `-` and `_`. */
   readonly newSecret: () => string;
   /** Clients can cause its lines, so it must limit their number. */

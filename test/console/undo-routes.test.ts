@@ -79,6 +79,8 @@ test('rows are filtered by ephemerals, session and end, and activity counts the 
   assert.deepEqual((await rows(`path=/busy&recursive&session=${deleted.session}`)).rows, [deleted]);
   assert.equal((await rows(`path=/busy&recursive&until=${deleted.lastZxid}`)).rows.length, 2);
   assert.equal((await rows('path=/busy&recursive&until=2001-01-01T00:00Z')).rows.length, 0);
+  assert.equal((await rows('path=/busy&until=1h30m')).rows.length, 0);
+  assert.equal((await rows('path=/busy&since=1h30m')).rows.length, 1);
   for (const [filter, expected] of [
     ['', [63, 31]],
     ['&ephemerals=false', [3, 1]],

@@ -1,6 +1,7 @@
 /** Parses the query of a request for the past, and writes it. */
 
-import { compactUtcTime, parseCompactUtcTime } from '../../lib/utc-time.ts';
+import { readMoment } from '../../lib/text/moment.ts';
+import { isoUtcTime } from '../../lib/utc-time.ts';
 import { validatePath } from '../../protocol/path.ts';
 import type { Moment, RowCursor } from '../../storage/timeline/timeline-types.ts';
 import { ApiError } from './api-error.ts';
@@ -62,10 +63,6 @@ const PARAMETERS: Readonly<Record<PastCall['route'], readonly string[]>> = {
   authors: ['of'],
 };
 
-/** In a query, an unescaped plus sign arrives as a blank. */
-const ISO_TIME =
-  /^(\d{4}-\d\d-\d\dT\d\d:\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(?:Z|([+ -])([01]\d):([0-5]\d))$/;
-
 /** Returns path and query of the request for a call. */
 export function targetOf({ route, query }: PastCall): string {
   const fields =
@@ -120,11 +117,24 @@ export function parseQuery(
 
 /** @throws ApiError BAD_REQUEST */
 export function parseMoment(text: ApiMoment): Moment {
-  if (text.startsWith('0x')) return { kind: 'zxid', zxid: fromHex(text) };
-  const wallMs = parseTime(text);
-  if (wallMs !== null) return { kind: 'time', wallMs };
-  const remedy = 'write a zxid as in 0x1f00, or a time as in 2026-03-01T14:05:00Z';
-  throw new ApiError('BAD_REQUEST', `${JSON.stringify(text)} is no moment`, remedy);
+  const moment = readMoment(text);
+  if (moment.kind === 'zxid') return { kind: 'zxid', zxid: fromHex(moment.zxid) };
+  if (moment.kind === 'time') return { kind: 'time', wallMs: moment.ms };
+  throw new ApiError(
+    'BAD_REQUEST',
+    `${JSON.stringify(text)} is no moment: ${moment.why}`,
+    moment.remedy,
+  );
+}
+
+/**
+ * Returns a moment as a zxid or in ISO 8601, so that `1h` means the same in all that a request
+ * does. A text that is no moment stays, for {@link parseMoment} to refuse.
+ */
+export function fixedMoment(text: string, nowMs: number): ApiMoment {
+  const moment = readMoment(text, { nowMs });
+  if (moment.kind === 'refused') return text;
+  return moment.kind === 'zxid' ? moment.zxid : isoUtcTime(moment.ms);
 }
 
 /** Returns the `next` of a page of history: `0xBEFORE[,0xSESSION@0xZXID…][,0xACTION…]`. */
@@ -207,18 +217,6 @@ function parseParameter(name: string, text: string): unknown {
       fromHex(text);
       return text;
   }
-}
-
-/** Returns ms since 1970; null unless the text is a time of ISO 8601 with its zone. */
-export function parseTime(text: string): number | null {
-  const [, minute = '', second = '00', fraction = '', sign, hours = 0, minutes = 0] =
-    ISO_TIME.exec(text) ?? [];
-  const compact = `${minute.replace(/[-:]/g, '')}${second}Z`;
-  const localMs = parseCompactUtcTime(compact);
-  // February 30 does not survive the way back.
-  if (localMs === null || localMs < 0 || compactUtcTime(localMs) !== compact) return null;
-  const offsetMs = (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
-  return localMs + Number(fraction.padEnd(3, '0').slice(0, 3)) - offsetMs;
 }
 
 function parseTxn(text: string): ApiTxn {

@@ -1,6 +1,7 @@
 /** Reads the rows of a history page by page, from whichever member has them. */
+
+import { parseTime } from '../../lib/text/moment.ts';
 import { foldRepeats } from '../../lib/text/repeats.ts';
-import { parseTime } from '../api/api-query.ts';
 import type {
   ApiGap,
   ApiHistory,

@@ -1,11 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isFinal, type OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { parseDuration } from '../../../lib/text/moment.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
-import { parseDuration } from '../../command/moment.ts';
 
 const RETRY_MS = 500;
 /** The longest delay of a timer. */

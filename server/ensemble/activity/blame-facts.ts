@@ -1,4 +1,4 @@
-import { parseIsoUtcTime } from '../../../lib/utc-time.ts';
+import { parseTime } from '../../../lib/text/moment.ts';
 import type { BlameReport, ClientReport, LastWriteReport } from '../../blame/blame-report.ts';
 import { plainAddress, sessionsOf } from './member-sessions.ts';
 import type { AbsentMember, Member, MemberSurvey, Members } from './member-survey.ts';
@@ -145,7 +145,7 @@ export function joinBlame(path: string, read: Owners | null, facts: BlameFacts):
         ? ofStat
         : {
             operation: lastWrite.operation,
-            atMs: parseIsoUtcTime(lastWrite.time) ?? 0,
+            atMs: parseTime(lastWrite.time) ?? 0,
             zxid: lastWrite.zxid,
             client: lastWrite.client && clientOf(lastWrite.client.session),
           },

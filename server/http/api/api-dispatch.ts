@@ -1,12 +1,15 @@
 import type { Log } from '../../../lib/log.ts';
 import { ApiError, STATUS_OF } from '../../../znodes/api/api-error.ts';
-import { API_PREFIX } from '../../../znodes/api/api-query.ts';
+import { API_PREFIX, fixedMoment } from '../../../znodes/api/api-query.ts';
 import type { ApiConsoleMode, ApiLastLine } from '../../../znodes/api/api-types.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { ApiAnswer, ApiHandler, Visitor } from './api-handler.ts';
 import { JsonBodies } from './json-body.ts';
+
+/** The parameters that name a moment. */
+const MOMENTS = ['at', 'since', 'until'];
 
 export type ApiDispatchOptions = {
   readonly mode: ApiConsoleMode;
@@ -24,7 +27,7 @@ export type ApiDispatchPorts = {
     key: `${ApiRoute['method']} ${string}`,
     request: HttpRequest,
   ) => Promise<ApiHandler | undefined>;
-  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly clock: Pick<Clock, 'setTimer' | 'wallMs'>;
   readonly log: Log;
 };
 
@@ -97,7 +100,11 @@ export class ApiDispatch {
 
   async #answer(request: HttpRequest, rows: readonly ApiRoute[]): Promise<HttpReply> {
     const { admit, handlerOf } = this.#ports;
-    const { path, query } = request;
+    const { path } = request;
+    const fixed = (text: string): string => fixedMoment(text, this.#ports.clock.wallMs());
+    const query = new URLSearchParams();
+    for (const [name, text] of request.query)
+      query.append(name, MOMENTS.includes(name) ? fixed(text) : text);
     const route = this.#routeOf(request, rows);
     let visitor = admit(route, request);
     if (route.isChange && !visitor.isLoggedIn) {
@@ -109,6 +116,9 @@ export class ApiDispatch {
     let body: unknown;
     if (route.method === 'POST') {
       body = await this.#bodies.read(request, route);
+      const { to } = (body ?? {}) as { readonly to?: unknown };
+      if (path.startsWith(`${API_PREFIX}undo`) && typeof to === 'string')
+        body = { ...body!, to: fixed(to) };
       // The login can have ended while the body arrived.
       visitor = admit(route, request);
     }

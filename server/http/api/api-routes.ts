@@ -32,7 +32,7 @@ export type ApiRoutesParts = {
   readonly runner: PastRunner;
   /** Loads the code of the console's routes at the first call. */
   readonly consoleRoutes: () => Promise<ApiHandlers>;
-  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly clock: Pick<Clock, 'setTimer' | 'wallMs'>;
   readonly log: Log;
 };
 

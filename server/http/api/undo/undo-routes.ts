@@ -3,10 +3,10 @@
  * rights that the visitor has then, and compares the fingerprints.
  */
 import type { TurnClock } from '../../../../lib/clock.ts';
+import { parseTime } from '../../../../lib/text/moment.ts';
 import { isoUtcTime } from '../../../../lib/utc-time.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
-import { parseTime } from '../../../../znodes/api/api-query.ts';
 import type { ApiUndoLine, ApiUndoPlan, UndoTarget } from '../../../../znodes/api/undo-types.ts';
 import { addToHex } from '../../../../znodes/past/past.ts';
 import { Pace } from '../../../../znodes/tree/pace.ts';

@@ -39,7 +39,7 @@ test('parseMoment refuses what it would have to guess', () => {
   for (const text of [
     '',
     '14',
-    '1700000000',
+    '170000000',
     '25:00',
     '2026-02-30',
     '1x',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYSTEM_TIME } from '../../../../cli/command/io/system-time.ts';
 
-test('SYSTEM_TIME.parse reads times and dates without a zone as local, and only ISO 8601', () => {
+test('SYSTEM_TIME.parse reads times and dates without a zone as local, and needs the date', () => {
   const time = SYSTEM_TIME;
   assert.equal(time.parse('2026-03-01T12:00:00Z'), Date.UTC(2026, 2, 1, 12));
   assert.equal(time.parse('2026-03-01T12:00:00+02:00'), Date.UTC(2026, 2, 1, 10));

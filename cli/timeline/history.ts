@@ -21,6 +21,8 @@ import { type RowAuthor, rowLines, safePath, wrapped } from './row-text.ts';
 
 /** Rows on a terminal, unless `--since` or `--limit` is given. */
 const TERMINAL_ROWS = 20;
+/** Rows that are read for each one that is shown, to find its repetitions. */
+const FOLD_FACTOR = 50;
 
 export const history: Command = {
   text: {
@@ -83,12 +85,16 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     recursive,
     ...filter,
     ...(since !== null && { since }),
-    ...(fold && { fold }),
+    // A fold ends with its page, which ephemerals would fill.
+    ...(fold && { fold, ephemerals: args.flag('ephemerals') }),
   };
   const authors = new AuthorFinder(past);
   if (wanted !== null) await authors.checkMayFilter();
-  // Ephemerals count toward the size of a page, and a fold ends with its page.
-  const history = await openHistory(past, query, fold ? MAX_ROWS : 1);
+  const history = await openHistory(
+    past,
+    query,
+    fold ? Math.min(limit * FOLD_FACTOR, MAX_ROWS) : 1,
+  );
   const tally = { rows: 0, folded: 0, anonymous: 0, hasRepeats: false, isCut: false };
   const isHidden = (row: FoundRow): boolean => !args.flag('ephemerals') && isFolded(row, path);
   for await (const page of history.pages) {
@@ -121,6 +127,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     if (tally.isCut) break;
   }
   const { reach, unread } = history;
+  tally.folded += history.folded;
   if (tally.rows + tally.folded === 0 && !isFiltered && unread.length === 0)
     await checkExists(path, { past, reach, since }, context);
   if (isJson) {

@@ -164,7 +164,7 @@ function Banner(): VNode | null {
 }
 
 /** Links to the same view on the other members, with the page's own scheme where they have it. */
-function OtherConsoles(): VNode | null {
+export function OtherConsoles(): VNode | null {
   const view = href(route.value.screen, Object.fromEntries(route.value.params));
   const isOfServer = me.value?.console.servedBy !== 'command';
   const links = (ensemble.value?.members ?? []).flatMap(({ origins = [], isSelf, kind }) => {

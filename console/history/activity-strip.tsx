@@ -1,12 +1,13 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { countOf } from '../../lib/text/repeats.ts';
 import type { ApiActivity } from '../../znodes/api/api-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { setParams } from '../frame/router.ts';
 import { formatCount } from '../text/format.ts';
 import { formatTime, nowMs } from '../ui/time.tsx';
-import { countOf, type Entry, zxidOf } from './entry.ts';
+import { type Entry, zxidOf } from './entry.ts';
 import { type Filter, queryOf } from './use-feed.ts';
 
 const BARS = 96;
@@ -18,7 +19,12 @@ type StripProps = { readonly filter: Filter; readonly rows: readonly Entry[] };
 /** Changes over time, with elections and gaps. Dragging across it selects a period. */
 export function ActivityStrip({ filter, rows }: StripProps): VNode {
   const { data, error } = useQuery(
-    (abort) => get<ApiActivity>('activity', queryOf(filter), abort),
+    (abort) =>
+      get<ApiActivity>(
+        'activity',
+        { ...queryOf(filter), author: undefined, fold: undefined },
+        abort,
+      ),
     [JSON.stringify(filter)],
   );
   const [pointer, setPointer] = useState<{ readonly at: number; readonly from?: number }>();

@@ -25,7 +25,12 @@ export function ChangeDifference({ change }: { readonly change: ApiChange }): VN
   const isUnknown = op === 'acl' ? before?.acl === 'unknown' : from === 'unknown';
   return (
     <div class="stack">
-      {isUnknown && <p class="muted">The old value is older than the logs.</p>}
+      {isUnknown && <p class="muted">The old value is lost: it is older than the logs.</p>}
+      {op !== 'acl' && to === 'unknown' && (
+        <p class="muted">
+          The new value is lost: the ACL that protected it is older than the logs.
+        </p>
+      )}
       {op !== 'acl' && to !== 'unknown' && !(isUnknown && op === 'delete') && (
         <DataDifference from={from === 'unknown' ? null : from} to={to} isSet={op === 'set'} />
       )}

@@ -22,6 +22,10 @@ export function keyOf(entry: Entry): string {
   return entry.kind === 'row' ? entry.lastZxid : `gap ${entry.before.zxid}`;
 }
 
-export function countOf({ counts }: ApiAuthoredRow): number {
-  return counts.create + counts.set + counts.acl + counts.delete;
+/** Returns the entries without later copies of a row, which the pages of a live list can have. */
+export function distinct(entries: readonly Entry[]): Entry[] {
+  const seen = new Set<string>();
+  return entries.filter(
+    (it) => seen.size < seen.add(it.kind === 'row' ? it.firstZxid : keyOf(it)).size,
+  );
 }

@@ -1,13 +1,14 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { setParams } from '../frame/router.ts';
-import { Icon } from '../ui/icon.tsx';
-import { Name } from '../ui/text.tsx';
+import { isZxid } from './entry.ts';
 import { momentProblem, toMoment, toTyped } from './moment-text.ts';
 import type { Filter } from './use-feed.ts';
 
+const KINDS = { '': 'All', delete: 'Deletes', acl: 'ACLs', create: 'Creates', set: 'Sets' };
+
 export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
-  const { path, recursive, ephemerals, since, until, session } = filter;
+  const { path, recursive, ephemerals, since, until, session, author, kinds = '', fold } = filter;
   const setPath = (text: string): string | null => {
     setParams({ path: text, row: undefined });
     return null;
@@ -16,6 +17,17 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
     const moment = text.trim() === '' ? undefined : toMoment(text, Date.now());
     if (moment === null) return momentProblem(text);
     setParams({ [name]: moment, row: undefined });
+    return null;
+  };
+  const setAuthor = (typed: string): null => {
+    const text = typed.trim();
+    // A session id has the form of a zxid.
+    const isSession = isZxid(text);
+    setParams({
+      session: isSession && text,
+      author: (!isSession && text) || undefined,
+      row: undefined,
+    });
     return null;
   };
   return (
@@ -33,6 +45,29 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
         value={toTyped(until ?? '', Date.now())}
         apply={setMoment('until')}
       />
+      <Field
+        label="By"
+        placeholder="user, address, session"
+        value={session ?? author ?? ''}
+        apply={setAuthor}
+      />
+      <label class="filter-field">
+        <span class="muted">Kind</span>
+        <select
+          value={kinds}
+          onChange={(event) =>
+            setParams({ kinds: event.currentTarget.value || undefined, row: undefined })
+          }
+        >
+          {Object.entries({ ...KINDS, ...(!(kinds in KINDS) && { [kinds]: kinds }) }).map(
+            ([kind, name]) => (
+              <option key={kind} value={kind}>
+                {name}
+              </option>
+            ),
+          )}
+        </select>
+      </label>
       <label class="check">
         <input
           type="checkbox"
@@ -49,17 +84,10 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
         />
         Ephemerals
       </label>
-      {session !== undefined && (
-        <button
-          type="button"
-          class="button"
-          title="Show all sessions"
-          onClick={() => setParams({ session: undefined })}
-        >
-          Session <Name text={session} />
-          <Icon name="close" />
-        </button>
-      )}
+      <label class="check">
+        <input type="checkbox" checked={fold} onChange={() => setParams({ unfold: fold })} />
+        Fold repeats
+      </label>
     </div>
   );
 }

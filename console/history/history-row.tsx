@@ -1,7 +1,9 @@
 import type { VNode } from 'preact';
 import type { ApiGap } from '../../znodes/api/api-types.ts';
 import type { ApiAuthoredRow, UndoTarget } from '../../znodes/api/undo-types.ts';
+import { OtherConsoles } from '../frame/frame.tsx';
 import { href, route, setParams } from '../frame/router.ts';
+import { formatNumber } from '../text/format.ts';
 import { CopyButton } from '../ui/command.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Status } from '../ui/notices.tsx';
@@ -22,7 +24,7 @@ type RowProps = {
 const CLOCK = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' });
 
 export function HistoryRow({ row, isOpen, isNew, onPutBack }: RowProps): VNode {
-  const utc = new Date(row.lastWallMs).toJSON() ?? '';
+  const utc = new Date(row.firstWallMs).toJSON() ?? '';
   return (
     <li class={`history-row${isOpen ? ' open' : ''}${isNew ? ' glow' : ''}`}>
       <div class="history-line">
@@ -34,10 +36,10 @@ export function HistoryRow({ row, isOpen, isNew, onPutBack }: RowProps): VNode {
         >
           <span class="history-when">
             <time dateTime={utc} title={utc.replace('T', ' ').replace('Z', ' UTC')}>
-              {utc && CLOCK.format(row.lastWallMs)}
+              {utc && CLOCK.format(row.firstWallMs)}
             </time>{' '}
             <span class="muted small">
-              <Time ms={row.lastWallMs} show="age" />
+              <Time ms={row.firstWallMs} show="age" />
             </span>
           </span>
           <What row={row} />
@@ -62,12 +64,40 @@ export function HistoryRow({ row, isOpen, isNew, onPutBack }: RowProps): VNode {
 }
 
 function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode {
-  const { session, firstZxid, lastZxid, author, scope } = row;
+  const { session, firstZxid, lastZxid, author, scope, repeats, whole } = row;
   const params = Object.fromEntries(route.value.params);
   const port = author?.port ?? null;
   return (
     <div class="history-detail">
       <RowChanges row={row} />
+      {repeats && (
+        <p class="muted">
+          “Put back” takes back only this last change.{' '}
+          <a
+            href={href('history', {
+              path: row.path,
+              only: row.counts.set === 1,
+              session,
+              since: addToZxid(repeats.firstZxid, -1),
+              until: lastZxid,
+              unfold: true,
+              ephemerals: row.isEphemeral,
+            })}
+          >
+            Show all {formatNumber(repeats.count)}
+          </a>
+        </p>
+      )}
+      {whole && (
+        <p class="muted">
+          This may be a part of a larger change in <Name text={whole.path} />.{' '}
+          {canPutBack(row) && (
+            <button type="button" class="history-link" onClick={() => onPutBack(whole)}>
+              Return that subtree to before it
+            </button>
+          )}
+        </p>
+      )}
       <div class="row small">
         <span class="muted grow history-ids">
           zxid <Name text={firstZxid === lastZxid ? lastZxid : `${firstZxid} – ${lastZxid}`} />
@@ -125,6 +155,7 @@ export function GapRow({ gap }: { readonly gap: ApiGap }): VNode {
         The changes from {from} to {to} are missing: {marked(why)}. Another member may have them.
         {gap.reason !== 'snapshot' &&
           ' Later changes whose ACLs are unknown are shown only to the super user.'}
+        <OtherConsoles />
       </Status>
     </li>
   );

@@ -5,11 +5,12 @@ import type { ApiRows, UndoTarget } from '../../znodes/api/undo-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';
+import { OtherConsoles } from '../frame/frame.tsx';
 import { param, setParams } from '../frame/router.ts';
 import { formatCount, formatDuration } from '../text/format.ts';
 import { Command } from '../ui/command.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { Empty, Loading, PartialList, Problem } from '../ui/notices.tsx';
+import { Empty, Loading, PartialList, Problem, Status } from '../ui/notices.tsx';
 import { ClaimLegend, Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { ActivityStrip } from './activity-strip.tsx';
@@ -27,7 +28,7 @@ const DAY = new Intl.DateTimeFormat(undefined, { dateStyle: 'full' });
 
 type OnPutBack = (target: UndoTarget) => void;
 
-/** `#/history?path&only&since&until&session&ephemerals&row` */
+/** `#/history?path&only&since&until&session&author&kinds&ephemerals&unfold&row` */
 export function HistoryScreen(): VNode {
   const path = param('path') ?? '/';
   const filter: Filter = {
@@ -37,6 +38,9 @@ export function HistoryScreen(): VNode {
     since: useMoment(param('since')),
     until: useMoment(param('until')),
     session: param('session'),
+    author: param('author'),
+    kinds: param('kinds'),
+    fold: param('unfold') === undefined,
   };
   return (
     <div class="page history">
@@ -80,14 +84,20 @@ function History({ filter }: { readonly filter: Filter }): VNode {
   const [target, setTarget] = useState<UndoTarget>();
   const { shown, error } = state;
   const retry = (): void => void feed.refresh();
-  const { path, recursive, since, ephemerals } = filter;
+  const { path, recursive, since, ephemerals, kinds, fold } = filter;
+  const author = filter.session ?? filter.author;
   const command = [
     'history',
     recursive && '-r',
     path,
     since && '--since',
     since,
+    kinds && '--kind',
+    kinds,
+    author && '--author',
+    author,
     ephemerals && '--ephemerals',
+    !fold && '--unfold',
   ];
   return (
     <>
@@ -110,6 +120,8 @@ function History({ filter }: { readonly filter: Filter }): VNode {
           <footer class="history-foot">
             <p class="muted small grow">
               <Reach reach={shown.reach} />
+              {shown.anonymous > 0 &&
+                ` Not shown: ${formatCount(shown.anonymous, 'row')} of unknown clients.`}
               {shown.folded > 0 && (
                 <>
                   {' '}
@@ -173,7 +185,8 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
   }, [rows.length]);
 
   const newest = rows[0] === undefined ? -1n : zxidOf(rows[0]);
-  const newCount = held?.rows.filter((it) => zxidOf(it) > newest).length ?? 0;
+  const newCount = held?.rows.filter((it) => zxidOf(it) > newest && !('repeats' in it)).length ?? 0;
+  const isCut = list.unread.length > 0 && next === null;
   const isLinked = isZxid(opened) && !rows.some((it) => keyOf(it) === opened);
   return (
     <div ref={top} onPointerLeave={showIfIdle}>
@@ -204,14 +217,15 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
               <HistoryRow
                 row={entry}
                 isOpen={entry.lastZxid === opened}
-                isNew={zxidOf(entry) > firstEnd}
+                isNew={zxidOf(entry) > firstEnd && !entry.repeats}
                 onPutBack={onPutBack}
               />
             )}
           </Fragment>
         ))}
+        {isCut && <OlderElsewhere reach={list.reach} />}
       </ul>
-      {rows.length === 0 && next === null && <NoRows filter={filter} />}
+      {rows.length === 0 && next === null && !isCut && <NoRows filter={filter} />}
       <div ref={end}>
         {next !== null && (
           <PartialList onMore={state.isLoadingOlder ? undefined : () => feed.loadOlder()}>
@@ -225,10 +239,10 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
 
 /** The day of a row if it begins one, and the length of a quiet time after it. */
 function Separator({ entry, newer }: { entry: Entry; newer: Entry | undefined }): VNode | null {
-  if (entry.kind === 'gap' || Number.isNaN(new Date(entry.lastWallMs).getTime())) return null;
-  const newerMs = newer?.kind === 'row' ? newer.firstWallMs : undefined;
-  const day = new Date(entry.lastWallMs).toDateString();
-  const isNewDay = newer?.kind !== 'row' || day !== new Date(newer.lastWallMs).toDateString();
+  if (entry.kind === 'gap' || Number.isNaN(new Date(entry.firstWallMs).getTime())) return null;
+  const newerMs = newer?.kind === 'row' ? (newer.repeats ?? newer).firstWallMs : undefined;
+  const day = new Date(entry.firstWallMs).toDateString();
+  const isNewDay = newer?.kind !== 'row' || day !== new Date(newer.firstWallMs).toDateString();
   const quietMs = (newerMs ?? 0) - entry.lastWallMs;
   return (
     <>
@@ -239,7 +253,7 @@ function Separator({ entry, newer }: { entry: Entry; newer: Entry | undefined })
       )}
       {isNewDay && (
         <li class="history-day">
-          {day === new Date().toDateString() ? 'Today' : DAY.format(entry.lastWallMs)}
+          {day === new Date().toDateString() ? 'Today' : DAY.format(entry.firstWallMs)}
         </li>
       )}
     </>
@@ -272,11 +286,33 @@ function LinkedRow(props: { filter: Filter; zxid: string; onPutBack: OnPutBack }
   );
 }
 
+/** A server cannot ask other members with the rights of its visitor. */
+function OlderElsewhere({ reach }: { readonly reach: ApiReach }): VNode {
+  const startMs = reach.changesFrom?.wallMs ?? null;
+  return (
+    <li class="history-gap">
+      <Status tone="warn">
+        This member has no logs of the time before{' '}
+        {startMs === null ? 'now' : <Time ms={startMs} />}. Other members may have older changes and
+        values.
+        <OtherConsoles />
+      </Status>
+    </li>
+  );
+}
+
 function NoRows({ filter }: { readonly filter: Filter }): VNode {
-  const { path, recursive, since, until, session } = filter;
-  const isNarrowed = !recursive || (since ?? until ?? session) !== undefined;
+  const { path, recursive, since, until, session, author, kinds } = filter;
+  const isNarrowed = !recursive || (since ?? until ?? session ?? author ?? kinds) !== undefined;
   const widen = (): void =>
-    setParams({ only: false, since: undefined, until: undefined, session: undefined });
+    setParams({
+      only: false,
+      since: undefined,
+      until: undefined,
+      session: undefined,
+      author: undefined,
+      kinds: undefined,
+    });
   return (
     <Empty
       icon="history"

@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { UndoTarget } from '../../znodes/api/undo-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';
+import { OtherConsoles } from '../frame/frame.tsx';
 import { href } from '../frame/router.ts';
 import { capitalized } from '../text/format.ts';
 import { Loading } from '../ui/notices.tsx';
@@ -75,13 +76,14 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
     <div class="last-changes">
       {rows.length === 0 && (
         <p class="muted">
-          No change of this znode is in the logs
+          No change of this znode is in {query.data.unread.length > 0 ? 'this member’s' : 'the'}{' '}
+          logs
           {start !== null && (
             <>
               , which reach back to <Time ms={start} />
             </>
           )}
-          .
+          .{query.data.unread.length > 0 && <OtherConsoles />}
         </p>
       )}
       <ul aria-label="Last changes">
@@ -101,7 +103,7 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
                   <What row={row} />
                 </a>
                 <p class="last-facts">
-                  <Time ms={row.lastWallMs} /> <span class="muted">by</span> <Who row={row} />
+                  <Time ms={row.firstWallMs} /> <span class="muted">by</span> <Who row={row} />
                 </p>
               </div>
               {isMain && (

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { countOf } from '../../lib/text/repeats.ts';
 import type { ApiChange, ApiGap } from '../../znodes/api/api-types.ts';
 import type { ApiAuthoredRow } from '../../znodes/api/undo-types.ts';
 import { lines } from '../api/client.ts';
@@ -8,7 +9,6 @@ import { formatNumber } from '../text/format.ts';
 import { PartialList, Problem } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { ChangeDifference } from './differences.tsx';
-import { countOf } from './entry.ts';
 import { OpIcon, VERBS } from './row-words.tsx';
 
 /** Changes that are listed at first, and at most. */

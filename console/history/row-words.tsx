@@ -1,5 +1,7 @@
 /** What a row has done, and who has made it. */
 import type { VNode } from 'preact';
+import { actionDoubt } from '../../lib/text/action-doubt.ts';
+import { countOf } from '../../lib/text/repeats.ts';
 import type { ApiOp } from '../../znodes/api/api-types.ts';
 import type { ApiAuthoredRow, ApiRows } from '../../znodes/api/undo-types.ts';
 import { me, openLogin } from '../api/visitor.ts';
@@ -7,7 +9,8 @@ import { href } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Icon, type IconName } from '../ui/icon.tsx';
 import { marked, Name, User } from '../ui/text.tsx';
-import { addToZxid, countOf } from './entry.ts';
+import { Time } from '../ui/time.tsx';
+import { addToZxid } from './entry.ts';
 
 type RowProps = { readonly row: ApiAuthoredRow };
 
@@ -49,6 +52,7 @@ export function What({ row }: RowProps): VNode {
     const verb = it === 'acl' ? 'set ACLs of' : VERBS[it];
     return `${it === op ? verb : verb.toLowerCase()} ${formatNumber(row.counts[it])}`;
   });
+  const doubt = actionDoubt(row.action);
   const cause = CAUSES[row.cause] ?? (row.isEphemeral ? 'ephemeral' : undefined);
   return (
     <span class="history-what">
@@ -69,6 +73,15 @@ export function What({ row }: RowProps): VNode {
           </>
         )}{' '}
         {cause && <span class="badge">{cause}</span>}
+        {row.action?.kind === 'move' && <span class="badge">a move</span>}
+        {row.whole && <span class="badge">may be a part</span>}
+        {row.repeats && (
+          <span class="badge">
+            last of {formatNumber(row.repeats.count)} since{' '}
+            <Time ms={row.repeats.firstWallMs} show="time" />
+          </span>
+        )}
+        {doubt && <span class="history-doubt muted small">{doubt}</span>}
       </span>
     </span>
   );

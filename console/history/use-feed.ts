@@ -1,9 +1,10 @@
 /** The rows of a history: older pages on demand, and newer rows as they appear. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { canRepeat, foldRepeats } from '../../lib/text/repeats.ts';
 import type { ApiReach, Hex } from '../../znodes/api/api-types.ts';
-import type { ApiAuthoredRow, ApiRows } from '../../znodes/api/undo-types.ts';
+import type { ApiRows } from '../../znodes/api/undo-types.ts';
 import { generation, get, hasCode } from '../api/client.ts';
-import { addToZxid, type Entry, zxidOf } from './entry.ts';
+import { addToZxid, distinct, type Entry, zxidOf } from './entry.ts';
 
 export type Filter = {
   readonly path: string;
@@ -12,6 +13,10 @@ export type Filter = {
   readonly since?: string | undefined;
   readonly until?: string | undefined;
   readonly session?: string | undefined;
+  /** A user or an address. */
+  readonly author?: string | undefined;
+  readonly kinds?: string | undefined;
+  readonly fold: boolean;
 };
 
 export type FeedState = {
@@ -47,7 +52,7 @@ export async function readRows(
   for (let count = 1; count < MAX_EMPTY_PAGES && page.rows.length === 0; count++) {
     if (page.next === null) break;
     const older = await get<ApiRows>('rows', { ...query, before: page.next }, abort);
-    page = { ...older, reach: page.reach, folded: page.folded + older.folded };
+    page = { ...older, reach: page.reach, ...sumOf(page, older) };
   }
   return page;
 }
@@ -112,9 +117,10 @@ export class Feed {
       const { shown, held } = this.state;
       const extend = (list: ApiRows): ApiRows => ({
         ...list,
-        rows: [...list.rows, ...older.rows.filter((it) => isOlder(it, list.rows.at(-1)))],
+        rows: this.#folded([...list.rows, ...older.rows]),
+        unread: older.unread,
         next: older.next,
-        folded: list.folded + older.folded,
+        ...sumOf(list, older),
       });
       this.#set({ shown: extend(shown!), held: held?.next === before ? extend(held) : held });
     }).then(() => this.#set({ isLoadingOlder: false }));
@@ -126,22 +132,42 @@ export class Feed {
   }
 
   async #readNewer(known: ApiRows): Promise<void> {
-    let since: Hex = known.reach.to.zxid;
+    const since = known.reach.to.zxid;
     let page = await this.#read({ since, live: true });
-    // A recursive delete that was in progress must become one row.
-    const unfinished = known.rows.findLast((it) => page.rows.some((row) => continues(it, row)));
+    let older = known.rows;
+    // An action or a run that was in progress must become one row.
+    const unfinished = older.findLast((it) => page.rows.some((row) => continues(it, row)));
     if (unfinished?.kind === 'row' && page.next === null) {
-      since = addToZxid(unfinished.firstZxid, -1);
-      page = await this.#read({ since, live: true });
+      const from = addToZxid(unfinished.firstZxid, -1);
+      const again = await this.#read({ since: from, until: page.reach.to.zxid, live: true });
+      // Sets stay as they are known, so that no fold counts one twice.
+      const isKept = (it: Entry): boolean =>
+        zxidOf(it) <= BigInt(from) || (it.kind === 'row' && canRepeat(it));
+      const all = [
+        ...again.rows.filter((it) => !isKept(it)),
+        ...[...page.rows, ...older].filter(isKept),
+      ];
+      all.sort((a, b) => Number(zxidOf(b) - zxidOf(a)));
+      [page, older] = [
+        again.next === null ? { ...page, rows: all, pauseMs: again.pauseMs } : again,
+        [],
+      ];
     }
     this.#pauseMs = page.pauseMs;
-    const list = joined(page, known, since);
+    const list =
+      joined(page, known, this.#folded([...page.rows, ...older])) ??
+      (await this.#read({ live: true }));
     const { held } = this.state;
     const isSame = held === undefined && page.rows.length === 0 && page.next === null;
     this.#set({ ...(isSame ? { shown: list } : { held: list }), error: undefined });
   }
 
+  #folded(rows: readonly Entry[]): Entry[] {
+    return this.#filter.fold ? foldRepeats(distinct(rows)) : distinct(rows);
+  }
+
   #read(range: {
+    readonly until?: Hex;
     readonly since?: Hex;
     readonly before?: string;
     readonly live?: true;
@@ -184,37 +210,37 @@ export class Feed {
   }
 }
 
-/** Returns `page`, which has the rows after `since`, followed by the older rows of `known`. */
-function joined(page: ApiRows, known: ApiRows, since: Hex): ApiRows {
+/** Returns the list with the new and the known `rows`; null if it must be read anew. */
+function joined(page: ApiRows, known: ApiRows, rows: readonly Entry[]): ApiRows | null {
   if (page.next !== null) return page;
-  const older = known.rows.filter((it) => zxidOf(it) <= BigInt(since));
-  const rows = [...page.rows, ...older];
   const unasked = [...new Set([...known.unasked, ...page.unasked])];
   const authorsRemedy = page.authorsRemedy ?? known.authorsRemedy;
   const all = {
     ...page,
     rows,
     next: known.next,
-    folded: known.folded + page.folded,
+    ...sumOf(known, page),
+    unread: known.unread,
     unasked,
     authorsRemedy,
   };
   const last = rows[MAX_LIVE_ROWS];
   if (page.rows.length === 0 || last?.kind !== 'row') return all;
-  return { ...all, rows: rows.slice(0, MAX_LIVE_ROWS + 1), next: cursorAfter(last) };
+  // Older pages would count again what a fold has below the cut.
+  const isFolded = rows.some(
+    (it) => it.kind === 'row' && it.repeats && BigInt(it.repeats.firstZxid) < zxidOf(last),
+  );
+  if (isFolded) return null;
+  return { ...all, rows: rows.slice(0, MAX_LIVE_ROWS + 1), next: last.next ?? last.lastZxid };
 }
 
-function cursorAfter({ lastZxid, session, firstZxid }: ApiAuthoredRow): string {
-  return `${lastZxid},${session}@${firstZxid}`;
-}
-
-function isOlder(entry: Entry, last: Entry | undefined): boolean {
-  if (last === undefined) return true;
-  return entry.kind === last.kind ? zxidOf(entry) < zxidOf(last) : zxidOf(entry) <= zxidOf(last);
+function sumOf(a: ApiRows, b: ApiRows): Pick<ApiRows, 'folded' | 'anonymous'> {
+  return { folded: a.folded + b.folded, anonymous: a.anonymous + b.anonymous };
 }
 
 function continues(older: Entry, newer: Entry): boolean {
   if (older.kind === 'gap' || newer.kind === 'gap' || older.session !== newer.session) return false;
+  if (newer.action) return zxidOf(older) >= BigInt(newer.firstZxid);
   const isRun = (['create', 'delete'] as const).some(
     (op) => older.counts[op] * newer.counts[op] > 0,
   );

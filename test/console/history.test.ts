@@ -135,7 +135,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
   test('new rows wait while the pointer is on the list, and older ones come by scrolling', async (t) => {
     await ann.create('/live', '');
     await Promise.all(Array.from({ length: 60 }, (_, i) => ann.setData('/live', String(i))));
-    const page = await open(t, servers.url('#/history?path=/live'));
+    const page = await open(t, servers.url('#/history?path=/live&unfold=1'));
     await page.locator('.history-row').first().hover();
     await ann.create('/live/new', '');
     await page.getByRole('button', { name: '1 new row' }).waitFor();
@@ -154,7 +154,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await ann.create('/period', '');
     const zxid = zxidToString((await ann.exists('/period'))!.czxid);
     await Promise.all(Array.from({ length: 60 }, (_, i) => ann.setData('/period', String(i))));
-    const page = await open(t, servers.url(`#/history?path=period/&row=${zxid}`));
+    const page = await open(t, servers.url(`#/history?path=period/&unfold=1&row=${zxid}`));
     const linked = page.getByRole('list', { name: 'The row of the link' });
     await linked.getByText('Created /period').waitFor();
     await page.getByLabel('Since').fill('1h');
@@ -164,6 +164,27 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await strip.dragTo(strip, { sourcePosition: { x: 9, y: 9 }, targetPosition: { x: 99, y: 9 } });
     await page.getByText('No changes in /period').waitFor();
     assert.match(page.url(), /since=.*until=/);
+  });
+
+  test('heartbeats are folded around a wrong value, and a delete in progress stays one row', async (t) => {
+    const beat = (count: number) =>
+      Promise.all(Array.from({ length: count }, () => ann.setData('/beat', 'alive')));
+    await ann.multi(['/beat', '/beat/t', '/beat/t/a'].map((path) => ({ kind: 'create', path })));
+    await beat(60);
+    await (await servers.connect()).setData('/beat', 'wrong');
+    await ann.delete('/beat/t/a');
+    await beat(5);
+    const page = await open(t, servers.url('#/history?path=/beat'));
+    await rowOf(page, 'last of 5 ').waitFor();
+    await beat(2);
+    await ann.delete('/beat/t');
+    await rowOf(page, 'Deleted /beat/t and 1 znode').waitFor();
+    await rowOf(page, 'last of 7 ').getByRole('button', { expanded: false }).click();
+    assert.equal(await page.locator('.history-row').count(), 5);
+    await page.getByRole('link', { name: 'Show all 7' }).click();
+    await page.locator('.history-row').nth(6).waitFor();
+    await page.getByLabel('Kind').selectOption('Deletes');
+    await page.getByText('No changes of /beat').waitFor();
   });
 
   test('a server without history says so', async (t) => {

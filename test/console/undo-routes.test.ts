@@ -102,6 +102,15 @@ test('an administrator gets the author of a write on any member, and nobody else
     assert.deepEqual(author?.users, [{ scheme: 'digest', name: 'ann', isClaim: true }]);
     assert.deepEqual([typeof author.port, first.authorsRemedy], ['number', null]);
   }
+  for (const [author, count] of [
+    ['ann', 1],
+    ['digest:ann', 1],
+    ['127.0.0.1', 1],
+    ['bob', 0],
+  ]) {
+    assert.equal((await rows(`path=/who&author=${author}`, `Bearer ${TOKEN}`)).rows.length, count);
+    assert.equal((await call(`rows?path=/who&author=${author}`, { as: ANN })).status, 403);
+  }
   const hidden = await rows('path=/who');
   assert.equal((hidden.rows[0] as ApiAuthoredRow).author, null);
   assert.match(String(hidden.authorsRemedy), /administrator/);
@@ -199,7 +208,7 @@ test('bad input gets 400', async () => {
     assert.equal((await call('undo/plan', { body })).status, 400, JSON.stringify(body));
   }
   assert.equal((await call('undo', { body: { path: '/a', to: '0x1' }, as: ANN })).status, 400);
-  for (const query of ['limit=201', 'session=7', 'until=now', 'ephemerals=maybe']) {
+  for (const query of ['limit=201', 'session=7', 'until=soon', 'ephemerals=maybe']) {
     assert.equal((await call(`rows?path=/&${query}`)).status, 400, query);
   }
   assert.equal((await call('undo/plan', { body: { path: '/never', row: '0x0' } })).status, 404);

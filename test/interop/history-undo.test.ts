@@ -107,7 +107,15 @@ test('after a restart of three members, history names the author, and undo resto
 
   const options = ['-s', asked!.address, ...BOB];
   assertRun(
-    await okapiProcess('history', '/app/config', '--token-file', token, ...options),
+    await okapiProcess(
+      'history',
+      '/app/config',
+      '--author',
+      'bob',
+      '--token-file',
+      token,
+      ...options,
+    ),
     0,
     /^\S+ \S+ {2}0x\w+ {2}deleted 5 znodes: \/app and all below {2}by digest:bob \(claimed\) at 127\.0\.0\.1:\d+, session 0x/,
   );
@@ -286,6 +294,27 @@ describe('on a default installation', () => {
     assertRun(await run(`undo /b --from ${backup} --yes`), 1, /changed later/);
     assertRun(await run(`undo /b --to ${zxid} --from ${backup} --yes`), 0, /-later\n +\+saved/);
     assert.equal(await textOf(client, '/b'), 'saved');
+  });
+
+  test('history folds heartbeats, and filters by kind and author', async (t) => {
+    const client = await session(t, servers, 'eve:pw');
+    await client.create('/h');
+    for (let i = 0; i < 6; i++) await client.setData('/h', String(i));
+    assertRun(await run('history /h'), 0, /The last of 6 such changes[\s\S]*\+5[\s\S]*--unfold/);
+    assertRun(await run('history /h --author eve'), 1, /need an administrator/);
+    assertRun(await run('history /h --kind moves'), 2, /no such kind/);
+    for (const [options, count] of [
+      ['--json', 7],
+      ['--json --fold', 2],
+      ['--json --kind creates,acl', 1],
+      ['--json --author 0x1', 0],
+    ] as const) {
+      assert.equal(
+        (await run(`history /h ${options}`)).out.split('"kind":"row"').length - 1,
+        count,
+        options,
+      );
+    }
   });
 
   test('rows fit a terminal, and have no control characters', async (t) => {

@@ -33,6 +33,8 @@ type Progress = {
   reach: ApiReach;
   /** Members that may have older rows or values, and could not be asked for them. */
   unread: readonly string[];
+  /** Number of rows that `ephemerals: false` has left out. */
+  folded: number;
 };
 
 export type History = Readonly<Progress> & {
@@ -53,12 +55,13 @@ export async function openHistory(past: Past, query: RowsQuery, firstRows = 1): 
   const limitOf = (number: number): number =>
     Math.max(PAGE_ROWS[number] ?? PAGE_ROWS[3], firstRows);
   let start = await findStart(past, { ...query, limit: limitOf(0) });
-  const progress: Progress = { reach: start.page.reach, unread: [] };
+  const progress: Progress = { reach: start.page.reach, unread: [], folded: 0 };
   async function* pages(): History['pages'] {
     let part = query;
     for (let number = 1; ; number++) {
       const { source, page, unread } = start;
       Object.assign(progress, { reach: page.reach, unread: unread ?? [] });
+      progress.folded += page.folded ?? 0;
       yield* rowsOf(past, part, start, new Set([source]));
       if (page.next === null) return;
       part = { ...query, before: page.next };

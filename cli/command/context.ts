@@ -1,5 +1,6 @@
 import type { ClientOptions } from '../../client/client-options.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
+import type { ScratchFile } from '../../lib/spool.ts';
 import type { EnsemblePorts } from '../../server/ensemble/ensemble-ports.ts';
 import type { ApiClient } from '../http/api-client.ts';
 import type { DiskPorts } from '../tool/disk-ports.ts';
@@ -23,6 +24,8 @@ export type Context = Environment & {
    * @throws InvocationError
    */
   openTarget(args: Arguments, options?: TargetOptions): Promise<Target>;
+  /** Opens a temporary file. Its methods reject with CommandError. */
+  openScratch(): Promise<ScratchFile>;
   /** Opens the access to keepalived's files, and to the network of this machine. */
   openVip(args: Arguments): Promise<VipPorts>;
 };

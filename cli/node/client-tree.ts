@@ -1,17 +1,20 @@
 import { MultiError } from '../../client/multi.ts';
-import { isEphemeralNode, type NodeStat, toNodeStat } from '../../client/node-stat.ts';
+import type { NodeStat } from '../../client/node-stat.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import { equalInt64, INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
+import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
+import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { raises } from '../../protocol/raising.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { toApiData, toApiStat, toHex } from '../../znodes/api/api-json.ts';
-import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry, ApiLifetime, ApiNode } from '../../znodes/api/api-types.ts';
 import { permitsAll } from '../../znodes/tree/acls.ts';
+import { hasOwner } from '../../znodes/tree/present-nodes.ts';
 import type {
   ChildList,
   ReadParts,
@@ -89,19 +92,19 @@ export class ClientTree implements TreePort {
   }
 
   async node(path: string): Promise<ApiNode | Unread> {
-    const entry = (await this.read([path], 'acl'))[0]!;
+    const entry = (await this.read([path], 'all'))[0]!;
     if (typeof entry === 'string') return entry;
-    const { stat, data, acl } = entry;
+    const { stat, data, acl, lifetime } = entry;
     return {
       kind: 'node',
       path,
       data: toApiData(data),
       acl: acl.map(toAclEntry),
       stat: toApiStat(stat),
-      // To a client, containers and znodes with a TTL look like persistent ones.
-      lifetime: isEphemeralNode(toNodeStat(stat))
+      // On Apache's server, containers and znodes with a TTL look like persistent ones.
+      lifetime: hasOwner(stat)
         ? { kind: 'ephemeral', session: toHex(stat.ephemeralOwner) }
-        : { kind: 'persistent' },
+        : ((lifetime as ApiLifetime | undefined) ?? { kind: 'persistent' }),
     };
   }
 
@@ -233,14 +236,22 @@ export class ClientTree implements TreePort {
       bytes += head.stat.dataLength;
       groupBytes += 3 * path.length + RESULT_BYTES + head.stat.dataLength;
     }
-    const reads = (await Promise.all(groups.map((it) => this.#readData(client, it)))).flat();
+    const [lifetimes, ...lists] = await Promise.all([
+      parts === 'all' ? readLifetimes(client, groups.flat()) : [],
+      ...groups.map((it) => this.#readData(client, it)),
+    ]);
+    const reads = lists.flat();
     const entries = heads.slice(0, count);
     for (let at = 0, readCount = 0; at < count; at++) {
       const head = heads[at]!;
       if (typeof head === 'string') continue;
-      const entry = toEntry(reads[readCount++]!, head.acl);
+      const lifetime = lifetimes[readCount];
+      const entry = toEntry(reads[readCount++]!, head.acl, lifetime ?? undefined);
       // The data must not get the ACL that the znode, or its predecessor, had a moment ago.
-      const isWhole = parts === 'data' || typeof entry === 'string' || hasSameAcl(entry, head);
+      const isWhole =
+        parts === 'data' ||
+        typeof entry === 'string' ||
+        (lifetime !== null && hasSameAcl(entry, head));
       entries[at] = isWhole ? entry : (await this.read([paths[at]!], parts))[0]!;
     }
     return entries;
@@ -282,7 +293,7 @@ export function isLost(error: unknown): boolean {
   return isZkError(error, ErrorCode.CONNECTIONLOSS) || isZkError(error, ErrorCode.SESSIONEXPIRED);
 }
 
-/** Reads a znode without its data. */
+/** Reads a znode without its data. ClickHouse Keeper has no entry for an open ACL. */
 function readHead(
   client: OkapiClient,
   path: string,
@@ -292,11 +303,28 @@ function readHead(
     ? client
         .exists(path)
         .then((stat) => toEntry(stat === null ? 'missing' : { stat, data: null }, NO_ACL), toUnread)
-    : client.getACL(path).then(({ stat, acl }) => toEntry({ stat, data: null }, acl), toUnread);
+    : client
+        .getACL(path)
+        .then(
+          ({ stat, acl }) =>
+            toEntry({ stat, data: null }, acl.length === 0 ? OPEN_ACL_UNSAFE : acl),
+          toUnread,
+        );
 }
 
-function toEntry(read: DataRead, acl: readonly ACL[]): TreeEntry | Unread {
-  return typeof read === 'string' ? read : { stat: toStat(read.stat), data: read.data, acl };
+/** Resolves with none if the server does not tell them. The session can change its server. */
+async function readLifetimes(
+  client: OkapiClient,
+  paths: readonly string[],
+): Promise<readonly (NodeLifetime | null)[]> {
+  if (paths.length === 0 || !(await client.getFeatures()).hasLifetimes) return [];
+  return client.getLifetimes(paths);
+}
+
+function toEntry(read: DataRead, acl: readonly ACL[], lifetime?: NodeLifetime): TreeEntry | Unread {
+  return typeof read === 'string'
+    ? read
+    : { stat: toStat(read.stat), data: read.data, acl, lifetime };
 }
 
 function hasSameAcl({ stat: a }: TreeEntry, { stat: b }: TreeEntry): boolean {

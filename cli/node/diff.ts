@@ -1,5 +1,8 @@
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { isSystemPath } from '../../protocol/path.ts';
+import { countersOf, lowerCounters } from '../../znodes/tree/counters.ts';
+import { hasOwner, isOtherKind } from '../../znodes/tree/present-nodes.ts';
 import type { TreeReader } from '../../znodes/tree/tree-port.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
@@ -30,7 +33,8 @@ export const diff: Command = {
       'Compares the names, data and ACLs of two subtrees, which can be on two ensembles. With ' +
       '--at, the first one is read as it was then, and the second one defaults to the same path ' +
       'now. A line that begins with - has a znode of the first subtree only, + of the second one ' +
-      'only, and ~ one that differs.\n\n' +
+      'only, and ~ one that differs. A znode also differs if the second has a lower counter ' +
+      '(next sequential number, version or aversion), or another kind.\n\n' +
       'The exit code is 0 if they are equal, and 1 if they differ. It is also 1, with a message ' +
       'on standard error, if the comparison fails or is partial.',
     operands: [
@@ -40,6 +44,7 @@ export const diff: Command = {
     options: [
       { name: 'brief', short: 'q', value: null, describe: 'print only the paths' },
       { name: 'ignore-acl', value: null, describe: 'do not compare ACLs' },
+      { name: 'ignore-counters', value: null, describe: 'do not compare counters and kinds' },
       ALWAYS_RECURSIVE,
       ...TREE_OPTIONS,
       ...SECOND_TARGET_OPTIONS,
@@ -75,7 +80,11 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     ? target
     : await openSecondTarget(second.servers, target, args, outer);
   const rightTree = ClientTree.of(await rightTarget.connect());
-  const side = { withAcl: !args.flag('ignore-acl'), mayBeAbsent: other === null };
+  const side = {
+    withAcl: !args.flag('ignore-acl'),
+    withCounters: !args.flag('ignore-counters'),
+    mayBeAbsent: other === null,
+  };
   const pairs = pairEntries(walk(leftTree, first, side), walk(rightTree, second, side));
   const visit = new TreeVisit(context);
   let isEmpty = true;
@@ -87,10 +96,10 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     if (visit.note(entry)) await context.out.drained();
     if (left?.kind === 'denied' || right?.kind === 'denied') continue;
     if (entry.path === CONFIG_PATH && entry.depth > 0 && first.servers !== second.servers) continue;
-    const change = changeOf(left, right, side.withAcl);
+    const change = changeOf(left, right, side);
     if (change === null) continue;
     differs = true;
-    if (args.flag('json')) context.out.json(changeJson(change));
+    if (args.flag('json')) context.out.json(changeJson(change, side));
     else printChange(change, args, context);
   }
   context.progress.end();
@@ -113,10 +122,10 @@ function askingOnce(context: Context): Context {
 async function* walk(
   tree: TreeReader,
   { servers, path }: ZnodeAddress,
-  { withAcl, mayBeAbsent }: { readonly withAcl: boolean; readonly mayBeAbsent: boolean },
+  { withAcl, withCounters, mayBeAbsent }: Side,
 ): AsyncGenerator<WalkEntry> {
   try {
-    yield* walkEntries(tree, { path, parts: withAcl ? 'acl' : 'data' });
+    yield* walkEntries(tree, { path, parts: withCounters ? 'all' : withAcl ? 'acl' : 'data' });
   } catch (error) {
     if (!isZkError(error, ErrorCode.NONODE)) throw error;
     if (!mayBeAbsent)
@@ -124,18 +133,42 @@ async function* walk(
   }
 }
 
+type Side = Readonly<Record<'withAcl' | 'withCounters' | 'mayBeAbsent', boolean>>;
+type Part = 'data' | 'acl' | 'counters' | 'kind';
+
 type Change = {
   readonly left: TreeNode | null;
   readonly right: TreeNode | null;
   /** What differs if both sides have the znode. */
-  readonly parts: readonly ('data' | 'acl')[];
+  readonly parts: readonly Part[];
 };
 
-function changeOf(left: TreeNode | null, right: TreeNode | null, withAcl: boolean): Change | null {
+function changeOf(
+  left: TreeNode | null,
+  right: TreeNode | null,
+  { withAcl, withCounters }: Side,
+): Change | null {
   if (left === null || right === null) return { left, right, parts: [] };
-  const parts: ('data' | 'acl')[] = isSameValue(left.data, right.data) ? [] : ['data'];
+  const parts: Part[] = isSameValue(left.data, right.data) ? [] : ['data'];
   if (withAcl && aclKey(left) !== aclKey(right)) parts.push('acl');
+  // No copy has the server's znodes, or ephemeral ones.
+  if (withCounters && !isSystemPath(left.path) && !hasOwner(left.stat)) {
+    if (counterLines(left, right).length > 0) parts.push('counters');
+    if (isOtherKind(left.lifetime, right.lifetime)) parts.push('kind');
+  }
   return parts.length === 0 ? null : { left, right, parts };
+}
+
+function counterLines(left: TreeNode, right: TreeNode): string[] {
+  const [before, after] = [countersOf(left.stat), countersOf(right.stat)];
+  return lowerCounters(after, before).map(
+    (name) =>
+      `${name === 'sequence' ? 'counter of sequential children' : name} is lower: ${before[name]} -> ${after[name]}`,
+  );
+}
+
+function kindText({ lifetime }: TreeNode): string | undefined {
+  return lifetime?.kind === 'ttl' ? `TTL of ${lifetime.ttlMs} ms` : lifetime?.kind;
 }
 
 /** The order of the entries of an ACL has no meaning. */
@@ -146,12 +179,14 @@ function aclKey({ acl }: TreeNode): string {
     .join();
 }
 
-function changeJson({ left, right, parts }: Change): Record<string, unknown> {
+function changeJson({ left, right, parts }: Change, { withAcl }: Side): Record<string, unknown> {
   const sideOf = (node: TreeNode | null): unknown =>
     node && {
       path: node.path,
       ...dataJson(node.data),
-      ...(node.acl && { acl: aclText(node.acl) }),
+      ...(withAcl && { acl: aclText(node.acl) }),
+      ...(parts.includes('counters') && { counters: countersOf(node.stat) }),
+      ...(parts.includes('kind') && { kind: node.lifetime?.kind, ttlMs: node.lifetime?.ttlMs }),
     };
   return {
     path: (right ?? left)!.path,
@@ -186,5 +221,7 @@ function printChange(
           isWhole ? { maxLines: SHOWN_LINES } : {},
         );
   if (parts.includes('acl')) lines.push(`acl: ${aclText(left!.acl)} -> ${aclText(right!.acl)}`);
+  if (parts.includes('counters')) lines.push(...counterLines(left!, right!));
+  if (parts.includes('kind')) lines.push(`kind: ${kindText(left!)} -> ${kindText(right!)}`);
   for (const line of lines) out.line(`    ${line}`);
 }

@@ -1,3 +1,4 @@
+import { toSourceNode, UNKNOWN_KINDS } from '../../znodes/transfer/copy-source.ts';
 import { ExportWriter } from '../../znodes/transfer/export-writer.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
@@ -13,9 +14,9 @@ export const exportTree: Command = {
   text: {
     name: 'export',
     description:
-      'Prints a subtree with its data and ACLs as lines of JSON, which okapi import reads. The ' +
+      'Prints a subtree with its data, ACLs and counters as lines of JSON, which okapi import reads. The ' +
       'first line has the version of the format, and the last one the number of znodes. Ephemeral ' +
-      'znodes are marked. Containers and znodes with a TTL look persistent to a client.\n\n' +
+      'znodes, containers and TTLs are marked; Apache ZooKeeper shows the last two only with --from.\n\n' +
       'Clients can change the subtree while it is read; okapi backup copies a consistent state. ' +
       'The hash of a digest in an ACL needs the permission to administer its znode.',
     operands: [SUBTREE_OPERAND],
@@ -31,14 +32,15 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const tree = await openTree(args, context);
   const visit = new TreeVisit(context);
   const writer = new ExportWriter();
-  await visit.each(walkEntries(tree, { path, parts: 'acl' }), (entry) => {
+  await visit.each(walkEntries(tree, { path, parts: 'all' }), (entry) => {
     if (entry.kind === 'denied') return;
     if (writer.count === 0) out.line(writer.header(path));
-    const { hi, lo } = entry.stat.ephemeralOwner;
-    const isEphemeral = hi !== 0 || lo !== 0;
-    out.line(writer.node({ path: entry.path, data: entry.data, acl: entry.acl!, isEphemeral }));
+    const { data, acl, stat, lifetime } = entry;
+    out.line(writer.node(toSourceNode(entry.path, { data, acl: acl!, stat, lifetime })));
   });
   out.line(writer.end(visit.deniedCount));
+  // A scheduled export stays quiet. The file notes it, and its import says it.
+  if (!writer.hasKinds && context.canAsk()) out.error(UNKNOWN_KINDS);
   const { maskedCount } = writer;
   const exit = visit.end();
   if (maskedCount === 0) return exit;

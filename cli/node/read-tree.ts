@@ -23,6 +23,7 @@ export type TreeNode = {
   readonly data: Buffer | null;
   /** Null if it was not asked for. Without ADMIN, the hash of a digest id is `x`. */
   readonly acl: readonly ACL[] | null;
+  readonly lifetime: TreeEntry['lifetime'];
 };
 
 /** A step of a walk. `depth` is 0 for the first znode. */
@@ -76,7 +77,7 @@ export async function* walkEntries(tree: TreeReader, query: WalkQuery): AsyncGen
 function toEntry(
   path: string,
   depth: number,
-  { stat, data, acl }: TreeEntry,
+  { stat, data, acl, lifetime }: TreeEntry,
 ): WalkEntry & TreeNode {
   return {
     kind: 'node',
@@ -85,6 +86,7 @@ function toEntry(
     stat: toNodeStat(stat),
     data,
     acl: acl.length === 0 ? null : acl,
+    lifetime,
   };
 }
 

@@ -5,17 +5,15 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ClientInfo } from '../../protocol/generated/data.ts';
-import { childPath, ROOT_PATH } from '../../protocol/path.ts';
+import { childPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { COUNTER_CHILD } from '../../protocol/raising.ts';
 import { userOfIds } from '../../znodes/tree/acls.ts';
 import type { TreeUser } from '../../znodes/tree/tree-port.ts';
+import { FAILING_CHECKS } from '../../znodes/write/multis.ts';
 import type { Target } from '../command/context.ts';
 
 export type SessionLogin = Pick<Target, 'auth' | 'addedAuth'>;
-
-/** No znode has two versions, so a multi with these fails after its ACLs were checked. */
-const FAILING = [0, 1].map((version): MultiOp => ({ kind: 'check', path: ROOT_PATH, version }));
 
 /**
  * Returns the user of a session. Rights that only the server can judge, such as those of a network
@@ -50,7 +48,7 @@ export async function askPermission(
       const { acl, stat } = await client.getACL(path);
       // An aversion that is a billion changes away, and not −1.
       await client.setACL(path, acl, (stat.aversion ^ (1 << 30)) & ~1);
-    } else await client.multi([op, ...FAILING]);
+    } else await client.multi([op, ...FAILING_CHECKS]);
   } catch (error) {
     if (!isZkError(error)) throw error;
     return error.code !== ErrorCode.NOAUTH || (error instanceof MultiError && error.index > 0);

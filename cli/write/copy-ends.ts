@@ -1,17 +1,18 @@
-import { isEphemeralNode, type NodeStat } from '../../client/node-stat.ts';
+import type { NodeStat } from '../../client/node-stat.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { childPath, isBelow, nameOf, parentPath, validatePath } from '../../protocol/path.ts';
-import type { SourceNode } from '../../znodes/transfer/export-reader.ts';
+import { CopySource } from '../../znodes/transfer/copy-source.ts';
+import type { TreePort } from '../../znodes/tree/tree-port.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption, Operand } from '../command/command.ts';
 import type { Context, Target } from '../command/context.ts';
-import { CommandError, InvocationError } from '../command/exit.ts';
+import { InvocationError } from '../command/exit.ts';
 import { ADDRESS_FORM, resolveAddress } from '../command/znode-path.ts';
 import { ClientTree } from '../node/client-tree.ts';
-import { walkEntries } from '../node/read-tree.ts';
+import { readNode, requestOn } from '../node/read-tree.ts';
 import {
   hasSecondTarget,
   openSecondTarget,
@@ -24,6 +25,7 @@ import { chrootOf, isReserved } from './subtree.ts';
 /** The source or the destination of `cp` and `mv`. Both can have the same client. */
 export type CopyEnd = {
   readonly client: OkapiClient;
+  readonly tree: TreePort;
   readonly connectString: string | null;
   readonly path: string;
 };
@@ -59,10 +61,10 @@ export async function openEnds(args: Arguments, context: Context): Promise<CopyE
     const problem = validatePath(path);
     if (problem !== null) throw new InvocationError(`${lineText(path)} is no path: ${problem}`);
   }
-  const open = async (target: Target) => ({
-    client: await target.connect(),
-    connectString: target.connectString,
-  });
+  const open = async (target: Target) => {
+    const client = await target.connect();
+    return { client, tree: ClientTree.of(client, target), connectString: target.connectString };
+  };
   const target = await context.openTarget(args, serversOption(from.servers));
   const source = await open(target);
   const isShared = !hasSecondTarget(args) && from.servers === to.servers;
@@ -117,35 +119,19 @@ export async function overlapOf({
 }
 
 /** Resolves with null if the znode is missing or may not be read. */
-export function statOf(client: OkapiClient, path: string): Promise<NodeStat | null> {
+function statOf(client: OkapiClient, path: string): Promise<NodeStat | null> {
   return client.exists(path).catch((error: unknown) => {
     if (isZkError(error, ErrorCode.NOAUTH)) return null;
     throw error;
   });
 }
 
-/**
- * Yields the znodes of a source. A copy of `/` leaves out /zookeeper.
- *
- * @throws CommandError at a znode that may not be read
- */
-export async function* readSource(
-  source: CopyEnd,
+/** @throws ZkError if the top of the source cannot be read */
+export async function openSource(
+  end: CopyEnd,
   { isRecursive }: { readonly isRecursive: boolean },
-): AsyncGenerator<SourceNode & { readonly stat: NodeStat }> {
-  for await (const entry of walkEntries(ClientTree.of(source.client), {
-    path: source.path,
-    parts: 'acl',
-    depth: isRecursive ? Infinity : 0,
-  })) {
-    const { path } = entry;
-    if (source.path === '/' && isReserved(path, source)) continue;
-    if (entry.kind === 'denied') {
-      throw new CommandError(
-        `cannot read ${lineText(path)}: not permitted by the ACL; log in with --auth`,
-      );
-    }
-    const { data, acl, stat } = entry;
-    yield { path, data, acl: acl ?? [], isEphemeral: isEphemeralNode(stat), stat };
-  }
+): Promise<CopySource> {
+  await end.tree.sync();
+  await readNode(end.tree, end.path, 'stat');
+  return new CopySource(requestOn(end.tree), end.path, { isRecursive, chroot: chrootOf(end) });
 }

@@ -4,19 +4,20 @@ import type { Context } from '../command/context.ts';
 import { CommandError, Exit } from '../command/exit.ts';
 import { CLIENT_OPTIONS } from '../node/node-arguments.ts';
 import { lineText } from '../tool/value-text.ts';
-import { DESTINATION_OPTIONS, END_OPERANDS, openEnds, overlapOf, readSource } from './copy-ends.ts';
-import { COPY_OPTIONS, copyRules, TreeCopy } from './tree-copy.ts';
+import { COPY_OPTIONS, CopyCommand, copyRules } from './copy-command.ts';
+import { DESTINATION_OPTIONS, END_OPERANDS, openEnds, openSource, overlapOf } from './copy-ends.ts';
 
 export const cp: Command = {
   text: {
     name: 'cp',
     description:
-      'Copies a znode or a subtree with data and ACLs, also to another ensemble. It first compares ' +
+      'Copies a znode or a subtree with data, ACLs and counters, also to another ensemble. It first compares ' +
       'source and destination, and writes nothing if a znode there differs, or if the source ' +
       'cannot be read completely. Equal znodes stay untouched, so an interrupted copy can be ' +
       'repeated.\n\n' +
-      'Ephemeral znodes are named and skipped. Containers and znodes with a TTL become persistent: ' +
-      'a client cannot recognize them. A destination on another ensemble gets the login only with ' +
+      'Sequential numbers and versions continue where those of the source are. If the destination ' +
+      'cannot keep them, cp names the znodes and writes nothing. Ephemeral znodes are named and ' +
+      'skipped. A destination on another ensemble gets the login only with ' +
       '--same-login; a --to-… option gives it its own.',
     operands: END_OPERANDS,
     options: [
@@ -50,16 +51,17 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   if (!isRecursive && ((await source.client.exists(source.path))?.numChildren ?? 0) > 0) {
     context.out.error(`skipping the children of ${lineText(source.path)}; -r copies them`);
   }
+  const nodes = await openSource(source, { isRecursive });
   const job = {
     ...destination,
-    read: () => readSource(source, { isRecursive }),
+    read: () => nodes.read(),
+    notes: () => nodes.notes(lineText, { isMove: false }),
     from: source.path,
     to: destination.path,
     createsParents: args.flag('parents'),
     isMove: false,
   };
-  const copy = new TreeCopy(job, rules, context);
-  const planned = await copy.check();
-  copy.report('copied', rules.isDryRun ? planned : await copy.write());
+  const command = new CopyCommand(job, rules, context);
+  command.report('copied', await command.run());
   return Exit.FINE;
 }

@@ -3,8 +3,7 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { isBelow } from '../../protocol/path.ts';
-import { SHORT_MULTI_BYTES } from '../../znodes/write/multis.ts';
-import { changeBytes } from '../../znodes/write/node-change.ts';
+import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../znodes/write/multis.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context, Target } from '../command/context.ts';
@@ -108,7 +107,7 @@ async function remove(
   const before = hexText(client.lastZxidSeen);
   // Ctrl-C ends the process at once, and a plain undo would then take back an older change.
   const bytes = paths.reduce(
-    (sum, path) => sum + changeBytes({ kind: 'delete', path, version: -1 }),
+    (sum, path) => sum + REPLY_BYTES + opBytes({ kind: 'delete', path, version: -1 }),
     0,
   );
   if (bytes > SHORT_MULTI_BYTES && context.canAsk() && (await hasHistory(client, target))) {

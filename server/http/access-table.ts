@@ -106,6 +106,7 @@ export const API_ROUTES: readonly ApiRoute[] = [
   ofConsole('GET', 'events', AS_CLIENT),
   change('changes', AS_CLIENT),
   change('import', AS_CLIENT),
+  change('copy', AS_CLIENT),
 
   ofConsole('GET', 'rows', AS_CLIENT),
   ofConsole('GET', 'activity', AS_CLIENT),

@@ -117,6 +117,7 @@ export class ServerTree implements Port.TreePort {
         stat: this.#stat(tree, node),
         data: data === null ? null : Buffer.from(data),
         acl: isWhole ? acl : acl.map(withoutHash),
+        lifetime: parts === 'all' ? lifetimeOf(tree.ephemeralOwner(node)) : undefined,
       });
     }
     return entries;

@@ -194,7 +194,7 @@ test('only the holder of a link gets anything, and --read-only changes nothing',
   ]) {
     assert.match(await ask(headers), /^403 .*FOREIGN_REQUEST/, JSON.stringify(headers));
   }
-  for (const route of ['changes', 'import', 'undo', 'drain', 'handover', 'end-session']) {
+  for (const route of ['changes', 'import', 'copy', 'undo', 'drain', 'handover', 'end-session']) {
     assert.match(await run.outcome(route, {}), /^403 .*--read-only/, route);
   }
 

@@ -123,15 +123,21 @@ for (const kind of SERVERS) {
 
     test('export keeps null, empty and binary data apart, and counts the znodes', async () => {
       const acl = [{ scheme: 'world', id: 'anyone', permissions: 'cdrwa' }];
+      const rest = (sequence: number) => ({ acl, counters: { sequence, version: 0, aversion: 0 } });
       assert.deepEqual(
         (await linesOf('export /app')).map((it) => JSON.parse(it)),
         [
           { format: 'okapi-export', version: 1, path: '/app' },
-          { path: '/app', value: null, acl },
-          { path: '/app/a', value: { text: '' }, acl },
-          { path: '/app/a/config', value: { text: 'host=10.0.0.5\nport=1\n' }, acl },
-          { path: '/app/a-b', value: { base64: 'AP8=' }, acl },
-          { end: true, count: 4, denied: 0 },
+          { path: '/app', value: null, ...rest(2) },
+          { path: '/app/a', value: { text: '' }, ...rest(1) },
+          { path: '/app/a/config', value: { text: 'host=10.0.0.5\nport=1\n' }, ...rest(0) },
+          { path: '/app/a-b', value: { base64: 'AP8=' }, ...rest(0) },
+          {
+            end: true,
+            count: 4,
+            denied: 0,
+            ...(kind.name.startsWith('Apache') && { kinds: false }),
+          },
         ],
       );
     });

@@ -400,6 +400,8 @@ describe('a standalone server', () => {
       visitor.post<Api.ApiImported>('import', { file: { text }, path: '/in/copy', ...body });
     const counts = {
       source: '/out',
+      raised: 0,
+      notes: [],
       path: '/in/copy',
       created: 4,
       existing: 0,
@@ -424,7 +426,8 @@ describe('a standalone server', () => {
     assert.equal(await codeOf(send({})), '409 NODE_EXISTS');
     assert.deepEqual(await send({ existing: 'keep' }), { ...counts, created: 0, existing: 3 });
     assert.equal((await send({ existing: 'overwrite' })).overwritten, 1);
-    assert.equal(await download({ path: '/in/copy' }), copy);
+    const afterTwoWrites = copy.replace(/(?<=leaf.*"version":)0/, '2');
+    assert.equal(await download({ path: '/in/copy' }), afterTwoWrites);
   });
 
   test('events name what has changed, and follow the ACLs', async (t) => {

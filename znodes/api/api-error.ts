@@ -19,6 +19,7 @@ export const STATUS_OF: Readonly<Record<ApiErrorCode, number>> = {
   NODE_EXISTS: 409,
   NOT_EMPTY: 409,
   REFUSED: 409,
+  COUNTERS: 409,
   LAST_MEMBER: 409,
   BEFORE_REACH: 410,
   IN_GAP: 410,

@@ -387,6 +387,8 @@ export type ApiErrorCode =
   | 'NOT_EMPTY'
   /** 409: the server has refused a change or an action for another reason, such as a quota. */
   | 'REFUSED'
+  /** 409: counters would go back. `details` has `count` and the first `paths`. */
+  | 'COUNTERS'
   /** 409: no other member is known to accept the clients of a member that is to be drained. */
   | 'LAST_MEMBER'
   /** 404 */

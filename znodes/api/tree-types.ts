@@ -233,6 +233,8 @@ export type ImportBody = {
   readonly existing?: 'refuse' | 'keep' | 'overwrite';
   /** Whether new znodes get the ACLs of the file, or are open to all. Default: true. */
   readonly acls?: boolean;
+  /** False goes on although some counters cannot be kept. Default: 409 COUNTERS. */
+  readonly counters?: boolean;
   /** Only counts what would be done; existing znodes are then no error. */
   readonly dryRun?: boolean;
 };
@@ -247,4 +249,23 @@ export type ApiImported = {
   readonly overwritten: number;
   /** Ephemeral znodes of the file, which are left out. */
   readonly ephemeral: number;
+  /** Existing znodes of which only counters were raised. */
+  readonly raised: number;
+  /** Sentences about what differs from the original. */
+  readonly notes: readonly string[];
 };
+
+/** Body of `POST copy`. The destination must not exist. */
+export type CopyBody = Pick<ImportBody, 'counters' | 'dryRun'> & {
+  readonly from: string;
+  readonly to: string;
+  /** Deletes the source, which must have no ephemeral znodes. */
+  readonly move?: boolean;
+  /** Whether the descendants are copied. Default true, which a move needs. */
+  readonly recursive?: boolean;
+  /** Creates the missing parents of `to`, open to all. */
+  readonly parents?: boolean;
+};
+
+export type ApiCopied = Pick<CopyBody, 'from' | 'to'> &
+  Pick<ApiImported, 'created' | 'ephemeral' | 'notes'>;

@@ -1,17 +1,25 @@
 /** Compares a subtree or an export with the place to which it is copied. */
 
 import type { ACL } from '../../protocol/generated/data.ts';
-import { isSystemPath, parentPath } from '../../protocol/path.ts';
+import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { isMaskedAcl, looksEqual, permitsAll } from '../tree/acls.ts';
+import { countersOf, lowerCounters, NO_COUNTERS, shortfall } from '../tree/counters.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
-import { equalData, hasOwner, missingParents, PresentNodes } from '../tree/present-nodes.ts';
+import {
+  equalData,
+  hasOwner,
+  isOtherKind,
+  missingParents,
+  PresentNodes,
+} from '../tree/present-nodes.ts';
 import type { TreePort, Unread } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { isPlainInterim } from '../write/interim-acl.ts';
 import { IN_FLIGHT, opBytes } from '../write/multis.ts';
-import type { NodeChange } from '../write/node-change.ts';
-import { opsOf } from '../write/node-change.ts';
+import type { NodeChange, NodeCreation } from '../write/node-change.ts';
+import { opsOf, replacing } from '../write/node-change.ts';
+import { withoutKeeper } from './copy-source.ts';
 import type { SourceNode } from './export-reader.ts';
 import { movedPath } from './export-reader.ts';
 
@@ -30,6 +38,8 @@ export type CopyJob = {
   readonly isDataOnly: boolean;
   /** Replaces the ACLs of the source; null keeps them. */
   readonly acl: readonly ACL[] | null;
+  /** Whether containers and znodes with a TTL stay such. */
+  readonly keepsKinds: boolean;
 };
 
 /** Why a znode is not written. */
@@ -41,24 +51,23 @@ export type CopyObstacle =
   | 'occupied'
   | 'reserved'
   | 'tooLong'
-  | 'kept';
+  | 'kept'
+  | 'keeper'
+  | 'noTtl';
 
 export type CopyStep = {
-  readonly outcome: 'created' | 'overwritten' | 'unchanged' | 'skipped' | 'refused';
+  readonly outcome: 'created' | 'overwritten' | 'raised' | 'unchanged' | 'skipped' | 'refused';
   /** At the destination, unless the obstacle lies in the source. */
   readonly path: string;
   readonly change?: NodeChange;
   /** Present if it is skipped or refused. */
   readonly why?: CopyObstacle;
+  /** Whether it exists, and stays of another kind than its original. */
+  readonly hasOtherKind?: boolean;
 };
 
-/** A znode with its path and its ACL at the destination. */
-type Wanted = {
-  readonly node: SourceNode;
-  readonly path: string;
-  readonly acl: readonly ACL[];
-  hasChildren: boolean;
-};
+/** A znode with its path at the destination. */
+type Wanted = { readonly node: SourceNode; readonly path: string; hasChildren: boolean };
 
 /** Data that is held while the destination is read. */
 const CHUNK_BYTES = 4 << 20;
@@ -81,17 +90,28 @@ export async function* copySteps(
     change: { kind: 'create', path, data: null, acl },
   }));
   const present = new PresentNodes(request);
-  for await (const chunk of chunksOf(job)) {
+  const ofKeeper: CopyStep[] = [];
+  const nodes =
+    job.from === ROOT_PATH
+      ? withoutKeeper(job.read(), (path) =>
+          ofKeeper.push({ outcome: 'skipped', why: 'keeper', path }),
+        )
+      : job.read();
+  for await (const chunk of chunksOf(nodes, job)) {
     for await (const pairs of present.beside(chunk)) {
       yield pairs.map(([wanted, node]) => stepFor(wanted, node, job, tree));
     }
   }
+  yield ofKeeper;
 }
 
-async function* chunksOf(job: CopyJob): AsyncGenerator<readonly Wanted[]> {
+async function* chunksOf(
+  nodes: ReturnType<CopyJob['read']>,
+  job: CopyJob,
+): AsyncGenerator<readonly Wanted[]> {
   const chunk: Wanted[] = [];
   let bytes = 0;
-  for await (const node of job.read()) {
+  for await (const node of nodes) {
     const previous = chunk.at(-1);
     if (previous?.node.path === parentPath(node.path)) previous.hasChildren = true;
     if (chunk.length >= IN_FLIGHT || bytes >= CHUNK_BYTES) {
@@ -101,7 +121,6 @@ async function* chunksOf(job: CopyJob): AsyncGenerator<readonly Wanted[]> {
     chunk.push({
       node,
       path: movedPath(node.path, job),
-      acl: job.acl ?? node.acl,
       hasChildren: false,
     });
     bytes += node.data?.length ?? 0;
@@ -115,28 +134,32 @@ function stepFor(
   job: CopyJob,
   { maxRequestBytes }: TreePort,
 ): CopyStep {
-  const { node, path, acl } = wanted;
+  const { node, path } = wanted;
+  const { data, counters } = node;
+  const acl = job.acl ?? node.acl;
   const omitted = job.isMove ? 'refused' : 'skipped';
   if (isSystemPath(job.chroot + path)) return { outcome: omitted, why: 'reserved', path };
   if (node.isEphemeral) return { outcome: omitted, why: 'ephemeral', path: node.path };
   if (isMaskedAcl(acl) && (present === 'missing' || !job.isDataOnly)) {
     return { outcome: 'refused', why: 'masked', path: node.path };
   }
-  const change = { kind: 'create', path, data: node.data, acl } as const;
+  const lifetime = job.keepsKinds ? node.lifetime : undefined;
+  const change = { kind: 'create', path, data, acl, lifetime, counters } as const;
   const step =
     present === 'missing'
       ? ({ outcome: 'created', path, change } as const)
-      : stepForExisting(wanted, present, job);
+      : stepForExisting({ creation: change, hasChildren: wanted.hasChildren }, present, job);
   const isTooLong =
     step.change !== undefined && opBytes(opsOf(change)[0]!) - MULTI_OP_BYTES > maxRequestBytes;
   return isTooLong ? { outcome: 'refused', why: 'tooLong', path: node.path } : step;
 }
 
 function stepForExisting(
-  { node: { data }, path, acl, hasChildren }: Wanted,
+  { creation, hasChildren }: { readonly creation: NodeCreation; readonly hasChildren: boolean },
   present: PresentNode | 'denied',
   { existing, isMove, isDataOnly }: CopyJob,
 ): CopyStep {
+  const { path, data, acl, lifetime, counters = NO_COUNTERS } = creation;
   const unreadable = {
     outcome: existing === 'overwrite' || isMove ? 'refused' : 'skipped',
     why: 'unreadable',
@@ -148,20 +171,55 @@ function stepForExisting(
     return { outcome: 'refused', why: 'occupied', path };
   const hasData = present.data !== 'unknown' && equalData(present.data, data);
   const hasAcl = isDataOnly || looksEqual(present.acl, acl);
-  if (hasData && hasAcl) return { outcome: 'unchanged', path };
-  const update = { kind: 'change', path, present } as const;
+  const hasOtherKind = isOtherKind(present.lifetime, lifetime);
+  if (
+    hasOtherKind &&
+    existing === 'overwrite' &&
+    !isDataOnly &&
+    stat.numChildren === 0 &&
+    path !== ROOT_PATH
+  ) {
+    return { outcome: 'overwritten', path, change: replacing(present, creation) };
+  }
+  const lower = hasOwner(stat) ? [] : lowerCounters(countersOf(stat), counters);
+  const update = {
+    kind: 'change',
+    path,
+    present,
+    counters: hasOwner(stat) ? undefined : counters,
+  } as const;
+  if (hasData && hasAcl) {
+    return lower.length === 0
+      ? { outcome: 'unchanged', path, hasOtherKind }
+      : { outcome: 'raised', path, change: update, hasOtherKind };
+  }
   if (existing === 'overwrite') {
     const change = { ...update, ...(hasData ? {} : { data }), ...(hasAcl ? {} : { acl }) };
-    return { outcome: 'overwritten', path, change };
+    return { outcome: 'overwritten', path, change, hasOtherKind };
   }
   const isAsCreated =
-    stat.version === 0 && stat.aversion === 0 && (hasData || present.data === 'unknown');
-  const canBeInterim = isAsCreated && hasChildren && !permitsAll(acl, Permission.CREATE);
-  if (canBeInterim && isPlainInterim(present.acl, acl)) {
-    return { outcome: 'overwritten', path, change: { ...update, acl } };
+    (hasData || present.data === 'unknown') &&
+    shortfall(counters.version, stat.version) === 0 &&
+    (stat.aversion === 0 || lower.includes('aversion'));
+  const hadWork = hasChildren || lowerCounters(NO_COUNTERS, counters).length > 0;
+  if (
+    isAsCreated &&
+    hadWork &&
+    !permitsAll(acl, Permission.ALL) &&
+    isPlainInterim(present.acl, acl)
+  ) {
+    // Raising a version needs the data, which the interim ACL can hide.
+    const change = { ...update, present: { ...present, data }, acl };
+    return { outcome: 'overwritten', path, change, hasOtherKind };
   }
-  if (present.data === 'unknown') return unreadable;
-  return existing === 'skip'
-    ? { outcome: 'skipped', why: 'kept', path }
-    : { outcome: 'refused', why: 'differs', path };
+  if (existing === 'refuse' && present.data !== 'unknown')
+    return { outcome: 'refused', why: 'differs', path };
+  const step =
+    present.data === 'unknown' ? unreadable : ({ outcome: 'skipped', why: 'kept', path } as const);
+  if (!lower.includes('sequence')) return step;
+  // It gets the children of its original, so it must not give their numbers again.
+  return {
+    ...step,
+    change: { ...update, counters: { ...NO_COUNTERS, sequence: counters.sequence } },
+  };
 }

@@ -1,6 +1,7 @@
-import { fromApiAcl, fromApiData } from '../api/api-json.ts';
+import { fromApiNode } from '../api/api-json.ts';
 import type { ApiDenied, ApiNode, ApiStart } from '../api/api-types.ts';
 import { type TreeRequest, walkTree } from '../tree/tree-walk.ts';
+import { toSourceNode } from './copy-source.ts';
 import { ExportWriter } from './export-writer.ts';
 
 /** Characters at which the lines about the past are sent. */
@@ -15,15 +16,13 @@ export async function* downloadPresent(
   const writer = new ExportWriter();
   let text = `${writer.header(top)}\n`;
   let deniedCount = 0;
-  for await (const batch of walkTree(request, { path: top, parts: 'acl' })) {
+  for await (const batch of walkTree(request, { path: top, parts: 'all' })) {
     for (const { path, entry } of batch) {
       if (entry === 'denied') {
         deniedCount += 1;
         continue;
       }
-      const { data, acl, stat } = entry;
-      const isEphemeral = stat.ephemeralOwner.hi !== 0 || stat.ephemeralOwner.lo !== 0;
-      text += `${writer.node({ path, data, acl, isEphemeral })}\n`;
+      text += `${writer.node(toSourceNode(path, entry))}\n`;
     }
     yield Buffer.from(text);
     text = '';
@@ -42,9 +41,7 @@ export async function* downloadPast(
   for await (const line of lines) {
     if (line.kind === 'denied') deniedCount += 1;
     if (line.kind !== 'node') continue;
-    const [data, acl] = [fromApiData(line.data), fromApiAcl(line.acl)];
-    const isEphemeral = line.lifetime.kind === 'ephemeral';
-    text += `${writer.node({ path: line.path, data, acl, isEphemeral })}\n`;
+    text += `${writer.node(toSourceNode(line.path, fromApiNode(line)))}\n`;
     if (text.length < CHUNK_CHARACTERS) continue;
     yield Buffer.from(text);
     text = '';

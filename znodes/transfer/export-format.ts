@@ -4,6 +4,7 @@
  * fields.
  */
 import { Permission } from '../../protocol/permission.ts';
+import type { Counters } from '../tree/counters.ts';
 
 export const EXPORT_FORMAT = 'okapi-export';
 export const EXPORT_VERSION = 1;
@@ -33,6 +34,12 @@ export type ExportedNode = {
   readonly acl: readonly ExportedAclEntry[];
   /** Present for an ephemeral znode, which an import cannot create. */
   readonly ephemeral?: true;
+  /** Present for a container. */
+  readonly container?: true;
+  /** Present for a znode with a time to live. */
+  readonly ttlMs?: number;
+  /** Absent in the files of release 0.2.0. */
+  readonly counters?: Counters;
 };
 
 export type ExportedValue = { readonly text: string } | { readonly base64: string } | null;
@@ -50,4 +57,6 @@ export type ExportEnd = {
   readonly count: number;
   /** Number of znodes that are missing with their subtrees, because they may not be read. */
   readonly denied: number;
+  /** Present if the server did not show containers and TTLs. */
+  readonly kinds?: false;
 };

@@ -1,5 +1,9 @@
 import type { ACL } from '../../protocol/generated/data.ts';
+import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
+import { MAX_TTL_MS } from '../../storage/tree/ephemeral-type.ts';
+import type { Counters } from '../tree/counters.ts';
+import { MAX_SEQUENCE } from '../tree/counters.ts';
 import { EXPORT_FORMAT, EXPORT_VERSION, PERMISSION_LETTERS } from './export-format.ts';
 import { ExportError, type Line, lineError } from './export-lines.ts';
 
@@ -9,10 +13,17 @@ export type SourceNode = {
   readonly data: Buffer | null;
   readonly acl: readonly ACL[];
   readonly isEphemeral: boolean;
+  /** Each is absent if the source does not tell it. */
+  readonly lifetime?: NodeLifetime | undefined;
+  readonly counters?: Counters | undefined;
 };
 
 /** What the first and the last line of an export say. */
-export type ExportSummary = { readonly path: string; readonly deniedCount: number };
+export type ExportSummary = {
+  readonly path: string;
+  readonly deniedCount: number;
+  readonly hasKinds: boolean;
+};
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -34,6 +45,7 @@ export async function* readExport(
 ): AsyncGenerator<SourceNode, ExportSummary> {
   let order: NodeOrder | null = null;
   let deniedCount: number | null = null;
+  let hasKinds = true;
   let count = 0;
   let lastNumber = 0;
   for await (const { number, text } of lines) {
@@ -47,8 +59,10 @@ export async function* readExport(
       }
       const fields = parseFields(text, { isFirst: order === null });
       if (order === null) order = new NodeOrder(readHeader(fields));
-      else if (fields['end'] === true) deniedCount = readEnd(fields, count);
-      else {
+      else if (fields['end'] === true) {
+        deniedCount = readEnd(fields, count);
+        hasKinds = fields['kinds'] !== false;
+      } else {
         node = readNode(fields);
         order.add(node);
         count++;
@@ -67,7 +81,7 @@ export async function* readExport(
       'the file is cut off after this line: the line with "end" is missing; copy or export it again',
     );
   }
-  return { path: order.top, deniedCount };
+  return { path: order.top, deniedCount, hasKinds };
 }
 
 /** Returns the path that a znode of the subtree `from` has in the subtree `to`. */
@@ -147,7 +161,9 @@ function readEnd({ count, denied = 0 }: Fields, foundCount: number): number {
   );
 }
 
-function readNode({ path, value, acl, ephemeral = false }: Fields): SourceNode {
+function readNode(fields: Fields): SourceNode {
+  const { path, value, acl, ephemeral = false, counters } = fields;
+  const lifetime = readLifetime(fields);
   const valid = readPath(path);
   if (typeof ephemeral !== 'boolean')
     throw new LineProblem(`"ephemeral" is not true or false; ${AGAIN}`);
@@ -159,7 +175,37 @@ function readNode({ path, value, acl, ephemeral = false }: Fields): SourceNode {
     data: readValue(value),
     acl: acl.map(readAclEntry),
     isEphemeral: ephemeral,
+    ...(lifetime && { lifetime }),
+    ...(counters !== undefined && { counters: readCounters(counters) }),
   };
+}
+
+/** Returns null for a line without a mark, which an export of Apache's server never has. */
+function readLifetime({ container = false, ttlMs }: Fields): NodeLifetime | null {
+  if (typeof container !== 'boolean')
+    throw new LineProblem(`"container" is not true or false; ${AGAIN}`);
+  if (ttlMs === undefined) return container ? { kind: 'container' } : null;
+  if (container) throw new LineProblem(`a container cannot have "ttlMs"; ${AGAIN}`);
+  return { kind: 'ttl', ttlMs: readInteger(ttlMs, '"ttlMs"', [1, MAX_TTL_MS]) };
+}
+
+function readCounters(counters: unknown): Counters {
+  const fields = isFields(counters) ? counters : {};
+  const read = (name: keyof Counters, min: number): number =>
+    readInteger(fields[name], `"${name}" of "counters"`, [min, MAX_SEQUENCE]);
+  // Versions wrap.
+  const lowest = -MAX_SEQUENCE - 1;
+  return {
+    sequence: read('sequence', 0),
+    version: read('version', lowest),
+    aversion: read('aversion', lowest),
+  };
+}
+
+function readInteger(value: unknown, name: string, [min, max]: readonly [number, number]): number {
+  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max)
+    return value;
+  throw new LineProblem(`${name} is not a whole number from ${min} to ${max}; ${AGAIN}`);
 }
 
 function readPath(path: unknown): string {

@@ -22,6 +22,8 @@ export class ExportWriter {
   /** Number of znodes so far, and of those whose ACL lacks a hash. */
   count = 0;
   maskedCount = 0;
+  /** Whether the source has shown containers and TTLs. */
+  hasKinds = true;
   /** Most znodes have the ACL of the one before. */
   #aclText = toAclText([]);
 
@@ -30,13 +32,20 @@ export class ExportWriter {
   }
 
   /** Returns an {@link ExportedNode}. Joining its parts is faster than `JSON.stringify`. */
-  node({ path, data, acl, isEphemeral }: SourceNode): string {
+  node({ path, data, acl, isEphemeral, lifetime, counters }: SourceNode): string {
     if (!isIdenticalAcl(acl, this.#aclText.acl)) this.#aclText = toAclText(acl);
     const { json, isMasked } = this.#aclText;
     this.count += 1;
     if (isMasked) this.maskedCount += 1;
-    const ephemeral = isEphemeral ? ',"ephemeral":true' : '';
-    return `{"path":${asciiJson(path)},"value":${valueJson(data)},"acl":${json}${ephemeral}}`;
+    let rest = isEphemeral ? ',"ephemeral":true' : '';
+    if (lifetime?.kind === 'container') rest += ',"container":true';
+    if (lifetime?.kind === 'ttl') rest += `,"ttlMs":${lifetime.ttlMs}`;
+    if (counters !== undefined) {
+      this.hasKinds &&= lifetime !== undefined;
+      const { sequence, version, aversion } = counters;
+      rest += `,"counters":{"sequence":${sequence},"version":${version},"aversion":${aversion}}`;
+    }
+    return `{"path":${asciiJson(path)},"value":${valueJson(data)},"acl":${json}${rest}}`;
   }
 
   end(deniedCount: number): string {
@@ -44,6 +53,7 @@ export class ExportWriter {
       end: true,
       count: this.count,
       denied: deniedCount,
+      ...(!this.hasKinds && { kinds: false }),
     } satisfies ExportEnd);
   }
 }

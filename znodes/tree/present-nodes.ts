@@ -1,6 +1,7 @@
 /** Reads what a tree has at the places that are about to be written. */
 
 import type { Stat } from '../../protocol/generated/data.ts';
+import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import { Pace } from './pace.ts';
@@ -61,7 +62,7 @@ export async function readPresent(
     const head = (await tree.read([path], 'head'))[0]!;
     return typeof head === 'string' ? head : { ...head, data: 'unknown' };
   };
-  const entries = await tree.read(paths, 'acl');
+  const entries = await tree.read(paths, 'all');
   return Promise.all(entries.map((it, at) => (it === 'denied' ? withoutData(paths[at]!) : it)));
 }
 
@@ -73,6 +74,11 @@ export async function isPresent(tree: TreePort, path: string): Promise<boolean> 
 /** Returns whether a znode ends with a session. */
 export function hasOwner({ ephemeralOwner }: Pick<Stat, 'ephemeralOwner'>): boolean {
   return ephemeralOwner.hi !== 0 || ephemeralOwner.lo !== 0;
+}
+
+/** Returns whether two znodes are known to end in different ways. */
+export function isOtherKind(a: NodeLifetime | undefined, b: NodeLifetime | undefined): boolean {
+  return a !== undefined && b !== undefined && (a.kind !== b.kind || a.ttlMs !== b.ttlMs);
 }
 
 /** Returns whether two values have the same bytes. Null differs from an empty value. */

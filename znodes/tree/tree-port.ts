@@ -2,6 +2,7 @@
 import type { Int64 } from 'jute-ts';
 import type { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
+import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { ApiNode } from '../api/api-types.ts';
 
@@ -80,9 +81,9 @@ export type Walked = {
 
 /**
  * 'data' includes the Stat, and 'acl' includes both. 'head' is the Stat and the ACL, which the
- * permission ADMIN shows without READ.
+ * permission ADMIN shows without READ. 'all' is 'acl' and the lifetime.
  */
-export type ReadParts = 'stat' | 'head' | 'data' | 'acl';
+export type ReadParts = 'stat' | 'head' | 'data' | 'acl' | 'all';
 
 export type TreeEntry = {
   readonly stat: Stat;
@@ -90,6 +91,8 @@ export type TreeEntry = {
   readonly data: Buffer | null;
   /** Masked as getACL masks it; empty if it was not asked for. */
   readonly acl: readonly ACL[];
+  /** Absent if it was not asked for, or if the server does not tell it. */
+  readonly lifetime?: NodeLifetime | undefined;
 };
 
 /** Methods reject with ApiError OUTCOME_UNKNOWN if the connection ends before the reply. */

@@ -1,4 +1,5 @@
 import type { ACL } from '../../protocol/generated/data.ts';
+import { equalInt64 } from '../../protocol/int64.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { SliceClock } from './pace.ts';
 import { Pace } from './pace.ts';
@@ -181,6 +182,16 @@ class Walk {
     if (typeof list === 'string') {
       item.entry = list;
       return;
+    }
+    const entry = item.entry as TreeEntry;
+    // The counter must cover the children that were created since the Stat was read.
+    if (
+      list.stat !== undefined &&
+      list.stat.cversion !== entry.stat.cversion &&
+      equalInt64(list.stat.czxid, entry.stat.czxid)
+    ) {
+      const { cversion, numChildren, pzxid } = list.stat;
+      item.entry = { ...entry, stat: { ...entry.stat, cversion, numChildren, pzxid } };
     }
     const names = await this.#pace.finish(sortNames(list.names));
     const prefixLength = prefixOf(path).length;

@@ -1,6 +1,7 @@
 /** Sizes of multis. */
 
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { ROOT_PATH } from '../../protocol/path.ts';
 import type { WriteOp } from '../tree/tree-port.ts';
 
 /** A little less than the default of `jute.maxbuffer`, which a client cannot ask for. */
@@ -11,10 +12,24 @@ export const IN_FLIGHT = 256;
 export const SHORT_MULTI_BYTES = 100_000;
 /** Bytes of an operation besides path, data and ACL, in the request or in the transaction. */
 const OP_BYTES = 48;
+/** Covers the Stat in the reply, which is longer than the headers in the request. */
+export const REPLY_BYTES = 32;
+/** Covers the longest name of the child with which a counter is raised. */
+const COUNTER_CHILD_BYTES = 40;
+
+/** No znode has two versions, so a multi that ends with these only tries its other operations. */
+export const FAILING_CHECKS: readonly WriteOp[] = [0, 1].map((version) => ({
+  kind: 'check',
+  path: ROOT_PATH,
+  version,
+}));
 
 /** Returns an upper limit of the bytes that an operation adds to a multi. */
 export function opBytes(op: WriteOp): number {
   let bytes = OP_BYTES + Buffer.byteLength(op.path);
+  // The transaction has two operations for each of these.
+  if (op.kind === 'raise') return 2 * (bytes + COUNTER_CHILD_BYTES);
+  if (op.kind === 'create' && op.minVersion !== undefined) bytes *= 2;
   if ('data' in op) bytes += op.data?.length ?? 0;
   if (op.kind !== 'create') return bytes;
   for (const { id } of op.acl) bytes += 12 + Buffer.byteLength(`${id.scheme}${id.id}`);

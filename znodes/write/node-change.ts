@@ -3,9 +3,10 @@
 import { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
+import type { Counters } from '../tree/counters.ts';
+import { countersOf, highestCounters, NO_COUNTERS } from '../tree/counters.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
 import type { WriteOp } from '../tree/tree-port.ts';
-import { opBytes } from './multis.ts';
 
 export type NodeChange = NodeCreation | NodeUpdate | NodeDeletion;
 
@@ -16,6 +17,10 @@ export type NodeCreation = {
   readonly acl: readonly ACL[];
   /** Default: persistent. */
   readonly lifetime?: NodeLifetime | undefined;
+  /** The least that the znode gets. */
+  readonly counters?: Counters | undefined;
+  /** Version of a znode of another kind and without children, which the same multi deletes. */
+  readonly replacedVersion?: number;
 };
 
 export type NodeUpdate = {
@@ -27,6 +32,10 @@ export type NodeUpdate = {
   readonly data?: Buffer | null;
   /** Absent if it stays. */
   readonly acl?: readonly ACL[];
+  /** The least that the znode gets. */
+  readonly counters?: Counters | undefined;
+  /** Whether `data` replaces whatever the znode has by then. */
+  readonly isAnyVersion?: boolean;
 };
 
 /** A version of −1 matches every version. */
@@ -36,9 +45,6 @@ export type NodeDeletion = {
   readonly version: number;
 };
 
-/** Covers the Stat in the reply, which is longer than the headers in the request. */
-const REPLY_BYTES = 32;
-
 /** Returns the operations of a multi for a change. A created znode gets `acl` if that is given. */
 export function opsOf(change: NodeChange, acl?: readonly ACL[]): WriteOp[] {
   const { kind, path } = change;
@@ -46,9 +52,17 @@ export function opsOf(change: NodeChange, acl?: readonly ACL[]): WriteOp[] {
   const { data } = change;
   if (data === undefined) return [];
   if (kind === 'change')
-    return [{ kind: 'setData', path, data, version: change.present.stat.version }];
-  const { lifetime } = change;
+    return [
+      {
+        kind: 'setData',
+        path,
+        data,
+        version: change.isAnyVersion === true ? -1 : change.present.stat.version,
+      },
+    ];
+  const { lifetime, replacedVersion: version } = change;
   return [
+    ...(version === undefined ? [] : [{ kind: 'delete', path, version } as const]),
     {
       kind,
       path,
@@ -60,9 +74,11 @@ export function opsOf(change: NodeChange, acl?: readonly ACL[]): WriteOp[] {
   ];
 }
 
-/** Returns an upper limit of the bytes that a change adds to a multi, without a chroot. */
-export function changeBytes(change: NodeChange): number {
-  return opsOf(change).reduce((sum, op) => sum + opBytes(op), REPLY_BYTES);
+/** Returns a change that deletes a znode and creates it with another kind. */
+export function replacing({ stat }: PresentNode, creation: NodeCreation): NodeCreation {
+  const own = { ...countersOf(stat), version: (stat.version + 1) | 0 };
+  const counters = highestCounters(own, creation.counters ?? NO_COUNTERS);
+  return { ...creation, counters, replacedVersion: stat.version };
 }
 
 function modeOf(lifetime: NodeLifetime | undefined): CreateMode {

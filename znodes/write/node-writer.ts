@@ -4,13 +4,24 @@ import { INT64_ZERO } from '../../protocol/int64.ts';
 import { isBelow, parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { hasNoOtherReaders, permitsAll } from '../tree/acls.ts';
+import { shortfall } from '../tree/counters.ts';
+import type { Findings } from '../tree/findings.ts';
 import type { TreePort, WriteOp, WriteOutcome, WriteSession } from '../tree/tree-port.ts';
 import type { InterimForm } from './interim-acl.ts';
 import { interimAcl } from './interim-acl.ts';
-import { divided, IN_FLIGHT, MAX_MULTI_BYTES, SHORT_MULTI_BYTES } from './multis.ts';
-import type { NodeChange, NodeUpdate } from './node-change.ts';
-import { changeBytes, opsOf } from './node-change.ts';
-import { RefusedWrite } from './write-refusal.ts';
+import {
+  divided,
+  IN_FLIGHT,
+  MAX_MULTI_BYTES,
+  opBytes,
+  REPLY_BYTES,
+  SHORT_MULTI_BYTES,
+} from './multis.ts';
+import type { NodeChange } from './node-change.ts';
+import { opsOf } from './node-change.ts';
+import type { BehindReason } from './raising.ts';
+import { dataOf, type Raising, RaisingRules } from './raising.ts';
+import { isConflict, RefusedWrite } from './write-refusal.ts';
 
 export type WriterOptions = {
   /** Limit of a multi. Default: {@link MAX_MULTI_BYTES}, or less if the port says so. */
@@ -22,8 +33,16 @@ export type WriterOptions = {
    * rehearsal has the same steps. By default its final ACL is tried first.
    */
   readonly isPredictable?: boolean;
+  /**
+   * Called if another client has got in the way of a change, with the ErrorCode. Resolves with what
+   * to do instead; with null for nothing; with undefined to fail.
+   */
+  readonly onConflict?: (
+    change: NodeChange,
+    code: number,
+  ) => Promise<NodeChange | null | undefined>;
   /** Called after each multi and each group of ACLs. */
-  readonly onStep?: (tally: WriterTally) => void;
+  readonly onStep?: ((tally: WriterTally) => void) | undefined;
 };
 
 /** What has succeeded. A step is a multi, or a group of ACLs. */
@@ -38,11 +57,22 @@ type Entry = {
   needs: number;
   /** Which ACL the znode has; 'old' also if it does not exist yet. */
   aclState: 'old' | 'interim' | 'final';
+  /** That ACL, and its version. */
+  acl: readonly ACL[];
   aversion: number;
+  /** Null if its counters need nothing. */
+  raising: Raising | null;
+  /** Whether no further descendants come. */
+  isClosed: boolean;
+  conflictCount: number;
 };
+
+type Write = { readonly op: WriteOp; readonly entry: Entry };
 
 /** Allowance for the entries of an interim ACL, and the identities that replace `auth`. */
 const INTERIM_BYTES = 300;
+/** Attempts to write one znode that other clients keep changing. */
+const MAX_ATTEMPTS = 100;
 const DONE: WriteOutcome = { kind: 'done', zxid: INT64_ZERO, results: [] };
 
 /** A session that writes nothing, with which a writer tells what it would do. */
@@ -81,6 +111,7 @@ export class NodeWriter {
   readonly #tree: TreePort;
   readonly #session: WriteSession;
   readonly #options: WriterOptions;
+  readonly #rules: RaisingRules;
   #maxBytes: number;
   /** The changed ancestors of the last change, and itself. */
   readonly #open: Entry[] = [];
@@ -95,27 +126,38 @@ export class NodeWriter {
     this.#tree = tree;
     this.#session = session;
     this.#options = options;
+    this.#rules = new RaisingRules(tree);
     this.#maxBytes = Math.min(options.maxBytes ?? MAX_MULTI_BYTES, tree.maxRequestBytes);
+  }
+
+  /** The znodes whose counters stay lower than their changes ask for. */
+  get behind(): Findings<BehindReason> {
+    return this.#rules.behind;
   }
 
   /** Adds a change, after sending the earlier ones if the multi is full. */
   async add(change: NodeChange): Promise<void> {
     const { kind, path } = change;
     const open = this.#open;
-    while (open.length > 0 && !isBelow(path, open.at(-1)!.change.path))
-      this.#closed.push(open.pop()!);
+    while (open.length > 0 && !isBelow(path, open.at(-1)!.change.path)) await this.#close();
     const parent = open.at(-1)?.change.path === parentPath(path) ? open.at(-1)! : null;
-    if (parent !== null && kind !== 'change') {
-      parent.needs |= kind === 'create' ? Permission.CREATE : Permission.DELETE;
-    }
-    const bytes = changeBytes(change);
+    const entry: Entry = {
+      change,
+      parent,
+      needs: 0,
+      aclState: 'old',
+      acl: [],
+      aversion: 0,
+      raising: null,
+      isClosed: false,
+      conflictCount: 0,
+    };
+    await this.#begin(entry, change);
+    const bytes = entryBytes(entry);
     if (this.#batch.length > 0 && this.#batchBytes + bytes > this.#maxBytes) {
       await this.#flush();
       this.#maxBytes = Math.min(this.#maxBytes, SHORT_MULTI_BYTES);
     }
-    const needs = kind === 'change' && change.data !== undefined ? Permission.WRITE : 0;
-    const aversion = kind === 'change' ? change.present.stat.aversion : 0;
-    const entry: Entry = { change, parent, needs, aclState: 'old', aversion };
     if (kind !== 'delete') open.push(entry);
     this.#batch.push(entry);
     this.#batchBytes += bytes;
@@ -123,7 +165,7 @@ export class NodeWriter {
 
   /** Sends what remains. */
   async end(): Promise<void> {
-    while (this.#open.length > 0) this.#closed.push(this.#open.pop()!);
+    while (this.#open.length > 0) await this.#close();
     await this.#flush();
   }
 
@@ -135,29 +177,62 @@ export class NodeWriter {
     await Promise.allSettled([this.#setFinalAcls(unfinished)]);
   }
 
+  /** Gives an entry its change, at first or after a conflict. */
+  async #begin(entry: Entry, change: NodeChange): Promise<void> {
+    const { parent } = entry;
+    entry.change = change;
+    if (change.kind === 'change') {
+      if (change.data !== undefined) entry.needs |= Permission.WRITE;
+      entry.acl = change.present.acl;
+      entry.aversion = change.present.stat.aversion;
+    } else if (parent !== null) {
+      if (change.kind === 'create') parent.needs |= Permission.CREATE;
+      if (change.kind === 'delete' || 'replacedVersion' in change)
+        parent.needs |= Permission.DELETE;
+      if (change.kind === 'create' && parent.raising !== null) parent.raising.comingChildren += 1;
+    }
+    entry.raising = await this.#rules.begin(change);
+    await this.#settle(entry);
+  }
+
+  #close(): Promise<void> {
+    const entry = this.#open.pop()!;
+    entry.isClosed = true;
+    this.#closed.push(entry);
+    return this.#settle(entry);
+  }
+
+  async #settle(entry: Entry): Promise<void> {
+    const { raising, change, isClosed } = entry;
+    if (raising === null || change.kind === 'delete') return;
+    if (isClosed) await this.#rules.settle(raising, change);
+    // A jump stays with its change, unless the longest data leaves no room for it.
+    const limit = raising.jumps ? this.#tree.maxRequestBytes : this.#maxBytes;
+    raising.isApart ||= entryBytes(entry) > limit;
+  }
+
   async #flush(): Promise<void> {
     const batch = this.#batch;
     this.#batch = [];
     this.#batchBytes = 0;
     for (const part of divided(batch, entryBytes, this.#maxBytes)) await this.#send(part);
+    for (const entry of this.#closed)
+      if (entry.raising !== null) await this.#raiseApart(entry, entry.raising);
     await this.#setFinalAcls(this.#closed);
     this.#closed.length = 0;
   }
 
-  /** Sends one multi, and again with interim ACLs or in halves if its failure calls for that. */
-  async #send(entries: readonly Entry[]): Promise<void> {
-    const opened = await this.#openExisting(entries);
+  /** Sends one multi, and again in another form if its failure calls for that. */
+  async #send(entries: Entry[]): Promise<void> {
+    const opened = new Map<Entry, readonly ACL[]>();
     for (;;) {
+      await this.#openExisting(entries, opened);
       const interim = await this.#interimAcls(entries);
-      const writes = entries.flatMap((entry) =>
-        opsOf(entry.change, interim.get(entry)).map((op) => ({ op, entry })),
-      );
+      const writes = writesOf(entries, interim);
       const outcome = await this.#multi(writes.map(({ op }) => op));
       if (outcome.kind === 'done') {
-        for (const entry of entries) {
-          if (entry.change.kind === 'create')
-            entry.aclState = interim.has(entry) ? 'interim' : 'final';
-        }
+        for (const entry of entries) onCommitted(entry, interim.get(entry));
+        for (const { op, entry } of writes) entry.raising?.onCommitted(op);
         this.tally.znodes += entries.length;
         if (writes.length > 0) this.#endStep();
         return;
@@ -170,12 +245,71 @@ export class NodeWriter {
         return await this.#send(entries.slice(entries.length >> 1));
       }
       if (code === ErrorCode.NOAUTH && this.#learnsForbidding(entry)) continue;
+      if (isConflict(code) && (await this.#adapts(entry, code, entries))) continue;
       // After an unknown outcome the old ACLs must not return: the new data may be there.
-      await Promise.allSettled(
-        opened.map((it) => this.#setAcl(it, (it.change as NodeUpdate).present.acl, 'old')),
-      );
+      await Promise.allSettled([...opened].map(([it, acl]) => this.#setAcl(it, acl, 'old')));
       throw new RefusedWrite(op, code);
     }
+  }
+
+  /** Changes an entry after a conflict, or removes it from `entries`. Returns false to fail. */
+  async #adapts(entry: Entry, code: number, entries: Entry[]): Promise<boolean> {
+    const { change, raising, parent } = entry;
+    if (
+      code === ErrorCode.BADVERSION &&
+      change.kind === 'change' &&
+      raising?.isContended === false
+    ) {
+      // The znode of a heartbeat could fail the whole multi again and again.
+      raising.isContended = change.data === undefined || change.isAnyVersion === true;
+      if (raising.isContended) return true;
+    }
+    if (++entry.conflictCount > MAX_ATTEMPTS) return false;
+    const other = await this.#options.onConflict?.(change, code);
+    if (other === undefined) return false;
+    if (change.kind === 'create' && parent?.raising) parent.raising.comingChildren -= 1;
+    if (other === null) {
+      entries.splice(entries.indexOf(entry), 1);
+      entry.raising = null;
+      entry.aclState = 'final';
+      return true;
+    }
+    entry.aclState = 'old';
+    await this.#begin(entry, other);
+    return true;
+  }
+
+  /** Raises what the multi of a change has left. */
+  async #raiseApart({ change }: Entry, raising: Raising): Promise<void> {
+    const { path } = change;
+    /** Returns false after a conflict. */
+    const send = async (groups: readonly (readonly WriteOp[])[]): Promise<boolean> => {
+      for (const part of divided(groups, opsBytes, this.#maxBytes)) {
+        const ops = part.flat();
+        const outcome = await this.#multi(ops);
+        if (outcome.kind === 'refused') {
+          const { code, index } = outcome;
+          if (code === ErrorCode.BADVERSION || code === ErrorCode.NONODE) return false;
+          throw new RefusedWrite(ops[index] ?? ops[0]!, code);
+        }
+        for (const op of ops) raising.onCommitted(op);
+        this.#endStep();
+      }
+      return true;
+    };
+    if (change.kind === 'delete' || raising.lacks('sequence') + raising.lacks('version') === 0)
+      return;
+    await send(raising.sequenceOps(0));
+    let data = dataOf(change);
+    for (let count = 0; count < MAX_ATTEMPTS; count++) {
+      if (data !== 'unknown' && (await send(raising.versionOps(data).map((op) => [op])))) return;
+      const now = (await this.#tree.read([path], 'data'))[0]!;
+      if (now === 'missing' || raising.lacks('version') === 0) return;
+      if (now === 'denied') break;
+      data = now.data;
+      raising.version = now.stat.version;
+    }
+    this.#rules.giveUp(raising, { path, name: 'version', why: 'busy' });
   }
 
   async #multi(ops: readonly WriteOp[]): Promise<WriteOutcome> {
@@ -187,12 +321,16 @@ export class NodeWriter {
 
   /**
    * Changes the ACLs of the existing znodes whose old ones would forbid these writes, or would
-   * show the new values to too many. Returns their entries.
+   * show the new values to too many. Notes the old ACLs in `opened`.
    */
-  async #openExisting(entries: readonly Entry[]): Promise<Entry[]> {
+  async #openExisting(
+    entries: readonly Entry[],
+    opened: Map<Entry, readonly ACL[]>,
+  ): Promise<void> {
     const acls = new Map<Entry, { acl: readonly ACL[]; state: Entry['aclState'] }>();
     for (const entry of new Set(entries.flatMap((it) => [it.parent ?? it, it]))) {
-      const { change, needs, aclState } = entry;
+      const { change, aclState } = entry;
+      const needs = needsOf(entry);
       if (change.kind !== 'change' || change.acl === undefined) continue;
       if (needs === 0 || aclState !== 'old') continue;
       const [from, to] = [change.present.acl, change.acl];
@@ -202,8 +340,8 @@ export class NodeWriter {
         acls.set(entry, { acl: to, state: 'final' });
       } else acls.set(entry, { acl: await this.#interimAcl({ from, to }), state: 'interim' });
     }
+    for (const entry of acls.keys()) opened.set(entry, entry.acl);
     await this.#inSteps([...acls], ([entry, { acl, state }]) => this.#setAcl(entry, acl, state));
-    return [...acls.keys()];
   }
 
   /** Returns the interim ACLs of the new znodes that need one. */
@@ -211,7 +349,8 @@ export class NodeWriter {
     const acls = new Map<Entry, readonly ACL[]>();
     const parents = new Set(entries.map(({ parent }) => parent));
     for (const entry of entries) {
-      const { change, needs } = entry;
+      const { change } = entry;
+      const needs = needsOf(entry);
       if (change.kind !== 'create' || needs === 0 || permitsAll(change.acl, needs)) continue;
       const { acl } = change;
       // Only the server knows all that an ACL permits. A child in the same multi tests it;
@@ -236,20 +375,36 @@ export class NodeWriter {
 
   /** Children come first, so that a repetition still finds those that are not finished. */
   #setFinalAcls(entries: readonly Entry[]): Promise<void> {
-    const acls = entries.flatMap((entry) => {
-      const { change, aclState } = entry;
-      const acl = change.kind === 'delete' || aclState === 'final' ? undefined : change.acl;
-      return acl === undefined ? [] : [{ entry, acl }];
+    const lacking = ({ raising, aversion }: Entry): number =>
+      shortfall(aversion, raising?.wanted.aversion ?? 0);
+    const newAcl = ({ change, aclState }: Entry): readonly ACL[] | undefined =>
+      change.kind === 'delete' || aclState === 'final' ? undefined : change.acl;
+    const unfinished = entries.filter((it) => newAcl(it) !== undefined || lacking(it) > 0);
+    return this.#inSteps(unfinished, async (entry) => {
+      const steps = entry.raising?.isSettled === true && !entry.raising.jumps ? lacking(entry) : 0;
+      for (let count = 1; count < steps; count++)
+        await this.#setAcl(entry, entry.acl, entry.aclState);
+      await this.#setAcl(entry, newAcl(entry) ?? entry.acl, 'final');
     });
-    return this.#inSteps(acls, ({ entry, acl }) => this.#setAcl(entry, acl, 'final'));
   }
 
+  /** A znode that a client has deleted meanwhile needs no ACL. */
   async #setAcl(entry: Entry, acl: readonly ACL[], state: Entry['aclState']): Promise<void> {
-    const { path } = entry.change;
-    const outcome = await this.#session.setAcl(path, acl, entry.aversion);
-    if (outcome.kind === 'refused') throw new RefusedWrite({ kind: 'setAcl', path }, outcome.code);
+    const {
+      change: { path },
+      raising,
+      aversion,
+    } = entry;
+    const wanted = state === 'final' && raising?.jumps === true ? raising.wanted.aversion : 0;
+    const minimum = shortfall(aversion, wanted) > 1 ? wanted : undefined;
+    const outcome = await this.#session.setAcl(path, acl, aversion, minimum);
+    if (outcome.kind === 'refused') {
+      if (outcome.code === ErrorCode.NONODE) return;
+      throw new RefusedWrite({ kind: 'setAcl', path }, outcome.code);
+    }
     entry.aclState = state;
-    entry.aversion = (entry.aversion + 1) | 0;
+    entry.acl = acl;
+    entry.aversion = minimum ?? (aversion + 1) | 0;
     this.tally.acls += 1;
   }
 
@@ -278,7 +433,55 @@ export class NodeWriter {
   }
 }
 
-function entryBytes({ change, needs }: Entry): number {
-  const mayBeInterim = change.kind === 'create' && needs !== 0 && !permitsAll(change.acl, needs);
-  return changeBytes(change) + (mayBeInterim ? INTERIM_BYTES : 0);
+/** Returns the operations of one multi. Counters are raised last, when the children are counted. */
+function writesOf(
+  entries: readonly Entry[],
+  interim?: ReadonlyMap<Entry, readonly ACL[]>,
+): Write[] {
+  const writes: Write[] = [];
+  const childCounts = new Map<Entry | null, number>();
+  for (const entry of entries) {
+    const { change, raising, parent } = entry;
+    const ops = opsOf(change, interim?.get(entry));
+    for (const op of raising?.withVersion(ops) ?? ops) writes.push({ op, entry });
+    if (change.kind === 'create') childCounts.set(parent, (childCounts.get(parent) ?? 0) + 1);
+  }
+  for (const entry of entries) {
+    if (entry.raising?.isApart !== false) continue;
+    for (const op of entry.raising.sequenceOps(childCounts.get(entry) ?? 0).flat())
+      writes.push({ op, entry });
+  }
+  return writes;
+}
+
+function onCommitted(entry: Entry, interim: readonly ACL[] | undefined): void {
+  const { change, parent } = entry;
+  if (change.kind !== 'create') return;
+  entry.aclState = interim === undefined ? 'final' : 'interim';
+  entry.acl = interim ?? change.acl;
+  entry.aversion = 0;
+  parent?.raising?.onChild();
+}
+
+function needsOf({ needs, raising }: Entry): number {
+  return needs | (raising?.needs() ?? 0);
+}
+
+/** Returns an upper limit of the bytes that an entry adds to a multi, without a chroot. */
+function entryBytes(entry: Entry): number {
+  const { change, raising } = entry;
+  const ops = raising === null ? opsOf(change) : writesOf([entry]).map(({ op }) => op);
+  const mayBeInterim = change.kind === 'create' && !permitsAll(change.acl, needsOf(entry));
+  // A change of an ACL alone adds nothing, but takes memory until it is sent.
+  if (ops.length === 0)
+    return (
+      REPLY_BYTES +
+      change.path.length +
+      (change.kind === 'change' ? (change.present.data?.length ?? 0) : 0)
+    );
+  return opsBytes(ops) + (mayBeInterim ? INTERIM_BYTES : 0);
+}
+
+function opsBytes(ops: readonly WriteOp[]): number {
+  return ops.reduce((sum, op) => sum + opBytes(op) + REPLY_BYTES, 0);
 }

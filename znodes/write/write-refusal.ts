@@ -129,3 +129,9 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
       return ['UNAVAILABLE', `the server replies ${errorCodeName(code)}`, 'try again'];
   }
 }
+
+/** Returns whether an ErrorCode means that the tree is not as the write has expected. */
+export function isConflict(code: number): boolean {
+  const { BADVERSION, NODEEXISTS, NONODE, NOTEMPTY } = ErrorCode;
+  return code === BADVERSION || code === NODEEXISTS || code === NONODE || code === NOTEMPTY;
+}

@@ -17,6 +17,7 @@ export function systemContext(environment: Environment): SystemContext {
       (await import('../../tool/io/system-disk-ports.ts')).openDisk(environment),
     openTarget: async (args, options = {}) =>
       (await import('./open-target.ts')).openTarget(args, options, (it) => sessions.push(it)),
+    openScratch: async () => (await import('./open-scratch.ts')).openScratch(),
     openVip: async (args) =>
       (await import('../../vip/io/system-vip-ports.ts')).systemVipPorts(args, context),
     close: async () => {

@@ -1,23 +1,25 @@
 import { validatePath } from '../../../protocol/path.ts';
+import { checkExport } from '../../../znodes/transfer/export-check.ts';
 import { readLines } from '../../../znodes/transfer/export-lines.ts';
-import { type ExportSummary, readExport } from '../../../znodes/transfer/export-reader.ts';
+import { readExport } from '../../../znodes/transfer/export-reader.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
 import { resolvePath } from '../../command/znode-path.ts';
+import { ClientTree } from '../../node/client-tree.ts';
 import { CLIENT_OPTIONS } from '../../node/node-arguments.ts';
 import { toPlural } from '../../tool/text-table.ts';
 import { lineText } from '../../tool/value-text.ts';
+import { COPY_OPTIONS, CopyCommand, copyRules } from '../copy-command.ts';
 import { isReserved } from '../subtree.ts';
-import { COPY_OPTIONS, copyRules, TreeCopy } from '../tree-copy.ts';
 import { openInput } from './repeatable-input.ts';
 
 export const importNodes: Command = {
   text: {
     name: 'import',
     description:
-      'Creates the znodes of a file of okapi export, with data and ACLs, and missing parents. It ' +
+      'Creates the znodes of a file of okapi export, with data, ACLs and counters, and missing parents. It ' +
       'first checks the whole file and compares it with the server, and writes nothing if the file ' +
       'is damaged or a znode there differs. Equal znodes stay untouched, so an interrupted import ' +
       'can be repeated. It deletes nothing. Ephemeral znodes are named and skipped.\n\n' +
@@ -55,7 +57,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const input = await openInput(file ?? '-', context);
   try {
     const read = () => readExport(readLines(input.read(), name), name);
-    const { path: from, deniedCount } = await checkFile(read(), context);
+    context.progress.begin('checking the file', null, 'znodes');
+    const checked = await checkExport(read, (count) => context.progress.advance(count));
+    const { path: from, deniedCount } = checked;
     const to = place ?? from;
     const target = await context.openTarget(args);
     if (isReserved(to, target)) {
@@ -69,25 +73,13 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       );
     }
     const { connectString } = target;
-    const client = await target.connect();
-    const job = { read, from, to, client, connectString, createsParents: true, isMove: false };
-    const copy = new TreeCopy(job, rules, context);
-    const planned = await copy.check();
-    copy.report('imported', rules.isDryRun ? planned : await copy.write());
+    const tree = ClientTree.of(await target.connect(), target);
+    const source = { read: checked.read, notes: () => checked.notes, from };
+    const job = { ...source, to, tree, connectString, createsParents: true, isMove: false };
+    const command = new CopyCommand(job, rules, context);
+    command.report('imported', await command.run());
     return Exit.FINE;
   } finally {
     await input.close();
-  }
-}
-
-async function checkFile(
-  nodes: AsyncGenerator<unknown, ExportSummary>,
-  { progress }: Context,
-): Promise<ExportSummary> {
-  progress.begin('checking the file', null, 'znodes');
-  for (let count = 0; ; count++) {
-    const step = await nodes.next();
-    if (step.done === true) return step.value;
-    progress.advance(count);
   }
 }

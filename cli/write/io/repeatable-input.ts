@@ -1,7 +1,6 @@
-import { randomUUID } from 'node:crypto';
-import { type FileHandle, open, unlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { open } from 'node:fs/promises';
+import { readAt } from '../../../lib/io/scratch-file.ts';
+import type { ScratchFile } from '../../../lib/spool.ts';
 import type { Context } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 import { lineText } from '../../tool/value-text.ts';
@@ -21,12 +20,16 @@ export async function openInput(file: string, context: Context): Promise<Repeata
   if (file === '-') {
     // A shell, which has a working directory, decides whether a command can have standard input.
     const isInShell = context.workingDirectory !== undefined;
-    return await store(isInShell ? [await context.readInput()] : process.stdin);
+    return await store(isInShell ? [await context.readInput()] : process.stdin, context);
   }
   const handle = await open(file);
   const stat = await handle.stat();
-  if (stat.isFile()) return inputOf(handle);
-  if (!stat.isDirectory()) return await store(handle.createReadStream());
+  if (stat.isFile())
+    return inputOf({
+      read: (at, length) => readAt(handle, at, length),
+      close: () => handle.close(),
+    });
+  if (!stat.isDirectory()) return await store(handle.createReadStream(), context);
   await handle.close();
   throw new CommandError(`${lineText(file)}: this is a directory; name a file`);
 }
@@ -34,21 +37,18 @@ export async function openInput(file: string, context: Context): Promise<Repeata
 /** Reads a stream to its end, into memory or into a private file without a name. */
 async function store(
   stream: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  context: Context,
 ): Promise<RepeatableInput> {
   const held: Uint8Array[] = [];
   let bytes = 0;
-  let handle: FileHandle | null = null;
+  let handle: ScratchFile | null = null;
   try {
     for await (const chunk of stream) {
       held.push(chunk);
       bytes += chunk.length;
       if (bytes <= MAX_HELD_BYTES) continue;
-      if (handle === null) {
-        const path = join(tmpdir(), `okapi-import-${randomUUID()}`);
-        handle = await open(path, 'wx+', 0o600);
-        await unlink(path);
-      }
-      await handle.appendFile(Buffer.concat(held.splice(0)));
+      handle ??= await context.openScratch();
+      await handle.append(Buffer.concat(held.splice(0)));
     }
   } catch (error) {
     await handle?.close();
@@ -57,13 +57,13 @@ async function store(
   return handle === null ? { read: () => held, close: async () => {} } : inputOf(handle);
 }
 
-function inputOf(handle: FileHandle): RepeatableInput {
+function inputOf(handle: Omit<ScratchFile, 'append'>): RepeatableInput {
   async function* read(): AsyncGenerator<Uint8Array> {
     for (let position = 0; ; ) {
-      const { buffer, bytesRead } = await handle.read(Buffer.alloc(CHUNK_BYTES), { position });
-      if (bytesRead === 0) return;
-      position += bytesRead;
-      yield buffer.subarray(0, bytesRead);
+      const chunk = await handle.read(position, CHUNK_BYTES);
+      if (chunk.length === 0) return;
+      position += chunk.length;
+      yield chunk;
     }
   }
   return { read, close: () => handle.close() };

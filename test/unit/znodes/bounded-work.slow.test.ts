@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import { importFile } from '../../../znodes/transfer/copy-requests.ts';
 import { ExportWriter } from '../../../znodes/transfer/export-writer.ts';
-import { importFile } from '../../../znodes/transfer/import-file.ts';
 import { walkTree } from '../../../znodes/tree/tree-walk.ts';
 import { applyEdits } from '../../../znodes/write/apply-edits.ts';
 import { parseEdits } from '../../../znodes/write/edits.ts';

@@ -81,7 +81,12 @@ export class MemoryTree implements TreePort {
       if (node === undefined) return 'missing';
       return this.denied.has(path)
         ? 'denied'
-        : { data: node.data, acl: node.acl, stat: this.statOf(path) };
+        : {
+            data: node.data,
+            acl: node.acl,
+            stat: this.statOf(path),
+            lifetime: { kind: 'persistent' },
+          };
     });
   }
 

@@ -8,12 +8,12 @@ import { MAX_TABLE_ROWS, pastTable, presentTable } from '../../../../znodes/brow
 import { presentChildren, presentNode } from '../../../../znodes/browse/read-present.ts';
 import { SortedChildren } from '../../../../znodes/browse/sorted-children.ts';
 import { search, sizes } from '../../../../znodes/browse/survey.ts';
+import { copySubtree, importFile } from '../../../../znodes/transfer/copy-requests.ts';
 import {
   downloadName,
   downloadPast,
   downloadPresent,
 } from '../../../../znodes/transfer/download.ts';
-import { importFile } from '../../../../znodes/transfer/import-file.ts';
 import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
 import type { TreeRequest } from '../../../../znodes/tree/tree-walk.ts';
 import { applyEdits } from '../../../../znodes/write/apply-edits.ts';
@@ -143,6 +143,7 @@ export function treeRoutes(ports: TreeRoutePorts): ApiHandlers {
       const edits = parseEdits(request.body);
       return json(writes, request, (tree) => applyEdits(tree, edits));
     },
+    'POST copy': (request) => json(writes, request, (tree) => copySubtree(tree, request.body)),
     'POST import': (request) => json(writes, request, (tree) => importFile(tree, request.body)),
   };
 }

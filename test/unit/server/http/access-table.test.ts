@@ -90,6 +90,7 @@ const API_NEEDS: Readonly<
   'GET events': 'client',
   'POST changes': 'login',
   'POST import': 'login',
+  'POST copy': 'login',
 
   'GET rows': 'client',
   'GET activity': 'client',

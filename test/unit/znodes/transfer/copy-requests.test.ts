@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../../../protocol/permission.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { importFile } from '../../../../znodes/transfer/copy-requests.ts';
 import { ExportWriter } from '../../../../znodes/transfer/export-writer.ts';
-import { importFile } from '../../../../znodes/transfer/import-file.ts';
 import { MemoryTree } from '../memory-tree.ts';
 
 const READ_ONLY = [{ perms: Permission.READ, id: { scheme: 'world', id: 'anyone' } }];

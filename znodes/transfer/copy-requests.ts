@@ -1,0 +1,214 @@
+/** Executes `POST import` and `POST copy`. Both compare all with the tree before they write. */
+import { ErrorCode } from '../../protocol/error-code.ts';
+import { isBelow, isSystemPath, parentPath } from '../../protocol/path.ts';
+import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { ApiError } from '../api/api-error.ts';
+import type { ApiCopied, ApiImported } from '../api/tree-types.ts';
+import type { Finding } from '../tree/findings.ts';
+import { Pace } from '../tree/pace.ts';
+import { isPresent } from '../tree/present-nodes.ts';
+import { type TreeRequest, unreadError, withoutAbort } from '../tree/tree-walk.ts';
+import { JsonFields } from '../write/edits.ts';
+import { BEHIND_REASONS, countersError } from '../write/raising.ts';
+import { afterPart, RefusedWrite, refusalError } from '../write/write-refusal.ts';
+import { CopySource } from './copy-source.ts';
+import type { CopyJob, CopyObstacle, CopyStep } from './copy-steps.ts';
+import type { CheckedExport } from './export-check.ts';
+import { checkExport } from './export-check.ts';
+import { ExportError, readLines } from './export-lines.ts';
+import { readExport, type SourceNode } from './export-reader.ts';
+import { Originals } from './originals.ts';
+import type { CopyOptions, CopyResult } from './tree-copy.ts';
+import { OTHER_KIND, TreeCopy } from './tree-copy.ts';
+
+const RULES = {
+  chroot: '',
+  isMove: false,
+  isDataOnly: true,
+  keepsKinds: true,
+  existing: 'skip',
+  acl: null,
+} as const;
+/** Bytes of the file that are parsed in a step. */
+const CHUNK_BYTES = 32 << 10;
+
+/** Limit of `POST copy`, which holds a slot for writes, and for a move the paths in memory. */
+const MAX_COPIED = { znodes: 100_000, bytes: 64 << 20 } as const;
+
+/** The ACLs of existing znodes stay as they are. @throws ApiError with `ApiChangeDetails` */
+export async function importFile(request: TreeRequest, body: unknown): Promise<ApiImported> {
+  const fields = new JsonFields(body, 'the body', [
+    'file',
+    'path',
+    'existing',
+    'acls',
+    'counters',
+    'dryRun',
+  ]);
+  const rule = fields.choice('existing', ['refuse', 'keep', 'overwrite']);
+  const [hasAcls, isDryRun] = [fields.flag('acls', true), fields.flag('dryRun', false)];
+  const {
+    path: from,
+    read,
+    notes,
+  } = await checkFile(request, fields.data('file') ?? Buffer.alloc(0));
+  const to = fields.has('path') ? fields.path('path') : from;
+  const job: CopyJob = {
+    ...{ ...RULES, read, from, to },
+    existing: rule === 'overwrite' ? rule : 'skip',
+    acl: hasAcls ? null : OPEN_ACL_UNSAFE,
+  };
+  const result = await execute(request, job, { fields, mayExist: rule !== 'refuse' || isDryRun });
+  const { created, overwritten, raised, unchanged } = result.counts;
+  const skipped = (why: CopyObstacle): number => result.skipped.of(why).count;
+  return {
+    ...{ source: from, path: to, created, overwritten, raised },
+    existing: overwritten + raised + unchanged + skipped('kept') + skipped('unreadable'),
+    ephemeral: skipped('ephemeral'),
+    notes: [...notes, ...notesOf(result)],
+  };
+}
+
+/** @throws ApiError with `ApiChangeDetails` */
+export async function copySubtree(request: TreeRequest, body: unknown): Promise<ApiCopied> {
+  const known = ['from', 'to', 'move', 'recursive', 'parents', 'counters', 'dryRun'];
+  const fields = new JsonFields(body, 'the body', known);
+  const [from, to] = [fields.path('from'), fields.path('to')];
+  const [isMove, isRecursive] = [fields.flag('move', false), fields.flag('recursive', true)];
+  const failure = `cannot ${isMove ? 'move' : 'copy'} ${from}`;
+  if (isMove && !isRecursive)
+    throw fields.invalid('recursive', 'a move takes the descendants along');
+  if (isMove && isSystemPath(from))
+    throw new ApiError('BAD_REQUEST', `${failure}: it belongs to the server`);
+  if (isRecursive && isBelow(to, from)) {
+    throw new ApiError('BAD_REQUEST', `${failure} into itself`, 'name a destination outside of it');
+  }
+  await request.tree.sync();
+  if (!fields.flag('parents', false) && !(await isPresent(request.tree, parentPath(to)))) {
+    throw await refusalError(request.tree, { kind: 'create', path: to }, ErrorCode.NONODE);
+  }
+  const source = new CopySource(withoutAbort(request), from, { isRecursive, chroot: '' });
+  const originals = isMove ? new Originals(source, null) : undefined;
+  async function* read(): AsyncGenerator<SourceNode> {
+    let [count, bytes] = [0, 0];
+    for await (const node of (originals ?? source).read()) {
+      bytes += node.path.length + (node.data?.length ?? 0);
+      if (++count > MAX_COPIED.znodes || bytes > MAX_COPIED.bytes) {
+        const problem = `${failure} in the console: it has more than ${MAX_COPIED.znodes} znodes or ${MAX_COPIED.bytes >> 20} MiB`;
+        throw new ApiError('TOO_LARGE', problem, `use okapi ${isMove ? 'mv' : 'cp -r'}`);
+      }
+      yield node;
+    }
+  }
+  const job = { ...RULES, read, from, to, isMove };
+  const result = await execute(request, job, { fields, mayExist: false, originals });
+  const notes = [...source.notes(String, { isMove }), ...notesOf(result)];
+  return {
+    from,
+    to,
+    created: result.counts.created,
+    ephemeral: result.skipped.of('ephemeral').count,
+    notes,
+  };
+}
+
+async function execute(
+  request: TreeRequest,
+  job: CopyJob,
+  { fields, mayExist, originals }: CopyOptions & { fields: JsonFields; mayExist: boolean },
+): Promise<CopyResult> {
+  const { tree, signal } = request;
+  const [needsCounters, isDryRun] = [fields.flag('counters', true), fields.flag('dryRun', false)];
+  if (isSystemPath(job.to)) throw obstacleError(job.to, 'reserved');
+  const onStep = async ({ outcome, path, why }: CopyStep): Promise<void> => {
+    if (outcome === 'refused') throw obstacleError(path, why!);
+    const isLeftOut = why === 'ephemeral' || why === 'reserved' || why === 'keeper';
+    if (mayExist || isLeftOut || outcome === 'created') return;
+    throw await refusalError(tree, { kind: 'create', path }, ErrorCode.NODEEXISTS);
+  };
+  // What has begun to write is completed, even if the visitor goes away.
+  const copy = new TreeCopy(withoutAbort(request), job, { originals });
+  let hasChanges = false;
+  const planned = await copy.check((step) => {
+    signal.throwIfAborted();
+    hasChanges ||= step.change !== undefined;
+    return onStep(step);
+  });
+  for (const { reason, named } of planned.refused.all) throw obstacleError(named[0]!, reason);
+  if (needsCounters && planned.behind.count > 0) throw countersError(planned.behind);
+  if (isDryRun || !hasChanges) return planned;
+  return tree.write(async (session) => {
+    try {
+      const result = await copy.write(session, onStep);
+      if (needsCounters && result.behind.count > 0) throw countersError(result.behind);
+      if (!copy.deletesOriginals) await originals?.delete(session, {});
+      return result;
+    } catch (error) {
+      // Also after a failure, no znode keeps more rights than its original gives.
+      await copy.abandon();
+      const isRefusal = error instanceof RefusedWrite;
+      const count = copy.writtenCount + (originals?.deletedCount ?? 0);
+      throw afterPart(isRefusal ? await refusalError(tree, error.op, error.code) : error, count);
+    }
+  });
+}
+
+function notesOf({ behind, otherKind, skipped }: CopyResult): string[] {
+  const about = ({ count, named }: Finding<unknown>, text: string): string[] =>
+    count === 0 ? [] : [`${named[0]}${count > 1 ? ` (and ${count - 1} more)` : ''}: ${text}`];
+  return [
+    ...behind.all.flatMap((it) => about(it, BEHIND_REASONS[it.reason])),
+    ...about(otherKind, OTHER_KIND),
+    ...about(skipped.of('keeper'), 'it belongs to ClickHouse Keeper, and is left out'),
+  ];
+}
+
+async function checkFile({ clock }: TreeRequest, file: Buffer): Promise<CheckedExport> {
+  const pace = new Pace(clock);
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < file.length; at += CHUNK_BYTES) {
+      await pace.step();
+      yield file.subarray(at, at + CHUNK_BYTES);
+    }
+  }
+  try {
+    return await checkExport(() => readExport(readLines(chunks(), 'file'), 'file'));
+  } catch (error) {
+    if (!(error instanceof ExportError)) throw error;
+    const [, why = error.message, remedy = null] = /^(.*?); (.*)$/s.exec(error.message) ?? [];
+    throw new ApiError('BAD_REQUEST', `cannot import ${why}`, remedy);
+  }
+}
+
+function obstacleError(path: string, why: CopyObstacle): ApiError {
+  if (why === 'unreadable') return unreadError(path, 'denied');
+  if (why === 'reserved')
+    return new ApiError(
+      'BAD_REQUEST',
+      `cannot write ${path}: it belongs to the server`,
+      'name another path',
+    );
+  if (why === 'ephemeral') {
+    return new ApiError(
+      'REFUSED',
+      `cannot move ${path}: it is ephemeral, and belongs to its session`,
+      'stop its client, or copy the subtree',
+      { path },
+    );
+  }
+  if (why === 'noTtl') {
+    return new ApiError(
+      'REFUSED',
+      `cannot create ${path}: it has a TTL, which this server lacks`,
+      'set extendedTypesEnabled=true, or use okapi import --persistent',
+      { path },
+    );
+  }
+  if (why === 'tooLong') {
+    const problem = `cannot write ${path}: its data exceeds jute.maxbuffer`;
+    throw new ApiError('TOO_LARGE', problem, 'raise that limit, or remove the line from the file');
+  }
+  const problem = `cannot create ${path}: its ACL has a masked hash, which no password matches`;
+  const remedy = 'read it as a user with the permission ADMIN, or import it without ACLs';
+  return new ApiError('BAD_REQUEST', problem, remedy, { path });
+}

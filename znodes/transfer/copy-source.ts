@@ -1,0 +1,116 @@
+/** The znodes that a copy or an export takes from a tree. */
+
+import { escapeUnprintable } from '../../lib/client-text.ts';
+import type { Stat } from '../../protocol/generated/data.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
+import { isBelow, isSystemPath, ROOT_PATH } from '../../protocol/path.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import { countersOf } from '../tree/counters.ts';
+import { hasOwner } from '../tree/present-nodes.ts';
+import type { TreeEntry } from '../tree/tree-port.ts';
+import type { TreeRequest } from '../tree/tree-walk.ts';
+import { unreadError, walkTree } from '../tree/tree-walk.ts';
+import type { SourceNode } from './export-reader.ts';
+
+const KEEPER_PATH = '/keeper';
+/** ClickHouse Keeper has one of these, and a few more at most. */
+const KEEPER_MARKS = ['/keeper/api_version', '/keeper/feature_flags'];
+const MAX_KEEPER_ZNODES = 20;
+
+/** Returns what a copy keeps of a znode. */
+export function toSourceNode(
+  path: string,
+  {
+    data,
+    acl,
+    stat,
+    lifetime,
+  }: Omit<TreeEntry, 'stat'> & { readonly stat: Omit<Stat, 'ctime' | 'mtime'> },
+): SourceNode {
+  return { path, data, acl, isEphemeral: hasOwner(stat), lifetime, counters: countersOf(stat) };
+}
+
+/** A present subtree, which clients can change while it is read. */
+export class CopySource {
+  readonly request: TreeRequest;
+  readonly path: string;
+  readonly #options: { readonly isRecursive: boolean; readonly chroot: string };
+  /** The last transaction before the first pass. */
+  #startZxid: Zxid | null = null;
+  #changed: string | null = null;
+  #hasKinds = true;
+
+  constructor(
+    request: TreeRequest,
+    path: string,
+    options: { readonly isRecursive: boolean; readonly chroot: string },
+  ) {
+    this.request = request;
+    this.path = path;
+    this.#options = options;
+  }
+
+  /** Sentences about what a copy of the znodes that were read can lack. */
+  notes(pathText: (path: string) => string, { isMove }: { readonly isMove: boolean }): string[] {
+    return [
+      ...(this.#hasKinds ? [] : [UNKNOWN_KINDS]),
+      // A move compares its source again.
+      ...(this.#changed === null || isMove
+        ? []
+        : [
+            `clients have written the source meanwhile, as at ${pathText(this.#changed)}, so the copy can lack their last changes and numbers; stop them before a copy that is to replace the source`,
+          ]),
+    ];
+  }
+
+  /** Yields the znodes. A copy of `/` leaves out /zookeeper. @throws ApiError NO_NODE, NO_AUTH */
+  async *read(onNode?: (path: string, stat: Stat) => Promise<void>): AsyncGenerator<SourceNode> {
+    const { isRecursive, chroot } = this.#options;
+    const { tree } = this.request;
+    await tree.sync();
+    this.#startZxid ??= tree.lastZxid();
+    const isLater = (zxid: Zxid): boolean => compareInt64(zxid, this.#startZxid!) > 0;
+    const query = { path: this.path, parts: 'all', depth: isRecursive ? Infinity : 0 } as const;
+    for await (const batch of walkTree(this.request, query)) {
+      for (const { path, entry } of batch) {
+        if (this.path === ROOT_PATH && isSystemPath(chroot + path)) continue;
+        if (entry === 'denied') throw unreadError(escapeUnprintable(path), entry);
+        const { stat, lifetime } = entry;
+        if (isLater(stat.mzxid) || isLater(stat.pzxid)) this.#changed ??= path;
+        this.#hasKinds &&= lifetime !== undefined;
+        if (onNode !== undefined) await onNode(path, stat);
+        yield toSourceNode(path, entry);
+      }
+    }
+  }
+}
+
+export const UNKNOWN_KINDS: string =
+  'the server of the source does not show which znodes are containers or have a TTL, so all count as persistent; okapi export --from DATADIR reads that from its files';
+
+/**
+ * Yields the znodes of a whole tree without those in which ClickHouse Keeper describes itself. On
+ * another server they would make ClickHouse send requests that only Keeper has.
+ */
+export async function* withoutKeeper(
+  nodes: AsyncIterable<SourceNode> | Iterable<SourceNode>,
+  onLeftOut: (path: string) => void,
+): AsyncGenerator<SourceNode> {
+  const held: SourceNode[] = [];
+  let count = 0;
+  const release = (): SourceNode[] => {
+    const some = held.splice(0);
+    if (count > MAX_KEEPER_ZNODES || !some.some(({ path }) => KEEPER_MARKS.includes(path)))
+      return some;
+    for (const { path } of some) onLeftOut(path);
+    return [];
+  };
+  for await (const node of nodes) {
+    if (isBelow(node.path, KEEPER_PATH) && ++count <= MAX_KEEPER_ZNODES) held.push(node);
+    else {
+      if (held.length > 0) yield* release();
+      yield node;
+    }
+  }
+  yield* release();
+}

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { ErrorCode } from '../../protocol/error-code.ts';
+import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
+import { ApiError } from '../api/api-error.ts';
+import type { Finding } from '../tree/findings.ts';
+import { Findings } from '../tree/findings.ts';
+import type { TreePort, WriteSession } from '../tree/tree-port.ts';
+import type { TreeRequest } from '../tree/tree-walk.ts';
+import { FAILING_CHECKS } from '../write/multis.ts';
+import type { NodeCreation } from '../write/node-change.ts';
+import { opsOf } from '../write/node-change.ts';
+import { NodeWriter, REHEARSAL } from '../write/node-writer.ts';
+import type { BehindReason } from '../write/raising.ts';
+import type { CopyJob, CopyObstacle, CopyStep } from './copy-steps.ts';
+import { copySteps } from './copy-steps.ts';
+import type { Originals } from './originals.ts';
+
+export type CopyOptions = {
+  /** Limit of a multi. */
+  readonly maxBytes?: number | undefined;
+  /** The source of a move within this tree, which is deleted in the same multi if all fits. */
+  readonly originals?: Originals | undefined;
+};
+
+/** Numbers of znodes. `raised` were equal, except for lower counters. */
+export type CopyCounts = Record<Exclude<CopyStep['outcome'], 'refused'>, number>;
+
+export type CopyResult = {
+  readonly counts: CopyCounts;
+  readonly skipped: Findings<CopyObstacle>;
+  readonly refused: Findings<CopyObstacle>;
+  /** Znodes that existed, and stay of another kind than their originals. */
+  readonly otherKind: Finding<'otherKind'>;
+  /** Znodes whose counters stay lower than those of their originals. */
+  readonly behind: Findings<BehindReason>;
+};
+
+/** Is awaited for each znode. It throws to end the pass. */
+export type OnCopyStep = (step: CopyStep) => Promise<void> | void;
+
+export const OTHER_KIND: string =
+  'it exists, and stays of another kind (persistent, container or TTL) than its original';
+
+const NAMED_ZNODES = 10;
+/** Znodes by which a source can grow between the passes, besides doubling. */
+const MAX_GROWTH_COUNT = 10_000;
+
+/** Copies a subtree or an export in two passes and bounded memory. The first writes nothing. */
+export class TreeCopy {
+  readonly #request: TreeRequest;
+  readonly #job: CopyJob;
+  readonly #options: CopyOptions;
+  #writer: NodeWriter | null = null;
+  /** The first znode with a time to live. */
+  #withTtl: NodeCreation | null = null;
+  /** Number of znodes that `check` has found. */
+  totalCount = 0;
+  /** Whether `write` also deletes the originals. */
+  deletesOriginals = false;
+
+  constructor(request: TreeRequest, job: CopyJob, options: CopyOptions = {}) {
+    this.#request = request;
+    this.#job = job;
+    this.#options = options;
+  }
+
+  /** Number of znodes that `write` has written so far. */
+  get writtenCount(): number {
+    return this.#writer?.tally.znodes ?? 0;
+  }
+
+  /** Makes the first pass, and resolves with what `write` would do. */
+  async check(onStep: OnCopyStep): Promise<CopyResult> {
+    const { tree } = this.#request;
+    const { originals } = this.#options;
+    await tree.sync();
+    const writer = new NodeWriter(tree, REHEARSAL, this.#options);
+    const result = await this.#pass(writer, (step) => {
+      const { change } = step;
+      this.totalCount += 1;
+      if (change?.kind === 'create' && change.lifetime?.kind === 'ttl') this.#withTtl ??= change;
+      return onStep(step);
+    });
+    // An overwritten znode can get an interim ACL, or its final ACL only after the multi.
+    const mayFit = writer.tally.multis + result.counts.overwritten + result.refused.count === 0;
+    if (mayFit) for await (const change of originals?.deletions() ?? []) await writer.add(change);
+    await writer.end();
+    this.deletesOriginals = originals !== undefined && mayFit && writer.tally.multis === 1;
+    const withTtl = this.#withTtl;
+    if (withTtl !== null && !(await hasKind(tree, withTtl)))
+      result.refused.add('noTtl', withTtl.path);
+    return result;
+  }
+
+  /** Makes the second pass. `onStep` must throw at a refused znode. Rejects as NodeWriter does. */
+  async write(session: WriteSession, onStep: OnCopyStep): Promise<CopyResult> {
+    const writer = new NodeWriter(this.#request.tree, session, this.#options);
+    this.#writer = writer;
+    let count = 0;
+    const result = await this.#pass(writer, (step) => {
+      // A chroot can hide that the destination lies in the source.
+      if (++count <= 2 * this.totalCount + MAX_GROWTH_COUNT) return onStep(step);
+      throw new ApiError(
+        'CONFLICT',
+        'the source keeps growing',
+        'check that the destination is not in it',
+      );
+    });
+    assert(result.refused.count === 0, 'a copy ends at a refused znode');
+    if (this.deletesOriginals) {
+      for await (const change of this.#options.originals!.deletions()) await writer.add(change);
+    }
+    await writer.end();
+    return result;
+  }
+
+  /** After a failure of `write`, replaces the interim ACLs with which a repetition would go on. */
+  async abandon(): Promise<void> {
+    await this.#writer?.abandon();
+  }
+
+  async #pass(writer: NodeWriter, onStep: OnCopyStep): Promise<CopyResult> {
+    const counts = { created: 0, overwritten: 0, raised: 0, unchanged: 0, skipped: 0 };
+    const found = {
+      skipped: new Findings<CopyObstacle>(NAMED_ZNODES),
+      refused: new Findings<CopyObstacle>(NAMED_ZNODES),
+    };
+    const kinds = new Findings<'otherKind'>(NAMED_ZNODES);
+    for await (const steps of copySteps(this.#request, this.#job)) {
+      for (const step of steps) {
+        const { outcome, path, why, change } = step;
+        await onStep(step);
+        if (outcome !== 'refused') counts[outcome] += 1;
+        if (outcome === 'skipped' || outcome === 'refused') found[outcome].add(why!, path);
+        if (step.hasOtherKind === true) kinds.add('otherKind', path);
+        if (change !== undefined) await writer.add(change);
+      }
+    }
+    return { counts, ...found, otherKind: kinds.of('otherKind'), behind: writer.behind };
+  }
+}
+
+/** Asks whether the server has this kind of znode, by a multi that cannot succeed. */
+async function hasKind(tree: TreePort, { path, lifetime }: NodeCreation): Promise<boolean> {
+  const ops = opsOf({ kind: 'create', path, data: null, acl: OPEN_ACL_UNSAFE, lifetime });
+  const outcome = await tree.write((session) => session.multi([...ops, ...FAILING_CHECKS]));
+  return outcome.kind === 'done' || outcome.code !== ErrorCode.UNIMPLEMENTED;
+}

@@ -144,14 +144,12 @@ function Row({ row: { name, stat, preview }, parent, isStale }: RowProps): VNode
       <th scope="row">
         <a href={linkTo(childOf(parent, name))}>
           <NodeName name={name} />
-          {stat !== null && stat.ephemeralOwner !== '0x0' && (
-            <span role="img" aria-label="ephemeral" title="Ephemeral">
-              <Icon name="bolt" />
-            </span>
-          )}
         </a>
       </th>
-      <td class="number">{stat?.numChildren ? formatNumber(stat.numChildren) : ''}</td>
+      <td class="number">
+        {stat?.numChildren ? formatNumber(stat.numChildren) : ''}
+        {stat !== null && stat.ephemeralOwner !== '0x0' && <span class="badge">ephemeral</span>}
+      </td>
       <td class="number">{stat && <Size bytes={stat.dataLength} />}</td>
       <td class="number">{stat?.mtimeMs ? <Time ms={stat.mtimeMs} show="age" /> : ''}</td>
       <td class="truncate">

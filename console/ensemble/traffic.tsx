@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import type { ApiSeries } from '../../server/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
+import { isOutdated } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatNumber } from '../text/format.ts';
 import { Problem } from '../ui/notices.tsx';
@@ -105,7 +106,9 @@ function MetricCard({ metric, series, Canvas, cursor, onCursor }: CardProps): VN
               <th scope="col">
                 <span class="sr-only">Member</span>
               </th>
-              <th scope="col">{cursorMs === undefined ? 'Now' : formatTime(cursorMs)}</th>
+              <th scope="col">
+                {cursorMs !== undefined ? formatTime(cursorMs) : isOutdated.value ? 'Last' : 'Now'}
+              </th>
               <th scope="col">Peak</th>
             </tr>
           </thead>

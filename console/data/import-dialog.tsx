@@ -2,18 +2,13 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ApiImported, ImportBody } from '../../znodes/api/tree-types.ts';
 import { post } from '../api/client.ts';
-import { useQuery } from '../api/use-query.ts';
-import { me } from '../api/visitor.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
 import { Confirm } from '../ui/confirm.tsx';
-import { Problem } from '../ui/notices.tsx';
-import { toast } from '../ui/toast.tsx';
 import { go } from './place.ts';
+import { useTransfer } from './use-transfer.tsx';
 import { toApiData } from './value-codec.ts';
 
 const MAX_FILE_BYTES = 8 * 1024 * 1024;
-/** The file is not sent again for each character of the path. */
-const TYPING_PAUSE_MS = 300;
 
 type Existing = NonNullable<ImportBody['existing']>;
 
@@ -30,32 +25,24 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
     const data = toApiData(new Uint8Array(await file!.arrayBuffer()));
     return post('import', { file: data, existing, acls, ...(path && { path }), ...more }, abort);
   };
-  const plan = useQuery(
-    async (abort) => {
-      if (file === undefined || !me.value?.isLoggedIn) return undefined;
-      await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS));
-      return send({ dryRun: true }, abort);
-    },
-    [file, path, existing, acls],
-  );
-  const run = async (): Promise<void> => {
-    const done = await send({});
-    const skipped = done.ephemeral > 0 ? `; skipped ${formatNumber(done.ephemeral)} ephemeral` : '';
-    const replaced = done.overwritten > 0 ? `, and replaced ${formatNumber(done.overwritten)}` : '';
-    toast(`Created ${formatCount(done.created, 'znode')}${replaced}${skipped}`);
-    go({ path: done.path, filter: undefined });
+  const transfer = useTransfer(file && send, [file, path, existing, acls]);
+  const { plan } = transfer;
+  const run = async (): Promise<unknown> => {
+    const done = await transfer.run(describeDone);
+    return done ? go({ path: done.path, filter: undefined }) : 'stay';
   };
   return (
     <Confirm
       title="Import znodes"
       action="Import"
-      isDisabled={file === undefined}
+      isDisabled={file === undefined || transfer.isBlocked}
       command={[
         'import',
         file?.name ?? 'export.jsonl',
         path !== '' && path,
         { refuse: undefined, keep: '--skip-existing', overwrite: '--overwrite' }[existing],
         !acls && '--acl=world:anyone:cdrwa',
+        transfer.option,
       ]}
       onClose={onClose}
       run={run}
@@ -88,7 +75,7 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
         <input type="checkbox" checked={acls} onChange={() => setAcls(!acls)} />
         Use the ACLs of the file; otherwise everybody has access
       </label>
-      {plan.error && <Problem error={plan.error} />}
+      {transfer.notices}
       {/* The line is always there, so that the buttons do not move under the pointer. */}
       <p class="truncate muted" role="status">
         {plan.data ? describe(plan.data) : '\u00a0'}
@@ -101,4 +88,10 @@ function describe({ created, existing, overwritten, ephemeral }: ApiImported): s
   const counts = { new: created, existing, 'to replace': overwritten, 'to skip': ephemeral };
   const parts = Object.entries(counts).filter(([, count]) => count > 0);
   return `Znodes: ${parts.map(([word, count]) => `${formatNumber(count)} ${word}`).join(', ')}`;
+}
+
+function describeDone({ created, overwritten, ephemeral }: ApiImported): string {
+  const skipped = ephemeral > 0 ? `; skipped ${formatNumber(ephemeral)} ephemeral` : '';
+  const replaced = overwritten > 0 ? `, and replaced ${formatNumber(overwritten)}` : '';
+  return `Created ${formatCount(created, 'znode')}${replaced}${skipped}`;
 }

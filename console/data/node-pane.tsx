@@ -15,6 +15,7 @@ import { toast } from '../ui/toast.tsx';
 import { AclDialog } from './acl-dialog.tsx';
 import { Action } from './action.tsx';
 import { ChildTable } from './child-table.tsx';
+import { CopyDialog } from './copy-dialog.tsx';
 import { CreateDialog } from './create-dialog.tsx';
 import { DeleteDialog } from './delete-dialog.tsx';
 import { drafts, startDraft } from './drafts.ts';
@@ -102,6 +103,24 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
           {node && (
             <Action icon="download" label="Export" onClick={() => exportSubtrees([path], at)} />
           )}
+          {stat?.ephemeralOwner === '0x0' &&
+            isWritable() &&
+            path !== '/' &&
+            [false, true].map((isMove) => (
+              <Action
+                label={isMove ? 'Rename' : 'Copy to…'}
+                onClick={() =>
+                  setDialog(
+                    <CopyDialog
+                      path={path}
+                      isMove={isMove}
+                      hasChildren={stat.numChildren > 0}
+                      onClose={onClose}
+                    />,
+                  )
+                }
+              />
+            ))}
           {node && isWritable() && path !== '/' && (
             <Action
               icon="trash"

@@ -304,6 +304,29 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await confirm(page, 'Import');
     assert.deepEqual((await client.getChildren('/to')).toSorted(), ['a', 'a-b']);
     assert.equal(await read('/to/a/x'), '2');
+
+    await t.test('the result is renamed, and copied without counters only by choice', async () => {
+      await button(page, 'Rename').click();
+      await page.getByLabel('New path').fill('/far/away');
+      await confirm(page, 'Rename');
+      await selected(page, 'away');
+      assert.deepEqual([await client.exists('/to'), await read('/far/away/a/x')], [null, '2']);
+
+      // The reply of an ensemble whose leader cannot raise counters.
+      const json = { code: 'COUNTERS', message: '', details: { count: 1, paths: ['/far/queue'] } };
+      await page.route('**/v1/copy', (route) =>
+        route.request().postDataJSON().counters
+          ? route.fulfill({ status: 409, json })
+          : route.continue(),
+      );
+      await button(page, 'Copy to…').click();
+      await page.getByRole('dialog').getByText('/far/queue').waitFor();
+      assert(await button(page, 'Copy').isDisabled());
+      await page.getByLabel('Go on without the counters').check();
+      await page.getByText('To copy: 4 znodes').waitFor();
+      await confirm(page, 'Copy');
+      assert.deepEqual([await read('/far/away/a/x'), await read('/far/away-copy/a/x')], ['2', '2']);
+    });
   });
 
   test('the past shows deleted znodes, is read-only, and can be put back', async (t) => {

@@ -1,0 +1,91 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { ApiCopied, CopyBody } from '../../znodes/api/tree-types.ts';
+import { post } from '../api/client.ts';
+import { formatCount, formatNumber } from '../text/format.ts';
+import { Confirm } from '../ui/confirm.tsx';
+import { Name } from '../ui/text.tsx';
+import { go } from './place.ts';
+import { useTransfer } from './use-transfer.tsx';
+
+type CopyDialogProps = {
+  readonly path: string;
+  readonly isMove: boolean;
+  readonly hasChildren: boolean;
+  readonly onClose: () => void;
+};
+
+/** Copies or renames a znode or subtree, and opens the result. */
+export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDialogProps): VNode {
+  const [to, setTo] = useState(isMove ? from : `${from}-copy`);
+  const [recursive, setRecursive] = useState(true);
+  const isComplete = to !== from && to !== '' && !to.endsWith('/');
+  const body: CopyBody = { from, to, move: isMove, recursive, parents: true };
+  const transfer = useTransfer<ApiCopied>(
+    isComplete ? (options, abort) => post('copy', { ...body, ...options }, abort) : undefined,
+    [to, recursive],
+  );
+  const action = isMove ? 'Rename' : 'Copy';
+  const planned = transfer.plan.data;
+  return (
+    <Confirm
+      title={
+        <>
+          {action} <Name text={from} />
+        </>
+      }
+      action={action}
+      isDisabled={!isComplete || transfer.isBlocked}
+      command={[
+        isMove ? 'mv' : 'cp',
+        !isMove && recursive && '-r',
+        '-p',
+        transfer.option,
+        from,
+        to,
+      ]}
+      onClose={onClose}
+      run={async () => {
+        const done = await transfer.run((it) => `${isMove ? 'Moved' : 'Copied'} ${counts(it)}`);
+        return done ? go({ path: done.to, filter: undefined, pane: 'node' }) : 'stay';
+      }}
+    >
+      <label class="field">
+        New path
+        <input
+          class="mono"
+          autocapitalize="off"
+          spellcheck={false}
+          value={to}
+          onFocus={(event) =>
+            event.currentTarget.setSelectionRange(to.lastIndexOf('/') + 1, to.length)
+          }
+          onInput={(event) => setTo(event.currentTarget.value)}
+        />
+      </label>
+      <p class="muted">ACLs are kept. Missing parents are created, open to everybody.</p>
+      {isMove && (
+        <p class="muted">
+          The znodes are created at the new path, and deleted here. Clients and their watches do not
+          follow them.
+        </p>
+      )}
+      {!isMove && hasChildren && (
+        <label class="check">
+          <input type="checkbox" checked={recursive} onChange={() => setRecursive(!recursive)} />
+          With all descendants
+        </label>
+      )}
+      {transfer.notices}
+      {/* The line is always there, so that the buttons do not move under the pointer. */}
+      <p class="truncate muted" role="status">
+        {planned ? `To ${isMove ? 'move' : 'copy'}: ${counts(planned)}` : '\u00a0'}
+      </p>
+    </Confirm>
+  );
+}
+
+function counts({ created, ephemeral }: ApiCopied): string {
+  const skipped = ephemeral > 0 ? `, without ${formatNumber(ephemeral)} ephemeral` : '';
+  return formatCount(created, 'znode') + skipped;
+}

@@ -1,0 +1,114 @@
+/** What the dialogs for copy, rename and import share: a dry run, and the choice about counters. */
+import type { VNode } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { hasCode } from '../api/client.ts';
+import { type Query, useQuery } from '../api/use-query.ts';
+import { me } from '../api/visitor.ts';
+import { capitalized, formatNumber } from '../text/format.ts';
+import { Notice, Problem } from '../ui/notices.tsx';
+import { marked, Name } from '../ui/text.tsx';
+import { toast } from '../ui/toast.tsx';
+
+/** A dry run is not sent for each character of a path. */
+const TYPING_PAUSE_MS = 300;
+const MAX_LISTED = 5;
+
+type Options = { readonly dryRun: boolean; readonly counters: boolean };
+type LostCounters = { readonly count: number; readonly paths: readonly string[] };
+
+export type Transfer<Reply> = {
+  /** The dry run, which needs a login. */
+  readonly plan: Query<Reply | undefined>;
+  /** Its error and notes, and the question about counters. */
+  readonly notices: VNode;
+  /** Whether that question is open. */
+  readonly isBlocked: boolean;
+  /** The option of the command that stands for the answer. */
+  readonly option: string | false;
+  /** Writes, and reports the result. Resolves with undefined if the visitor must answer first. */
+  run(describe: (reply: Reply) => string): Promise<Reply | undefined>;
+};
+
+/**
+ * @param send undefined while the form is incomplete
+ * @param inputs what `send` depends on. The answer about counters is valid only for these.
+ */
+export function useTransfer<Reply extends { readonly notes: readonly string[] }>(
+  send: ((options: Options, abort?: AbortSignal) => Promise<Reply>) | undefined,
+  inputs: readonly unknown[],
+): Transfer<Reply> {
+  const form = useMemo(() => ({}), inputs);
+  const [asked, setAsked] = useState<
+    LostCounters & { readonly form: object; readonly message: string }
+  >();
+  const [acceptedForm, setAcceptedForm] = useState<object>();
+  const lost = asked?.form === form ? asked : undefined;
+  const counters = acceptedForm !== form;
+  const attempt = async (dryRun: boolean, abort?: AbortSignal): Promise<Reply | undefined> =>
+    send?.({ dryRun, counters }, abort).catch((error: unknown) => {
+      if (!hasCode(error, 'COUNTERS')) throw error;
+      setAsked({
+        ...(error.body as { details: LostCounters }).details,
+        form,
+        message: error.message,
+      });
+      return undefined;
+    });
+  const plan = useQuery(
+    async (abort) => {
+      if (!me.value?.isLoggedIn) return undefined;
+      await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS));
+      return attempt(true, abort);
+    },
+    [form, counters],
+  );
+  // After the change is sent, its own outcome counts: a later dry run can find it done.
+  const [sentForm, setSentForm] = useState<object>();
+  const notices = (
+    <>
+      {plan.error && sentForm !== form && <Problem error={plan.error} />}
+      {lost && (
+        <Notice tone="warn">
+          <p>
+            {marked(capitalized(lost.message))}. An application that gets a sequence number twice
+            can lose data.
+          </p>
+          {lost.paths.slice(0, MAX_LISTED).map((path) => (
+            <p key={path}>
+              <Name text={path} />
+            </p>
+          ))}
+          {lost.count > MAX_LISTED && <p>and {formatNumber(lost.count - MAX_LISTED)} more</p>}
+          <label class="check">
+            <input
+              type="checkbox"
+              checked={!counters}
+              onChange={() => setAcceptedForm(counters ? form : undefined)}
+            />
+            Go on without the counters
+          </label>
+        </Notice>
+      )}
+      {plan.data && plan.data.notes.length > 0 && <Notice>{paragraphs(plan.data.notes)}</Notice>}
+    </>
+  );
+  return {
+    plan,
+    notices,
+    isBlocked: lost !== undefined && counters,
+    option: !counters && '--without-counters',
+    run: async (describe) => {
+      setSentForm(form);
+      const reply = await attempt(false);
+      if (reply === undefined) return undefined;
+      toast(paragraphs([describe(reply), ...reply.notes]), {
+        tone: reply.notes.length > 0 ? 'warn' : 'ok',
+      });
+      return reply;
+    },
+  };
+}
+
+function paragraphs(texts: readonly string[]): VNode[] {
+  return texts.map((text) => <p key={text}>{marked(capitalized(text))}</p>);
+}

@@ -49,7 +49,14 @@ export async function openPast(
     return { name: place, api, isFiles: true, others: async () => NO_OTHERS };
   }
   const target = session?.target ?? (await context.openTarget(args, options));
-  const client = session?.client ?? (await target.connect());
+  return await serversPast({ target, client: session?.client ?? (await target.connect()) });
+}
+
+/** Opens the past of the servers of a session. @throws CommandError if they have none */
+export async function serversPast({
+  target,
+  client,
+}: NonNullable<PastOptions['session']>): Promise<Past> {
   const toSource = (api: ApiClient): PastSource => ({
     name: api.server,
     api: chrootApi(api, chrootOf(target)),

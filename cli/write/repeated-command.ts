@@ -1,4 +1,7 @@
+import { endpointToString } from '../../client/connect-string.ts';
+import type { OkapiClient } from '../../client/okapi-client.ts';
 import type { Arguments } from '../command/arguments.ts';
+import type { Target } from '../command/context.ts';
 import { shellWord } from '../tool/shell-word.ts';
 
 const REPEATED_OPTIONS = ['server', 'auth', 'auth-file', 'keytab', 'client-configuration'];
@@ -20,4 +23,14 @@ export function repeatedCommand(words: readonly string[], args: Arguments): stri
 /** Returns a word of a shell command, with quotes only if it needs them. */
 export function pastedWord(word: string): string {
   return /^[\w/.,:@=+-]+$/.test(word) ? word : shellWord(word);
+}
+
+/** Returns whether the server of the session has the API of `okapi undo`. */
+export async function hasHistory({ endpoint }: OkapiClient, target: Target): Promise<boolean> {
+  if (endpoint === null) return false;
+  const reply = await target
+    .http('GET', '/api/v1/history', endpointToString(endpoint))
+    .catch(() => null);
+  // Without a path the request is invalid, and reads no log. `http.history=false` gives 403.
+  return reply?.status === 400 || reply?.status === 401;
 }

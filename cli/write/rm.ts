@@ -1,4 +1,3 @@
-import { endpointToString } from '../../client/connect-string.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
@@ -14,7 +13,7 @@ import { CLIENT_OPTIONS, PATH_OPERAND, VERSION_OPTION } from '../node/node-argum
 import { toPlural } from '../tool/text-table.ts';
 import { hexText, lineText } from '../tool/value-text.ts';
 import { deleteAll, listSubtree } from './delete-tree.ts';
-import { repeatedCommand } from './repeated-command.ts';
+import { hasHistory, repeatedCommand } from './repeated-command.ts';
 import { isReserved } from './subtree.ts';
 
 export const rm: Command = {
@@ -105,23 +104,29 @@ async function remove(
   // The moment must follow the writes that others have made while the question was open.
   await client.sync('/');
   const before = hexText(client.lastZxidSeen);
-  // Ctrl-C ends the process at once, and a plain undo would then take back an older change.
+  // The command means these deletes and no others, whatever clients write meanwhile or later.
+  const session = hexText(client.session!.id);
+  const undoCommand = (...end: string[]): string =>
+    repeatedCommand(['undo', top, '--to', before, ...end, '--deleted-by', session], args);
+  // Ctrl-C ends the process at once.
   const bytes = paths.reduce(
     (sum, path) => sum + REPLY_BYTES + opBytes({ kind: 'delete', path, version: -1 }),
     0,
   );
   if (bytes > SHORT_MULTI_BYTES && context.canAsk() && (await hasHistory(client, target))) {
-    const command = repeatedCommand(['undo', top, '--to', before], args);
-    context.out.error(`to undo after an interruption: ${command}`);
+    context.out.error(`to undo after an interruption: ${undoCommand()}`);
   }
   const failure = await deleteAll(client, paths, context, (count) => {
     deleted += count;
   }).catch((error: unknown) => error);
   context.progress.end();
-  // If the top stays, its last row is an older change, and the deletes can be several rows.
-  const moment = top === '/' || failure !== undefined ? ['--to', before] : [];
+  // The delete whose reply was lost can be later than all that the session has seen.
+  const end =
+    isZkError(failure) && failure.mayHaveBeenExecuted
+      ? []
+      : ['--until', hexText(client.lastZxidSeen)];
   const canUndo = deleted > 0 && (await hasHistory(client, target));
-  const undo = canUndo ? repeatedCommand(['undo', top, ...moment], args) : null;
+  const undo = canUndo ? undoCommand(...end) : null;
   if (args.flag('json')) context.out.json({ path: top, deleted, undo });
   else {
     context.out.line(`deleted ${toPlural(deleted, 'znode')} in ${lineText(top)}`);
@@ -132,14 +137,4 @@ async function remove(
   throw new CommandError(
     `${failure.message} that were not counted: they are new, or it may not be read; run the command again, or log in with --auth`,
   );
-}
-
-/** Returns whether the server of the session has the API of `okapi undo`. */
-async function hasHistory({ endpoint }: OkapiClient, target: Target): Promise<boolean> {
-  if (endpoint === null) return false;
-  const reply = await target
-    .http('GET', '/api/v1/history', endpointToString(endpoint))
-    .catch(() => null);
-  // Without a path the request is invalid, and reads no log. `http.history=false` gives 403.
-  return reply?.status === 400 || reply?.status === 401;
 }

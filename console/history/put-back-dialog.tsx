@@ -64,7 +64,10 @@ export function PutBackButton(props: {
 }
 
 /** Shows the plan of an undo, and executes exactly that plan. */
-export function PutBackDialog({ target, onClose, onDone }: PutBackProps): VNode {
+export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps): VNode {
+  const [chosen, setTarget] = useState<UndoTarget>();
+  const target = chosen ?? asked;
+  const [withoutCounters, setWithoutCounters] = useState(false);
   const query = useQuery(
     (abort) => post<ApiUndoPlan>('undo/plan', target, abort),
     [JSON.stringify(target)],
@@ -75,7 +78,12 @@ export function PutBackDialog({ target, onClose, onDone }: PutBackProps): VNode 
   const run = async (): Promise<void> => {
     const { fingerprint, path } = plan!;
     try {
-      const body = { ...plan!.target, fingerprint, partial };
+      const body = {
+        ...plan!.target,
+        fingerprint,
+        partial,
+        ...(withoutCounters && { counters: false }),
+      };
       for await (const line of lines<ApiUndoLine>('undo', { body })) {
         if (line.kind === 'progress') setProgress(line.done);
         else toast(doneText(line), { action: { label: 'Show', run: () => show(plan!, path) } });
@@ -102,14 +110,38 @@ export function PutBackDialog({ target, onClose, onDone }: PutBackProps): VNode 
       isWide
       action={partial && plan.steps > 0 ? `${verb} the rest` : verb}
       isDanger={isRemoval}
-      isDisabled={plan === undefined || plan.steps === 0}
-      command={commandOf(plan?.target ?? target, partial)}
+      isDisabled={
+        plan === undefined ||
+        query.isLoading ||
+        plan.steps === 0 ||
+        (plan.behind.length > 0 && !withoutCounters)
+      }
+      command={[
+        ...commandOf(plan?.target ?? target, partial),
+        withoutCounters && '--without-counters',
+      ]}
       run={run}
       onClose={onClose}
     >
       {query.error && <Problem error={query.error} retry={query.reload} />}
       {query.isLoading && <Loading />}
-      {plan && <Plan plan={plan} />}
+      {plan && <Plan plan={plan} onChoose={setTarget} />}
+      {plan && plan.behind.length > 0 && (
+        <Notice tone="warn">
+          <p>
+            <strong>The counters of these znodes would go back</strong>
+          </p>
+          <Findings findings={plan.behind} />
+          <label class="check">
+            <input
+              type="checkbox"
+              checked={withoutCounters}
+              onChange={() => setWithoutCounters(!withoutCounters)}
+            />
+            Go on, although sequential numbers and versions are then given again
+          </label>
+        </Notice>
+      )}
       {plan && progress !== undefined && (
         <progress
           class="history-progress"
@@ -122,7 +154,16 @@ export function PutBackDialog({ target, onClose, onDone }: PutBackProps): VNode 
   );
 }
 
-function Plan({ plan }: { readonly plan: ApiUndoPlan }): VNode {
+function Plan({
+  plan,
+  onChoose,
+}: {
+  readonly plan: ApiUndoPlan;
+  readonly onChoose: (target: UndoTarget) => void;
+}): VNode {
+  const { live, whole } = plan;
+  const overwrites = 'overwrite' in plan.target;
+  const hasKept = live.some(({ reason }) => reason === 'kept');
   const { at, counts, actions, conflicts, limits, notes, steps, isAtomic, target } = plan;
   const total = counts.create + counts.change + counts.delete;
   const when = at.wallMs === null ? <Name text={at.zxid} /> : <Time ms={at.wallMs} />;
@@ -136,15 +177,46 @@ function Plan({ plan }: { readonly plan: ApiUndoPlan }): VNode {
     <>
       {steps > 0 ? (
         <p>
-          This will <strong>{countsText(counts, '') || 'skip sequential numbers'}</strong>, to
-          return to the state {'row' in target ? 'before' : 'of'} {when}.
+          This will <strong>{countsText(counts, '') || 'raise counters'}</strong>, to return to the
+          state {'row' in target ? 'before' : 'of'} {when}.
         </p>
       ) : (
         <p>
-          {conflicts.length + limits.length > 0
+          {conflicts.length + limits.length > 0 || hasKept
             ? 'Nothing can be put back.'
             : 'There is nothing to do: everything is as it was then.'}
         </p>
+      )}
+      {whole && (
+        <Notice
+          tone="warn"
+          action={
+            <button type="button" class="button" onClick={() => onChoose(whole)}>
+              Plan the whole
+            </button>
+          }
+        >
+          This row may be only a part of what its client did in <Name text={whole.path} />. The
+          whole also takes back all later changes there.
+        </Notice>
+      )}
+      {live.length > 0 && (
+        <Notice>
+          <p>
+            <strong>Clients have worked on these znodes since</strong>
+          </p>
+          <Findings findings={live} />
+          {'row' in target && (hasKept || overwrites) && (
+            <label class="check">
+              <input
+                type="checkbox"
+                checked={overwrites}
+                onChange={() => onChoose({ ...target, overwrite: !overwrites })}
+              />
+              Replace the newer values with the old ones
+            </label>
+          )}
+        </Notice>
       )}
       {conflicts.length > 0 && (
         <Notice tone="warn" action={logIn}>
@@ -239,18 +311,27 @@ function countsText(counts: ApiUndoCounts, ending: '' | 'd'): string {
     .join(', ');
 }
 
-function doneText({ counts, leftOut }: ApiUndoLine & { kind: 'done' }): string {
-  const rest = leftOut === 0 ? '' : `; ${formatNumber(leftOut)} left out`;
-  return `Done: ${countsText(counts, 'd') || 'skipped numbers'}${rest}.`;
+function doneText({ counts, differences }: ApiUndoLine & { kind: 'done' }): string {
+  return `Done: ${[countsText(counts, 'd') || 'raised counters', ...differences].join('; ')}.`;
 }
 
-function show({ actions }: ApiUndoPlan, path: string): void {
-  const isGone = actions.some((it) => it.kind === 'delete' && it.path === path);
+function show({ actions, counts }: ApiUndoPlan, path: string): void {
+  // A long plan names only the deepest of its deletes.
+  const isGone =
+    counts.delete > actions.length ||
+    actions.some((it) => it.kind === 'delete' && it.path === path);
   navigate('data', { path: isGone ? path.slice(0, path.lastIndexOf('/')) || '/' : path });
 }
 
 function commandOf(target: UndoTarget, isPartial: boolean): (string | false)[] {
   const what =
-    'to' in target ? ['--to', target.to] : [target.recursive === true && '-r', '--row', target.row];
+    'to' in target
+      ? ['--to', target.to]
+      : [
+          target.recursive === true && '-r',
+          '--row',
+          target.row,
+          target.overwrite === true && '--overwrite',
+        ];
   return ['undo', target.path, ...what, isPartial && '--partial'];
 }

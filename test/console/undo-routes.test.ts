@@ -152,13 +152,13 @@ test('a plan is not executed after a change, even by one that leaves the same va
 test('a conflict stops an undo unless it is partial', async () => {
   await ann.create('/part', '');
   for (const name of ['a', 'b']) await ann.create(`/part/${name}`, 'old');
-  await ann.multi(['/part/a', '/part/b'].map((path) => ({ kind: 'delete', path })));
+  await ann.multi(['/part/a', '/part/b'].map((path) => ({ kind: 'setData', path, data: 'bad' })));
   const { target } = await planLastRow('/part');
-  await ann.create('/part/a', 'other');
+  await ann.setData('/part/a', 'other');
   const plan = (await call<ApiUndoPlan>('undo/plan', { body: target })).first;
   assert.deepEqual(
     plan.conflicts.map(({ reason, paths }) => [reason, paths]),
-    [['createdLater', ['/part/a']]],
+    [['changedLater', ['/part/a']]],
   );
   assert.equal((await undo(plan)).status, 409);
   assert.equal((await undo(plan, ANN, { partial: true })).status, 200);

@@ -172,7 +172,7 @@ describe('on a default installation', () => {
       assert.equal(history.out.match(/deleted/g)?.length, 1);
     }
     assertRun(await run('undo /a'), 1, /create {2}\/a\/b\/c[\s\S]*no terminal.*--yes/);
-    assertRun(await run('undo /a --dry-run --yes'), 0, /Stat: versions begin at 0/);
+    assertRun(await run('undo /a --dry-run --yes'), 0, /versions and sequential numbers go on/);
     assert.equal(await client.exists('/a'), null);
     assertRun(await run('undo /a/b --yes'), 0, /reaches beyond \/a\/b/);
     assert.deepEqual(await treeOf(client, '/a'), then);
@@ -226,7 +226,7 @@ describe('on a default installation', () => {
     assert.deepEqual([await textOf(client, '/l/x'), await textOf(client, '/l/y')], ['3', '1']);
   });
 
-  test('ephemerals do not return, and sequential children continue after the restored', async (t) => {
+  test('ephemerals do not return, and sequential children continue where they were', async (t) => {
     const client = await session(t, servers);
     const next = (): Promise<string> =>
       client.create('/q/n-', null, { mode: CreateMode.PERSISTENT_SEQUENTIAL });
@@ -240,7 +240,7 @@ describe('on a default installation', () => {
     await deleteTree(client, '/q');
     assertRun(await run('undo /q --yes'), 0, /\/q\/owner: it was ephemeral/);
     assert.deepEqual(await client.getChildren('/q'), ['n-0000000004']);
-    assert.equal(await next(), '/q/n-0000000005');
+    assert.equal(await next(), '/q/n-0000000006');
   });
 
   test('values and ACLs that the user may not see are neither shown nor restored', async (t) => {

@@ -382,8 +382,11 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       };
       const { out, err } = await succeed(['rm', '-r', '/r'], { canAsk: () => true, confirm });
       assert.match(err, kind.name === 'Okapi' ? /interruption: okapi undo \/r --to 0x/ : /^$/);
-      const undo = kind.name === 'Okapi' ? `\nto undo: okapi undo /r -s ${address}` : '';
-      assert.equal(out, `deleted 1,500 znodes in /r${undo}`);
+      const undo =
+        kind.name === 'Okapi'
+          ? `\nto undo: okapi undo /r --to N --until N --deleted-by N -s ${address}`
+          : '';
+      assert.equal(out.replace(/0x\w+/g, 'N'), `deleted 1,500 znodes in /r${undo}`);
       await succeed(['rm', '-rf', '/r']);
     });
 
@@ -399,7 +402,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       if (kind.name !== 'Okapi') return;
       await succeed([.../to undo: okapi (.*)/.exec(out)![1]!.split(' '), '--yes']);
       assert.equal(await textOf('/p'), 'stays');
-      assert.ok((await client.getChildren('/p')).length >= children.length);
+      assert.equal((await client.getChildren('/p')).length, children.length + 1);
     });
 
     test('rm -r / needs consent, and spares /zookeeper', async () => {

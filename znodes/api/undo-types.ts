@@ -49,7 +49,13 @@ export type ApiRows = {
 
 /** What to take back: a row by its `scope` and `lastZxid`, or all in a subtree since a moment. */
 export type UndoTarget =
-  | { readonly path: string; readonly recursive?: boolean; readonly row: Hex }
+  | {
+      readonly path: string;
+      readonly recursive?: boolean;
+      readonly row: Hex;
+      /** Deleted values also replace those that clients have written in their places. */
+      readonly overwrite?: boolean;
+    }
   | { readonly path: string; readonly to: ApiMoment };
 
 /** A value before and after the undo. 'omitted': too long for a plan, or not readable. */
@@ -102,13 +108,21 @@ export type ApiUndoPlan = {
   readonly conflicts: readonly ApiUndoFinding[];
   /** Znodes that cannot return by their nature, such as ephemerals. */
   readonly limits: readonly ApiUndoFinding[];
+  /** What happens to the znodes on which clients have worked since. */
+  readonly live: readonly ApiUndoFinding[];
+  /** Znodes whose counters would go back. `undo` needs `counters: false` to go on. */
+  readonly behind: readonly ApiUndoFinding[];
+  /** Number of znodes of which only counters are raised. */
+  readonly raised: number;
+  /** Present if the row is, or may be, a part of an action: the target that has all of it. */
+  readonly whole?: UndoTarget;
   /** Sentences about what else differs from the past afterwards. */
   readonly notes: readonly string[];
   /** Number of requests; 0 if there is nothing to do. */
   readonly steps: number;
   /** Whether the steps take effect at once or not at all. */
   readonly isAtomic: boolean;
-  /** Identifies the writes, and the state of the znodes that they replace. */
+  /** Identifies the target, and the state of the znodes that it overwrites or deletes. */
   readonly fingerprint: string;
 };
 
@@ -119,9 +133,17 @@ export type UndoRequest = UndoTarget & {
   readonly fingerprint: string;
   /** Whether the znodes of `conflicts` are left out. Default false: a conflict gives 409. */
   readonly partial?: boolean;
+  /** False goes on although the plan has znodes in `behind`. Default: 409 COUNTERS. */
+  readonly counters?: boolean;
 };
 
 /** A line of the reply, before the usual last one. After an `error`, a new plan has the rest. */
 export type ApiUndoLine =
   | { readonly kind: 'progress'; readonly done: number; readonly steps: number }
-  | { readonly kind: 'done'; readonly counts: ApiUndoCounts; readonly leftOut: number };
+  | {
+      readonly kind: 'done';
+      readonly counts: ApiUndoCounts;
+      readonly leftOut: number;
+      /** What still differs from the past, as in `2 znodes left out`. */
+      readonly differences: readonly string[];
+    };

@@ -68,6 +68,7 @@ async function rowAt(past: Past, query: RowsQuery, zxid: Hex): Promise<Found> {
 
 /** Returns the action that has changed `scope`, although not by the transaction `zxid`. */
 async function actionOutside(past: Past, scope: RowsQuery, zxid: Hex): Promise<FoundRow | null> {
+  if (zxid === '0x0') return null;
   const since = addToHex(zxid, -1);
   const below = (path: string) => rowAt(past, { path, recursive: true, since }, zxid);
   const { row } = (await unlessDenied(below(ROOT_PATH))) ?? (await below(scope.path));

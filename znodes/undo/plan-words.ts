@@ -1,12 +1,18 @@
 /** What a plan of an undo says in words, on a terminal and in the console. */
 import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
-import type { Planned } from './undo-goals.ts';
-import type { LimitReason, ObstacleReason, UndoPlan } from './undo-plan.ts';
+import type { BehindReason } from '../write/raising.ts';
+import { BEHIND_REASONS } from '../write/raising.ts';
+import type { Difference, UndoResult } from './send-undo.ts';
+import type { OfRow, Planned } from './undo-goals.ts';
+import type { UndoPlan } from './undo-plan.ts';
+import type { LimitReason, LiveReason, ObstacleReason } from './verdict.ts';
 
-export const REASONS: Readonly<Record<ObstacleReason | LimitReason, string>> = {
+export type Reason = ObstacleReason | LimitReason | LiveReason | BehindReason;
+
+export const REASONS: Readonly<Record<Reason, string>> = {
+  ...BEHIND_REASONS,
   changedLater: 'it was changed later',
   deletedLater: 'it was deleted later',
-  createdLater: 'it was created again, with another value or ACL',
   hasChildren: 'it has children that stay',
   noParent: 'its parent is missing',
   unknownValue: 'its old value is older than the logs, or an ACL forbids reading it',
@@ -16,26 +22,53 @@ export const REASONS: Readonly<Record<ObstacleReason | LimitReason, string>> = {
   isEphemeral: 'it is ephemeral, and stays with its session',
   holdsEphemeral: 'it stays, because an ephemeral znode is below it',
   system: 'it belongs to the server; okapi quota sets quotas',
-  counterBehind: 'its next sequential child can collide with a restored one, or sort before it',
+  gone: 'it was deleted later, and needs no ACL',
+  otherKind:
+    'it was made again as another kind (persistent, container or TTL), which stays while it has children or a newer value',
+  countersUnknown: 'the history lacks its last counters, so later numbers can be given again',
+  same: 'it exists again with its old value, and stays',
+  filled: 'it was made again, and gets its old value and ACL',
+  kept: 'it was made again, and keeps its newer value and ACL',
+  overwritten: 'it was made again, and loses its newer value and ACL',
+  deletedAgain: 'it was made and deleted again since, and returns',
+  heartbeat: 'a client keeps writing it, and whatever it has by then is lost',
+};
+
+const DIFFERENCES: Readonly<Record<Difference, string>> = {
+  leftOut: 'left out',
+  kept: 'kept with a newer value',
+  otherKind: 'of another kind than before',
+  countersUnknown: 'with counters that may be too low',
+  behind: 'with lower counters than before',
 };
 
 export const MAY_BE_CUT =
   'The row may have begun earlier, where transactions are missing; those stay as they are.';
 
 /** Returns what differs from the past after the undo, although it succeeds. */
-export function caveats({ actions }: UndoPlan): string[] {
-  const kinds = new Set(actions.map((it) => (it.kind === 'create' ? it.lifetime.kind : null)));
-  const creates = actions.some(({ kind }) => kind === 'create');
+export function caveats({ actions, kinds }: UndoPlan): string[] {
   return [
-    creates && 'Stat: versions begin at 0 again; zxids and times are new',
-    !creates && actions.some(({ kind }) => kind === 'change') && 'Stat: versions and zxids go on',
+    actions.count > actions.of('delete').count &&
+      'Stat: zxids and times are new; versions and sequential numbers go on',
     kinds.has('ttl') && 'TTL: the time to live begins again',
-    kinds.has('container') && 'containers: one without children stays until it has had one',
+    kinds.has('container') && 'containers: the server deletes those again that have no children',
   ].filter((it) => typeof it === 'string');
 }
 
+/** Returns the parts of a sentence about the znodes that an undo has not made as they were. */
+export function differenceTexts(
+  { differences }: UndoResult,
+  pathText: (path: string) => string,
+): string[] {
+  return differences.all.map(({ reason, count, named }) => {
+    const example =
+      reason === 'leftOut' ? '' : ` (${pathText(named[0]!)}${count > 1 ? ', …' : ''})`;
+    return `${count} znode${count === 1 ? '' : 's'} ${DIFFERENCES[reason]}${example}`;
+  });
+}
+
 /** Returns whether a run of creates or deletes directly follows a gap, or begins the logs. */
-export function mayBeCut({ row, reach }: Extract<Planned, { kind: 'row' }>): boolean {
+export function mayBeCut({ row, reach }: Planned<OfRow>): boolean {
   const starts = reach.gaps.map(({ before }) => before);
   if (reach.changesFrom !== null && reach.from?.zxid !== '0x0') starts.push(reach.changesFrom);
   const isNear = (ms: number | null): boolean =>

@@ -1,29 +1,26 @@
-/** Sends the steps of an undo, as long as its znodes are as they were when it was planned. */
+/** Writes an undo around what clients do meanwhile, and destroys nothing that they write. */
 
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { equalInt64 } from '../../protocol/int64.ts';
-import { childPath, parentPath } from '../../protocol/path.ts';
-import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
-import { COUNTER_CHILD } from '../../protocol/raising.ts';
-import { comparePaths } from '../../storage/timeline/path-filter.ts';
 import { ApiError } from '../api/api-error.ts';
-import type { PresentNode } from '../tree/present-nodes.ts';
-import type { TreeRequest } from '../tree/tree-walk.ts';
-import { readAll } from '../tree/tree-walk.ts';
-import { IN_FLIGHT } from '../write/multis.ts';
+import { Findings } from '../tree/findings.ts';
+import { readPresent } from '../tree/present-nodes.ts';
 import type { NodeChange } from '../write/node-change.ts';
-import type { WriterTally } from '../write/node-writer.ts';
-import { NodeWriter, REHEARSAL } from '../write/node-writer.ts';
+import type { WriterOptions } from '../write/node-writer.ts';
+import { NodeWriter } from '../write/node-writer.ts';
 import { RefusedWrite } from '../write/write-refusal.ts';
-import type { SeenNodes, UndoPlan } from './undo-plan.ts';
+import type { Judged, Undo } from './judge-tree.ts';
+import { changedSincePlan, decide, judgeTree } from './judge-tree.ts';
+import type { ActionKind, UndoPlan } from './undo-plan.ts';
+import { countsOf, isAtomic, kindOf, UNDO_WRITES } from './undo-plan.ts';
+import type { Verdict } from './verdict.ts';
 
-export type Undo = {
-  readonly tree: TreeRequest;
-  readonly plan: UndoPlan;
-  /** The znodes as the plan has seen them. */
-  readonly present: SeenNodes;
-  readonly maxBytes?: number | undefined;
+/** What an undo has done, and the znodes that still differ from the past. */
+export type UndoResult = {
+  readonly counts: Record<ActionKind, number>;
+  readonly differences: Findings<Difference>;
 };
+
+export type Difference = 'leftOut' | 'kept' | 'otherKind' | 'countersUnknown' | 'behind';
 
 /** `code` is an ErrorCode; CONNECTIONLOSS means that the outcome is unknown. */
 export type UndoFailure = {
@@ -46,66 +43,70 @@ export class UndoStoppedError extends Error {
   }
 }
 
-const RULES = { interimForm: 'marked', isPredictable: true } as const;
-
-/** Returns the steps that the undo will take. */
-export async function rehearse({ tree, plan, maxBytes }: Undo): Promise<WriterTally> {
-  const writer = new NodeWriter(tree.tree, REHEARSAL, { ...RULES, maxBytes });
-  for (const change of changesOf(plan)) await writer.add(change);
-  await writer.end();
-  return writer.tally;
-}
-
-/** Returns whether the steps take effect at once or not at all. */
-export function isAtomic({ multis, acls }: WriterTally): boolean {
-  return multis + acls <= 1;
-}
-
-/** Returns a write that a present ACL forbids; null if there is none. */
-export async function findForbidden({
-  tree,
-  plan,
-  present,
-}: Undo): Promise<{ readonly kind: string; readonly path: string } | null> {
-  const hasOtherAcl = new Set<string>();
-  const { CREATE, DELETE, WRITE, ADMIN } = Permission;
-  for (const change of changesOf(plan)) {
-    const kind = change.kind !== 'change' ? change.kind : change.acl ? 'setACL' : 'setData';
-    const path = change.kind === 'change' ? change.path : parentPath(change.path);
-    const node = present.get(path);
-    if (node === undefined || hasOtherAcl.has(path)) continue;
-    if (kind === 'setACL') hasOtherAcl.add(path);
-    const needed = { create: CREATE, delete: DELETE, setData: WRITE, setACL: ADMIN }[kind];
-    if (!(await tree.tree.permits(path, node === 'hidden' ? null : node.acl, needed)))
-      return { kind, path: change.path };
-  }
-  return null;
-}
-
 /**
- * The server compares versions. It cannot tell a znode from a successor with the same version, so
- * each Stat is read again: all at first, and each once more before it is written.
+ * Judges each znode again just before it is written, and once more if the server reports a
+ * conflict. An undo that overwrites or deletes first checks all of them.
  *
  * @throws UndoStoppedError
  */
-export function sendUndo(undo: Undo, onStep: (tally: WriterTally) => void): Promise<void> {
-  const { tree, plan, maxBytes } = undo;
-  return tree.tree.write(async (session) => {
-    const writer = new NodeWriter(tree.tree, session, { ...RULES, maxBytes, onStep });
-    const changes = changesOf(plan);
+export function sendUndo(
+  undo: Undo,
+  plan: UndoPlan,
+  onStep: WriterOptions['onStep'],
+): Promise<UndoResult> {
+  const { tree } = undo.tree;
+  const { agreed } = plan;
+  const result: UndoResult = {
+    counts: { create: 0, change: 0, delete: 0, raise: 0 },
+    differences: new Findings(1),
+  };
+  const origins = new WeakMap<NodeChange, Judged>();
+  const requirePlanned = ({ goal, index, verdict: { obstacle } }: Judged): void => {
+    const isNew = plan.obstacles.count === 0 || agreed.aversions![index] !== null;
+    if (obstacle !== undefined && isNew) throw changedSincePlan(goal.path);
+  };
+  /** Counts a verdict in the place of an earlier one, and returns its change. */
+  const accept = (it: Judged, earlier: Verdict = {}): NodeChange | null => {
+    const { change } = it.verdict;
+    requirePlanned(it);
+    for (const name of differencesOf(it.verdict)) {
+      if (!differencesOf(earlier).includes(name)) result.differences.add(name, it.goal.path);
+    }
+    if (earlier.change !== undefined) result.counts[kindOf(earlier.change)] -= 1;
+    if (change === undefined) return null;
+    result.counts[kindOf(change)] += 1;
+    origins.set(change, it);
+    return change;
+  };
+  const onConflict: WriterOptions['onConflict'] = async (change, code) => {
+    if (change.kind === 'delete' && code === ErrorCode.NOTEMPTY) return undefined;
+    const it = origins.get(change)!;
+    const { node, verdict } = it;
+    await tree.sync();
+    it.node = (await readPresent(tree, [change.path]))[0]!;
+    if (code === ErrorCode.NONODE && node === 'missing') return undefined;
+    decide(it, undo.rules, agreed);
+    return accept(it, verdict);
+  };
+  return tree.write(async (session) => {
+    const writer = new NodeWriter(tree, session, {
+      ...UNDO_WRITES,
+      maxBytes: undo.maxBytes,
+      onStep,
+      onConflict,
+    });
     try {
-      const parents = changes.flatMap(({ kind, path }) =>
-        kind === 'create' ? parentPath(path) : [],
-      );
-      await requireSeen(undo, [...new Set(parents)], 'czxid');
-      for (let at = 0; at < changes.length; at += IN_FLIGHT) {
-        const some = changes.slice(at, at + IN_FLIGHT);
-        await requireSeen(
-          undo,
-          (at === 0 ? changes : some).map(({ path }) => path),
-          'mzxid',
-        );
-        for (const change of some) await writer.add(change);
+      await tree.sync();
+      const { change, delete: deletes } = countsOf(plan);
+      if (!isAtomic(plan) && change + deletes > plan.live.of('filled').count) {
+        for await (const batch of judgeTree(undo, agreed))
+          for (const it of batch) requirePlanned(it);
+      }
+      for await (const batch of judgeTree(undo, agreed)) {
+        for (const it of batch) {
+          const change = accept(it);
+          if (change !== null) await writer.add(change);
+        }
       }
       await writer.end();
     } catch (error) {
@@ -117,7 +118,16 @@ export function sendUndo(undo: Undo, onStep: (tally: WriterTally) => void): Prom
         writer.tally.multis + writer.tally.acls === 0 && !isUnknown,
       );
     }
+    for (const { count, named } of writer.behind.all) {
+      for (let i = 0; i < count; i++) result.differences.add('behind', named[0]!);
+    }
+    return result;
   });
+}
+
+function differencesOf({ obstacle, limit, live }: Verdict): Difference[] {
+  const names: Difference[] = obstacle !== undefined ? ['leftOut'] : live === 'kept' ? [live] : [];
+  return limit === 'otherKind' || limit === 'countersUnknown' ? [...names, limit] : names;
 }
 
 /** @throws the error if it is a bug */
@@ -133,39 +143,4 @@ function failureOf(error: unknown): UndoFailure {
   const { code, message } = error as Partial<UndoFailure> & Error;
   if (typeof code !== 'number') throw error;
   return { code, path: null, message };
-}
-
-async function requireSeen(
-  { tree, present }: Undo,
-  all: readonly string[],
-  zxid: 'czxid' | 'mzxid',
-): Promise<void> {
-  const paths = all.filter((path) => typeof present.get(path) === 'object');
-  if (paths.length > 0) await tree.tree.sync();
-  for (const [at, now] of (await readAll(tree, paths, 'head')).entries()) {
-    const path = paths[at]!;
-    const { stat } = present.get(path) as PresentNode;
-    const isSame =
-      typeof now === 'object' &&
-      now.stat.aversion === stat.aversion &&
-      equalInt64(now.stat[zxid], stat[zxid]);
-    if (!isSame) throw new RefusedWrite({ kind: 'check', path }, ErrorCode.BADVERSION);
-  }
-}
-
-/** Returns the changes in the order of the writer. */
-function changesOf({ actions, counters }: UndoPlan): NodeChange[] {
-  const placed = actions.map((it): [string, NodeChange] =>
-    it.kind === 'delete'
-      ? [`${it.path}/\uffff`, { kind: 'delete', path: it.path, version: it.present.stat.version }]
-      : [it.path, it],
-  );
-  for (const [parent, count] of counters) {
-    const path = childPath(parent, COUNTER_CHILD);
-    for (let i = 0; i < count; i++) {
-      placed.push([path, { kind: 'create', path, data: null, acl: OPEN_ACL_UNSAFE }]);
-      placed.push([path, { kind: 'delete', path, version: 0 }]);
-    }
-  }
-  return placed.sort(([a], [b]) => comparePaths(a, b)).map(([, change]) => change);
 }

@@ -68,7 +68,7 @@ export class MemoryTree implements TreePort {
   async sync(): Promise<void> {}
 
   lastZxid(): Stat['czxid'] {
-    return INT64_ZERO;
+    return int64FromNumber(1 + Math.max(...[...this.nodes.values()].map((it) => it.version)));
   }
 
   async node(): Promise<Unread> {

@@ -7,13 +7,19 @@ import { parseMoment } from '../../../../znodes/api/api-query.ts';
 import type { UndoRequest, UndoTarget } from '../../../../znodes/api/undo-types.ts';
 import { REASONS } from '../../../../znodes/undo/plan-words.ts';
 
-const TYPES = { path: 'string', recursive: 'boolean', row: 'string', to: 'string' } as const;
+const TYPES = {
+  path: 'string',
+  recursive: 'boolean',
+  row: 'string',
+  to: 'string',
+  overwrite: 'boolean',
+} as const;
 const FORMS = 'send {"path", "row"} with the lastZxid of a row, or {"path", "to"} with a moment';
 
 /** @throws ApiError BAD_REQUEST */
 export function parseTarget(body: unknown): UndoTarget {
-  const { path, recursive, row, to } = fieldsOf(body, TYPES) as {
-    [Name in keyof typeof TYPES]?: Name extends 'recursive' ? boolean : string;
+  const { path, recursive, row, to, overwrite } = fieldsOf(body, TYPES) as {
+    [Name in keyof typeof TYPES]?: Name extends 'recursive' | 'overwrite' ? boolean : string;
   };
   const why = path === undefined ? 'it is missing' : validatePath(path);
   if (path === undefined || why !== null) {
@@ -28,7 +34,12 @@ export function parseTarget(body: unknown): UndoTarget {
       throw new ApiError('BAD_REQUEST', `${row} is no zxid of a row`, FORMS);
     }
     // The root is never deleted, so its own rows lack the delete of its children.
-    return { path, recursive: recursive === true || path === '/', row: toHex(zxid) };
+    return {
+      path,
+      recursive: recursive === true || path === '/',
+      row: toHex(zxid),
+      ...(overwrite && { overwrite }),
+    };
   }
   if (to === undefined || row !== undefined || recursive === false) {
     throw new ApiError('BAD_REQUEST', 'the body names neither one row nor one subtree', FORMS);
@@ -39,12 +50,17 @@ export function parseTarget(body: unknown): UndoTarget {
 
 /** @throws ApiError BAD_REQUEST */
 export function parseUndoRequest(body: unknown): UndoRequest {
-  const types = { ...TYPES, fingerprint: 'string', partial: 'boolean' };
-  const { fingerprint, partial, ...target } = fieldsOf(body, types);
+  const types = { ...TYPES, fingerprint: 'string', partial: 'boolean', counters: 'boolean' };
+  const { fingerprint, partial, counters, ...target } = fieldsOf(body, types);
   if (typeof fingerprint !== 'string') {
     throw new ApiError('BAD_REQUEST', 'the fingerprint is missing', 'take it from undo/plan');
   }
-  return { ...parseTarget(target), fingerprint, partial: partial === true };
+  return {
+    ...parseTarget(target),
+    fingerprint,
+    partial: partial === true,
+    counters: counters !== false,
+  };
 }
 
 function fieldsOf(body: unknown, types: Readonly<Record<string, string>>): Record<string, unknown> {

@@ -1,34 +1,37 @@
 /**
  * The routes `undo/plan` and `undo`. No plan is kept between the two: `undo` plans again, with the
- * rights that the visitor has then, and compares the fingerprints.
+ * rights that the visitor has then. The fingerprint has the zxid of the first plan, so nothing
+ * that was written after it is destroyed.
  */
+import { createHash } from 'node:crypto';
 import type { TurnClock } from '../../../../lib/clock.ts';
 import { parseTime } from '../../../../lib/text/moment.ts';
 import { isoUtcTime } from '../../../../lib/utc-time.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
+import { fromHex, toHex } from '../../../../znodes/api/api-json.ts';
 import type { ApiUndoLine, ApiUndoPlan, UndoTarget } from '../../../../znodes/api/undo-types.ts';
 import { addToHex } from '../../../../znodes/past/past.ts';
-import { Pace } from '../../../../znodes/tree/pace.ts';
 import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
 import { withoutAbort } from '../../../../znodes/tree/tree-walk.ts';
-import { countsOf, fingerprintOf, planJson } from '../../../../znodes/undo/plan-json.ts';
-import { caveats, MAY_BE_CUT, mayBeCut, REASONS } from '../../../../znodes/undo/plan-words.ts';
+import type { Agreed } from '../../../../znodes/undo/judge-tree.ts';
+import { planJson } from '../../../../znodes/undo/plan-json.ts';
 import {
-  findForbidden,
-  isAtomic,
-  rehearse,
-  sendUndo,
-  type Undo,
-  UndoStoppedError,
-} from '../../../../znodes/undo/send-undo.ts';
-import {
-  countOthers,
-  type Planned,
-  planRow,
-  planToMoment,
-} from '../../../../znodes/undo/undo-goals.ts';
+  caveats,
+  differenceTexts,
+  MAY_BE_CUT,
+  mayBeCut,
+  REASONS,
+} from '../../../../znodes/undo/plan-words.ts';
+import { sendUndo, UndoStoppedError } from '../../../../znodes/undo/send-undo.ts';
+import type { UndoPorts } from '../../../../znodes/undo/undo-goals.ts';
+import { type Planned, planToMoment } from '../../../../znodes/undo/undo-goals.ts';
+import type { UndoPlan } from '../../../../znodes/undo/undo-plan.ts';
+import { isAtomic } from '../../../../znodes/undo/undo-plan.ts';
+import { countOthers, planRow } from '../../../../znodes/undo/undo-row.ts';
 import type { WriterTally } from '../../../../znodes/write/node-writer.ts';
+import { countersError } from '../../../../znodes/write/raising.ts';
+import { isConflict, RefusedWrite } from '../../../../znodes/write/write-refusal.ts';
 import type { ApiHandlers, ApiRequest } from '../api-handler.ts';
 import type { PastOf } from '../past/past-routes.ts';
 import { QuerySlots } from '../query-slots.ts';
@@ -40,16 +43,10 @@ export type UndoRoutePorts = {
   readonly clock: TurnClock;
 };
 
-/** Limits of a plan, for the past and again for the present. A plan is made in one turn. */
+/** Limits of a plan, for the past and again for the present. A plan is held in memory. */
 const MAX_ZNODES = 10_000;
 const MAX_BYTES = 16 << 20;
 const UTC = { formatLocal: isoUtcTime, parse: parseTime };
-
-type Proposal = Undo & {
-  readonly planned: Planned;
-  readonly fingerprint: string;
-  readonly steps: WriterTally;
-};
 
 export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
   const slots = new QuerySlots();
@@ -67,13 +64,21 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
       }
     },
     'POST undo': (request) => {
-      const { fingerprint, partial = false, ...target } = parseUndoRequest(request.body);
+      const {
+        fingerprint,
+        partial = false,
+        counters = true,
+        ...target
+      } = parseUndoRequest(request.body);
       const lines = linesOf<ApiUndoLine>(async (report) => {
         const release = await slots.take(request.visitor.address, request.signal);
         try {
-          const proposal = await propose(target, request, ports);
-          checkAgreed(proposal, { fingerprint, partial });
-          await execute(proposal, report);
+          const zxid = /^0x[0-9a-f]{1,16}(?=\.)/.exec(fingerprint)?.[0];
+          if (zxid === undefined) throw outdatedError();
+          const planned = await propose(target, request, ports, { zxid: fromHex(zxid) });
+          if (fingerprintOf(planned, target) !== fingerprint) throw outdatedError();
+          checkAgreed(planned.plan, { partial, counters });
+          await execute(planned, report);
         } finally {
           release();
         }
@@ -87,53 +92,51 @@ async function propose(
   target: UndoTarget,
   request: ApiRequest,
   { pastOf, treeOf, clock }: UndoRoutePorts,
-): Promise<Proposal> {
+  earlier?: Agreed,
+): Promise<Planned> {
   const past = await pastOf(request);
   const tree = { tree: await treeOf(request), clock, signal: request.signal };
   const { path } = target;
-  // The walk of a subtree and the reading of its znodes each count once, and parents are added.
-  const weighPresent = scale(2 * MAX_ZNODES + 100);
-  const ports = { past, tree, weighPresent, time: UTC, pathText: String, weigh: scale(MAX_ZNODES) };
+  const scales = { past: scale(), present: scale() };
+  const ports: UndoPorts = {
+    ...{ past, tree, earlier, time: UTC, pathText: String, openFile: null },
+    overwrites: 'overwrite' in target,
+    weigh: (bytes, of) => scales[of](bytes),
+  };
   await tree.tree.sync();
-  const planned = await ('to' in target
-    ? planToMoment(path, target.to, ports)
-    : planRow({ path, isRecursive: target.recursive === true, zxid: target.row }, ports));
-  const fingerprint = await new Pace(tree.clock, tree.signal).finish(fingerprintOf(planned.plan));
-  const undo = { tree, plan: planned.plan, present: planned.present };
-  return { ...undo, planned, fingerprint, steps: await rehearse(undo) };
+  try {
+    if ('to' in target) return await planToMoment(path, target.to, ports);
+    return await planRow({ path, isRecursive: target.recursive === true, zxid: target.row }, ports);
+  } catch (error) {
+    throw error instanceof RefusedWrite ? outdatedError() : error;
+  }
 }
 
 /** Returns a function that adds up znodes and their bytes, and throws beyond the limits. */
-function scale(maxCount: number): (bytes: number) => void {
+function scale(): (bytes: number) => void {
   let [count, sum] = [0, 0];
   return (bytes) => {
     count += 1;
     sum += bytes;
-    if (count <= maxCount && sum <= MAX_BYTES) return;
-    const limit = count > maxCount ? `${MAX_ZNODES} znodes` : `${MAX_BYTES >> 20} MiB`;
+    if (count <= MAX_ZNODES && sum <= MAX_BYTES) return;
+    const limit = count > MAX_ZNODES ? `${MAX_ZNODES} znodes` : `${MAX_BYTES >> 20} MiB`;
     const problem = `cannot undo this in the console: it concerns more than ${limit}`;
     throw new ApiError('TOO_LARGE', problem, 'use okapi undo, which has no such limit');
   };
 }
 
-async function describe(
-  { planned, steps, fingerprint }: Proposal,
-  { path }: UndoTarget,
-): Promise<ApiUndoPlan> {
+async function describe(planned: Planned, asked: UndoTarget): Promise<ApiUndoPlan> {
   const { plan } = planned;
   const notes = caveats(plan);
-  if (plan.counters.size > 0)
-    notes.push('Sequential numbers: some are skipped, so new ones sort last');
   const shown = {
-    ...planJson(plan, path),
-    steps: steps.steps,
-    isAtomic: isAtomic(steps),
-    fingerprint,
+    target: pinned(planned, asked),
+    ...planJson(plan, asked.path),
+    steps: plan.tally.steps,
+    isAtomic: isAtomic(plan),
+    fingerprint: fingerprintOf(planned, asked),
   };
-  if (planned.kind === 'moment') {
-    return { target: { path, to: planned.at.zxid }, at: planned.at, ...shown, notes };
-  }
-  const { scope, firstZxid, lastZxid, firstWallMs } = planned.row;
+  if (planned.kind !== 'row') return { ...shown, at: planned.at, notes };
+  const { firstZxid, lastZxid, firstWallMs, whole } = planned.row;
   if (mayBeCut(planned)) notes.push(MAY_BE_CUT);
   const others = firstZxid === lastZxid ? await countOthers(planned) : 0;
   if (others > 0) {
@@ -142,51 +145,70 @@ async function describe(
     );
   }
   const at = { zxid: addToHex(firstZxid, -1), wallMs: firstWallMs };
-  return { target: { ...scope, row: lastZxid }, at, ...shown, notes };
+  return { ...shown, at, notes, ...(whole && { whole }) };
 }
 
-/** @throws ApiError CONFLICT */
+/** Returns the target that means the same later. */
+function pinned(planned: Planned, { path }: UndoTarget): UndoTarget {
+  if (planned.kind !== 'row') return { path, to: planned.at.zxid };
+  const { scope, lastZxid } = planned.row;
+  return { ...scope, row: lastZxid, ...(planned.undo.rules.overwrites && { overwrite: true }) };
+}
+
+function fingerprintOf(planned: Planned, asked: UndoTarget): string {
+  const { agreed, digest } = planned.plan;
+  const facts = JSON.stringify([pinned(planned, asked), planned.undo.rules.sinceZxid, digest]);
+  return `${toHex(agreed.zxid)}.${createHash('sha256').update(facts).digest('base64url')}`;
+}
+
+function outdatedError(): ApiError {
+  const problem = 'nothing was changed: the znodes, or your rights, have changed since the plan';
+  return new ApiError('CONFLICT', problem, 'check the new plan');
+}
+
+/** @throws ApiError CONFLICT, NO_AUTH, COUNTERS */
 function checkAgreed(
-  { planned, fingerprint }: Proposal,
-  agreed: { readonly fingerprint: string; readonly partial: boolean },
+  { obstacles, forbidden, behind }: UndoPlan,
+  agreed: { readonly partial: boolean; readonly counters: boolean },
 ): void {
-  if (fingerprint !== agreed.fingerprint) {
-    const problem = 'nothing was changed: the znodes, or your rights, have changed since the plan';
-    throw new ApiError('CONFLICT', problem, 'check the new plan');
+  const [first] = obstacles.all;
+  if (first !== undefined && !agreed.partial) {
+    const problem = `nothing was changed: ${first.named[0]} cannot be taken back: ${REASONS[first.reason]}`;
+    throw new ApiError('CONFLICT', problem, 'with "partial", such znodes are left out');
   }
-  const [first] = planned.plan.obstacles;
-  if (first === undefined || agreed.partial) return;
-  const problem = `nothing was changed: ${first.path} cannot be taken back: ${REASONS[first.reason]}`;
-  throw new ApiError('CONFLICT', problem, 'with "partial", such znodes are left out');
-}
-
-async function execute(proposal: Proposal, report: (line: ApiUndoLine) => void): Promise<void> {
-  const { tree, steps, planned } = proposal;
-  tree.signal.throwIfAborted();
-  const forbidden = await findForbidden(proposal);
   if (forbidden !== null) {
     const problem = `nothing was changed: an ACL does not permit ${forbidden.kind} of ${forbidden.path}`;
     throw new ApiError('NO_AUTH', problem, 'log in as a user that the ACL names');
   }
-  if (steps.steps > 0) {
+  if (behind.count > 0 && agreed.counters) throw countersError(behind);
+}
+
+async function execute(
+  { undo, plan }: Planned,
+  report: (line: ApiUndoLine) => void,
+): Promise<void> {
+  undo.tree.signal.throwIfAborted();
+  const onStep = ({ steps: done }: WriterTally): void =>
+    report({ kind: 'progress', done, steps: Math.max(done, plan.tally.steps) });
+  try {
     // Half of an undo can leave interim ACLs, and nobody would be told.
-    await sendUndo({ ...proposal, tree: withoutAbort(tree) }, (tally) =>
-      report({ kind: 'progress', done: tally.steps, steps: steps.steps }),
-    ).catch((error: unknown) => {
-      throw error instanceof UndoStoppedError ? stopError(error) : error;
-    });
+    const result = await sendUndo({ ...undo, tree: withoutAbort(undo.tree) }, plan, onStep);
+    const { raise: _, ...counts } = result.counts;
+    const leftOut = result.differences.of('leftOut').count;
+    report({ kind: 'done', counts, leftOut, differences: differenceTexts(result, String) });
+  } catch (error) {
+    throw error instanceof UndoStoppedError ? stopError(error) : error;
   }
-  report({ kind: 'done', counts: countsOf(planned.plan), leftOut: planned.plan.obstacles.length });
 }
 
 function stopError({ failure, isUnchanged }: UndoStoppedError): ApiError {
-  const { BADVERSION, NODEEXISTS, NONODE, NOTEMPTY, NOAUTH, CONNECTIONLOSS } = ErrorCode;
-  const isConflict = [BADVERSION, NODEEXISTS, NONODE, NOTEMPTY].some((it) => it === failure.code);
-  const why = isConflict ? `${failure.path} has changed since the plan` : failure.message;
+  const { NOAUTH, CONNECTIONLOSS } = ErrorCode;
+  const hasChanged = isConflict(failure.code);
+  const why = hasChanged ? `${failure.path} has changed since the plan` : failure.message;
   const codes = { [NOAUTH]: 'NO_AUTH', [CONNECTIONLOSS]: 'OUTCOME_UNKNOWN' } as const;
-  const code = isConflict ? 'CONFLICT' : (codes[failure.code as keyof typeof codes] ?? 'REFUSED');
+  const code = hasChanged ? 'CONFLICT' : (codes[failure.code as keyof typeof codes] ?? 'REFUSED');
   return isUnchanged
-    ? new ApiError(code, `nothing was changed: ${why}`, isConflict ? 'check the new plan' : null)
+    ? new ApiError(code, `nothing was changed: ${why}`, hasChanged ? 'check the new plan' : null)
     : new ApiError(code, `the undo is incomplete: ${why}`, 'a new plan has the rest');
 }
 

@@ -6,7 +6,8 @@ import type { ApiGap, ApiRow, PastApi } from '../../../../znodes/api/api-types.t
 import { AuthorFinder } from '../../../../znodes/past/author-finder.ts';
 import { openHistory, readPage } from '../../../../znodes/past/history-rows.ts';
 import type { Past, PastSource } from '../../../../znodes/past/past.ts';
-import { planRow, planToMoment, type UndoPorts } from '../../../../znodes/undo/undo-goals.ts';
+import { planToMoment, type UndoPorts } from '../../../../znodes/undo/undo-goals.ts';
+import { planRow } from '../../../../znodes/undo/undo-row.ts';
 
 const hex = (zxid: number): string => `0x${zxid.toString(16)}`;
 const point = (zxid: number) => ({ zxid: hex(zxid), wallMs: zxid });
@@ -74,6 +75,8 @@ test('an undo does not cross a gap', async () => {
     tree: null as never,
     time: SYSTEM_TIME,
     pathText: String,
+    openFile: null,
+    overwrites: false,
   };
   await assert.rejects(planToMoment('/a', '0x1', ports), /cannot undo across a gap.*0x2.*0x6/);
   const row = { path: '/a', isRecursive: false, zxid: '0x4' };

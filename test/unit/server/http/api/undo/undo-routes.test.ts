@@ -32,6 +32,7 @@ async function undo(
   const nodeAt = (it: string) =>
     toApiNode({ ...old, path: it, lifetime: { kind: 'persistent' } }, 'whole');
   const api = runnerApi(async function* (call) {
+    if (call.route === 'changes') return;
     assert(call.route === 'node' || call.route === 'export');
     const top = call.query.path;
     if (top !== '/' && !oldPaths.includes(top)) throw new ApiError('NO_NODE', 'it did not exist');

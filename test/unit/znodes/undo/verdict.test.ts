@@ -4,16 +4,18 @@ import { CreateMode } from '../../../../protocol/create-mode.ts';
 import type { ACL, Stat } from '../../../../protocol/generated/data.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
+import { NO_COUNTERS } from '../../../../znodes/tree/counters.ts';
 import type { PresentNode } from '../../../../znodes/tree/present-nodes.ts';
-import { type Goal, type GoalValue, planUndo } from '../../../../znodes/undo/undo-plan.ts';
+import type { Goal, GoalValue } from '../../../../znodes/undo/goals.ts';
+import { judge } from '../../../../znodes/undo/verdict.ts';
 import { interimAcl } from '../../../../znodes/write/interim-acl.ts';
-import type { NodeChange } from '../../../../znodes/write/node-change.ts';
 import { opsOf } from '../../../../znodes/write/node-change.ts';
 
 const SINCE = int64FromNumber(10);
 const LATER = int64FromNumber(11);
 const BOB: readonly ACL[] = [{ perms: 31, id: { scheme: 'digest', id: 'bob:hash' } }];
 const MASKED = { acl: [{ perms: 31, id: { scheme: 'digest', id: 'bob:x' } }], isMasked: true };
+const CONTAINER = { lifetime: { kind: 'container' } } as const;
 const EPHEMERAL = { lifetime: { kind: 'ephemeral', session: LATER } } as const;
 
 function value(text: string | null, other: Partial<GoalValue> = {}): GoalValue {
@@ -22,7 +24,13 @@ function value(text: string | null, other: Partial<GoalValue> = {}): GoalValue {
 }
 
 function node(text: string, stat: Partial<Stat> = {}, acl = OPEN_ACL_UNSAFE): PresentNode {
-  const ids = { czxid: SINCE, mzxid: SINCE, ephemeralOwner: int64FromNumber(0) };
+  const ids = {
+    czxid: SINCE,
+    mzxid: SINCE,
+    mtime: SINCE,
+    dataLength: text.length,
+    ephemeralOwner: int64FromNumber(0),
+  };
   const counts = { version: 0, cversion: 0, aversion: 0, numChildren: 0 };
   return { data: Buffer.from(text), acl, stat: { ...ids, ...counts, ...stat } as Stat };
 }
@@ -36,7 +44,7 @@ const INTERIM: PresentNode = {
 const NO_DATA = value('', { data: 'unknown' });
 const NO_ACL = value('1', { acl: 'unknown' });
 
-type Case = [string, Goal['wanted'], Goal['left'], PresentNode | 'hidden' | null, string];
+type Case = [string, Goal['wanted'], Goal['left'], PresentNode | 'denied' | null, string];
 
 const CASES: readonly Case[] = [
   ['a change', value('1'), value('2'), node('2'), 'change'],
@@ -45,9 +53,22 @@ const CASES: readonly Case[] = [
   ['a later change', value('1'), value('2'), node('3'), 'changedLater'],
   ['a later ACL', value('1', { acl: [] }), value('1'), node('1', {}, BOB), 'changedLater'],
   ['a later delete', value('1'), value('2'), null, 'deletedLater'],
-  ['a later create', value('1'), null, node('2', { czxid: LATER }), 'createdLater'],
+  ['a later create', value('1'), null, node('2', { czxid: LATER }), 'kept'],
+  ['an empty later create', value('1'), null, node('', { czxid: LATER }), 'change,filled'],
+  ['a later create that was emptied', value('1'), null, node('', { version: 1 }), 'kept'],
+  ['an equal later create', value('1'), null, NEW, 'same'],
+  ['a later create with a chosen ACL', value('1'), null, node('', { aversion: 1 }, BOB), 'kept'],
+  ['a later container', value('1'), null, { ...NEW, ...CONTAINER }, 'create,filled'],
+  [
+    'a later container with a child',
+    value('1'),
+    null,
+    { ...node('1', { numChildren: 1 }), ...CONTAINER },
+    'otherKind,same',
+  ],
+  ['a heartbeat', value('1'), 'any', node('2', { version: 5 }), 'change,heartbeat'],
+  ['a heartbeat after a row', value('1'), value('2'), node('3', { version: 5 }), 'changedLater'],
   ['a create with a later change', null, value('1'), node('2'), 'changedLater'],
-  ['a create with a later child', null, value('1'), node('1', { numChildren: 1 }), 'hasChildren'],
   ['an unknown old value', value('', { data: 'unknown' }), value('2'), node('2'), 'unknownValue'],
   ['an unknown old ACL', value('1', { acl: 'unknown' }), null, null, 'unknownValue'],
   ['a masked ACL', value('1', MASKED), null, null, 'maskedAcl'],
@@ -58,7 +79,7 @@ const CASES: readonly Case[] = [
     node('2', {}, MASKED.acl),
     'change',
   ],
-  ['an unreadable znode', null, 'any', 'hidden', 'hidden'],
+  ['an unreadable znode', null, 'any', 'denied', 'hidden'],
   ['a past ephemeral', value('1', EPHEMERAL), null, null, 'wasEphemeral'],
   ['a present ephemeral', value('1'), 'any', node('2', { ephemeralOwner: LATER }), 'isEphemeral'],
   ['a create that is taken back', null, value('1'), null, ''],
@@ -72,55 +93,60 @@ const CASES: readonly Case[] = [
   ['a change to unknown data', value('1'), NO_DATA, node('2'), 'unknownValue'],
   ['a change from an unknown ACL', NO_ACL, 'any', node('1'), 'unknownValue'],
   ['a change to an unknown ACL', value('1'), NO_ACL, node('1', {}, BOB), 'unknownValue'],
-  ['a later create with another ACL', value('1', { acl: BOB }), null, NEW, 'createdLater'],
+  ['a later create with another ACL', value('1', { acl: BOB }), null, NEW, 'change,filled'],
 ];
+
+function verdictOf(goal: Partial<Goal>, now: Case[3], overwrites = false) {
+  const rest = { path: '/a', wanted: null, left: null, hasData: true, hasAcl: true };
+  const counters = { counters: NO_COUNTERS, knowsCounters: true, isDeletedAgain: false };
+  return judge({ ...rest, ...counters, ...goal }, now ?? 'missing', {
+    sinceZxid: SINCE,
+    overwrites,
+    nowMs: 0,
+  });
+}
 
 test('a znode returns only if its old value is known, and no later change is lost', () => {
   for (const [name, wanted, left, now, expected] of CASES) {
-    const present = new Map<string, PresentNode | 'hidden'>([['/', node('')]]);
-    if (now !== null) present.set('/a', now);
-    const goal = { path: '/a', wanted, left, hasData: true, hasAcl: true };
-    const { actions, obstacles, limits } = planUndo([goal], present, SINCE);
-    const reasons = [...obstacles, ...limits].map(({ reason }) => reason);
-    assert.equal([...actions.map(({ kind }) => kind), ...reasons].join(), expected, name);
+    const { change, obstacle, limit, live } = verdictOf({ wanted, left }, now);
+    assert.equal([change?.kind, obstacle, limit, live].filter(Boolean).join(), expected, name);
   }
 });
 
 test('an old value is not written into a znode that has got more readers', () => {
   const [wanted, left] = [value('secret', { acl: BOB }), value('2', { acl: BOB })];
-  const goal = { path: '/a', wanted, left, hasData: true, hasAcl: false };
-  const { obstacles } = planUndo([goal], new Map([['/a', node('2')]]), SINCE);
-  assert.deepEqual(obstacles, [{ path: '/a', reason: 'changedLater' }]);
+  assert.deepEqual(verdictOf({ wanted, left, hasAcl: false }, node('2')), {
+    obstacle: 'changedLater',
+  });
 });
 
-test('the counter of a restored parent is advanced, or the plan warns', () => {
-  const planOf = (name: string) => {
-    const rest = { wanted: value(''), left: null, hasData: true, hasAcl: true };
-    const goals = ['/q', `/q/${name}`].map((path) => ({ path, ...rest }));
-    return planUndo(goals, new Map([['/', node('')]]), SINCE);
-  };
-  assert.deepEqual([...planOf('n-0000000007').counters], [['/q', 7]]);
-  assert.deepEqual(planOf('n-0000100000').limits, [{ path: '/q', reason: 'counterBehind' }]);
-  assert.equal(planOf('1767225600').counters.size + planOf('1767225600').limits.length, 0);
+test('a newer value stays unless it is to be overwritten, and never has the old version', () => {
+  const goal = { wanted: value('old'), counters: { sequence: 9, version: 4, aversion: 0 } };
+  const change = { kind: 'change', path: '/a', present: NEW, counters: goal.counters };
+  assert.deepEqual(verdictOf(goal, NEW).change, {
+    ...change,
+    counters: { ...goal.counters, version: 5 },
+  });
+  assert.deepEqual(verdictOf(goal, NEW, true).change, { ...change, data: Buffer.from('old') });
+});
+
+test('a znode that is gone does not prevent the return of the ACLs of others', () => {
+  assert.deepEqual(
+    verdictOf({ wanted: value('1'), left: value('1', { acl: BOB }), hasData: false }, null),
+    { limit: 'gone' },
+  );
 });
 
 test('the znodes of the server are never changed', () => {
-  const rest = { wanted: null, left: 'any', hasData: true, hasAcl: true } as const;
-  const paths = ['/zookeeper', '/zookeeper/quota', '/zookeepers'];
-  const goals = paths.map((path) => ({ path, ...rest }));
-  const { actions, limits } = planUndo(goals, new Map(paths.map((path) => [path, NEW])), SINCE);
-  assert.deepEqual(actions, [{ kind: 'delete', path: '/zookeepers', present: NEW }]);
-  assert.deepEqual(
-    limits,
-    paths.slice(0, 2).map((path) => ({ path, reason: 'system' })),
+  const limits = ['/zookeeper', '/zookeeper/quota', '/zookeepers'].map(
+    (path) => verdictOf({ path, left: 'any' }, NEW).limit,
   );
+  assert.deepEqual(limits, ['system', 'system', undefined]);
 });
 
 test('a znode with a time to live is created with it again', () => {
   const wanted = value('1', { lifetime: { kind: 'ttl', ttlMs: 5000 } });
-  const goal = { path: '/a', wanted, left: null, hasData: true, hasAcl: true };
-  const plan = planUndo([goal], new Map([['/', node('')]]), SINCE);
-  const [write] = opsOf(plan.actions[0] as NodeChange);
+  const [write] = opsOf(verdictOf({ wanted }, null).change!);
   assert(write?.kind === 'create');
   assert.deepEqual([write.mode, write.ttlMs], [CreateMode.PERSISTENT_WITH_TTL, 5000]);
 });

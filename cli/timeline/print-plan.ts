@@ -1,0 +1,184 @@
+/** Prints the plan of `okapi undo`, and the commands that it names. */
+
+import { isBelow } from '../../protocol/path.ts';
+import { AuthorFinder } from '../../znodes/past/author-finder.ts';
+import type { Past } from '../../znodes/past/past.ts';
+import { addToHex } from '../../znodes/past/past.ts';
+import { pointText, reachText } from '../../znodes/past/reach-text.ts';
+import type { FoundRow } from '../../znodes/past/whole-rows.ts';
+import type { Judged } from '../../znodes/undo/judge-tree.ts';
+import { judgeTree } from '../../znodes/undo/judge-tree.ts';
+import { caveats, MAY_BE_CUT, mayBeCut } from '../../znodes/undo/plan-words.ts';
+import type { OfRow, Planned } from '../../znodes/undo/undo-goals.ts';
+import { isAtomic } from '../../znodes/undo/undo-plan.ts';
+import { countOthers } from '../../znodes/undo/undo-row.ts';
+import type { Arguments } from '../command/arguments.ts';
+import type { Context } from '../command/context.ts';
+import { paint } from '../command/visible-text.ts';
+import { toPlural } from '../tool/text-table.ts';
+import { pathText } from '../tool/value-text.ts';
+import { repeatedCommand } from '../write/repeated-command.ts';
+import { actionJson, actionLines, changeLines, findingLine, findingLines } from './plan-text.ts';
+import type { TextPorts } from './row-text.ts';
+import { headLines, safePath, wrapped } from './row-text.ts';
+
+export type Proposal = {
+  readonly path: string;
+  readonly planned: Planned;
+  readonly past: Past;
+  readonly args: Arguments;
+};
+
+/** Options that a repetition needs again, besides the servers and the login. */
+const REPEATED_OPTIONS = ['max-bytes', 'from', 'log-dir', 'token-file'] as const;
+const REPEATED_FLAGS = ['partial', 'overwrite', 'without-counters'] as const;
+
+export async function printPlan(proposal: Proposal, context: Context): Promise<void> {
+  const { planned, past, args } = proposal;
+  const { out, style, time } = context;
+  const { plan, undo } = planned;
+  const say = (text: string): void => out.line(wrapped(text, style));
+  const heading = (text: string): void => out.line(paint(text, 'bold', style));
+  /** A plan holds only the first znodes, so a dry run reads them all once more. */
+  const list = async (title: string, first: readonly string[], all?: (it: Judged) => string[]) => {
+    if (first.length === 0) return;
+    heading(title);
+    if (all === undefined || !args.flag('dry-run')) return out.line(first.join('\n'));
+    for await (const batch of judgeTree(undo, null)) {
+      for (const line of batch.flatMap(all)) out.line(line);
+      await out.drained();
+    }
+  };
+  const each =
+    (name: 'live' | 'obstacle' | 'limit') =>
+    ({ goal, verdict: { [name]: reason } }: Judged): string[] =>
+      reason === undefined ? [] : [findingLine(goal.path, reason, style)];
+  const path = safePath(proposal.path, style);
+  if (planned.kind === 'row') {
+    heading(planned.isContinued ? 'Taking back the rest of (a part is restored):' : 'Taking back:');
+    out.line(await rowText(planned.row, past, context));
+  } else if (planned.kind === 'moment')
+    say(`Returning ${path} and all below to ${pointText(planned.at, time)}.`);
+  else
+    say(
+      `Bringing back what session ${planned.session} deleted in ${path} after ${pointText(planned.at, time)}.`,
+    );
+  await list('Plan:', actionLines(plan, style), ({ verdict: { change } }) =>
+    change ? changeLines(change, style) : [],
+  );
+  await list(
+    'Clients have worked on these since:',
+    findingLines(plan.live.all, style),
+    each('live'),
+  );
+  if (plan.live.of('kept').count > 0)
+    say('With --overwrite, the old values replace the newer ones.');
+  await list('Cannot be taken back:', findingLines(plan.obstacles.all, style), each('obstacle'));
+  await list('Counters that would go back:', findingLines(plan.behind.all, style));
+  await list('Does not return:', findingLines(plan.limits.all, style), each('limit'));
+  const lost = caveats(plan).map((text) => `  ${text}`);
+  if (plan.limits.count === 0) await list('Does not return:', lost);
+  else for (const line of lost) out.line(line);
+  if (planned.kind === 'row') await printSurroundings({ ...proposal, planned }, context);
+  say(reachText(planned.reach, { past, time }));
+  if (isAtomic(plan)) return;
+  const why = plan.tally.acls > 0 ? 'a multi cannot set ACLs' : 'it is too large for one multi';
+  say(`Not atomic: ${why}, so clients can see a part of it. After an interruption, repeat:`);
+  out.line(`  ${repetition(proposal)}`);
+}
+
+/** Says where a row reaches beyond the path, what it is a part of, and what else may be meant. */
+async function printSurroundings(
+  { path, planned, past, args }: Proposal & { readonly planned: Planned<OfRow> },
+  context: Context,
+): Promise<void> {
+  const { out, style } = context;
+  const { row, others } = planned;
+  const say = (text: string): void => out.line(wrapped(text, style));
+  if (!isBelow(row.path, path)) {
+    say(
+      `The row reaches beyond ${pathText(path)}; --to ${addToHex(row.firstZxid, -1)} takes back only that subtree.`,
+    );
+  } else if (row.firstZxid === row.lastZxid) {
+    const count = await countOthers(planned);
+    if (count > 0) {
+      say(
+        `The multi has ${toPlural(count, 'more change')} of other znodes, which stay; okapi undo -r / --row ${row.lastZxid} takes back all of it.`,
+      );
+    }
+  }
+  if (mayBeCut(planned)) say(MAY_BE_CUT);
+  if (row.whole !== undefined) {
+    say(
+      'The row may be only a part of what its client did. This takes back the whole, and all later changes:',
+    );
+    out.line(`  ${wholeCommand(row.whole, args)}`);
+  }
+  if (others.length > 0) out.line(paint('You may mean an earlier delete instead:', 'bold', style));
+  for (const it of others)
+    out.line(`${await rowText(it, past, context)}\n  ${rowCommand(it, args)}`);
+}
+
+export async function printPlanJson(proposal: Proposal, { out }: Context): Promise<void> {
+  const { path, planned, args } = proposal;
+  const { plan, reach, undo } = planned;
+  const of =
+    planned.kind !== 'row'
+      ? { to: planned.at }
+      : {
+          row: { firstZxid: planned.row.firstZxid, lastZxid: planned.row.lastZxid },
+          whole: planned.row.whole && wholeCommand(planned.row.whole, args),
+          earlierDeletes: planned.others.map((it) => rowCommand(it, args)),
+        };
+  out.json({
+    kind: 'plan',
+    path,
+    ...of,
+    isAtomic: isAtomic(plan),
+    repeat: repetition(proposal),
+    reach,
+  });
+  for await (const batch of judgeTree(undo, null)) {
+    for (const { goal, verdict } of batch) {
+      if (verdict.change !== undefined) out.json(actionJson(verdict.change));
+      for (const kind of ['live', 'obstacle', 'limit'] as const) {
+        if (verdict[kind] !== undefined) out.json({ kind, path: goal.path, reason: verdict[kind] });
+      }
+    }
+    await out.drained();
+  }
+  for (const path of plan.behind.all.flatMap(({ named }) => named))
+    out.json({ kind: 'limit', path, reason: 'counterBehind' });
+}
+
+/** Returns the time, the content and the author of a row. */
+export async function rowText(row: FoundRow, past: Past, ports: TextPorts): Promise<string> {
+  const authors = new AuthorFinder(past);
+  const author = (await authors.find([row])).get(row) ?? (authors.isDenied ? 'hidden' : null);
+  return headLines(row, author, ports).join('\n');
+}
+
+/** Returns the command that aims at the same state, whatever is written meanwhile. */
+export function repetition({ path, planned, args }: Proposal): string {
+  if (planned.kind === 'row') return rowCommand(planned.row, args);
+  const only =
+    planned.kind === 'deletes' ? ['--until', planned.until, '--deleted-by', planned.session] : [];
+  return undoCommand([path, '--to', planned.at.zxid, ...only], args);
+}
+
+export function rowCommand({ scope, lastZxid }: FoundRow, args: Arguments): string {
+  return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
+}
+
+function wholeCommand({ path, to }: NonNullable<FoundRow['whole']>, args: Arguments): string {
+  return undoCommand([path, '--to', to], args);
+}
+
+function undoCommand(words: readonly string[], args: Arguments): string {
+  const flags = REPEATED_FLAGS.filter((name) => args.flag(name)).map((name) => `--${name}`);
+  const options = REPEATED_OPTIONS.flatMap((name) => {
+    const value = args.text(name);
+    return value === null ? [] : [`--${name}`, value];
+  });
+  return repeatedCommand(['undo', ...words, ...flags, ...options], args);
+}

@@ -1,0 +1,205 @@
+/** Finds the row that an undo means. On a busy tree, the last row is hardly ever the accident. */
+
+import { isoUtcTime } from '../../lib/utc-time.ts';
+import { isBelow, parentPath } from '../../protocol/path.ts';
+import { isCounterChild } from '../../protocol/raising.ts';
+import { isFolded } from '../../storage/timeline/rows.ts';
+import { ApiError } from '../api/api-error.ts';
+import { fromApiAcl } from '../api/api-json.ts';
+import type { ApiChange, ApiGap, ApiReach, Hex } from '../api/api-types.ts';
+import { findRow } from '../past/find-row.ts';
+import type { RowsQuery } from '../past/history-rows.ts';
+import { openHistory } from '../past/history-rows.ts';
+import type { Past } from '../past/past.ts';
+import { unlessRefused } from '../past/past.ts';
+import { reachText } from '../past/reach-text.ts';
+import type { FoundRow } from '../past/whole-rows.ts';
+import { isMarkedInterim } from '../write/interim-acl.ts';
+import type { OfRow, Planned, UndoPorts } from './undo-goals.ts';
+import { gapError, planChanges } from './undo-goals.ts';
+import { countsOf } from './undo-plan.ts';
+
+/** Age up to which a delete is named as one that the user may mean. */
+const RECENT_MS = 24 * 3_600_000;
+/** Rows among which the largest delete of a subtree is looked for. */
+const SEARCHED_ROWS = 1000;
+
+/** A plain undo would delete what a client has made again after a delete that is not restored. */
+export class AmbiguousUndoError extends Error {
+  override readonly name: string = 'AmbiguousUndoError';
+  readonly last: FoundRow;
+  readonly deletion: FoundRow;
+
+  constructor(rows: { readonly last: FoundRow; readonly deletion: FoundRow }) {
+    super('the last row follows a delete that is not taken back');
+    this.last = rows.last;
+    this.deletion = rows.deletion;
+  }
+}
+
+/**
+ * Plans to take back a row of the history of `path`.
+ *
+ * @param zxid of the row; null for the last one
+ * @throws ApiError; without a zxid, AmbiguousUndoError
+ */
+export async function planRow(
+  { path, isRecursive, zxid }: { path: string; isRecursive: boolean; zxid: Hex | null },
+  ports: UndoPorts,
+): Promise<Planned<OfRow>> {
+  const find = async (recursive: boolean) => {
+    const { row, reach } = await (zxid === null
+      ? lastRow(ports.past, { path, recursive })
+      : findRow(ports.past, { path, recursive, zxid }));
+    if (row?.kind === 'gap') throw gapError(row, ports.time);
+    return { row, reach };
+  };
+  const own = isRecursive ? null : await find(false);
+  // The creation of a znode can only be taken back after the later changes below it.
+  const { row, reach } = own?.row?.counts.create === 0 ? own : await find(true);
+  const failure = `cannot undo ${ports.pathText(path)}`;
+  if (row === null) {
+    const what = zxid === null ? 'no change of it is logged' : `its history has no row ${zxid}`;
+    throw new ApiError(
+      'NO_NODE',
+      `${failure}: ${what}`,
+      `check it with okapi history. ${reachText(reach, ports)}`,
+    );
+  }
+  const rest = zxid === null ? await planUnfinished(row, reach, ports) : null;
+  if (rest !== null) return rest;
+  if (row.changes.some(({ op, before }) => op === 'acl' && isInterim(before))) {
+    throw new ApiError(
+      'BAD_REQUEST',
+      `${failure}: its last row is the last step of an undo, which is complete`,
+      'to take back that undo, name a moment before it with --to',
+    );
+  }
+  const others = zxid === null ? await recentDeletes(path, row, reach, ports) : [];
+  return { ...(await planChanges(row, reach, ports)), others };
+}
+
+/** Counts the changes of a row's transaction that are outside the row. */
+export async function countOthers({ row }: OfRow): Promise<number> {
+  const { firstZxid, lastZxid, scope } = row;
+  let count = 0;
+  const read = async (): Promise<number> => {
+    const all = row.source.api.changes({ path: '/', recursive: true, firstZxid, lastZxid });
+    for await (const it of all) {
+      if (it.kind !== 'change') continue;
+      if (scope.recursive ? !isBelow(it.path, scope.path) : it.path !== scope.path) count++;
+    }
+    return count;
+  };
+  return (await unlessRefused(read())) ?? 0;
+}
+
+/** Returns the first row that `okapi history` prints. */
+async function lastRow(
+  past: Past,
+  query: RowsQuery,
+): Promise<{ readonly row: FoundRow | ApiGap | null; readonly reach: ApiReach }> {
+  const history = await openHistory(past, query);
+  for await (const page of history.pages) {
+    const row = page.find((it) => it.kind === 'gap' || !isFolded(it, query.path));
+    if (row !== undefined) return { row, reach: history.reach };
+  }
+  return { row: null, reach: history.reach };
+}
+
+/** Yields the rows before `last` in which clients have deleted lasting znodes, up to a gap. */
+async function* deletesBefore(
+  last: FoundRow,
+  query: RowsQuery,
+  past: Past,
+): AsyncGenerator<FoundRow, undefined> {
+  const { pages } = await openHistory(past, { ...query, kinds: ['delete'], before: last.lastZxid });
+  let count = 0;
+  for await (const page of pages) {
+    for (const row of page) {
+      if (row.kind === 'gap' || ++count > SEARCHED_ROWS) return;
+      if (row.cause === 'client' && !row.isEphemeral && row.lastZxid !== last.lastZxid) yield row;
+    }
+  }
+}
+
+/**
+ * Returns the rest of an earlier delete, if nothing but its restoration has followed it. The writes
+ * of an interrupted undo are the last rows; taking them back would delete what it has restored.
+ */
+async function planUnfinished(
+  last: FoundRow,
+  reach: ApiReach,
+  ports: UndoPorts,
+): Promise<Planned<OfRow> | null> {
+  const own = last.changes.filter(({ path }) => !isCounterChild(path));
+  const canRestore = ({ op, before, after }: ApiChange): boolean => {
+    if (op === 'create' || isInterim(before) || isInterim(after)) return op !== 'delete';
+    if (typeof before === 'string' || typeof after === 'string' || after === null) return false;
+    return JSON.stringify([before!.data, before!.acl]) === JSON.stringify([after.data, after.acl]);
+  };
+  if (!own.every(canRestore)) return null;
+  const path = own[0]?.path ?? parentPath(last.changes[0]!.path);
+  const { value: row } = await deletesBefore(last, { path }, ports.past).next();
+  if (row === undefined) return null;
+  const planned = await planChanges(row, reach, ports);
+  const { plan, undo } = planned;
+  const isPartlyRestored =
+    plan.live.count === plan.live.of('same').count &&
+    own.every((it) => undo.goals.mayWant(it.path));
+  if (isPartlyRestored && plan.tally.steps > 0) return { ...planned, isContinued: true };
+  await undo.goals.close();
+  return null;
+}
+
+/**
+ * Returns the recent deletes that the user may mean instead of the last row: that of the znode, and
+ * the largest below it.
+ *
+ * @throws AmbiguousUndoError
+ */
+async function recentDeletes(
+  path: string,
+  last: FoundRow,
+  reach: ApiReach,
+  ports: UndoPorts,
+): Promise<FoundRow[]> {
+  if (last.counts.create === 0 && last.counts.delete > 0 && isBelow(path, last.path)) return [];
+  const since = isoUtcTime(Math.max(0, last.firstWallMs - RECENT_MS));
+  const deletes = last.counts.create > 0;
+  const rows = new Map<Hex, FoundRow>();
+  for (const it of new Set(isBelow(last.path, path) ? [path, last.path] : [path])) {
+    const { value: row } = await deletesBefore(last, { path: it, since }, ports.past).next();
+    if (row === undefined || rows.has(row.lastZxid)) continue;
+    rows.set(row.lastZxid, row);
+    if (deletes && (await isUnrestored(row, reach, ports)))
+      throw new AmbiguousUndoError({ last, deletion: row });
+  }
+  if (!last.scope.recursive) return [...rows.values()];
+  let largest: FoundRow | null = null;
+  for await (const row of deletesBefore(
+    last,
+    { path, since, recursive: true, ephemerals: false },
+    ports.past,
+  )) {
+    if (row.counts.delete > (largest?.counts.delete ?? last.counts.delete)) largest = row;
+  }
+  if (largest !== null) rows.set(largest.lastZxid, largest);
+  return [...rows.values()];
+}
+
+async function isUnrestored(row: FoundRow, reach: ApiReach, ports: UndoPorts): Promise<boolean> {
+  const { plan, undo } = await planChanges(row, reach, { ...ports, overwrites: false });
+  await undo.goals.close();
+  const { create, change } = countsOf(plan);
+  return create + change + plan.obstacles.count > plan.live.of('deletedAgain').count;
+}
+
+function isInterim(value: ApiChange['before']): boolean {
+  return (
+    value !== null &&
+    value !== 'denied' &&
+    value.acl !== 'unknown' &&
+    isMarkedInterim(fromApiAcl(value.acl))
+  );
+}

@@ -1,0 +1,228 @@
+/** Decides what an undo does with one znode, from its goal and its present state. */
+
+import type { ACL } from '../../protocol/generated/data.ts';
+import { compareInt64, int64ToNumber } from '../../protocol/int64.ts';
+import { isSystemPath } from '../../protocol/path.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import { hasNoOtherReaders, looksEqual, maskedAcl } from '../tree/acls.ts';
+import { countersOf, lowerCounters, shortfall } from '../tree/counters.ts';
+import type { PresentNode } from '../tree/present-nodes.ts';
+import { equalData, hasOwner, isOtherKind } from '../tree/present-nodes.ts';
+import type { Unread } from '../tree/tree-port.ts';
+import { isMarkedInterim } from '../write/interim-acl.ts';
+import type { NodeChange, NodeCreation, NodeUpdate } from '../write/node-change.ts';
+import { replacing } from '../write/node-change.ts';
+import type { Goal, GoalValue } from './goals.ts';
+import { isAncestor } from './goals.ts';
+
+/** Why a znode is left as it is, although the user would expect it to return. */
+export type ObstacleReason =
+  | 'changedLater'
+  | 'deletedLater'
+  | 'hasChildren'
+  | 'noParent'
+  /** The old value is beyond the logs, or the user may not read it. */
+  | 'unknownValue'
+  | 'maskedAcl'
+  | 'hidden';
+
+/** What cannot return by its nature. */
+export type LimitReason =
+  | 'wasEphemeral'
+  | 'isEphemeral'
+  | 'holdsEphemeral'
+  | 'system'
+  | 'gone'
+  | 'otherKind'
+  | 'countersUnknown';
+
+/** What happens to a znode on which clients have worked since. */
+export type LiveReason = 'same' | 'filled' | 'kept' | 'overwritten' | 'deletedAgain' | 'heartbeat';
+
+export type Verdict = {
+  readonly change?: NodeChange | undefined;
+  readonly obstacle?: ObstacleReason;
+  readonly limit?: LimitReason | undefined;
+  readonly live?: LiveReason | undefined;
+};
+
+export type UndoRules = {
+  /** The znodes of the goals had been created by this transaction. */
+  readonly sinceZxid: Zxid;
+  /** Whether a deleted value also replaces one that a client has written in its place. */
+  readonly overwrites: boolean;
+  /** Time of the last transaction, by the leader's clock. */
+  readonly nowMs: number;
+};
+
+/** A znode with so many writes since a moment, the last of them so recent, will have more. */
+const HEARTBEAT = { writes: 5, ageMs: 60_000 } as const;
+
+export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules): Verdict {
+  const { path, wanted, left } = goal;
+  if (isAncestor(goal)) return {};
+  if (isSystemPath(path)) return { limit: 'system' };
+  if (node === 'denied') return { obstacle: 'hidden' };
+  const wasEphemeral = wanted?.lifetime !== 'unknown' && wanted?.lifetime.kind === 'ephemeral';
+  if (node === 'missing') {
+    if (wanted === null) return {};
+    if (wasEphemeral) return { limit: 'wasEphemeral' };
+    if (left === 'any' || left === null) return toCreate(goal, wanted);
+    return goal.hasData ? { obstacle: 'deletedLater' } : { limit: 'gone' };
+  }
+  const isNew = compareInt64(node.stat.czxid, rules.sinceZxid) > 0;
+  if (hasOwner(node.stat) && (isNew || !wasEphemeral) && goal.hasData)
+    return { limit: 'isEphemeral' };
+  if (wanted !== null && !(wasEphemeral && isNew && goal.hasData)) {
+    const isRemade = left === null || (left === 'any' && isNew);
+    const verdict = isRemade
+      ? toRefill(goal, wanted, node, rules)
+      : toChange(goal, wanted, node, { isNew });
+    return withHeartbeat(verdict, { goal, node, since: isNew ? 0 : wanted.version }, rules);
+  }
+  if (left === null) return { limit: 'wasEphemeral' };
+  if (node.data === 'unknown') return { obstacle: 'hidden' };
+  if (left !== 'any') {
+    if (left.data === 'unknown' || left.acl === 'unknown') return { obstacle: 'unknownValue' };
+    if (!equalData(left.data, node.data) || !looksEqual(left.acl, node.acl))
+      return { obstacle: 'changedLater' };
+  }
+  const change = { kind: 'delete', path, version: node.stat.version } as const;
+  return withHeartbeat(
+    { change, limit: wanted === null ? undefined : 'wasEphemeral' },
+    { goal, node, since: 0 },
+    rules,
+  );
+}
+
+function toCreate(goal: Goal, { data, acl, lifetime, isMasked }: GoalValue): Verdict {
+  if (data === 'unknown' || acl === 'unknown' || lifetime === 'unknown')
+    return { obstacle: 'unknownValue' };
+  if (isMasked === true) return { obstacle: 'maskedAcl' };
+  return {
+    change: { kind: 'create', path: goal.path, data, acl, lifetime, counters: goal.counters },
+    limit: goal.knowsCounters ? undefined : 'countersUnknown',
+    live: goal.isDeletedAgain ? 'deletedAgain' : undefined,
+  };
+}
+
+/**
+ * Judges a deleted znode that exists again. An application makes its parents again at once, empty;
+ * those get their old state. What a client has chosen since is newer than the accident, and stays.
+ */
+function toRefill(
+  goal: Goal,
+  wanted: GoalValue,
+  node: PresentNode,
+  { overwrites }: UndoRules,
+): Verdict {
+  const { path, left } = goal;
+  const { stat } = node;
+  const whole = toChange({ ...goal, left: 'any' }, wanted, node, { isNew: true });
+  if (whole.obstacle !== undefined) return whole;
+  const { data, acl } = (whole.change ?? {}) as Partial<NodeUpdate>;
+  const isUnfinished = isMarkedInterim(node.acl);
+  const isBlank = node.data === 'unknown' || (stat.dataLength === 0 && stat.version === 0);
+  const isChosen =
+    (data !== undefined && !isBlank) || (acl !== undefined && stat.aversion !== 0 && !isUnfinished);
+  const isKept = isChosen && !overwrites && left !== 'any';
+  const live = isKept
+    ? 'kept'
+    : isChosen
+      ? 'overwritten'
+      : whole.change === undefined || isUnfinished
+        ? 'same'
+        : 'filled';
+  const hasOtherKind = wanted.lifetime !== 'unknown' && isOtherKind(node.lifetime, wanted.lifetime);
+  const limit = goal.knowsCounters ? undefined : 'countersUnknown';
+  if (hasOtherKind && !isKept && stat.numChildren === 0) {
+    const change = replacing(node, toCreate(goal, wanted).change as NodeCreation);
+    return { change, limit, live: live === 'same' ? 'filled' : live };
+  }
+  // A client may remember the old version, which has stood for another value.
+  const beyond = (number: number, other: unknown): number =>
+    isKept && other !== undefined && number !== 0 ? (number + 1) | 0 : number;
+  const { sequence, version, aversion } = goal.counters;
+  const counters = { sequence, version: beyond(version, data), aversion: beyond(aversion, acl) };
+  const writes = {
+    ...(data !== undefined && !isKept && { data }),
+    ...(acl !== undefined && (!isKept || isUnfinished) && { acl }),
+  };
+  const hasWork = Object.keys(writes).length + lowerCounters(countersOf(stat), counters).length > 0;
+  return {
+    change: hasWork ? { kind: 'change', path, present: node, counters, ...writes } : undefined,
+    limit: hasOtherKind ? 'otherKind' : limit,
+    live,
+  };
+}
+
+function toChange(
+  goal: Goal,
+  wanted: GoalValue,
+  node: PresentNode,
+  { isNew }: { readonly isNew: boolean },
+): Verdict {
+  const { path, counters } = goal;
+  const left = goal.left ?? 'any';
+  const data = goal.hasData ? judgeData(wanted, left, node) : null;
+  const acl = goal.hasAcl ? judgeAcl(wanted, left, node, isNew) : null;
+  if (typeof data === 'string') return { obstacle: data };
+  if (typeof acl === 'string') return { obstacle: acl };
+  if (data === null && acl === null) return {};
+  // The old value must not get readers that its own ACL did not have.
+  if (!goal.hasAcl && wanted.acl !== 'unknown') {
+    if (!hasNoOtherReaders(maskedAcl(node.acl), maskedAcl(wanted.acl)))
+      return { obstacle: 'changedLater' };
+  }
+  return { change: { kind: 'change', path, present: node, counters, ...data, ...acl } };
+}
+
+/** Where every value is to be replaced, a check of the version of a heartbeat could never pass. */
+function withHeartbeat(
+  verdict: Verdict,
+  { goal, node: { stat }, since = 0 }: { goal: Goal; node: PresentNode; since: number | undefined },
+  { nowMs }: UndoRules,
+): Verdict {
+  const { change, live } = verdict;
+  if (change === undefined || (goal.left !== 'any' && live !== 'overwritten')) return verdict;
+  if (change.kind === 'create' || (change.kind === 'change' && change.data === undefined))
+    return verdict;
+  if (
+    shortfall(since, stat.version) < HEARTBEAT.writes ||
+    nowMs - int64ToNumber(stat.mtime) > HEARTBEAT.ageMs
+  )
+    return verdict;
+  const unchecked =
+    change.kind === 'delete' ? { ...change, version: -1 } : { ...change, isAnyVersion: true };
+  return { ...verdict, change: unchecked, live: 'heartbeat' };
+}
+
+/** Returns the data to write; null if the znode has it. */
+function judgeData(
+  { data }: GoalValue,
+  left: GoalValue | 'any',
+  node: PresentNode,
+): { readonly data: Buffer | null } | ObstacleReason | null {
+  if (data === 'unknown') return 'unknownValue';
+  if (node.data === 'unknown') return isMarkedInterim(node.acl) ? { data } : 'hidden';
+  if (equalData(data, node.data)) return null;
+  if (left === 'any') return { data };
+  if (left.data === 'unknown') return 'unknownValue';
+  return equalData(left.data, node.data) ? { data } : 'changedLater';
+}
+
+/** Returns the ACL to set; null if the znode has it. */
+function judgeAcl(
+  { acl, aversion, isMasked }: GoalValue,
+  left: GoalValue | 'any',
+  node: PresentNode,
+  isNew: boolean,
+): { readonly acl: readonly ACL[] } | ObstacleReason | null {
+  if (acl === 'unknown') return 'unknownValue';
+  // Masked hashes cannot be compared, but versions can.
+  if (isMasked === true) return !isNew && node.stat.aversion === aversion ? null : 'maskedAcl';
+  if (looksEqual(acl, node.acl)) return null;
+  if (left === 'any' || isMarkedInterim(node.acl)) return { acl };
+  if (left.acl === 'unknown') return 'unknownValue';
+  return looksEqual(left.acl, node.acl) ? { acl } : 'changedLater';
+}

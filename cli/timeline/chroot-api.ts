@@ -22,6 +22,9 @@ export function chrootApi(api: PastApi, prefix: string): PastApi {
           ...toClient(row),
           changes: row.changes.map<ApiChange>(toClient),
           ...(row.action && { action: topToClient(row.action) }),
+          ...(row.move && {
+            move: { from: chroot.toClient(row.move.from), into: chroot.toClient(row.move.into) },
+          }),
           ...(row.whole && { whole: topToClient(row.whole) }),
         };
   return {

@@ -7,6 +7,7 @@ import type { Environment, TextStyle } from '../command/environment.ts';
 import { paint, shownPath, visibleLine } from '../command/visible-text.ts';
 import { valueDifference } from '../node/value-difference.ts';
 import { shortened, textWidth } from '../tool/fitted-table.ts';
+import { shellWord } from '../tool/shell-word.ts';
 import { toCountText, toPlural } from '../tool/text-table.ts';
 import { aclText, isOpenAcl } from '../tool/value-text.ts';
 
@@ -50,7 +51,7 @@ export function rowLines(row: ApiRow, author: RowAuthor, path: string, ports: Te
     repeats &&
       `The last of ${toCountText(repeats.count)} such changes since ${ports.time.formatLocal(repeats.firstWallMs)}.`,
     whole &&
-      `It may be a part. For the whole: okapi undo ${safePath(whole.path, style)} --to ${whole.to}`,
+      `It may be a part. For the whole: okapi undo ${visibleLine(shellWord(whole.path))} --to ${whole.to}`,
   ].flatMap((note) => (note ? noteLines(note, style) : []));
   return [...headLines(row, author, ports), ...notes, ...details];
 }
@@ -130,9 +131,13 @@ function whatText(row: ApiRow, style: TextStyle): string {
   const count = countOf(row);
   const ending = CAUSES[row.cause] || (row.isEphemeral ? ' (ephemeral)' : '');
   if (count === 1) return `${verb(ops[0]!)} ${path}${ending}`;
+  if (row.move !== undefined) {
+    const ends = `from ${safePath(row.move.from, style)} into ${safePath(row.move.into, style)}`;
+    return `${paint('moved', 'yellow', style)} ${toPlural(row.counts.delete, 'znode')} ${ends}`;
+  }
   if (ops.length > 1) {
     const parts = ops.map((op) => `${verb(op)} ${toCountText(row.counts[op])}`);
-    return `${parts.join(', ')} in ${path}${row.action?.kind === 'move' ? ' (a move)' : ending}`;
+    return `${parts.join(', ')} in ${path}${ending}`;
   }
   const hasTop = ops[0] === 'delete' && row.changes[0]?.path === row.path;
   const what = `${verb(ops[0]!)} ${toPlural(count, 'znode')}`;

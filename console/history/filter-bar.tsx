@@ -47,7 +47,7 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
       />
       <Field
         label="By"
-        placeholder="user, address, session"
+        placeholder="user, IP, session"
         value={session ?? author ?? ''}
         apply={setAuthor}
       />

@@ -17,8 +17,8 @@ type RowProps = { readonly row: ApiAuthoredRow };
 export const VERBS: Readonly<Record<ApiOp, string>> = {
   delete: 'Deleted',
   set: 'Changed',
-  acl: 'Set the ACL of',
   create: 'Created',
+  acl: 'Set the ACL of',
 };
 const ICONS: Readonly<Record<ApiOp, IconName>> = {
   delete: 'trash',
@@ -49,16 +49,21 @@ export function What({ row }: RowProps): VNode {
   const path = <Name text={row.path} />;
   const hasTop = op !== 'set' && row.changes.some((it) => it.path === row.path);
   const parts = ops.map((it) => {
-    const verb = it === 'acl' ? 'set ACLs of' : VERBS[it];
-    return `${it === op ? verb : verb.toLowerCase()} ${formatNumber(row.counts[it])}`;
+    const verb = it === op ? VERBS[it] : VERBS[it].replace(/^./, (first) => first.toLowerCase());
+    return `${verb} ${formatNumber(row.counts[it])}`;
   });
   const doubt = actionDoubt(row.action);
   const cause = CAUSES[row.cause] ?? (row.isEphemeral ? 'ephemeral' : undefined);
   return (
     <span class="history-what">
-      <OpIcon op={op} />
+      <OpIcon op={row.move ? 'set' : op} />
       <span>
-        {ops.length > 1 ? (
+        {row.move ? (
+          <>
+            Moved {formatCount(row.counts.delete, 'znode')} from <Name text={row.move.from} /> into{' '}
+            <Name text={row.move.into} />
+          </>
+        ) : ops.length > 1 ? (
           <>
             {parts.join(', ')} in {path}
           </>
@@ -73,7 +78,6 @@ export function What({ row }: RowProps): VNode {
           </>
         )}{' '}
         {cause && <span class="badge">{cause}</span>}
-        {row.action?.kind === 'move' && <span class="badge">a move</span>}
         {row.whole && <span class="badge">may be a part</span>}
         {row.repeats && (
           <span class="badge">

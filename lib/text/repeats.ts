@@ -42,7 +42,7 @@ export class RepeatFolder<T extends Entry> {
     const row: Entry = entry;
     if (row.kind === 'gap') this.#byPath.clear();
     else if (canRepeat(row)) this.#continue(row);
-    else if (countOf(row) === row.changes.length) {
+    else if (row.counts.set === 0 || countOf(row) === row.changes.length) {
       for (const { path } of row.changes) this.#byPath.delete(path);
     } else {
       for (const path of this.#byPath.keys())

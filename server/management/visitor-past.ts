@@ -25,6 +25,10 @@ export function visitorPast(
   });
   let others: Promise<OtherMembers> | undefined;
   const findOthers = (): Promise<OtherMembers> => {
+    // Only for an administrator does the server look for them.
+    if (!request.visitor.isAdministrator && parts.config.ensemble !== null) {
+      return Promise.resolve({ sources: [], unreachable: ['the other members'] });
+    }
     others ??= parts.ensemble.others(request).then(authorSources);
     return others;
   };

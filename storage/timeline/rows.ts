@@ -180,6 +180,7 @@ class RowFolder {
       counts,
       isEphemeral,
       changes,
+      firstPath: oldest.path,
       action,
       next,
     };

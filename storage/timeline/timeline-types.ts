@@ -188,6 +188,8 @@ export type Row = {
   readonly isEphemeral: boolean;
   /** The newest changes, newest first; `counts` shows whether there are more. */
   readonly changes: readonly Change[];
+  /** The znode of the oldest change. */
+  readonly firstPath: string;
   readonly action: Action | null;
   /** Continues after this row. */
   readonly next: RowCursor;

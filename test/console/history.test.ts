@@ -1,5 +1,6 @@
 /** The history screen in Chromium, on three real servers. */
 import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { CreateMode, digestId, type OkapiClient } from '../../client/index.ts';
@@ -185,6 +186,20 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await page.locator('.history-row').nth(6).waitFor();
     await page.getByLabel('Kind').selectOption('Deletes');
     await page.getByText('No changes of /beat').waitFor();
+  });
+
+  test('a member with a new disk says where its logs begin, and links to the others', async (t) => {
+    await ann.create('/early', '');
+    await servers.ensemble.member(3).end('SIGTERM');
+    await rm(`${servers.ensemble.member(3).dataDir}/version-2`, { recursive: true });
+    const writer = await servers.connect();
+    await Promise.all(Array.from({ length: 1000 }, () => writer.setData('/', '')));
+    await servers.ensemble.start(3);
+    const page = await open(t, servers.url('#/history?path=/early', 3));
+    const note = page.locator('.history-gap', { hasText: 'This member has no logs' });
+    const link = await note.getByRole('link').first().getAttribute('href');
+    assert.equal(link, servers.url('#/history?path=/early'));
+    assert.equal(await page.getByText('No changes').count(), 0);
   });
 
   test('a server without history says so', async (t) => {

@@ -228,6 +228,8 @@ export type ApiRow = {
   readonly whole?: { readonly path: string; readonly to: Hex };
   /** It can reach beyond the query. Absent, as is `next`, in the rows of earlier releases. */
   readonly action?: ApiAction | null;
+  /** Of a move whose two ends are in the row. `into` is the highest znode that it has written. */
+  readonly move?: { readonly from: string; readonly into: string };
   /** The cursor that continues after this row. */
   readonly next?: string;
   /** With `fold`: this row is the newest of `count` in which its session has set these znodes. */

@@ -144,7 +144,7 @@ async function bestOf(past: Past, query: HistoryQuery, start: Start): Promise<St
     if (page === null) unread.push(source.name);
     else best = { source, page };
   }
-  const isWhole = best.page.reach.from?.zxid === '0x0' && best.page.reach.gaps.length === 0;
+  const isWhole = best.page.reach.from?.zxid === '0x0';
   return { ...best, unread: isCovered || isWhole ? [] : unread.sort() };
 }
 

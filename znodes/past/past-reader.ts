@@ -325,6 +325,9 @@ function toApiRow(row: Row): Api.ApiRow {
       pauseMs: action.longestPauseMs > MAX_PAUSE_MS ? action.longestPauseMs : 0,
     },
     ...(action?.whole && { whole: { path: action.whole.path, to: toHex(action.whole.to) } }),
+    ...(action?.kind === 'move' &&
+      counts.delete > 0 &&
+      counts.create + counts.set > 0 && { move: { from: changes[0]!.path, into: row.firstPath } }),
     next: cursorText(row.next),
   };
 }

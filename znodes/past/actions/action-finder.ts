@@ -81,6 +81,8 @@ async function findAround(step: Step, rules: Rules): Promise<Found | null> {
     return copy === null ? aclsAround(step, rules) : ((await moveOf(copy, rules)) ?? copy);
   }
   if (onlyDeletes(step)) {
+    const undo = step.isMulti ? await copies.aroundDeletes(step) : null;
+    if (undo !== null) return undo;
     const source = await deletes.around(step);
     if (source === null || !(await log.at(source.members.first.zxid)).isMulti) return source;
     for await (const multi of copies.near(source.members.first, -1)) {

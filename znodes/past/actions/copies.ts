@@ -6,7 +6,16 @@ import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
 import { equalAcls } from '../../tree/acls.ts';
 import { isMarkedInterim, isPlainInterim } from '../../write/interim-acl.ts';
-import { type Found, firstOf, isPause, Members, remember, take, topOf } from './steps.ts';
+import {
+  type Found,
+  firstOf,
+  isPause,
+  Members,
+  onlyDeletes,
+  remember,
+  take,
+  topOf,
+} from './steps.ts';
 
 /** Multis of the session that may lie between two of one copy. */
 const NEAR_MULTIS = 8;
@@ -66,6 +75,39 @@ export class Copies {
     return null;
   }
 
+  /** Returns the undo that has a multi of deletes, beside one that also creates or sets. */
+  async aroundDeletes(step: Step): Promise<Found | null> {
+    for (const direction of [-1, 1] as const) {
+      const multi = await firstOf(this.near(step, direction));
+      const [older, facing] = direction === 1 ? [step, multi?.ops[0]] : [multi, multi?.ops.at(-1)];
+      const copy = older?.isLarge && facing?.op === 'delete' ? await this.around(multi!) : null;
+      if (copy?.members.has(step.place) === true) return copy;
+    }
+    return null;
+  }
+
+  /** Yields the multis of deletes that continue those at one end of a multi. */
+  async *#deletesBeside(from: Step, direction: 1 | -1): AsyncGenerator<Step> {
+    if (from.ops.at(direction === 1 ? -1 : 0)!.op !== 'delete') return;
+    const wanted = [{ kind: 'delete', below: ROOT_PATH }] as const;
+    const until = direction === 1 ? this.#horizon : 0;
+    let last = from;
+    if (direction === 1 && !from.isLarge) return;
+    for await (const step of this.#log.find({ from, direction, wanted, until })) {
+      const [older, newer] = direction === 1 ? [last, step] : [step, last];
+      if (!step.isMulti || !onlyDeletes(step) || !older.isLarge) return;
+      // After a pause, the subtree must be the same: one command has not finished it.
+      const parent = parentPath(older.ops.at(-1)!.path);
+      const isFinished =
+        older.ops.length > 1 &&
+        older.ops.every(({ op, path }) => op !== 'delete' || isBelow(path, older.ops.at(-1)!.path));
+      if (isPause(older, newer) && (isFinished || !isBelow(newer.ops[0]!.path, parent))) return;
+      if (commonAncestor(older.ops.at(-1)!.path, newer.ops[0]!.path) === ROOT_PATH) return;
+      yield step;
+      last = step;
+    }
+  }
+
   /** Yields the nearest multis of a session that create or set. */
   near(from: StepPoint, direction: 1 | -1): AsyncGenerator<Step> {
     const until = direction === 1 ? this.#horizon : 0;
@@ -100,6 +142,13 @@ export class Copies {
       if (step.place <= asked.place) places.push(step.place);
       for (const { op, path, acl } of step.ops) if (op === 'create') acls.set(path, acl);
       path = commonAncestor(path, topOf(step));
+      for (const direction of step === start ? ([-1, 1] as const) : ([1] as const)) {
+        for await (const deletes of this.#deletesBeside(step, direction)) {
+          members.add(deletes);
+          path = commonAncestor(path, topOf(deletes));
+          hasLarge = true;
+        }
+      }
       hasLarge ||= step.isLarge;
       small = step.isLarge ? 0 : small + 1;
       if (small > MAX_SMALL_MULTIS) break;

@@ -10,7 +10,7 @@
  */
 import { equalInt64 } from '../../../protocol/int64.ts';
 import { isBelow, nameOf, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
-import { previousZxid } from '../../../storage/timeline/old-values.ts';
+import { ancestorsOf, previousZxid } from '../../../storage/timeline/old-values.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
 import { type Found, isPause, Members, onlyDeletes, topOf } from './steps.ts';
 
@@ -41,7 +41,7 @@ export function deletesItsTop(step: Step): boolean {
 }
 
 /** Deletes before `place` do not belong to the action. */
-type Bar = { readonly place: number; readonly path: string; count: number };
+type Bar = { readonly place: number; count: number };
 
 class DeleteWalk {
   readonly members: Members;
@@ -53,6 +53,8 @@ class DeleteWalk {
   readonly #top: string;
   /** By family. */
   readonly #bars = new Map<string, Bar>();
+  /** Znodes whose earlier deletes are those of their predecessors. */
+  readonly #created = new Set<string>();
   /** Parents that got a child. Their other families are barred beyond a pause. */
   readonly #listedLater = new Set<string>();
   /** The number of refusals that have followed the delete of each path. */
@@ -70,14 +72,16 @@ class DeleteWalk {
   #countedRetry = 0;
   /** Where the action has probably begun, if a queue came before it. */
   #afterPause: number | null = null;
-  #atRefusal: number | null = null;
+  #refusal: StepPoint | null = null;
+  /** Whether a retry after a stall would look the same as what has barred deletes. */
+  #isUnsure = false;
   #isOver = false;
 
   constructor(end: Step, top: string, queues: ReadonlyMap<string, number>) {
     this.members = new Members(end);
     this.#top = top;
     this.#oldest = end;
-    for (const [family, place] of queues) this.#bars.set(family, { place, path: '', count: 0 });
+    for (const [family, place] of queues) this.#bars.set(family, { place, count: 0 });
     this.#noteDeleted(end);
   }
 
@@ -112,7 +116,7 @@ class DeleteWalk {
 
   #onRefusal(step: Step): void {
     this.#settle();
-    this.#atRefusal = step.place;
+    this.#refusal = step;
     this.#refusalCount += 1;
   }
 
@@ -137,12 +141,20 @@ class DeleteWalk {
       if (path === this.#top || this.#pending?.ops.some((it) => it.path === path)) this.#settle();
       if (path === this.#top) this.#isOver = true;
       const refusalCount = this.#deleted.get(path) ?? Infinity;
-      if (refusalCount < this.#refusalCount) this.#lastRetry = this.#refusalCount;
-      const isListed = refusalCount === this.#refusalCount;
+      // A refusal that precedes all deletes, long after the create, is Curator's first attempt.
+      const isStale =
+        refusalCount < this.#refusalCount &&
+        this.#pending === null &&
+        this.#refusal!.place < this.#oldest.place &&
+        isPause(step, this.#refusal!);
+      this.#isUnsure ||= isStale;
+      if (refusalCount < this.#refusalCount && !isStale) this.#lastRetry = this.#refusalCount;
+      const isListed = isStale || refusalCount === this.#refusalCount;
       this.#deleted.delete(path);
       if (!isListed || equalInt64(owner, step.session) || this.#bars.size >= MAX_PATHS) continue;
+      if (this.#created.size < MAX_PATHS) this.#created.add(path);
       const family = familyOf(path);
-      if (!this.#bars.has(family)) this.#bars.set(family, { place: step.place, path, count: 0 });
+      if (!this.#bars.has(family)) this.#bars.set(family, { place: step.place, count: 0 });
       if (!equalInt64(step.session, this.#oldest.session)) {
         this.#settle();
         this.#listedLater.add(parentPath(path));
@@ -157,8 +169,11 @@ class DeleteWalk {
     const newer = this.#oldest;
     const hasPaused = isPause(step, newer);
     if (hasPaused) this.#afterPause ??= newer.place;
-    if (this.#isBarred(step)) return;
-    const isRetried = this.#atRefusal !== null && this.#atRefusal < newer.place;
+    if (this.#isBarred(step)) {
+      if (this.#isUnsure) this.doubted = step;
+      return;
+    }
+    const isRetried = this.#refusal !== null && this.#refusal.place < newer.place;
     if (!isRetried && endsCommand(step, newer)) {
       this.doubted = step;
       this.#isOver = step.isMulti;
@@ -179,11 +194,13 @@ class DeleteWalk {
 
   #isBarred(step: Step): boolean {
     if (this.#bars.size === 0) return false;
-    for (let { path } = step.ops.at(-1)!; path.length > this.#top.length; path = parentPath(path)) {
+    const { path: own } = step.ops.at(-1)!;
+    const paths = [own, ...ancestorsOf(own, this.#top)].slice(0, -1);
+    if (paths.some((path) => this.#created.has(path))) return true;
+    for (const path of paths) {
       const family = familyOf(path);
       const bar = this.#bars.get(family);
       if (bar !== undefined && step.place < bar.place) {
-        if (bar.path === path) return true;
         this.doubted = step;
         if (++bar.count === QUEUE_ITEMS) this.#noteQueue(family, bar.place);
         return true;
@@ -208,7 +225,7 @@ class DeleteWalk {
   #noteQueue(family: string, place: number): void {
     if (this.queues.has(family)) return;
     // Curator tries the top first.
-    const start = (this.#atRefusal ?? 0) > place ? this.#atRefusal : this.#afterPause;
+    const start = (this.#refusal?.place ?? 0) > place ? this.#refusal!.place : this.#afterPause;
     this.queues.set(family, Math.max(start ?? 0, place));
   }
 

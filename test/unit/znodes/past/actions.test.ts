@@ -54,6 +54,21 @@ for (const [title, script, expected] of [
     `${times(1001, (i) => `1 notEmpty, 1 -/a/${i}/x, 1 -/a/${i}`)}, 1 -/a`,
     'delete /a 2003',
   ],
+  [
+    'the delete of a child that was restored stays apart',
+    `${times(4, (i) => `1 -/a/k${i}`)}, 2 ${times(4, (i) => `+/a/k${i}`, ' ')}, ${times(4, (i) => `1 -/a/k${i}`)}, pause, 1 -/a`,
+    'delete /a 5 paused, run /a 4',
+  ],
+  [
+    'also before a first attempt of Curator',
+    '1 -/a/b, 2 +/a/b, pause, 1 notEmpty, 1 -/a/b, 1 -/a',
+    'delete /a 2 of /a, run /a/b 1',
+  ],
+  [
+    'an undo can delete and create',
+    `1 ${times(2000, (i) => `-/a/b/child${i}`, ' ')}, 1 -/a/b large/a/c -/a/d/x, 1 -/a/d/y -/a/d`,
+    'copy /a 2005',
+  ],
   ['a pause is named', '1 -/a/b, pause, 1 -/a', 'delete /a 2 paused'],
   [
     'two subtrees are two rows',

@@ -32,8 +32,9 @@ export function NodeClients({ path, hasChildren }: NodeClientsProps): VNode | nu
   const owners = blame?.owners ?? [];
   const watchers = blame?.watchers ?? [];
   if (blame?.path !== path || (owners.length === 0 && watchers.length === 0)) return null;
-  const titles = hasQueue ? ['Holder', 'Holder and waiters'] : ['Owner', 'Owners'];
-  const title = titles[owners.length === 1 ? 0 : 1];
+  const ofQueue = owners.length === 1 ? 'Holder' : 'Holder and waiters';
+  const ofOthers = hasChildren ? 'Owners of ephemeral children' : 'Owner';
+  const title = hasQueue ? ofQueue : ofOthers;
   const watcherCount = blame.watcherCount ?? watchers.length;
   return (
     <div class="grid">

@@ -213,6 +213,86 @@ describe('on a default installation', () => {
     }
   });
 
+  test('the printed undo restores around what clients make before and after its plan', async (t) => {
+    const client = await session(t, servers);
+    for (const path of ['/m', '/m/beat', '/m/config', '/m/ids'])
+      await client.multi([{ kind: 'create', path, data: 'old', minVersion: 50 }]);
+    await client.multi([{ kind: 'raise', path: '/m/ids', sequence: 1e9 }]);
+    const hint = /to undo: okapi (.*) -s/.exec((await run('rm -r /m')).out)![1]!;
+    await client.create('/m');
+    await client.create('/m/beat', 'new');
+    assertRun(
+      await run('undo /m --yes'),
+      1,
+      /nothing was changed.*\nTo restore.*\n.*deleted 4 znodes/,
+    );
+    const confirm = async (): Promise<boolean> => {
+      await client.setData('/m/beat', 'newer');
+      await client.create('/m/ids', null, { mode: CreateMode.CONTAINER });
+      await client.create('/m/theirs', 'stays');
+      return true;
+    };
+    assertRun(
+      await run(hint, { confirm }),
+      0,
+      /\/m\/beat: it was made again, and keeps[\s\S]*Done.*1 znode kept/,
+    );
+    const texts = async () => (await treeOf(client, '/m')).map(([, data]) => data).join();
+    assert.equal(await texts(), 'old,newer,old,old,stays');
+    const stats = await Promise.all(['/m', '/m/beat', '/m/ids'].map((it) => client.exists(it)));
+    assert.deepEqual(
+      stats.map((it) => it?.version),
+      [50, 51, 50],
+    );
+    assert.equal(stats[2]?.cversion, 2e9);
+    assert.deepEqual(await client.getLifetimes(['/m/ids']), [{ kind: 'persistent' }]);
+    assertRun(await run(`${hint} --yes --overwrite`), 0, /Done: changed 1 znode\./);
+    assert.equal(await texts(), 'old,old,old,old,stays');
+  });
+
+  test('after --to, counters are beyond those that a znode had at its later delete', async (t) => {
+    const client = await session(t, servers);
+    for (const path of ['/v', '/v/a']) await client.create(path, 'then');
+    const zxid = hexText(client.lastZxidSeen);
+    await client.multi([
+      { kind: 'setData', path: '/v/a', data: 'later' },
+      { kind: 'raise', path: '/v', sequence: 500 },
+    ]);
+    await deleteTree(client, '/v');
+    assertRun(await run(`undo /v/a --to ${zxid} --yes`), 0, /Done: created 2 znodes\./);
+    assert.deepEqual(
+      [await textOf(client, '/v/a'), (await client.exists('/v/a'))?.version],
+      ['then', 2],
+    );
+    assert.equal(
+      await client.create('/v/', null, { mode: CreateMode.PERSISTENT_SEQUENTIAL }),
+      '/v/0000000500',
+    );
+  });
+
+  test('the undo of the target of a move brings the source back, also after several multis', async (t) => {
+    const client = await session(t, servers, 'bob:pw');
+    await createApp(client, '/from');
+    const then = await treeOf(client, '/from');
+    for (const option of ['', ' --max-bytes 500']) {
+      assertRun(await run(`mv /from /to ${BOB.join(' ')}${option}`), 0, /moved/);
+      assertRun(
+        await run(`undo /to --yes ${BOB.join(' ')}`),
+        0,
+        /Done: created 5 znodes, deleted 5/,
+      );
+      assert.deepEqual([await treeOf(client, '/from'), await client.exists('/to')], [then, null]);
+    }
+  });
+
+  test('a creation is not taken back if a client has added a child', async (t) => {
+    const client = await session(t, servers);
+    await client.create('/grown');
+    const row = hexText(client.lastZxidSeen);
+    await (await session(t, servers)).create('/grown/theirs');
+    assertRun(await run(`undo /grown --row ${row} --yes`), 1, /it has children that stay/);
+  });
+
   test('an earlier row does not overwrite a later change', async (t) => {
     const client = await session(t, servers);
     for (const path of ['/l', '/l/x', '/l/y']) await client.create(path, '1');

@@ -10,6 +10,8 @@ import { runCommand } from '../../cli/command/run-command.ts';
 import { parseAcl } from '../../cli/node/acl-operand.ts';
 import { ClientTree } from '../../cli/node/client-tree.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
+import { ZkError } from '../../client/zk-error.ts';
+import { ErrorCode } from '../../protocol/error-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { comparePaths } from '../../storage/timeline/path-filter.ts';
 import type { NodeChange } from '../../znodes/write/node-change.ts';
@@ -71,6 +73,11 @@ function randomTree(top: string, random: Random): NodeChange[] {
     path,
     data: random.pick(values),
     acl: random.pick(ACLS),
+    counters: {
+      sequence: random.pick([0, 0, 12]),
+      version: random.pick([0, 0, 1, 3]),
+      aversion: random.pick([0, 0, 0, 3]),
+    },
   }));
 }
 
@@ -86,6 +93,14 @@ async function contentOf(client: OkapiClient, path: string): Promise<unknown> {
     names,
     children: await Promise.all(names.map((name) => contentOf(client, `${path}/${name}`))),
   };
+}
+
+/** Returns the next sequential number, the version and the aversion. It takes that number. */
+async function numbersOf(client: OkapiClient, path: string): Promise<number[]> {
+  const child = await client.create(`${path}/`, null, { mode: CreateMode.PERSISTENT_SEQUENTIAL });
+  await client.delete(child);
+  const { version, aversion } = (await client.exists(path))!;
+  return [Number(child.slice(-10)), version, aversion];
 }
 
 /** Output whose lines a test can await. */
@@ -107,7 +122,7 @@ let folder: TempDir;
 
 before(async () => {
   folder = await makeTempDir();
-  other = await startOkapi({});
+  other = await startOkapi({ config: { extendedTypesEnabled: 'true' } });
   otherClient = await connect({ servers: `127.0.0.1:${other.port}` });
   await otherClient.addAuth('digest', 'bob:pw');
 });
@@ -155,7 +170,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
     const textOf = async (path: string) => (await client.getData(path)).data?.toString('latin1');
     /** Returns a context that calls `hook` around a method of the command's clients. */
     const intercept = (
-      method: 'multi' | 'exists' | 'getData',
+      method: 'multi' | 'exists' | 'getData' | 'setACL',
       hook: (call: () => Promise<unknown>) => Promise<unknown>,
     ): Partial<Context> => ({
       openTarget: async (args, options) => {
@@ -206,7 +221,115 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
         assert.match((await succeed(['import', file, ...BOB])).out, /0 created, 40 unchanged$/);
         await succeed(['cp', '-r', top, `127.0.0.1:${other.port}${top}`, ...BOB, '--same-login']);
         assert.deepEqual(await contentOf(otherClient, top), content, `seed ${seed}`);
+        for (const copy of [`${top}-in/x`, `127.0.0.1:${other.port}${top}`])
+          await succeed(['diff', top, copy, ...BOB, '--same-login']);
       }
+    });
+
+    test('cp, mv and import keep counters, and diff reports those that are lower', async () => {
+      await client.create('/n');
+      for (let i = 0; i < 7; i++) await numbersOf(client, '/n');
+      for (let i = 0; i < 3; i++) await client.setData('/n', null);
+      for (let i = 0; i < 2; i++) await client.setACL('/n', OPEN_ACL_UNSAFE);
+      const file = join(folder.path, 'n.jsonl');
+      await writeFile(file, (await succeed(['export', '/n'])).out);
+      await client.create('/n-bare');
+      assert.match(
+        (await fail(['diff', '/n', '/n-bare'], /^$/)).out,
+        /children is lower: 7 -> 0\n.*3 -> 0\n.*2 -> 0$/,
+      );
+      await succeed(['diff', '/n-bare', '/n']);
+      await succeed(['diff', '/n', '/n-bare', '--ignore-counters']);
+      for (const line of ['cp /n /n-cp', 'cp /n /n-bare', `import ${file} /n-in`, 'mv /n /n-mv']) {
+        await succeed(line.split(' '));
+        assert.deepEqual(await numbersOf(client, line.split(' ').at(-1)!), [7, 3, 2], line);
+      }
+    });
+
+    test('high counters jump, or stop a copy before it writes', async () => {
+      const top = `/high${index}`;
+      const counters = { sequence: 2_100_000_000, version: -5, aversion: 70_000 };
+      const longest = Buffer.alloc(0xfffff - 60);
+      await writeNodes(ClientTree.of(otherClient), [
+        create(top),
+        { kind: 'create', path: `${top}/a`, data: longest, acl: OPEN_ACL_UNSAFE, counters },
+      ]);
+      const line = ['cp', '-r', `127.0.0.1:${other.port}${top}`, top];
+      if (kind.name !== 'Okapi') {
+        await fail(line, /counters of 1 znode.*\n {2}\/high\d\/a\n--without-counters/);
+        assert.equal(await client.exists(top), null);
+        line.push('--without-counters');
+      }
+      await succeed(line);
+      assert.deepEqual(
+        await numbersOf(client, `${top}/a`),
+        kind.name === 'Okapi' ? Object.values(counters) : [0, 0, 0],
+      );
+      assert.equal((await client.exists(`${top}/a`))?.dataLength, longest.length);
+    });
+
+    test('a copy that is interrupted at any write has all counters after its repetition', async () => {
+      const counters = { sequence: 4, version: 2, aversion: 2 };
+      const paths = ['/cut', '/cut/a', '/cut/a/b', '/cut/c'];
+      const data = Buffer.from('x');
+      await writeNodes(
+        ClientTree.of(client),
+        paths.map((path, at) => ({ kind: 'create', path, data, acl: ACLS[3 - at]!, counters })),
+      );
+      for (const method of ['multi', 'setACL'] as const) {
+        const line = ['cp', '-r', '/cut', `/cut-${method}`, '--max-bytes', '600', ...BOB];
+        let count = 0;
+        const lost = new ZkError({ code: ErrorCode.CONNECTIONLOSS, path: null, operation: method });
+        const cut = intercept(method, (call) => call().then(() => Promise.reject(lost)));
+        for (let last = await run(line, cut); last.code !== 0; last = await run(line, cut)) {
+          assert(/run the command again/.test(last.err) && ++count < 50, last.err);
+        }
+        assert(count > 1);
+        await succeed(['diff', '/cut', `/cut-${method}`, ...BOB]);
+      }
+    });
+
+    test('containers and TTLs keep their kind, or stop a copy to a server without TTLs', async () => {
+      const top = `/kinds${index}`;
+      await otherClient.create(top, null, { mode: CreateMode.CONTAINER });
+      await otherClient.create(`${top}/t`, null, {
+        mode: CreateMode.PERSISTENT_WITH_TTL,
+        ttlMs: 9e6,
+      });
+      const there = ['-s', `127.0.0.1:${other.port}`];
+      const file = join(folder.path, 'kinds.jsonl');
+      await succeed(['mv', top, `${top}-mv`, ...there]);
+      await writeFile(file, (await succeed(['export', `${top}-mv`, ...there])).out);
+      await succeed(['import', file, top, ...there]);
+      assert.deepEqual(await otherClient.getLifetimes([top, `${top}/t`]), [
+        { kind: 'container' },
+        { kind: 'ttl', ttlMs: 9e6 },
+      ]);
+      await fail(['import', file, top], /it has a TTL.*--persistent\n.*\/t\nNothing was changed/);
+      await succeed(['import', file, top, '--persistent']);
+    });
+
+    test('an export of 0.2.0 continues after its children, and /keeper is left out', async () => {
+      const acl = [{ scheme: 'world', id: 'anyone', permissions: 'cdrwa' }];
+      const paths = [
+        '/',
+        '/keeper',
+        '/keeper/feature_flags',
+        '/q',
+        '/q/1767225600',
+        '/q/log-0000000041',
+      ];
+      const lines = [
+        { format: 'okapi-export', version: 1, path: '/' },
+        ...paths.map((path) => ({ path, value: null, acl })),
+        { end: true, count: paths.length, denied: 0 },
+      ];
+      const file = join(folder.path, 'old.jsonl');
+      await writeFile(file, lines.map((it) => JSON.stringify(it)).join('\n'));
+      const { err } = await succeed(['import', file, '/old']);
+      assert.match(err, /skipping 2 znodes: \/keeper[\s\S]*the file lacks counters/);
+      assert.deepEqual(await client.getChildren('/old'), ['q']);
+      assert.deepEqual(await numbersOf(client, '/old/q'), [42, 0, 0]);
     });
 
     test('import changes nothing if the file is cut off or a znode differs', async () => {

@@ -1,0 +1,111 @@
+/**
+ * Copies, deletes and restores a large subtree on the busy ensemble: time, peak memory of the
+ * command, and the longest wait of other clients, which read and write on each member.
+ *
+ *   npm run bench:undo -- [znodes ...] [--fan 1000] [--load 0.02]      default: 100000 1000000
+ *
+ * A znode has a name of 40 characters and 100 B of data. Every tenth has a version, and each parent
+ * a counter beyond its children.
+ */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs, promisify } from 'node:util';
+import { connect, type MultiOp, type OkapiClient } from '../../client/index.ts';
+import { BusyEnsemble } from '../soak/busy-ensemble.ts';
+import { OKAPI_MAIN } from '../support/okapi-server.ts';
+
+const REPORT = `data:text/javascript,process.on('exit',()=>console.error(JSON.stringify(process.resourceUsage())))`;
+const PROBE_PAUSE_MS = 10;
+
+const { values, positionals } = parseArgs({
+  options: { fan: { type: 'string', default: '1000' }, load: { type: 'string', default: '0.02' } },
+  allowPositionals: true,
+});
+const fan = Number(values.fan);
+
+function pathOf(node: number): string {
+  return node === 0
+    ? '/app'
+    : `${pathOf(Math.floor((node - 1) / fan))}/${String(node).padStart(40, 'name-')}`;
+}
+
+async function fill(client: OkapiClient, count: number): Promise<void> {
+  const ops: MultiOp[] = [];
+  for (let node = 0; node < count; node++) {
+    const path = pathOf(node);
+    ops.push({ kind: 'create', path, data: 'x'.repeat(100), minVersion: node % 10 === 0 ? 77 : 0 });
+    if (node * fan + 1 < count) ops.push({ kind: 'raise', path, sequence: 1_000_000 });
+    if (ops.length >= 500 || node === count - 1) await client.multi(ops.splice(0));
+  }
+}
+
+/** Resolves with the longest wait of the probes in ms, while `work` is pending. */
+async function longestWait(
+  probes: readonly OkapiClient[],
+  work: Promise<unknown>,
+): Promise<number> {
+  let [longest, isDone] = [0, false];
+  const probe = async (client: OkapiClient): Promise<void> => {
+    for (let isWrite = false; !isDone; isWrite = !isWrite) {
+      const startMs = performance.now();
+      await (isWrite ? client.setData('/probe', 'x') : client.getData('/probe'));
+      longest = Math.max(longest, performance.now() - startMs);
+      await delay(PROBE_PAUSE_MS);
+    }
+  };
+  await Promise.all([
+    work.finally(() => {
+      isDone = true;
+    }),
+    ...probes.map(probe),
+  ]);
+  return Math.round(longest);
+}
+
+async function measure(busy: BusyEnsemble, probes: OkapiClient[], count: number): Promise<void> {
+  const okapi = async (name: string, line: string): Promise<string> => {
+    const startMs = performance.now();
+    const env = { ...process.env, OKAPI_SERVER: busy.connectString };
+    const run = promisify(execFile)(
+      process.execPath,
+      ['--import', REPORT, OKAPI_MAIN, ...line.split(' ')],
+      { env },
+    );
+    const waitMs = await longestWait(probes, run);
+    const { stdout, stderr } = await run;
+    const { maxRSS, userCPUTime, systemCPUTime } = JSON.parse(stderr.trim().split('\n').at(-1)!);
+    const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+    const cpu = ((userCPUTime + systemCPUTime) / 1e6).toFixed(1);
+    process.stdout.write(
+      `  ${name.padEnd(12)} ${seconds} s, ${cpu} s CPU, peak ${Math.round(maxRSS * 1.024e-3)} MB, longest wait ${waitMs} ms\n`,
+    );
+    return stdout;
+  };
+  await probes[0]!.create('/probe');
+  await fill(probes[0]!, count);
+  process.stdout.write(
+    `${count} znodes; longest wait in 20 s without a command: ${await longestWait(probes, delay(20_000))} ms\n`,
+  );
+  await okapi('cp -r', 'cp -r /app /copy');
+  const [, hint] = /to undo: okapi (.*)/.exec(await okapi('rm -r', 'rm -r /app'))!;
+  await okapi('printed undo', `${hint} --yes`);
+  await okapi('rm -r', 'rm -r /copy');
+  await okapi('plain undo', 'undo /copy --yes');
+  assert.equal(await okapi('diff', 'diff /app /copy'), '');
+}
+
+for (const count of positionals.length > 0 ? positionals.map(Number) : [1e5, 1e6]) {
+  // The soak's own settings make a snapshot every few seconds, and keep no history.
+  const config = { snapCount: '100000', 'history.retainHours': '24' };
+  const busy = await BusyEnsemble.start({ load: Number(values.load), incidents: [], config });
+  const probes = await Promise.all(
+    busy.connectString.split(',').map((servers) => connect({ servers })),
+  );
+  try {
+    await busy.run(() => measure(busy, probes, count));
+  } finally {
+    await Promise.all(probes.map((it) => it.close()));
+  }
+  await busy.finish();
+}

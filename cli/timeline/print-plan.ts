@@ -1,6 +1,8 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
+import { momentOptions } from '../../lib/text/undo-words.ts';
 import { isBelow } from '../../protocol/path.ts';
+import type { ApiWhole } from '../../znodes/api/api-types.ts';
 import { AuthorFinder } from '../../znodes/past/author-finder.ts';
 import type { Past } from '../../znodes/past/past.ts';
 import { addToHex } from '../../znodes/past/past.ts';
@@ -10,6 +12,7 @@ import type { Judged } from '../../znodes/undo/judge-tree.ts';
 import { judgeTree } from '../../znodes/undo/judge-tree.ts';
 import { caveats, MAY_BE_CUT, mayBeCut } from '../../znodes/undo/plan-words.ts';
 import type { OfRow, Planned } from '../../znodes/undo/undo-goals.ts';
+import { wholeTarget } from '../../znodes/undo/undo-goals.ts';
 import { isAtomic } from '../../znodes/undo/undo-plan.ts';
 import { countOthers } from '../../znodes/undo/undo-row.ts';
 import type { Arguments } from '../command/arguments.ts';
@@ -110,7 +113,7 @@ async function printSurroundings(
   if (mayBeCut(planned)) say(MAY_BE_CUT);
   if (row.whole !== undefined) {
     say(
-      'The row may be only a part of what its client did. This takes back the whole, and all later changes:',
+      `The row may be only a part of what its client did. This takes back the whole${row.whole.deletedBy ? '' : ', and all later changes'}:`,
     );
     out.line(`  ${wholeCommand(row.whole, args)}`);
   }
@@ -161,17 +164,15 @@ export async function rowText(row: FoundRow, past: Past, ports: TextPorts): Prom
 /** Returns the command that aims at the same state, whatever is written meanwhile. */
 export function repetition({ path, planned, args }: Proposal): string {
   if (planned.kind === 'row') return rowCommand(planned.row, args);
-  const only =
-    planned.kind === 'deletes' ? ['--until', planned.until, '--deleted-by', planned.session] : [];
-  return undoCommand([path, '--to', planned.at.zxid, ...only], args);
+  return wholeCommand(wholeTarget(path, planned), args);
 }
 
 export function rowCommand({ scope, lastZxid }: FoundRow, args: Arguments): string {
   return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
 }
 
-function wholeCommand({ path, to }: NonNullable<FoundRow['whole']>, args: Arguments): string {
-  return undoCommand([path, '--to', to], args);
+function wholeCommand(whole: ApiWhole, args: Arguments): string {
+  return undoCommand([whole.path, ...momentOptions(whole)], args);
 }
 
 function undoCommand(words: readonly string[], args: Arguments): string {

@@ -1,6 +1,7 @@
 /** The rows of a history, for people. */
 import { actionDoubt } from '../../lib/text/action-doubt.ts';
 import { countOf } from '../../lib/text/repeats.ts';
+import { momentOptions } from '../../lib/text/undo-words.ts';
 import { fromApiAcl, fromApiData } from '../../znodes/api/api-json.ts';
 import type { ApiAuthor, ApiChange, ApiData, ApiOp, ApiRow } from '../../znodes/api/api-types.ts';
 import type { Environment, TextStyle } from '../command/environment.ts';
@@ -51,7 +52,7 @@ export function rowLines(row: ApiRow, author: RowAuthor, path: string, ports: Te
     repeats &&
       `The last of ${toCountText(repeats.count)} such changes since ${ports.time.formatLocal(repeats.firstWallMs)}.`,
     whole &&
-      `It may be a part. For the whole: okapi undo ${visibleLine(shellWord(whole.path))} --to ${whole.to}`,
+      `It may be a part. For the whole: okapi undo ${visibleLine(shellWord(whole.path))} ${momentOptions(whole).join(' ')}`,
   ].flatMap((note) => (note ? noteLines(note, style) : []));
   return [...headLines(row, author, ports), ...notes, ...details];
 }

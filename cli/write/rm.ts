@@ -1,5 +1,6 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
+import { momentOptions } from '../../lib/text/undo-words.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { isBelow } from '../../protocol/path.ts';
 import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../znodes/write/multis.ts';
@@ -106,8 +107,11 @@ async function remove(
   const before = hexText(client.lastZxidSeen);
   // The command means these deletes and no others, whatever clients write meanwhile or later.
   const session = hexText(client.session!.id);
-  const undoCommand = (...end: string[]): string =>
-    repeatedCommand(['undo', top, '--to', before, ...end, '--deleted-by', session], args);
+  const undoCommand = (until?: string): string =>
+    repeatedCommand(
+      ['undo', top, ...momentOptions({ to: before, until, deletedBy: session })],
+      args,
+    );
   // Ctrl-C ends the process at once.
   const bytes = paths.reduce(
     (sum, path) => sum + REPLY_BYTES + opBytes({ kind: 'delete', path, version: -1 }),
@@ -121,12 +125,10 @@ async function remove(
   }).catch((error: unknown) => error);
   context.progress.end();
   // The delete whose reply was lost can be later than all that the session has seen.
-  const end =
-    isZkError(failure) && failure.mayHaveBeenExecuted
-      ? []
-      : ['--until', hexText(client.lastZxidSeen)];
+  const isUnknown = isZkError(failure) && failure.mayHaveBeenExecuted;
+  const until = isUnknown ? undefined : hexText(client.lastZxidSeen);
   const canUndo = deleted > 0 && (await hasHistory(client, target));
-  const undo = canUndo ? undoCommand(...end) : null;
+  const undo = canUndo ? undoCommand(until) : null;
   if (args.flag('json')) context.out.json({ path: top, deleted, undo });
   else {
     context.out.line(`deleted ${toPlural(deleted, 'znode')} in ${lineText(top)}`);

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { momentOptions } from '../../lib/text/undo-words.ts';
 import type {
   ApiAuthoredRow,
   ApiUndoAction,
@@ -196,8 +197,8 @@ function Plan({
             </button>
           }
         >
-          This row may be only a part of what its client did in <Name text={whole.path} />. The
-          whole also takes back all later changes there.
+          This row may be only a part of what its client did in <Name text={whole.path} />.
+          {!whole.deletedBy && ' The whole also takes back all later changes there.'}
         </Notice>
       )}
       {live.length > 0 && (
@@ -206,7 +207,7 @@ function Plan({
             <strong>Clients have worked on these znodes since</strong>
           </p>
           <Findings findings={live} />
-          {'row' in target && (hasKept || overwrites) && (
+          {(hasKept || overwrites) && (
             <label class="check">
               <input
                 type="checkbox"
@@ -326,12 +327,13 @@ function show({ actions, counts }: ApiUndoPlan, path: string): void {
 function commandOf(target: UndoTarget, isPartial: boolean): (string | false)[] {
   const what =
     'to' in target
-      ? ['--to', target.to]
-      : [
-          target.recursive === true && '-r',
-          '--row',
-          target.row,
-          target.overwrite === true && '--overwrite',
-        ];
-  return ['undo', target.path, ...what, isPartial && '--partial'];
+      ? momentOptions(target)
+      : [target.recursive === true && '-r', '--row', target.row];
+  return [
+    'undo',
+    target.path,
+    ...what,
+    target.overwrite === true && '--overwrite',
+    isPartial && '--partial',
+  ];
 }

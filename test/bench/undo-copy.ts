@@ -96,8 +96,8 @@ async function measure(busy: BusyEnsemble, probes: OkapiClient[], count: number)
 }
 
 for (const count of positionals.length > 0 ? positionals.map(Number) : [1e5, 1e6]) {
-  // The soak's own settings make a snapshot every few seconds, and keep no history.
-  const config = { snapCount: '100000', 'history.retainHours': '24' };
+  // The soak keeps only short logs.
+  const config = { 'history.retainSizeInKb': '4194304' };
   const busy = await BusyEnsemble.start({ load: Number(values.load), incidents: [], config });
   const probes = await Promise.all(
     busy.connectString.split(',').map((servers) => connect({ servers })),

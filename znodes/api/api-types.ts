@@ -192,6 +192,15 @@ export type ApiChange = {
   readonly after: ApiValue | 'denied' | null;
 };
 
+/** All changes in a subtree after `to`; with `deletedBy`, only the deletes of that session. */
+export type ApiWhole = {
+  readonly path: string;
+  readonly to: ApiMoment;
+  readonly deletedBy?: Hex;
+  /** With `deletedBy`: the last transaction that counts. */
+  readonly until?: Hex;
+};
+
 /** One command of a client: a recursive delete or setACL, a copy in several multis, or a move. */
 export type ApiAction = {
   readonly kind: 'delete' | 'acl' | 'copy' | 'move';
@@ -224,8 +233,8 @@ export type ApiRow = {
   readonly isEphemeral: boolean;
   /** The newest changes, newest first; `counts` shows whether there are more. */
   readonly changes: readonly ApiChange[];
-  /** Present if the row is, or may be, a part: returning `path` to `to` takes back the whole. */
-  readonly whole?: { readonly path: string; readonly to: Hex };
+  /** Present if the row is, or may be, a part: the undo that takes back the whole. */
+  readonly whole?: ApiWhole;
   /** It can reach beyond the query. Absent, as is `next`, in the rows of earlier releases. */
   readonly action?: ApiAction | null;
   /** Of a move whose two ends are in the row. `into` is the highest znode that it has written. */

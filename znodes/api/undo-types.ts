@@ -4,10 +4,10 @@ import type {
   ApiAuthor,
   ApiData,
   ApiGap,
-  ApiMoment,
   ApiPoint,
   ApiReach,
   ApiRow,
+  ApiWhole,
   Hex,
 } from './api-types.ts';
 
@@ -48,15 +48,13 @@ export type ApiRows = {
 // -- POST undo/plan -------------------------------------------------------------------------------
 
 /** What to take back: a row by its `scope` and `lastZxid`, or all in a subtree since a moment. */
-export type UndoTarget =
-  | {
-      readonly path: string;
-      readonly recursive?: boolean;
-      readonly row: Hex;
-      /** Deleted values also replace those that clients have written in their places. */
-      readonly overwrite?: boolean;
-    }
-  | { readonly path: string; readonly to: ApiMoment };
+export type UndoTarget = (
+  | { readonly path: string; readonly recursive?: boolean; readonly row: Hex }
+  | ApiWhole
+) & {
+  /** Deleted values also replace those that clients have written in their places. */
+  readonly overwrite?: boolean;
+};
 
 /** A value before and after the undo. 'omitted': too long for a plan, or not readable. */
 export type ApiUndoData = { readonly from: ApiData | 'omitted'; readonly to: ApiData | 'omitted' };
@@ -115,7 +113,7 @@ export type ApiUndoPlan = {
   /** Number of znodes of which only counters are raised. */
   readonly raised: number;
   /** Present if the row is, or may be, a part of an action: the target that has all of it. */
-  readonly whole?: UndoTarget;
+  readonly whole?: ApiWhole;
   /** Sentences about what else differs from the past afterwards. */
   readonly notes: readonly string[];
   /** Number of requests; 0 if there is nothing to do. */

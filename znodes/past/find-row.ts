@@ -31,7 +31,9 @@ export async function findRow(past: Past, { zxid, ...scope }: RowQuery): Promise
   if (action === null) {
     const isRun = row.counts.set + row.counts.acl === 0;
     const isPart = isRun && (await goesOn(scope, row, (it) => it.firstZxid === row.lastZxid));
-    return { row: isPart ? { ...row, whole: wholeOf({ ...row, ...scope }) } : row, reach };
+    const only = row.counts.create === 0 && { until: reach.to.zxid, deletedBy: session };
+    const whole = { path: scope.path, to: addToHex(row.firstZxid, -1), ...only };
+    return { row: isPart ? { ...row, whole } : row, reach };
   }
   if (compareHex(action.lastZxid, zxid) === 0 && isBelow(action.path, scope.path))
     return { row, reach };
@@ -45,7 +47,7 @@ export async function findRow(past: Past, { zxid, ...scope }: RowQuery): Promise
     (then.action?.kind === action.kind && then.action.path !== action.path) ||
     (scope.recursive && last?.op === 'delete' && last.path === scope.path) ||
     !(await goesOn(row.scope, then, (it) => it.action?.lastZxid === action.lastZxid));
-  return { row: wasComplete ? { ...then, whole: wholeOf(action) } : row, reach };
+  return { row: wasComplete ? { ...then, whole: wholeOf(action, session) } : row, reach };
 }
 
 /** Yields exactly the changes of a row, newest first. */

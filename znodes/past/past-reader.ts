@@ -324,7 +324,14 @@ function toApiRow(row: Row): Api.ApiRow {
       retryCount: action.retryCount,
       pauseMs: action.longestPauseMs > MAX_PAUSE_MS ? action.longestPauseMs : 0,
     },
-    ...(action?.whole && { whole: { path: action.whole.path, to: toHex(action.whole.to) } }),
+    ...(action?.whole && {
+      whole: {
+        path: action.whole.path,
+        to: toHex(action.whole.to),
+        until: toHex(action.lastZxid),
+        deletedBy: toHex(row.session),
+      },
+    }),
     ...(action?.kind === 'move' &&
       counts.delete > 0 &&
       counts.create + counts.set > 0 && { move: { from: changes[0]!.path, into: row.firstPath } }),

@@ -1,6 +1,6 @@
 /** Completes the rows of a query whose actions reach beyond its path or its period. */
 import { isBelow, parentPath, ROOT_PATH } from '../../protocol/path.ts';
-import type { ApiRow, ApiTxn, Hex, HistoryQuery } from '../api/api-types.ts';
+import type { ApiAction, ApiRow, ApiTxn, ApiWhole, Hex, HistoryQuery } from '../api/api-types.ts';
 import { addToHex, compareHex, isApiError, type PastSource } from './past.ts';
 
 /** A row, with the source and the query that have its changes. */
@@ -26,7 +26,7 @@ export function wholeRows(
       it.firstZxid === action.firstZxid && it.lastZxid === action.lastZxid;
     const hasTop = isBelow(action.path, own.path);
     if (own.recursive && hasTop && hasEnds(row)) return { ...part, scope };
-    const whole = row.whole ?? wholeOf(action);
+    const whole = row.whole ?? wholeOf(action, session);
     // Who takes back the creation of one znode does not mean all that was imported with it.
     const wider = action.kind === 'copy' && !hasTop ? own : scope;
     const range = { since: addToHex(action.firstZxid, -1), until: action.lastZxid };
@@ -43,12 +43,14 @@ export function wholeRows(
   };
 }
 
-/** Returns the state before an action or a row. */
-export function wholeOf({
-  path,
-  firstZxid,
-}: Pick<ApiRow, 'path' | 'firstZxid'>): NonNullable<ApiRow['whole']> {
-  return { path, to: addToHex(firstZxid, -1) };
+/** Returns the undo of all of an action. That of a delete spares what others have written since. */
+export function wholeOf({ kind, path, firstZxid, lastZxid }: ApiAction, session: Hex): ApiWhole {
+  const hasDeletes = kind === 'delete' || kind === 'move';
+  return {
+    path,
+    to: addToHex(firstZxid, -1),
+    ...(hasDeletes && { until: lastZxid, deletedBy: session }),
+  };
 }
 
 /** Finds the recursive delete around the delete of a znode, if rows lack `action`. */

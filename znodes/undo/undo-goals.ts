@@ -12,6 +12,7 @@ import type {
   ApiNode,
   ApiPoint,
   ApiReach,
+  ApiWhole,
   ChangesQuery,
   ExportQuery,
   Hex,
@@ -148,6 +149,12 @@ export async function planDeletes(
     throw new ApiError('NO_NODE', problem, 'check it with okapi history -r');
   };
   return { kind: 'deletes', at, until, session, ...(await planGoals(fill, start, ports)) };
+}
+
+/** Returns the target that means the same later, for an undo that is not of a row. */
+export function wholeTarget(path: string, subject: Exclude<UndoSubject, OfRow>): ApiWhole {
+  const only = subject.kind === 'deletes' && { until: subject.until, deletedBy: subject.session };
+  return { path, to: subject.at.zxid, ...only };
 }
 
 export function gapError(gap: ApiGap, time: PastClock): ApiError {

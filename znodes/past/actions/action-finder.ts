@@ -93,9 +93,10 @@ async function findAround(step: Step, rules: Rules): Promise<Found | null> {
     return source;
   }
   if (!step.isMulti && !step.isLarge) return null;
-  if (isMove(step))
-    return { kind: 'move', path: topOf(step), members: new Members(step), whole: null };
   const copy = await copies.around(step);
+  if (copy?.members.first.place !== step.place && isMove(step)) {
+    return { kind: 'move', path: topOf(step), members: new Members(step), whole: null };
+  }
   return copy && ((await moveOf(copy, rules)) ?? (copy.members.count > 1 ? copy : null));
 }
 
@@ -103,8 +104,10 @@ async function findAround(step: Step, rules: Rules): Promise<Found | null> {
 async function moveOf(copy: Found, { log, horizon, deletes }: Rules): Promise<Found | null> {
   const wanted = [{ kind: 'delete', below: ROOT_PATH }] as const;
   const later = log.find({ from: copy.members.last, direction: 1, wanted, until: horizon });
-  // What fits one small multi moves in it.
-  if (copy.members.count === 1 && !(await log.at(copy.members.first.zxid)).isLarge) return null;
+  const first = await log.at(copy.members.first.zxid);
+  // What fits one small multi moves in it, and only ACLs can follow.
+  if (isMove(first)) return { ...copy, kind: 'move' };
+  if (copy.members.count === 1 && !first.isLarge) return null;
   for await (const step of take(NEAR_DELETES, later)) {
     if (!step.isMulti || !onlyDeletes(step)) continue;
     const source = await deletes.around(step);

@@ -12,13 +12,15 @@ const TYPES = {
   recursive: 'boolean',
   row: 'string',
   to: 'string',
+  deletedBy: 'string',
+  until: 'string',
   overwrite: 'boolean',
 } as const;
 const FORMS = 'send {"path", "row"} with the lastZxid of a row, or {"path", "to"} with a moment';
 
 /** @throws ApiError BAD_REQUEST */
 export function parseTarget(body: unknown): UndoTarget {
-  const { path, recursive, row, to, overwrite } = fieldsOf(body, TYPES) as {
+  const { path, recursive, row, to, overwrite, deletedBy, until } = fieldsOf(body, TYPES) as {
     [Name in keyof typeof TYPES]?: Name extends 'recursive' | 'overwrite' ? boolean : string;
   };
   const why = path === undefined ? 'it is missing' : validatePath(path);
@@ -27,6 +29,12 @@ export function parseTarget(body: unknown): UndoTarget {
   }
   if (isSystemPath(path)) {
     throw new ApiError('BAD_REQUEST', `cannot undo ${path}: ${REASONS.system}`);
+  }
+  if (
+    (deletedBy !== undefined && to === undefined) ||
+    (until !== undefined && deletedBy === undefined)
+  ) {
+    throw new ApiError('BAD_REQUEST', '"until" needs "deletedBy", which needs "to"', FORMS);
   }
   if (row !== undefined && to === undefined) {
     const zxid = fromHex(row);
@@ -45,7 +53,15 @@ export function parseTarget(body: unknown): UndoTarget {
     throw new ApiError('BAD_REQUEST', 'the body names neither one row nor one subtree', FORMS);
   }
   parseMoment(to);
-  return { path, to };
+  if (deletedBy === undefined) return { path, to };
+  const end = until !== undefined && { until: toHex(fromHex(until)) };
+  return {
+    path,
+    to,
+    deletedBy: toHex(fromHex(deletedBy)),
+    ...end,
+    ...(overwrite && { overwrite }),
+  };
 }
 
 /** @throws ApiError BAD_REQUEST */

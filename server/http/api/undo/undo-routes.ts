@@ -25,7 +25,12 @@ import {
 } from '../../../../znodes/undo/plan-words.ts';
 import { sendUndo, UndoStoppedError } from '../../../../znodes/undo/send-undo.ts';
 import type { UndoPorts } from '../../../../znodes/undo/undo-goals.ts';
-import { type Planned, planToMoment } from '../../../../znodes/undo/undo-goals.ts';
+import {
+  type Planned,
+  planDeletes,
+  planToMoment,
+  wholeTarget,
+} from '../../../../znodes/undo/undo-goals.ts';
 import type { UndoPlan } from '../../../../znodes/undo/undo-plan.ts';
 import { isAtomic } from '../../../../znodes/undo/undo-plan.ts';
 import { countOthers, planRow } from '../../../../znodes/undo/undo-row.ts';
@@ -105,7 +110,11 @@ async function propose(
   };
   await tree.tree.sync();
   try {
-    if ('to' in target) return await planToMoment(path, target.to, ports);
+    if ('to' in target) {
+      const { to, deletedBy: session, until = null } = target;
+      if (session === undefined) return await planToMoment(path, to, ports);
+      return await planDeletes({ path, to, session, until }, ports);
+    }
     return await planRow({ path, isRecursive: target.recursive === true, zxid: target.row }, ports);
   } catch (error) {
     throw error instanceof RefusedWrite ? outdatedError() : error;
@@ -150,9 +159,10 @@ async function describe(planned: Planned, asked: UndoTarget): Promise<ApiUndoPla
 
 /** Returns the target that means the same later. */
 function pinned(planned: Planned, { path }: UndoTarget): UndoTarget {
-  if (planned.kind !== 'row') return { path, to: planned.at.zxid };
+  const rule = planned.undo.rules.overwrites && { overwrite: true };
+  if (planned.kind !== 'row') return { ...wholeTarget(path, planned), ...rule };
   const { scope, lastZxid } = planned.row;
-  return { ...scope, row: lastZxid, ...(planned.undo.rules.overwrites && { overwrite: true }) };
+  return { ...scope, row: lastZxid, ...rule };
 }
 
 function fingerprintOf(planned: Planned, asked: UndoTarget): string {

@@ -11,14 +11,19 @@ const ACL = '"acl":[{"scheme":"world","id":"anyone","permissions":"cdrwa"}]';
 const FILE = `{"format":"okapi-export","version":1,"path":"/a"}
 {"path":"/a","value":null,${ACL}}
 {"path":"/a/é ਊ","value":{"text":"🦓\u2028\\r\\n"},${ACL}}
-{"path":"/a/b","value":{"base64":"/wA="},${ACL},"later":1}
+{"path":"/a/b","value":{"base64":"/wA="},${ACL},"later":1,"ttlMs":5,"counters":{"sequence":7,"version":-2,"aversion":0}}
 {"path":"/a/c","value":{"text":""},${ACL},"ephemeral":true}
 {"end":true,"count":4,"denied":0}
 `;
 const NODES = [
   { path: '/a', data: null },
   { path: '/a/é ਊ', data: Buffer.from('🦓\u2028\r\n') },
-  { path: '/a/b', data: Buffer.from([255, 0]) },
+  {
+    path: '/a/b',
+    data: Buffer.from([255, 0]),
+    lifetime: { kind: 'ttl', ttlMs: 5 },
+    counters: { sequence: 7, version: -2, aversion: 0 },
+  },
   { path: '/a/c', data: Buffer.alloc(0), isEphemeral: true },
 ].map((node) => ({ acl: OPEN_ACL_UNSAFE, isEphemeral: false, ...node }));
 
@@ -74,6 +79,10 @@ test('a damaged file is refused with line and cause', async () => {
     ['"value":null', '"ephemeral":true,"value":null', /f:3: .* has an ephemeral parent/],
     ['"ephemeral":true', '"ephemeral":1', /f:5: "ephemeral" is not true or false/],
     ['"count":4', '"count":"4"', /f:6: "count" or "denied" is not a number/],
+    ['"sequence":7', '"sequence":2147483648', /f:4: "sequence" of "counters" is not a whole/],
+    [',"aversion":0', '', /f:4: "aversion" of "counters" is not a whole/],
+    ['"ttlMs":5', '"ttlMs":"5"', /f:4: "ttlMs" is not a whole/],
+    ['"later":1', '"container":true', /f:4: a container cannot have "ttlMs"/],
     ['world', 'digest', /f:2: entry 1 of "acl" needs user:hash/],
     ['cdrwa', 'all', /f:2: entry 1 of "acl" needs "permissions"/],
     [ACL, '"acl":[]', /f:2: "acl" is not a list/],

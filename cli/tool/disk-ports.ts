@@ -3,6 +3,7 @@ import type { DecodedText } from '../../lib/decode-text.ts';
 import type { LoginError } from '../../lib/kerberos/login-error.ts';
 import type { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
+import type { ScratchFile } from '../../lib/spool.ts';
 import type { SrvrAnswer } from '../../server/admin/srvr-answer.ts';
 import type { ClientKerberos, EnsembleConfig } from '../../server/config/config-type.ts';
 import type { StartMachine } from '../../server/startup/start-machine.ts';
@@ -19,6 +20,8 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   /** Prints warnings and errors on standard error, and drops the rest. */
   readonly log: Log;
   readonly gzip: GzipCodec;
+  /** As in TimelinePorts. */
+  readonly openScratch?: () => Promise<ScratchFile>;
   /** Returns the store of checkpoints in a directory, not opened yet. */
   checkpoints(directory: string, options: CheckpointAccess): CheckpointStore;
   /** Random bits for `DataTreeOptions.hashSeed`. */

@@ -35,6 +35,8 @@ export type BaseFacts = {
    */
   readonly digest: Int64 | null;
   readonly hasEphemerals: boolean;
+  /** Size without compression. */
+  readonly bytes: number;
 };
 
 /** Facts of snapshots that were read to their end, by path. `bytes` is the size of the file. */
@@ -43,7 +45,15 @@ export type SnapshotCache = Map<string, { readonly bytes: number; readonly facts
 /** Receives a node, which is valid until the call returns. */
 export type VisitNode = (node: SnapshotNode, acl: readonly ACL[]) => void;
 
-const EMPTY_FACTS: BaseFacts = { exactFrom: INT64_ZERO, digest: null, hasEphemerals: false };
+/** Awaited between the blocks of a file, so that a visitor can write what it has collected. */
+export type Drain = () => Promise<void>;
+
+const EMPTY_FACTS: BaseFacts = {
+  exactFrom: INT64_ZERO,
+  digest: null,
+  hasEphemerals: false,
+  bytes: 0,
+};
 /** Offsets of czxid, mzxid and pzxid in a StatPersisted. */
 const ZXID_OFFSETS = [0, 8, PersistedOffset.PZXID] as const;
 
@@ -73,19 +83,24 @@ export class BaseReader {
   }
 
   /** Visits the selected nodes of a base whose facts are known, parents first. */
-  async read(base: Base, filter: PathFilter, visit: VisitNode): Promise<void> {
-    if ((await this.tryRead(base, filter, visit)) === null) throw filesChanged(base.file!);
+  async read(base: Base, filter: PathFilter, visit: VisitNode, drain?: Drain): Promise<void> {
+    if ((await this.tryRead(base, filter, visit, drain)) === null) throw filesChanged(base.file!);
   }
 
   /** Visits the selected nodes. Returns null if the base is damaged: they are then worthless. */
-  async tryRead(base: Base, filter: PathFilter, visit: VisitNode): Promise<BaseFacts | null> {
+  async tryRead(
+    base: Base,
+    filter: PathFilter,
+    visit: VisitNode,
+    drain?: Drain,
+  ): Promise<BaseFacts | null> {
     const { file } = base;
     if (file === null) {
       visitBuiltIns(filter, visit);
       return EMPTY_FACTS;
     }
     if (this.#facts.get(base) === null) return null;
-    const facts = await this.#readFile(file, filter, visit).catch((error: unknown) => {
+    const facts = await this.#readFile(file, filter, visit, drain).catch((error: unknown) => {
       if (!(error instanceof SnapshotError)) throw error;
       this.#cache.delete(file.path);
       return null;
@@ -94,7 +109,12 @@ export class BaseReader {
     return facts;
   }
 
-  #readFile(file: ZxidFile, filter: PathFilter, visit: VisitNode): Promise<BaseFacts> {
+  #readFile(
+    file: ZxidFile,
+    filter: PathFilter,
+    visit: VisitNode,
+    drain?: Drain,
+  ): Promise<BaseFacts> {
     const acls = new Map<number, readonly ACL[]>([[OPEN_ACL_KEY, OPEN_ACL_UNSAFE]]);
     let { hi, lo } = file.zxid;
     let hasEphemerals = false;
@@ -120,15 +140,18 @@ export class BaseReader {
     const compression = parseSnapshotFileName(file.name)?.compression ?? 'none';
     return withFile(file, this.#source, async (opened) => {
       const stored = fileChunks(opened, Math.min(opened.bytes + 1, 1 << 20));
+      let bytes = 0;
       for await (const chunk of decompressed(stored, compression, { gzip, file: file.path })) {
         signal?.throwIfAborted();
         reader.push(chunk);
+        bytes += chunk.length;
+        await drain?.();
       }
       const { digest } = reader.end();
       const isKnown = digest?.version === DIGEST_VERSION && !equalInt64(digest.zxid, INT64_ZERO);
       const exactFrom =
         isKnown && compareInt64(digest.zxid, { hi, lo }) > 0 ? digest.zxid : { hi, lo };
-      const facts = { exactFrom, digest: isKnown ? digest.value : null, hasEphemerals };
+      const facts = { exactFrom, digest: isKnown ? digest.value : null, hasEphemerals, bytes };
       this.#cache.set(file.path, { bytes: opened.bytes, facts });
       return facts;
     });

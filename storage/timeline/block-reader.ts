@@ -250,6 +250,11 @@ export function changeOpOf(type: number): ChangeOp | null {
   return isCreate(type) ? 'create' : null;
 }
 
+export function isCreateOrDelete(type: number): boolean {
+  const op = changeOpOf(type);
+  return op === 'create' || op === 'delete';
+}
+
 /** A leader writes a raised number as two operations; see `prepareRaisingMulti`. */
 function loggedOp(txn: TxnFacts, op: ChangeOp, parts: readonly EncodedOp[], i: number): LoggedOp {
   const part = parts[i]!;

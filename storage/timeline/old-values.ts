@@ -44,6 +44,8 @@ export type OldValueSource = {
   readonly aclsUpTo: string | null;
 };
 
+/** Enough for the changes that a page of the history shows. */
+const FREE_READS = 6;
 const MAX_REMEMBERED = 65_536;
 const UNKNOWN = { value: 'unknown', aversion: 'unknown', since: INT64_MINUS_ONE } as const;
 const UNKNOWN_CONTENT = { data: 'unknown', version: 'unknown' } as const;
@@ -53,6 +55,9 @@ const UNKNOWN_CONTENT = { data: 'unknown', version: 'unknown' } as const;
  * piece, and then in the nearest base.
  */
 export class OldValues {
+  /** Size of the blocks and bases that searches have read more than FREE_READS times. */
+  bytesSearchedAgain = 0;
+  readonly #readCounts = new Map<object, number>();
   readonly #source: OldValueSource;
   readonly #remembered = new Map<string, Remembered>();
 
@@ -83,7 +88,8 @@ export class OldValues {
       const { data, version } = content;
       const value = { data, version, acl: acl.value, lifetime: lifetime.value };
       values.set(path, { value, aversion: acl.aversion, sequence: wanted.sequence ?? 'unknown' });
-      this.#remembered.set(path, { acl, lifetime });
+      // Only deleted znodes have a sequence, and most of them are not asked for again.
+      if (wanted.sequence === 'unknown') this.#remembered.set(path, { acl, lifetime });
     }
     return values;
   }
@@ -145,12 +151,19 @@ export class OldValues {
     const { piece, reader } = this.#source;
     for (const block of blocksWithin(piece.blocks, range).reverse()) {
       if (search.isDone) return;
+      this.#onSearched(block, block.bytes);
       const positions = await reader.load(block, range);
       for (let i = positions.length - 1; i >= 0 && !search.isDone; i--) {
         const ops = reader.opsAt(positions[i]!, search.filter);
         for (let k = ops.length - 1; k >= 0; k--) search.onOp(ops[k]!);
       }
     }
+  }
+
+  #onSearched(part: object, bytes: number): void {
+    const count = (this.#readCounts.get(part) ?? 0) + 1;
+    this.#readCounts.set(part, count);
+    if (count > FREE_READS) this.bytesSearchedAgain += bytes;
   }
 
   /** Returns false if the base is damaged, or may have parts of transactions above `upTo`. */
@@ -174,6 +187,7 @@ export class OldValues {
         value: { data: data && Buffer.from(data), version, acl, aversion, lifetime, sequence },
       });
     });
+    this.#onSearched(base, facts?.bytes ?? 0);
     if (facts === null || compareInt64(facts.exactFrom, upTo) > 0) return false;
     if (needsDigest && facts.digest === null) return false;
     for (const { path, value } of found) search.onValue(path, value, facts.exactFrom);

@@ -1,31 +1,39 @@
-import type { ACL, StatPersisted } from '../../protocol/generated/data.ts';
-import { compareInt64, INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
-import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
-import { dataOf, pathOf, statOf } from '../tree/node-record.ts';
-import type { BaseReader } from './base-reader.ts';
-import { type BlockReader, changeOpOf, type LoggedOp } from './block-reader.ts';
+import type { ACL } from '../../protocol/generated/data.ts';
+import { INT64_ZERO } from '../../protocol/int64.ts';
+import { ROOT_PATH } from '../../protocol/path.ts';
+import { dataOf, type SnapshotNode, statOf } from '../tree/node-record.ts';
+import { isCreateOrDelete, type LoggedOp } from './block-reader.ts';
+import {
+  applyChildren,
+  applyOp,
+  type ChildrenStep,
+  type NodeSteps,
+  type ReplayedNode,
+  type ReplaySource,
+  replayNodes,
+} from './node-replay.ts';
 import { comparePaths, type PathFilter, subtreeFilter } from './path-filter.ts';
-import type { ExactBase, Piece } from './pieces.ts';
-import { lifetimeOf, Replay } from './replay.ts';
+import { lifetimeOf } from './replay.ts';
+import { NoScratchError, Scratch, type ScratchOptions } from './scratch.ts';
+import { type KeptNode, SortedSteps } from './sorted-steps.ts';
 import type { NodesQuery, PastNode } from './timeline-types.ts';
 
-export type SubtreeSource = ExactBase & {
-  readonly piece: Piece;
-  readonly bases: BaseReader;
-  readonly reader: BlockReader;
+export type SubtreeSource = ReplaySource & {
   /** Memory for the nodes of one pass. */
   readonly pageBytes: number;
+  /** Null if there are no temporary files. */
+  readonly scratch: ScratchOptions | null;
 };
 
 /**
- * Yields a subtree at a zxid. Each pass reads the base and the logs, and keeps only a page: the
- * next nodes in the order of `comparePaths`, as many as fit.
+ * Yields a subtree at a zxid. A pass reads the base and the logs. The first one keeps a page: the
+ * first nodes in the order of `comparePaths`, as many as fit. The second one sorts the others in
+ * temporary files. Without these, there is a pass for each page.
  */
 export async function* pastSubtree(
   query: NodesQuery,
   source: SubtreeSource,
 ): AsyncGenerator<PastNode> {
-  const { piece, base, bases, reader } = source;
   const depth = query.depth ?? Number.POSITIVE_INFINITY;
   const inQuery = subtreeFilter(query.path, depth);
   const withChildren = subtreeFilter(query.path, depth + 1);
@@ -33,169 +41,123 @@ export async function* pastSubtree(
   const filter: PathFilter = (type, view, at, length) =>
     (type === 0 || isCreateOrDelete(type) ? withChildren : inQuery)(type, view, at, length);
   const maxLevel = levelOf(query.path) + depth;
-  const uncertain = await uncertainPaths(filter, source);
-  for (let after: string | null = query.after ?? ''; after !== null; ) {
-    const page: Page = new Page({ after, maxLevel, maxBytes: source.pageBytes }, uncertain);
-    const replay = new Replay(filter, reader);
-    await bases.read(base, filter, (node, acl) => {
-      replay.onBaseNode(node, base);
-      const path = pathOf(node) || ROOT_PATH;
-      if (!page.onBaseNode(path)) return;
-      const data = dataOf(node);
-      page.put(path, { data: data && Buffer.from(data), acl, stat: statOf(node), childCount: 0 });
-    });
-    await replay.run(piece, { after: base.zxid, upTo: query.zxid }, (op) => page.apply(op));
-    yield* page.nodes();
+  const replay = (steps: NodeSteps): Promise<void> =>
+    replayNodes(source, filter, query.zxid, steps);
+  let after = query.after ?? '';
+  const isWanted = (path: string): boolean =>
+    comparePaths(path, after) > 0 && (query.depth === undefined || levelOf(path) <= maxLevel);
+  for (let { scratch } = source; ; scratch = null) {
+    const page = new Page(isWanted, scratch === null ? source.pageBytes : source.pageBytes / 4);
+    await replay(page);
+    yield* page.takeNodes();
+    if (page.last === null) return;
     after = page.last;
+    if (scratch !== null && (yield* sortedNodes(replay, isWanted, new Scratch(scratch)))) return;
   }
 }
 
-/** Returns the paths that were created or deleted while the base was being written. */
-async function uncertainPaths(
-  filter: PathFilter,
-  { piece, base, facts, reader }: SubtreeSource,
-): Promise<ReadonlySet<string>> {
-  const paths = new Set<string>();
-  const range = { after: base.zxid, upTo: facts.exactFrom };
-  await new Replay(filter, reader).run(piece, range, ({ op, path }) => {
-    if (op === 'create' || op === 'delete') paths.add(path);
-  });
-  return paths;
+/** Returns false, and yields nothing, if the temporary files cannot be written. */
+async function* sortedNodes(
+  replay: (steps: NodeSteps) => Promise<void>,
+  isWanted: (path: string) => boolean,
+  scratch: Scratch,
+): AsyncGenerator<PastNode, boolean> {
+  try {
+    const steps = new SortedSteps(scratch, isWanted);
+    await replay(steps);
+    const found: { readonly path: string; readonly node: KeptNode }[] = [];
+    for await (const _ of steps.apply({ onEnd: (path, node) => found.push({ path, node }) })) {
+      for (const { path, node } of found.splice(0))
+        yield toPastNode(path, node, await scratch.dataOf(node.data));
+    }
+    return true;
+  } catch (error) {
+    if (error instanceof NoScratchError) return false;
+    throw error;
+  } finally {
+    await scratch.close();
+  }
 }
 
-type PageNode = {
-  data: Buffer | null;
-  acl: readonly ACL[];
-  stat: { -readonly [Field in keyof StatPersisted]: StatPersisted[Field] };
-  childCount: number;
-};
-
-type PageLimits = { readonly after: string; readonly maxLevel: number; readonly maxBytes: number };
+function toPastNode(
+  path: string,
+  { acl, stat, childCount }: ReplayedNode<unknown>,
+  data: Buffer | null,
+): PastNode {
+  const { czxid, mzxid, ctime, mtime, version, aversion, pzxid } = stat;
+  const lifetime = lifetimeOf(stat.ephemeralOwner);
+  const shown = {
+    czxid,
+    mzxid,
+    ctime,
+    mtime,
+    version,
+    // Clients see creates and deletes; the persisted number counts only creates.
+    cversion: (2 * stat.cversion - childCount) | 0,
+    aversion,
+    ephemeralOwner: lifetime.kind === 'ephemeral' ? lifetime.session : INT64_ZERO,
+    dataLength: data?.length ?? 0,
+    numChildren: childCount,
+    pzxid,
+  };
+  return { path, data, acl, stat: shown, lifetime };
+}
 
 /** Estimate of the memory of a node without its path and data. */
 const NODE_BYTES = 550;
 
-/**
- * The nodes in a range of paths. The range only shrinks, so each node in it has received all its
- * operations. An operation overwrites what it sets, which also mends a base that is ahead.
- */
-class Page {
+/** The nodes in a range of paths. The range only shrinks, so each node has had all its steps. */
+class Page implements NodeSteps {
   /** The end of the range; null while there is none. */
   last: string | null = null;
-  readonly #limits: PageLimits;
-  readonly #nodes = new Map<string, PageNode>();
-  readonly #uncertain: ReadonlySet<string>;
-  /** The uncertain paths that exist according to the logs. The base has no say about them. */
-  readonly #counted = new Set<string>();
+  readonly #isWanted: (path: string) => boolean;
+  readonly #maxBytes: number;
+  readonly #nodes = new Map<string, ReplayedNode>();
   #bytes = 0;
   /** Data that operations have brought since the last compaction. */
   #appliedBytes = 0;
 
-  constructor(limits: PageLimits, uncertain: ReadonlySet<string>) {
-    this.#limits = limits;
-    this.#uncertain = uncertain;
+  constructor(isWanted: (path: string) => boolean, maxBytes: number) {
+    this.#isWanted = isWanted;
+    this.#maxBytes = maxBytes;
   }
 
-  /** Counts a node of the base for its parent. Returns whether it belongs in the page. */
-  onBaseNode(path: string): boolean {
-    if (comparePaths(path, this.#limits.after) <= 0) return false;
-    const parent = this.#parentOf(path);
-    if (parent !== undefined && !this.#uncertain.has(path)) parent.childCount++;
-    return this.#belongs(path);
-  }
-
-  put(path: string, node: PageNode): void {
-    this.#remove(path);
-    this.#nodes.set(path, node);
-    this.#grow(bytesOf(path, node));
-  }
-
-  apply(op: LoggedOp): void {
-    this.#appliedBytes += op.data?.length ?? 0;
-    if (this.#appliedBytes > this.#limits.maxBytes / 2) this.#compact();
-    if (comparePaths(op.path, this.#limits.after) <= 0) return;
-    if (op.op === 'create') this.#create(op);
-    else if (op.op === 'delete') this.#delete(op);
-    else this.#update(op);
-  }
-
-  *nodes(): Generator<PastNode> {
-    for (const path of this.#sortedPaths()) {
-      const { data, acl, stat, childCount } = this.#nodes.get(path)!;
-      const lifetime = lifetimeOf(stat.ephemeralOwner);
-      const shown = {
-        ...stat,
-        // Clients see creates and deletes; the persisted number counts only creates.
-        cversion: (2 * stat.cversion - childCount) | 0,
-        ephemeralOwner: lifetime.kind === 'ephemeral' ? lifetime.session : INT64_ZERO,
-        dataLength: data?.length ?? 0,
-        numChildren: childCount,
-      };
-      yield { path, data, acl, stat: shown, lifetime };
-    }
-  }
-
-  #create({ txn, path, data, acl, owner, value, version }: LoggedOp): void {
-    const { zxid } = txn;
-    const parent = this.#parentOf(path);
-    if (this.#uncertain.has(path)) this.#counted.add(path);
-    if (parent !== undefined) {
-      parent.childCount++;
-      // Before Apache ZooKeeper 3.4, a create did not name the cversion.
-      const cversion = value === -1 ? (parent.stat.cversion + 1) | 0 : value;
-      if (cversion > parent.stat.cversion) Object.assign(parent.stat, { cversion, pzxid: zxid });
-    }
+  onBaseNode(path: string, node: SnapshotNode, acl: readonly ACL[]): void {
     if (!this.#belongs(path)) return;
-    const time = int64FromNumber(txn.wallMs);
-    const stat = {
-      czxid: zxid,
-      mzxid: zxid,
-      ctime: time,
-      mtime: time,
-      version,
-      cversion: 0,
-      aversion: 0,
-      ephemeralOwner: owner,
-      pzxid: zxid,
-    };
-    this.put(path, { data, acl, stat, childCount: 0 });
+    const data = dataOf(node);
+    const first = { data: data && Buffer.from(data), acl, stat: statOf(node), childCount: 0 };
+    this.#nodes.set(path, first);
+    this.#grow(bytesOf(path, first));
   }
 
-  #delete({ txn, path }: LoggedOp): void {
-    const wasCounted = !this.#uncertain.has(path) || this.#counted.delete(path);
-    const parent = this.#parentOf(path);
-    if (parent !== undefined) {
-      if (wasCounted) parent.childCount--;
-      if (compareInt64(txn.zxid, parent.stat.pzxid) > 0) parent.stat.pzxid = txn.zxid;
-    }
-    this.#remove(path);
+  onOp(op: LoggedOp): void {
+    const { path } = op;
+    this.#appliedBytes += op.data?.length ?? 0;
+    if (this.#appliedBytes > this.#maxBytes / 2) this.#compact();
+    if (!this.#belongs(path)) return;
+    const before = this.#nodes.get(path);
+    const oldBytes = bytesOf(path, before);
+    const node = applyOp(before, op);
+    if (node === undefined) this.#nodes.delete(path);
+    else if (node !== before) this.#nodes.set(path, node);
+    this.#grow(bytesOf(path, node) - oldBytes);
   }
 
-  #update({ txn, op, path, data, acl, value }: LoggedOp): void {
-    const node = this.#nodes.get(path);
-    if (node === undefined) return;
-    const { stat } = node;
-    if (op === 'acl') {
-      node.acl = acl;
-      stat.aversion = value;
-      return;
+  onChildren(parent: string, step: ChildrenStep): void {
+    const node = this.#nodes.get(parent);
+    if (node !== undefined) applyChildren(node, step);
+  }
+
+  *takeNodes(): Generator<PastNode> {
+    for (const path of this.#sortedPaths()) {
+      const node = this.#nodes.get(path)!;
+      yield toPastNode(path, node, node.data);
     }
-    const growth = (data?.length ?? 0) - (node.data?.length ?? 0);
-    node.data = data;
-    stat.mzxid = txn.zxid;
-    stat.mtime = int64FromNumber(txn.wallMs);
-    stat.version = value;
-    this.#grow(growth);
+    this.#nodes.clear();
   }
 
   #belongs(path: string): boolean {
-    if (this.last !== null && comparePaths(path, this.last) > 0) return false;
-    const { maxLevel } = this.#limits;
-    return maxLevel === Number.POSITIVE_INFINITY || levelOf(path) <= maxLevel;
-  }
-
-  #parentOf(path: string): PageNode | undefined {
-    return path === ROOT_PATH ? undefined : this.#nodes.get(parentPath(path));
+    return (this.last === null || comparePaths(path, this.last) <= 0) && this.#isWanted(path);
   }
 
   #remove(path: string): void {
@@ -208,7 +170,7 @@ class Page {
   /** At the limit, leaves the last quarter of the page to the next pass. */
   #grow(bytes: number): void {
     this.#bytes += bytes;
-    const { maxBytes } = this.#limits;
+    const maxBytes = this.#maxBytes;
     if (this.#bytes <= maxBytes || this.#nodes.size === 1) return;
     const paths = this.#sortedPaths();
     while (this.#bytes > 0.75 * maxBytes && paths.length > 1) this.#remove(paths.pop()!);
@@ -229,13 +191,8 @@ class Page {
   }
 }
 
-function bytesOf(path: string, { data }: PageNode): number {
-  return NODE_BYTES + path.length + (data?.length ?? 0);
-}
-
-function isCreateOrDelete(type: number): boolean {
-  const op = changeOpOf(type);
-  return op === 'create' || op === 'delete';
+function bytesOf(path: string, node: ReplayedNode | undefined): number {
+  return node === undefined ? 0 : NODE_BYTES + path.length + (node.data?.length ?? 0);
 }
 
 /** Returns 0 for the root, 1 for its children, and so on. */

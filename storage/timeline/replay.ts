@@ -5,7 +5,7 @@ import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { CONTAINER_OWNER, ttlKeyOf, ttlOfOwner } from '../tree/ephemeral-type.ts';
 import { longAt } from '../tree/long-view.ts';
 import { PersistedOffset, pathOf, type SnapshotNode } from '../tree/node-record.ts';
-import type { Base } from './base-reader.ts';
+import type { Base, Drain } from './base-reader.ts';
 import {
   type BlockReader,
   blocksWithin,
@@ -47,6 +47,7 @@ export class Replay {
     piece: Piece,
     range: ZxidRange,
     visit: (op: LoggedOp, isListed: boolean) => void,
+    drain?: Drain,
   ): Promise<void> {
     const reader = this.#reader;
     for (const block of blocksWithin(piece.blocks, range)) {
@@ -63,6 +64,7 @@ export class Replay {
           visit(deleteOf(txn, path), false);
         }
       }
+      await drain?.();
     }
   }
 

@@ -1,3 +1,4 @@
+import type { ScratchFile } from '../../lib/spool.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Disk, Progress, ReadableFile } from '../ports.ts';
 import type { GzipCodec } from '../snapshot/snapshot-stream.ts';
@@ -6,6 +7,8 @@ import { TimelineError } from './timeline-error.ts';
 export type TimelinePorts = {
   readonly disk: Disk;
   readonly gzip: GzipCodec;
+  /** Without temporary files, a query about a large subtree reads the same files many times. */
+  readonly openScratch?: (() => Promise<ScratchFile>) | undefined;
   /** Receives the progress of opening. */
   readonly progress?: Progress;
 };

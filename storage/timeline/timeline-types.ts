@@ -23,8 +23,7 @@ export interface Timeline {
   resolve(moment: Moment): Promise<Point>;
   /**
    * Yields a subtree as it was after a transaction: depth first, parents first, siblings sorted.
-   * Yields nothing if the znode did not exist. A large subtree is read in several passes, in
-   * bounded memory.
+   * Yields nothing if the znode did not exist. Memory is bounded.
    */
   nodesAt(query: NodesQuery): AsyncGenerator<PastNode>;
   /** Yields changes, newest first (also within a transaction), with gaps in their places. */

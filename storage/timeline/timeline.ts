@@ -5,10 +5,10 @@ import { type DataDirectories, findDataFiles } from '../files/data-directories.t
 import { SILENT_PROGRESS } from '../ports.ts';
 import { BaseReader, type SnapshotCache } from './base-reader.ts';
 import { BlockReader, blocksWithin } from './block-reader.ts';
+import { changesInPiece } from './changes-in-piece.ts';
 import { indexLog, type LogIndex } from './log-index.ts';
 import { previousZxid } from './old-values.ts';
 import { pastSubtree } from './past-subtree.ts';
-import { PieceChanges } from './piece-changes.ts';
 import {
   type ExactBase,
   findBase,
@@ -17,6 +17,7 @@ import {
   type Piece,
   type RecordedPiece,
 } from './pieces.ts';
+import type { ScratchOptions } from './scratch.ts';
 import { type BlockKeys, PieceSteps } from './step-log.ts';
 import type { StepLog } from './step-types.ts';
 import {
@@ -68,13 +69,18 @@ export type TimelineLimits = {
   readonly pageBytes: number;
   /** Memory for the new data, and for the old data, of one batch of `changes`. */
   readonly batchBytes: number;
+  /** Size of the files that `changes` reads again for little result, before it sorts instead. */
+  readonly searchBytes: number;
 };
 
 const DEFAULT_LIMITS: TimelineLimits = {
   blockBytes: 1 << 20,
   pageBytes: 64 << 20,
   batchBytes: 16 << 20,
+  searchBytes: 64 << 20,
 };
+/** Longer runs hardly speed up a sort. */
+const MAX_HELD_CHARACTERS = 4 << 20;
 /** Limit of attempts to open that fail because a server purges at the same time. */
 const MAX_ATTEMPTS = 10;
 
@@ -94,9 +100,9 @@ export class TimelineCache {
  */
 export async function openTimeline(
   options: TimelineOptions,
-  { disk, gzip, progress = SILENT_PROGRESS }: TimelinePorts,
+  { disk, gzip, openScratch, progress = SILENT_PROGRESS }: TimelinePorts,
 ): Promise<FileTimeline> {
-  const source = { disk, gzip, progress, signal: options.signal };
+  const source = { disk, gzip, openScratch, progress, signal: options.signal };
   const cache = options.cache ?? new TimelineCache();
   for (let attempt = 1; ; attempt++) {
     const bases = new BaseReader(source, cache.snapshots);
@@ -189,7 +195,7 @@ export class FileTimeline implements Timeline {
     const place = await this.#locate(query.zxid, { kind: 'zxid', zxid: query.zxid });
     const { pageBytes } = this.#limits;
     const readers = { bases: this.#bases, reader: this.#newReader() };
-    yield* pastSubtree(query, { ...place, ...readers, pageBytes });
+    yield* pastSubtree(query, { ...place, ...readers, pageBytes, scratch: this.#scratch });
   }
 
   async *changes(query: ChangesQuery): AsyncGenerator<Change | Gap> {
@@ -200,11 +206,12 @@ export class FileTimeline implements Timeline {
       if (compareInt64(until, upTo) < 0) upTo = until;
     }
     const reader = this.#newReader();
-    const source = { bases: this.#bases, reader, maxBytes: this.#limits.batchBytes };
+    const { batchBytes: maxBytes, searchBytes } = this.#limits;
+    const source = { bases: this.#bases, reader, maxBytes, searchBytes, scratch: this.#scratch };
     const aclsUpTo = query.hasAncestorAcls === true ? query.path : null;
     for (const piece of this.#pieces.toReversed()) {
-      const changes = new PieceChanges(query, { ...source, piece, aclsUpTo });
-      for await (const batch of changes.batches({ after, upTo })) {
+      const batches = changesInPiece(query, { after, upTo }, { ...source, piece, aclsUpTo });
+      for await (const batch of batches) {
         for (const change of batch) yield change;
       }
       const gap = piece.gapBefore;
@@ -239,6 +246,12 @@ export class FileTimeline implements Timeline {
 
   get #end(): Point {
     return this.#pieces.at(-1)!.end;
+  }
+
+  get #scratch(): ScratchOptions | null {
+    const { openScratch: openFile, signal } = this.#source;
+    const heldCharacters = Math.min(this.#limits.pageBytes / 2, MAX_HELD_CHARACTERS);
+    return openFile === undefined ? null : { openFile, heldCharacters, signal };
   }
 
   #newReader(): BlockReader {

@@ -63,7 +63,7 @@ export function dataOf(node: SnapshotNode): Buffer | null {
   return node.bytes.subarray(node.dataAt, node.dataAt + node.dataBytes);
 }
 
-export function statOf({ stat, statAt }: SnapshotNode): StatPersisted {
+export function statOf({ stat, statAt }: Pick<SnapshotNode, 'stat' | 'statAt'>): StatPersisted {
   return {
     czxid: longAt(stat, statAt),
     mzxid: longAt(stat, statAt + 8),

@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto';
+import { openScratchFile } from '../../../lib/io/scratch-file.ts';
 import { setV8Flags } from '../../../lib/io/v8-flags.ts';
 import type { Log } from '../../../lib/log.ts';
 import { SystemClock } from '../../../server/io/system-clock.ts';
@@ -26,6 +27,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
     clock: new SystemClock(),
     log: plainLog(environment.out),
     gzip: new NodeGzip(),
+    openScratch: () => openScratchFile(),
     checkpoints: (directory, { readOnly, isUnused }) => {
       // Only on Linux is it known whether a directory is in use.
       const isKnown = process.platform === 'linux' && isUnused === true;

@@ -8,6 +8,7 @@ import type { PastJob } from '../../http/api/api-backend.ts';
 
 export type PastWorkerData = AccessControlOptions & {
   readonly directories: DataDirectories;
+  readonly diskLowWaterBytes: number | null;
   readonly schemes: SchemesConfig;
 };
 

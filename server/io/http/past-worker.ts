@@ -11,6 +11,7 @@ import { PastReader } from '../../../znodes/past/past-reader.ts';
 import { VisitorRights } from '../../../znodes/past/past-rights.ts';
 import { AccessControl } from '../../auth/access-control.ts';
 import { aclProviders } from '../../auth/providers.ts';
+import { JobScratch } from './job-scratch.ts';
 import type { FromWorker, JobStart, PastWorkerData, ToWorker } from './past-messages.ts';
 import { PinningDisk } from './pinning-disk.ts';
 
@@ -52,11 +53,13 @@ async function runJob({ call, ids, upTo, port }: JobStart): Promise<void> {
   };
   const { directories } = data;
   const disk = new PinningDisk();
+  const scratch = new JobScratch(directories.snapDir, data.diskLowWaterBytes, disk);
   const reader = new PastReader({
     openTimeline: async () => {
       await disk.pin(directories);
       const options = { directories, committedZxid: upTo, nowMs: Date.now(), cache, limits };
-      return openTimeline({ ...options, signal }, { disk, gzip: new NodeGzip() });
+      const ports = { disk, gzip: new NodeGzip(), openScratch: () => scratch.open() };
+      return openTimeline({ ...options, signal }, ports);
     },
     authors: new AuthorReader(directories.snapDir, disk),
     rights: new VisitorRights({
@@ -78,6 +81,7 @@ async function runJob({ call, ids, upTo, port }: JobStart): Promise<void> {
     // The timeline may be reading ahead.
     stop.abort();
     await disk.unpin();
+    await scratch.close();
     port.close();
   }
 }

@@ -120,6 +120,7 @@ function pastThread(config: Config, log: Log): PastThread {
     heapMegabytes: Math.min(max, Math.max(min, Math.floor(memoryBytes() / 8 / 2 ** 20))),
     workerData: {
       directories: dataDirectories(config),
+      diskLowWaterBytes: config.diskLowWaterBytes,
       schemes: schemesOf(config),
       skipAcl: config.skipAcl,
     },

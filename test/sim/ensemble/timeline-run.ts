@@ -21,6 +21,7 @@ import { drawNames, drawValueBytes } from '../../support/shapes.ts';
 import { EnsembleScript, type ScriptClient } from '../../unit/server/ensemble-script.ts';
 import { PastModel } from '../../unit/storage/timeline/past-model.ts';
 import * as request from '../../vectors/requests.ts';
+import { SimScratch } from '../scratch.ts';
 import { SIM_GZIP } from '../sim-gzip.ts';
 
 const DIRECTORIES = dataDirectories({ dataDir: '/data', dataLogDir: '/data' });
@@ -66,6 +67,7 @@ export class TimelineRun {
       blockBytes: random.pick([300, 1 << 20]),
       pageBytes: random.pick([4000, 1 << 20]),
       batchBytes: random.pick([20, 1 << 20]),
+      searchBytes: seed % 2 === 0 ? 0 : Number.NEGATIVE_INFINITY,
     };
   }
 
@@ -117,7 +119,11 @@ export class TimelineRun {
     const committedZxid = this.#peer(sid).history.database.lastProcessedZxid;
     return openTimeline(
       { directories: DIRECTORIES, committedZxid, cache, limits: this.#limits },
-      { disk: this.script.ensemble.member(sid).disk, gzip: SIM_GZIP },
+      {
+        disk: this.script.ensemble.member(sid).disk,
+        gzip: SIM_GZIP,
+        openScratch: new SimScratch().open,
+      },
     );
   }
 

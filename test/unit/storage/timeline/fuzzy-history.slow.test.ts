@@ -6,6 +6,7 @@ import { OpCode } from '../../../../protocol/op-code.ts';
 import { openTimeline } from '../../../../storage/timeline/timeline.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { SimDisk } from '../../../sim/disk.ts';
+import { SimScratch } from '../../../sim/scratch.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
 import { bytesOfTxn, encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
@@ -17,7 +18,9 @@ import { assertEqualsModel, PastModel } from './past-model.ts';
 
 const TXN_COUNT = 110;
 /** In 29 the parent's ACL changes; in 97 a snapshot has an ephemeral of a later transaction. */
-const SEEDS = [1, 2, 3, 29, 97];
+const SEEDS = [1, 2, 29, 97];
+/** Runs with temporary files, some of whose writes fail. */
+const SORTED_SEEDS = [3, 29, 97];
 
 function writeDirectory(random: Random): { files: Map<string, Buffer>; txns: Txn[] } {
   const database = newDatabase();
@@ -57,7 +60,12 @@ function writeDirectory(random: Random): { files: Map<string, Buffer>; txns: Txn
 
 test('states and changes over fuzzy snapshots equal the model, or are refused', async () => {
   const total = { states: 0, refused: 0, unknown: 0 };
-  for (const seed of SEEDS) {
+  const scratch = new SimScratch();
+  const runs = [
+    ...SEEDS.map((seed) => ({ seed, sorts: false })),
+    ...SORTED_SEEDS.map((seed) => ({ seed, sorts: true })),
+  ];
+  for (const { seed, sorts } of runs) {
     const random = new Random(seed);
     const { files, txns } = writeDirectory(random);
     const disk = new SimDisk({ random }, [DIR]);
@@ -71,9 +79,13 @@ test('states and changes over fuzzy snapshots equal the model, or are refused', 
       blockBytes: random.pick([1, 500, 1 << 20]),
       pageBytes: random.pick([8000, 1 << 20]),
       batchBytes: random.pick([1, 100, 1 << 20]),
+      // Sorts all changes after the first batch.
+      searchBytes: Number.NEGATIVE_INFINITY,
     };
     const options = { directories: { logDir: DIR, snapDir: DIR }, limits };
-    const timeline = await openTimeline(options, { disk, gzip: SIM_GZIP });
+    scratch.isFull = () => random.chance(3);
+    const ports = { disk, gzip: SIM_GZIP, openScratch: sorts ? scratch.open : undefined };
+    const timeline = await openTimeline(options, ports);
     const compared = await assertEqualsModel(timeline, new PastModel(txns), random).catch((cause) =>
       Promise.reject(new Error(`seed ${seed}`, { cause })),
     );
@@ -82,5 +94,6 @@ test('states and changes over fuzzy snapshots equal the model, or are refused', 
     total.refused += compared.refused;
     total.unknown += compared.unknown;
   }
+  assert(scratch.writeCount > 100 && scratch.openCount === 0, JSON.stringify(scratch));
   assert(total.states > 200 && total.refused > 0 && total.unknown > 0, JSON.stringify(total));
 });

@@ -7,6 +7,7 @@ import { CONFIG_PATH, parentPath } from '../../../../protocol/path.ts';
 import { COUNTER_CHILD } from '../../../../protocol/raising.ts';
 import { isCreate } from '../../../../protocol/write-request.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
+import { ancestorsOf } from '../../../../storage/timeline/old-values.ts';
 import { TimelineError } from '../../../../storage/timeline/timeline-error.ts';
 import type {
   Change,
@@ -32,6 +33,8 @@ export class PastModel {
   readonly states: ModelState[] = [];
   /** Oldest first. */
   readonly changes: Change[] = [];
+  /** The ACLs at the time of each change, from the parent up to the root. */
+  readonly ancestorAcls: Map<Change, NodeValue['acl'][]> = new Map();
   readonly #tree = new ModelTree();
 
   constructor(txns: Iterable<Txn>) {
@@ -60,10 +63,15 @@ export class PastModel {
 
   /** Hides how numbers are raised. `last` is the operation before in the same transaction. */
   #add(change: Change, last: Change | null): void {
+    const above = ancestorsOf(change.path, '/');
+    this.ancestorAcls.set(
+      change,
+      above.map((path) => this.#tree.nodes.get(path)!.acl),
+    );
     const isNew = last?.op === 'create' && last.path === change.path;
     if (isNew && change.op === 'delete' && change.path.endsWith(COUNTER_CHILD)) this.changes.pop();
     else if (isNew && change.op === 'set' && last.after!.data === null) {
-      this.changes.splice(-1, 1, { ...last, after: change.after });
+      Object.assign(last, { after: change.after });
     } else this.changes.push(change);
   }
 
@@ -169,7 +177,7 @@ export async function assertEqualsModel(
     !gaps.some((gap) => isInGap(zxid, gap));
   const logged = model.changes.filter(isLogged).reverse();
   for (const query of [{ path: '/', isRecursive: true }, ...randomQueries(model, random)]) {
-    const all = await collect(timeline.changes(query));
+    const all = await collect(timeline.changes({ ...query, hasAncestorAcls: true }));
     const actual = all.filter((item) => item.kind === 'change');
     // Without a state before it, a closeSession without a list does not show all that it deletes.
     const isHidden = (change: Change): boolean =>
@@ -180,9 +188,12 @@ export async function assertEqualsModel(
       );
     const expected = logged.filter((change) => isSelected(change, query) && !isHidden(change));
     assert.deepEqual(actual.map(nameOf), expected.map(nameOf), JSON.stringify(query));
-    for (const [i, change] of actual.entries()) {
+    for (const [i, { ancestorAcls, ...change }] of actual.entries()) {
       const isExact = afterKnown.has(zxidToString(change.zxid));
       assert.deepEqual(isExact ? change : withUnknownFrom(change, expected[i]!), expected[i]);
+      const levels = levelOf(change.path) - levelOf(query.path);
+      if (isExact)
+        assert.deepEqual(ancestorAcls, model.ancestorAcls.get(expected[i]!)!.slice(0, levels));
       compared.changes++;
       if (change.before?.data === 'unknown') compared.unknown++;
     }

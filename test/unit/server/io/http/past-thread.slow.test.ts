@@ -26,7 +26,12 @@ function thread(options: Partial<PastThreadOptions> = {}): Run {
     {
       ...PAST_THREAD_TIMES,
       entry: new URL('./faulty-worker.js', import.meta.url),
-      workerData: { directories: { logDir: '', snapDir: '' }, schemes, skipAcl: false },
+      workerData: {
+        directories: { logDir: '', snapDir: '' },
+        diskLowWaterBytes: null,
+        schemes,
+        skipAcl: false,
+      },
       heapMegabytes: 16,
       ...options,
     },

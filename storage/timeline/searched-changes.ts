@@ -24,12 +24,14 @@ import type { Change, ChangesQuery } from './timeline-types.ts';
  * snapshot, so batches are large, except for the first, for which the user waits.
  */
 const FIRST_BATCH_OPS = 256;
-const BATCH_OPS = 32_768;
+const BATCH_OPS = 8192;
+/** A batch has whole blocks, and is divided above this. An operation takes about 1 kB. */
+const MAX_BATCH_OPS = 2 * BATCH_OPS;
 /** A batch also ends after this many blocks, so that rare changes are not held back. */
 const BATCH_BLOCKS = 64;
 
-/** Reads the changes that a query selects in one piece, newest first. */
-export class PieceChanges {
+/** Reads the changes of one piece backwards, and searches the old values for each batch. */
+export class SearchedChanges {
   readonly #filter: PathFilter;
   /** The parent of the query's path, whose ACL is followed; null for the root. */
   readonly #parent: string | null;
@@ -61,6 +63,11 @@ export class PieceChanges {
     this.#oldValues = new OldValues(source);
   }
 
+  /** As in OldValues. */
+  get bytesSearchedAgain(): number {
+    return this.#oldValues.bytesSearchedAgain;
+  }
+
   /** Yields the changes within a range, in batches. May be called once. */
   async *batches(range: ZxidRange): AsyncGenerator<readonly Change[]> {
     const blocks = blocksWithin(this.#source.piece.blocks, range);
@@ -85,7 +92,7 @@ export class PieceChanges {
     older: readonly LoggedOp[],
   ): AsyncGenerator<readonly Change[]> {
     if (!ops.some((op) => this.#isShown(op))) return;
-    const values = await this.#oldValues.before(ops, older);
+    const values = ops.length > MAX_BATCH_OPS ? null : await this.#oldValues.before(ops, older);
     const middle = values === null ? ops.length >> 1 : await this.#firstKnown(ops, values);
     if (values !== null && middle <= 0) {
       const changes = ops.map((op) => this.#apply(op, values));

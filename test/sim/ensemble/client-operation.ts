@@ -52,6 +52,8 @@ export type ClientOperation =
         | WriteOperation
         | { readonly kind: 'check'; readonly path: string; readonly version: number }
       )[];
+      /** Makes it a raisingMulti: each version, and then the counter of `path`, is at least so. */
+      readonly raise?: { readonly path: string; readonly minimum: number };
     }
   | { readonly kind: 'sync'; readonly path: string }
   | {
@@ -94,7 +96,10 @@ export function encodeOperation(operation: ClientOperation): SentOperation {
       return { op: OpCode.reconfig, write: (w) => writeReconfigRequest(w, request) };
     }
     case 'multi':
-      return { op: OpCode.multi, write: (w) => writeMulti(w, operation.ops) };
+      return {
+        op: operation.raise === undefined ? OpCode.multi : OpCode.raisingMulti,
+        write: (w) => writeMulti(w, operation),
+      };
     default:
       return { op: opCodeOf(operation), write: (w) => writeBody(w, operation) };
   }
@@ -173,17 +178,23 @@ function opCodeOf({ kind }: WriteOperation | { readonly kind: 'check' }): OpCode
   return kind === 'check' ? OpCode.check : OpCode[kind];
 }
 
-type MultiOps = Extract<ClientOperation, { kind: 'multi' }>['ops'];
+type Multi = Extract<ClientOperation, { kind: 'multi' }>;
 
-function writeMulti(writer: JuteWriter, ops: MultiOps): void {
+function writeMulti(writer: JuteWriter, { ops, raise }: Multi): void {
   for (const op of ops) {
     writeMultiHeader(writer, { type: opCodeOf(op), done: false, err: -1 });
     writeBody(writer, op);
+    if (raise !== undefined && 'data' in op) writer.writeInt(raise.minimum);
+  }
+  if (raise !== undefined) {
+    writeMultiHeader(writer, { type: OpCode.raise, done: false, err: -1 });
+    writer.writeString(raise.path);
+    writer.writeInt(raise.minimum);
   }
   writeMultiHeader(writer, { type: -1, done: true, err: -1 });
 }
 
-function writeBody(writer: JuteWriter, op: MultiOps[number]): void {
+function writeBody(writer: JuteWriter, op: Multi['ops'][number]): void {
   switch (op.kind) {
     case 'create': {
       const { path, data, mode: flags } = op;

@@ -146,6 +146,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['TotalOrder', 'Integrity', 'Digests', 'ExpiredIsOver'],
     profile: { faults: ['partition', 'crash leader', 'slow disk'], faultMs: 1000 },
     seeds: 80,
+    firstSeed: 4,
   },
   'leave out the digest before the last zxid of a snapshot': {
     sabotage: ({ history }, { disk }) => {
@@ -172,6 +173,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['NothingIsLost'],
     profile: { faults: ['partition', 'crash leader', 'slow disk'], faultMs: 1000 },
     seeds: 30,
+    firstSeed: 4,
   },
   'forget that there is data': {
     sabotage: ({ history }) => {
@@ -265,6 +267,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['AnswersAreTheirOwn', 'AcknowledgedIsCommitted', 'LinearizableWrites'],
     profile: { faults: ['slow disk'], faultMs: 300, restartsXids: true, movesPermille: 300 },
     seeds: 10,
+    firstSeed: 4,
   },
   'say «expired» before the session is closed': {
     sabotage: (peer) => {

@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { parentPath } from '../../../protocol/path.ts';
 import type { Random } from '../../support/random.ts';
 import {
   drawName,
@@ -109,7 +110,11 @@ export class Workload {
       dataBytes += 'data' in op ? op.data.length : 0;
       return dataBytes <= MAX_VALUE_BYTES;
     });
-    return { kind: 'multi', ops: fitting };
+    const count = this.#textCount;
+    if (count % 3 !== 0 || dataBytes > MAX_VALUE_BYTES / 2) return { kind: 'multi', ops: fitting };
+    // Most znodes are below the first minimum, and many are above the second.
+    const minimum = count % 2 === 0 ? count + 1 : 3;
+    return { kind: 'multi', ops, raise: { path: parentPath(ops[0]!.path), minimum } };
   }
 
   #path(): string {

@@ -22,6 +22,11 @@ export class NumberLedger {
     return ticket;
   }
 
+  /** Later requests must get at least this number. */
+  onRaised(sequence: number): void {
+    this.#highest = Math.max(this.#highest, sequence - 1);
+  }
+
   /** @param number null if the reply was lost */
   end(ticket: Ticket, number: number | null): void {
     this.#open.delete(ticket);

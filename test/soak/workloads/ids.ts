@@ -3,7 +3,7 @@ import { CreateMode, ErrorCode } from '../../../client/index.ts';
 import { drawName } from '../../support/shapes.ts';
 import { NumberLedger } from '../checks/number-ledger.ts';
 import { Violation } from '../checks/violation.ts';
-import { actors, insist, isLoss, repeat, type Stage } from '../stage.ts';
+import { actors, insist, isLoss, read, repeat, type Stage } from '../stage.ts';
 
 const PARENT = '/soak-ids';
 
@@ -12,6 +12,8 @@ export async function ids(stage: Stage): Promise<void> {
   const ledger = new NumberLedger();
   const clients = [stage.openClient(), stage.openClient()];
   await insist(clients[0]!, () => clients[0]!.create(PARENT), ErrorCode.NODEEXISTS);
+  // `--main` can name an earlier build.
+  const { canRaise } = await read(clients[0]!, () => clients[0]!.getFeatures());
   await actors(2 * clients.length, (index) => {
     const client = clients[index % clients.length]!;
     return repeat(stage, 60, async () => {
@@ -29,6 +31,12 @@ export async function ids(stage: Stage): Promise<void> {
       }
       ledger.end(ticket, Number(digits));
       await insist(client, () => client.delete(path), ErrorCode.NONODE);
+      if (canRaise && random.chance(10)) {
+        // Some of these are below the counter, and must not lower it.
+        const sequence = Math.max(0, Number(digits) + random.between(-20, 50));
+        await insist(client, () => client.multi([{ kind: 'raise', path: PARENT, sequence }]));
+        ledger.onRaised(sequence);
+      }
       tally.replies += 2;
       tally.rounds += 1;
     });

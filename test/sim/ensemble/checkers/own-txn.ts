@@ -15,6 +15,8 @@ export function isTxnOf(operation: ClientOperation, err: number, txn: Txn): bool
     case 'multi': {
       if (txn.type !== OpCode.multi) return false;
       const { ops } = txn.body;
+      if (operation.raise !== undefined)
+        return isRaised(operation.ops, operation.raise.minimum, err, ops);
       const isSame = (op: MultiRequestOp, i: number): boolean => {
         const made = ops[i];
         return made !== undefined && (made.type === OpCode.error || isOpOf(op, made));
@@ -31,6 +33,27 @@ export function isTxnOf(operation: ClientOperation, err: number, txn: Txn): bool
     default:
       return false;
   }
+}
+
+/** In a raisingMulti, all data is written by a setData with at least the minimum as its version. */
+function isRaised(
+  asked: readonly MultiRequestOp[],
+  minimum: number,
+  err: number,
+  made: readonly MultiOp[],
+): boolean {
+  if (err !== 0)
+    return (
+      made.length === asked.length + 1 &&
+      made.some((op) => op.type === OpCode.error && op.body.err === err)
+    );
+  return asked.every((operation) =>
+    made.some((op) =>
+      'data' in operation
+        ? op.type === OpCode.setData && hasData(operation, op.body) && op.body.version >= minimum
+        : isOpOf(operation, op),
+    ),
+  );
 }
 
 function isOpOf(operation: WriteOperation | MultiRequestOp, op: MultiOp | Txn): boolean {

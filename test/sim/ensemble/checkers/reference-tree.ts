@@ -1,8 +1,11 @@
 import type { Int64 } from 'jute-ts';
+import type { CreateTxn } from '../../../../protocol/generated/txn.ts';
 import { INT64_ZERO, int64Key } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { isCounterChild } from '../../../../protocol/raising.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import type { MultiOp, Txn } from '../../../../storage/txn/txn-codec.ts';
+import { Violation } from '../../checkers/violation.ts';
 
 /** State of a znode between two changes. */
 export type ReferenceNode = {
@@ -125,6 +128,11 @@ export class ReferenceTree {
         const { path, data, version } = op.body;
         const node = this.#node(path ?? '');
         if (node === null) break;
+        if (version <= node.version)
+          throw new Violation(
+            'NumbersGoUp',
+            `${path} gets version ${version} after ${node.version}`,
+          );
         const text = Buffer.from(data ?? []).toString();
         this.#put(path ?? '', { ...node, data: text, version, mzxid: zxid }, 'data');
         break;
@@ -136,7 +144,7 @@ export class ReferenceTree {
   }
 
   #create(
-    { path, data }: { readonly path: string | null; readonly data: Uint8Array | null },
+    { path, data, parentCVersion }: Pick<CreateTxn, 'path' | 'data' | 'parentCVersion'>,
     owner: Int64,
     zxid: Zxid,
   ): void {
@@ -152,7 +160,8 @@ export class ReferenceTree {
     };
     this.#put(path ?? '', node, 'created');
     if (owner !== INT64_ZERO) this.#sessions.get(int64Key(owner))?.paths.add(path ?? '');
-    this.#changeChildren(path ?? '', zxid, (children, name) => [...children, name].sort());
+    const raised = isCounterChild(path ?? '') ? parentCVersion : null;
+    this.#changeChildren(path ?? '', zxid, (children, name) => [...children, name].sort(), raised);
   }
 
   #delete(path: string, zxid: Zxid): void {
@@ -167,13 +176,16 @@ export class ReferenceTree {
     path: string,
     zxid: Zxid,
     change: (children: readonly string[], name: string) => readonly string[],
+    raised: number | null = null,
   ): void {
     const slash = path.lastIndexOf('/');
     const parentPath = slash === 0 ? '/' : path.slice(0, slash);
     const parent = this.#node(parentPath);
     if (parent === null) throw new Error(`${path} has no parent`);
     const children = change(parent.children, path.slice(slash + 1));
-    const cversion = parent.cversion + 1;
+    const cversion = raised === null ? parent.cversion + 1 : 2 * raised - children.length;
+    if (cversion <= parent.cversion)
+      throw new Violation('NumbersGoUp', `the counter of ${parentPath} goes back to ${raised}`);
     this.#put(parentPath, { ...parent, children, cversion, pzxid: zxid }, 'children');
   }
 

@@ -58,6 +58,16 @@ export class SessionOrder {
     if (zxid.lo !== 0 && this.#proposals.committedAt(zxid) === null) {
       throw new Violation('NothingUncommittedIsSeen', what);
     }
+    if (operation.kind === 'multi' && operation.raise !== undefined && err === ErrorCode.OK) {
+      const { path, minimum } = operation.raise;
+      const node = this.#tree.nodeAt(path, count);
+      if (node === null || node.cversion + node.children.length < 2 * minimum) {
+        throw new Violation(
+          'NumbersGoUp',
+          `${what} leaves the counter of ${path} below ${minimum}`,
+        );
+      }
+    }
     const before = this.#before.get(operation) ?? INT64_ZERO;
     if (isRead(operation)) {
       this.readCount += 1;

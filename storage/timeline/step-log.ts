@@ -5,11 +5,11 @@ import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.
 import { OpCode } from '../../protocol/op-code.ts';
 import { isBelow, parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { encodePath } from '../../protocol/path-bytes.ts';
-import { isCounterChild } from '../../protocol/raising.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { BlockReader, changeOpOf } from './block-reader.ts';
 import type { LogBlock } from './log-index.ts';
 import type { PathFilter } from './path-filter.ts';
+import { commonAncestor } from './rows.ts';
 import type { Step, StepKind, StepLog, StepQuery, StepSelector } from './step-types.ts';
 import type { FileSource } from './timeline-files.ts';
 
@@ -155,13 +155,18 @@ async function visitKeys(
 ): Promise<number[]> {
   const positions = await reader.load(block, { after: INT64_MINUS_ONE, upTo: block.last });
   let [number, isBatch, session] = [0, false, INT64_MINUS_ONE];
+  // The operations of a multi have mostly the same ancestors.
+  const recent = new Float64Array(256).fill(-1);
   const visitPath = (kind: number, view: DataView, at: number, length: number): void => {
     let [hash, parent] = [HASH_START, HASH_START];
     for (let i = 0; i < length && length > 1; i++) {
       const byte = view.getUint8(at + i);
       if (byte === SLASH) {
         parent = hash;
-        visit(keyOf(kind + BELOW, session, hash), number);
+        const key = keyOf(kind + BELOW, session, hash);
+        const entry = key * ENTRY_STEPS + number;
+        if (recent[key % recent.length] !== entry) visit(key, number);
+        recent[key % recent.length] = entry;
       }
       hash = mix(hash, byte);
     }
@@ -266,6 +271,7 @@ function numberOf({ reader, positions }: Loaded, zxid: Zxid): number {
 function stepOf({ reader, positions }: Loaded, blockIndex: number, number: number): Step {
   const at = positions[number]!;
   const { zxid, wallMs, session, type } = reader.factsAt(at);
+  const ops = reader.opsAt(at, () => true).filter(({ isHelper }) => !isHelper);
   return {
     zxid,
     place: blockIndex * 2 ** 32 + (zxid.lo >>> 0),
@@ -274,7 +280,8 @@ function stepOf({ reader, positions }: Loaded, blockIndex: number, number: numbe
     isMulti: type === OpCode.multi,
     isLarge: reader.bytesAt(at) >= LARGE_BYTES,
     isRefusal: reader.failsWith(at, ErrorCode.NOTEMPTY),
-    ops: reader.opsAt(at, () => true).filter(({ path }) => !isCounterChild(path)),
+    ops,
+    top: ops.reduce((top, { path }) => commonAncestor(top, path), ops[0]?.path ?? ROOT_PATH),
   };
 }
 

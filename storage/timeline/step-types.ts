@@ -27,6 +27,8 @@ export type Step = StepPoint & {
   readonly isLarge: boolean;
   /** Whether it has failed with NOTEMPTY. The log does not say at which znode. */
   readonly isRefusal: boolean;
+  /** The deepest path that is, or is above, each changed znode. */
+  readonly top: string;
   readonly ops: readonly {
     readonly op: 'create' | 'set' | 'acl' | 'delete';
     readonly path: string;

@@ -12,7 +12,7 @@ import type { Action, Actions, Timeline } from '../../../storage/timeline/timeli
 import { type AclSearch, aclsAround } from './acl-changes.ts';
 import { Copies } from './copies.ts';
 import { Deletes } from './deletes.ts';
-import { type Found, Members, onlyDeletes, take, topOf } from './steps.ts';
+import { type Found, Members, onlyDeletes, take } from './steps.ts';
 
 /** Deletes of the session that may lie between the two halves of a move. */
 const NEAR_DELETES = 64;
@@ -95,7 +95,7 @@ async function findAround(step: Step, rules: Rules): Promise<Found | null> {
   if (!step.isMulti && !step.isLarge) return null;
   const copy = await copies.around(step);
   if (copy?.members.first.place !== step.place && isMove(step)) {
-    return { kind: 'move', path: topOf(step), members: new Members(step), whole: null };
+    return { kind: 'move', path: step.top, members: new Members(step), whole: null };
   }
   return copy && ((await moveOf(copy, rules)) ?? (copy.members.count > 1 ? copy : null));
 }

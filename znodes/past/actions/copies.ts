@@ -6,16 +6,7 @@ import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
 import { equalAcls } from '../../tree/acls.ts';
 import { isMarkedInterim, isPlainInterim } from '../../write/interim-acl.ts';
-import {
-  type Found,
-  firstOf,
-  isPause,
-  Members,
-  onlyDeletes,
-  remember,
-  take,
-  topOf,
-} from './steps.ts';
+import { type Found, firstOf, isPause, Members, onlyDeletes, remember, take } from './steps.ts';
 
 /** Multis of the session that may lie between two of one copy. */
 const NEAR_MULTIS = 8;
@@ -136,16 +127,16 @@ export class Copies {
     const members = new Members(start);
     const places: number[] = [];
     const acls = new WrittenAcls();
-    let [path, hasLarge, small] = [topOf(start), false, 0];
+    let [path, hasLarge, small] = [start.top, false, 0];
     for (let step: Step | null = start; step !== null; step = await this.#next(step)) {
       if (step !== start) members.add(step);
       if (step.place <= asked.place) places.push(step.place);
       for (const { op, path, acl } of step.ops) if (op === 'create') acls.set(path, acl);
-      path = commonAncestor(path, topOf(step));
+      path = commonAncestor(path, step.top);
       for (const direction of step === start ? ([-1, 1] as const) : ([1] as const)) {
         for await (const deletes of this.#deletesBeside(step, direction)) {
           members.add(deletes);
-          path = commonAncestor(path, topOf(deletes));
+          path = commonAncestor(path, deletes.top);
           hasLarge = true;
         }
       }
@@ -237,19 +228,19 @@ function continues(step: Step, next: Step): boolean {
   if (isSmall && !onlyCreates(next)) return false;
   const { path, op } = next.ops[0]!;
   if (step.ops.some((it) => it.path === path && it.op === op)) return false;
-  const isBeside = !isBelow(topOf(next), topOf(step));
+  const isBeside = !isBelow(next.top, step.top);
   const mayBeHeartbeat = isBeside && !next.isLarge && next.ops.every((it) => it.op !== 'create');
   if (mayBeHeartbeat && onlyCreates(step)) return false;
   const hasPaused = isPause(step, next);
   const isChild = step.ops.some((it) => it.op === 'create' && it.path === parentPath(path));
-  const isOwnTree = op === 'create' && topOf(next) === path && next.ops.at(-1)!.path !== path;
-  if (commonAncestor(topOf(step), topOf(next)) === ROOT_PATH) {
+  const isOwnTree = op === 'create' && next.top === path && next.ops.at(-1)!.path !== path;
+  if (commonAncestor(step.top, next.top) === ROOT_PATH) {
     if (!step.isLarge || mayBeHeartbeat || (hasPaused && !isChild)) return false;
   }
   if (!step.isMulti || !next.isMulti) return op === 'create' && (isChild || !hasPaused);
   if (hasPaused)
     return !isOwnTree && (isChild || (step.isLarge && (op === 'create' || next.isLarge)));
-  return step.isLarge || isChild || !(isOwnTree && topOf(step) === step.ops[0]!.path);
+  return step.isLarge || isChild || !(isOwnTree && step.top === step.ops[0]!.path);
 }
 
 /** Returns whether a step changes only persistent znodes that it creates. */

@@ -12,7 +12,7 @@ import { equalInt64 } from '../../../protocol/int64.ts';
 import { isBelow, nameOf, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import { ancestorsOf, previousZxid } from '../../../storage/timeline/old-values.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
-import { type Found, isPause, Members, onlyDeletes, topOf } from './steps.ts';
+import { type Found, isPause, Members, onlyDeletes } from './steps.ts';
 
 /** Limit of the paths that a walk remembers. The last items of a queue are among the newest. */
 const MAX_PATHS = 20_000;
@@ -37,7 +37,7 @@ export async function walkDelete(log: StepLog, end: Step, top: string): Promise<
 
 /** Returns whether a transaction deletes one znode, and otherwise only what was below it. */
 export function deletesItsTop(step: Step): boolean {
-  return step.ops.at(-1)!.path === topOf(step);
+  return step.ops.at(-1)!.path === step.top;
 }
 
 /** Deletes before `place` do not belong to the action. */
@@ -102,7 +102,7 @@ class DeleteWalk {
       if (step.isRefusal) this.#onRefusal(step);
       else if (isOwn && onlyDeletes(step)) {
         this.#settle();
-        if (isBelow(topOf(step), top)) this.#pending = step;
+        if (isBelow(step.top, top)) this.#pending = step;
       } else if (isOwn) this.#onOwnCreates(step);
       else this.#onCreates(step);
       if (this.#isOver) break;

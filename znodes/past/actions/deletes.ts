@@ -4,16 +4,7 @@ import { ancestorsOf, previousZxid } from '../../../storage/timeline/old-values.
 import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
 import { deletesItsTop, walkDelete } from './delete-walk.ts';
-import {
-  type Found,
-  firstOf,
-  isPause,
-  onlyDeletes,
-  pointOf,
-  remember,
-  take,
-  topOf,
-} from './steps.ts';
+import { type Found, firstOf, isPause, onlyDeletes, pointOf, remember, take } from './steps.ts';
 
 const MAX_REMEMBERED = 4096;
 /** Steps of a session that are searched for the neighbour of one. */
@@ -53,7 +44,7 @@ export class Deletes {
 
   /** Returns the recursive delete that has a transaction, which only deletes. */
   async around(step: Step): Promise<Found | null> {
-    const path = topOf(step);
+    const path = step.top;
     let found: Found | null = null;
     for (const top of [path, ...ancestorsOf(path, ROOT_PATH)].slice(0, -1).reverse()) {
       const end = top === path && deletesItsTop(step) ? step : await this.#nextOf(step, top);
@@ -75,7 +66,7 @@ export class Deletes {
     let found = this.#walks.get(key);
     if (found === undefined) {
       const end = await this.#log.at(step.zxid);
-      if (!onlyDeletes(end) || !isBelow(topOf(end), top)) return null;
+      if (!onlyDeletes(end) || !isBelow(end.top, top)) return null;
       found = remember(this.#walks, key, await walkDelete(this.#log, end, top), MAX_REMEMBERED);
     }
     return found.members.has(member.place) ? found : null;
@@ -83,7 +74,7 @@ export class Deletes {
 
   /** Returns whether the session has deleted below the znode of a step before. */
   async #hasEmptied(step: Step): Promise<boolean> {
-    return (await firstOf(this.#deletes(step, -1, topOf(step)))) !== null;
+    return (await firstOf(this.#deletes(step, -1, step.top))) !== null;
   }
 
   #deletes(from: StepPoint, direction: 1 | -1, below: string): AsyncGenerator<Step> {
@@ -139,12 +130,12 @@ export class Deletes {
     for await (const step of take(NEAR_STEPS, this.#deletes(refusal, -1, ROOT_PATH))) {
       if (!onlyDeletes(step) || step.isMulti !== isMulti) continue;
       // A znode that is gone was not refused.
-      tried.add(topOf(step));
+      tried.add(step.top);
       if (isMulti) {
         const isComplete = !step.isLarge && deletesItsTop(step);
         return isComplete ? null : { step: pointOf(step), top: await this.#topOfMultis(step) };
       }
-      const top = parentPath(topOf(step));
+      const top = parentPath(step.top);
       if (tried.has(top) || (await this.#isHeartbeat(step))) continue;
       tried.add(top);
       // The session's other deletes can have followed, higher up.
@@ -166,7 +157,7 @@ export class Deletes {
 
   /** Returns whether the session has created a znode just before it has deleted it. */
   async #isHeartbeat(from: Step): Promise<boolean> {
-    const at = topOf(from);
+    const at = from.top;
     const wanted = [
       { kind: 'create', at },
       { kind: 'delete', below: parentPath(at) },
@@ -200,7 +191,7 @@ export class Deletes {
   /** Returns the end of a series of full multis. */
   async #brokenOff(step: Step): Promise<End> {
     let last = step;
-    for await (const next of this.#deletes(step, 1, highestOf(topOf(step)))) {
+    for await (const next of this.#deletes(step, 1, highestOf(step.top))) {
       if (!next.isMulti || !onlyDeletes(next)) continue;
       if (next.place > this.#horizon || !next.isLarge) break;
       last = next;
@@ -209,14 +200,14 @@ export class Deletes {
   }
 
   async #topOfMultis(last: Step): Promise<string> {
-    let top = topOf(last);
+    let top = last.top;
     for await (const step of this.#deletes(last, -1, highestOf(top))) {
       if (!step.isMulti || !onlyDeletes(step)) continue;
       const isFull = step.isLarge || step.ops.length === last.ops.length;
       // The last multi of another command deletes its top.
       const end = step.ops.at(-1)!.path;
       if (!isFull || (deletesItsTop(step) && !isBelow(end, top))) break;
-      top = commonAncestor(top, topOf(step));
+      top = commonAncestor(top, step.top);
     }
     return top;
   }
@@ -226,7 +217,7 @@ export class Deletes {
     let [start, path] = [from, top];
     let others: string[] = [];
     for await (const step of this.#deletes(from, -1, highestOf(top))) {
-      const own = topOf(step);
+      const own = step.top;
       if (!isBelow(own, path)) {
         if (step.isMulti || isPause(step, start) || others.length === NEAR_STEPS) break;
         if (!others.includes(parentPath(own))) {

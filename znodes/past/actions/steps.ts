@@ -1,5 +1,5 @@
 /** What the rules for actions have in common. */
-import { commonAncestor, MAX_PAUSE_MS } from '../../../storage/timeline/rows.ts';
+import { MAX_PAUSE_MS } from '../../../storage/timeline/rows.ts';
 import { includes } from '../../../storage/timeline/step-log.ts';
 import type { Step, StepPoint } from '../../../storage/timeline/step-types.ts';
 import type { Action } from '../../../storage/timeline/timeline-types.ts';
@@ -74,11 +74,6 @@ export function pointOf({ zxid, place, wallMs, session }: StepPoint): StepPoint 
 
 export function isPause(a: StepPoint, b: StepPoint): boolean {
   return Math.abs(a.wallMs - b.wallMs) > MAX_PAUSE_MS;
-}
-
-/** Returns the deepest path that is, or is above, each znode of a step. */
-export function topOf({ ops }: Pick<Step, 'ops'>): string {
-  return ops.reduce((top, { path }) => commonAncestor(top, path), ops[0]!.path);
 }
 
 export function onlyDeletes({ ops }: Step): boolean {

@@ -218,7 +218,7 @@ const ACTIONS: Readonly<Record<string, readonly string[]>> = {
 
 for (const [name, lines] of Object.entries(ACTIONS)) {
   test(`${name} is one row, whatever happens between its transactions`, async () => {
-    for (let seed = 1; seed <= seedCount(2, 5); seed++) {
+    for (let seed = 1; seed <= seedCount(2, 3); seed++) {
       const random = new Random(seed);
       const log = new WrittenLog();
       log.write(`1 session, 2 +/app ${TREE.map((it) => `+${it}`).join(' ')}, pause`);

@@ -304,6 +304,7 @@ function toApiRow(row: Row): Api.ApiRow {
     bytes += (change.before?.data?.length ?? 0) + (change.after?.data?.length ?? 0);
     return toApiChange(change, index === 0 || bytes <= ROW_DATA_BYTES);
   });
+  const from = changes.find(({ op }) => op === 'delete')?.path;
   return {
     kind: 'row',
     firstZxid: toHex(row.firstZxid),
@@ -333,8 +334,8 @@ function toApiRow(row: Row): Api.ApiRow {
       },
     }),
     ...(action?.kind === 'move' &&
-      counts.delete > 0 &&
-      counts.create + counts.set > 0 && { move: { from: changes[0]!.path, into: row.firstPath } }),
+      from !== undefined &&
+      counts.create + counts.set > 0 && { move: { from, into: row.firstPath } }),
     next: cursorText(row.next),
   };
 }

@@ -269,6 +269,12 @@ for (const [name, lines] of Object.entries(ACTIONS)) {
   });
 }
 
+test('a move names its source, also if ACLs follow', async () => {
+  const log = new WrittenLog();
+  log.write('1 +/b +/b/x -/a/x -/a, 1 open/b/x');
+  assert.deepEqual((await rowsOf(log.past()))[0]?.move, { from: '/a', into: '/b' });
+});
+
 test('a later refusal does not add to a row that was shown', async () => {
   const log = new WrittenLog();
   const zxid = log.write('1 -/a/old, pause, 1 -/a/b/x, 1 -/a/b');

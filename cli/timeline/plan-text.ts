@@ -7,8 +7,10 @@ import { countersOf, lowerCounters, NO_COUNTERS, shortfall } from '../../znodes/
 import type { Finding } from '../../znodes/tree/findings.ts';
 import type { Reason } from '../../znodes/undo/plan-words.ts';
 import { REASONS } from '../../znodes/undo/plan-words.ts';
-import type { ActionKind, UndoPlan } from '../../znodes/undo/undo-plan.ts';
-import { kindOf, namedActions } from '../../znodes/undo/undo-plan.ts';
+import type { UndoPlan } from '../../znodes/undo/undo-plan.ts';
+import { namedActions } from '../../znodes/undo/undo-plan.ts';
+import type { ActionKind } from '../../znodes/undo/verdict.ts';
+import { kindOf } from '../../znodes/undo/verdict.ts';
 import type { NodeChange, NodeCreation, NodeUpdate } from '../../znodes/write/node-change.ts';
 import type { TextStyle } from '../command/environment.ts';
 import { paint, visibleLine } from '../command/visible-text.ts';

@@ -219,9 +219,11 @@ function obstacleError({ planned }: Proposal): CommandError {
   const before: Hex | null = planned.kind === 'row' ? addToHex(planned.row.firstZxid, -1) : null;
   const remedy = isOfRights
     ? 'log in with more rights, or read files with --from'
-    : before === null
-      ? 'try again'
-      : `--to ${before} takes back the later changes, too`;
+    : reason === 'onlyCopy'
+      ? '--overwrite replaces newer values at the source of the move'
+      : before === null
+        ? 'try again'
+        : `--to ${before} takes back the later changes, too`;
   return new CommandError(
     `nothing was changed: ${firstOf(obstacles)} cannot be taken back: ${REASONS[reason]}; ${remedy}; --partial leaves such znodes out`,
   );

@@ -213,7 +213,9 @@ export class CopyCommand {
   async #write(): Promise<CopyResult> {
     const { progress } = this.#ports;
     const { copy } = this;
-    const remedy = `to continue, run the command ${this.#order.isMove ? 'with --overwrite' : 'again'}`;
+    const remedy = copy.deletesOriginals
+      ? 'if the source still exists, run the command again; otherwise only ACLs or their versions are unfinished: check them with okapi acl -R, or use okapi undo'
+      : `to continue, run the command ${this.#order.isMove ? 'with --overwrite' : 'again'}`;
     let doneCount = 0;
     const onStep = ({ outcome, path, why }: CopyStep): void => {
       progress.advance(++doneCount);

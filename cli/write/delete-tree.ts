@@ -1,6 +1,7 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { hasOwner } from '../../znodes/tree/present-nodes.ts';
 import { IN_FLIGHT, SHORT_MULTI_BYTES } from '../../znodes/write/multis.ts';
 import type { NodeChange } from '../../znodes/write/node-change.ts';
 import type { WriterTally } from '../../znodes/write/node-writer.ts';
@@ -11,7 +12,7 @@ import { walkEntries } from '../node/read-tree.ts';
 import { lineText } from '../tool/value-text.ts';
 
 /**
- * Returns the paths of a subtree, children first.
+ * Returns the paths of a subtree, children first, and how many of them are ephemeral.
  *
  * @param unreadable 'list' includes znodes that may not be read: the ACL of the parent decides
  *   about deleting
@@ -22,20 +23,23 @@ export async function listSubtree(
   top: string,
   { progress }: Pick<Environment, 'progress'>,
   unreadable: 'list' | 'fail' = 'list',
-): Promise<string[]> {
+): Promise<{ readonly paths: string[]; readonly ephemeralCount: number }> {
+  let ephemeralCount = 0;
   const paths: string[] = [];
   progress.begin(`counting ${lineText(top)}`, null, 'znodes');
-  for await (const { kind, path } of walkEntries(ClientTree.of(client), {
+  for await (const entry of walkEntries(ClientTree.of(client), {
     path: top,
     parts: 'stat',
   })) {
+    const { kind, path } = entry;
+    if (kind === 'node' && hasOwner(entry.stat)) ephemeralCount += 1;
     if (kind === 'denied' && unreadable === 'fail') {
       throw new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'getChildren' });
     }
     progress.advance(paths.push(path));
   }
   progress.end();
-  return paths.reverse();
+  return { paths: paths.reverse(), ephemeralCount };
 }
 
 /**
@@ -59,8 +63,10 @@ export async function deleteAll(
   };
   progress.begin('deleting', paths.length, 'znodes');
   try {
-    const deletes = paths.map((path): NodeChange => ({ kind: 'delete', path, version: -1 }));
-    await writeNodes(ClientTree.of(client), deletes, { maxBytes: SHORT_MULTI_BYTES, onStep });
+    await writeNodes(ClientTree.of(client), deletionsOf(paths), {
+      maxBytes: SHORT_MULTI_BYTES,
+      onStep,
+    });
   } catch (error) {
     // Each missing znode would fail another multi. A server with a small `jute.maxbuffer` closes
     // the connection at each multi.
@@ -79,4 +85,8 @@ export async function deleteAll(
     }
   }
   progress.end();
+}
+
+function* deletionsOf(paths: readonly string[]): Generator<NodeChange> {
+  for (const path of paths) yield { kind: 'delete', path, version: -1 };
 }

@@ -40,7 +40,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   if (path === '/' || path === '/zookeeper') throw new InvocationError(`${path} cannot be deleted`);
   const client = await connect(args, context);
   if (args.flag('recursive')) {
-    await deleteAll(client, await listSubtree(client, path, context, 'fail'), context);
+    await deleteAll(client, (await listSubtree(client, path, context, 'fail')).paths, context);
   } else await client.delete(path, version ?? -1);
   if (args.flag('json')) context.out.json({ path });
   return Exit.FINE;

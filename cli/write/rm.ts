@@ -80,15 +80,22 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     }
     return Exit.FINE;
   }
+  let ephemeralCount = 0;
   const subtrees: Subtree[] = [];
   for (const top of tops) {
     if (tops.some((other) => other !== top && isBelow(top, other))) continue;
-    const all = (await listSubtree(client, top, context).catch(unlessMissing)) ?? [];
+    const listed = await listSubtree(client, top, context).catch(unlessMissing);
+    const all = listed?.paths ?? [];
+    ephemeralCount += listed?.ephemeralCount ?? 0;
     subtrees.push({ top, paths: all.filter((it) => it !== '/' && !isReserved(it, target)) });
   }
   const count = subtrees.reduce((sum, { paths }) => sum + paths.length, 0);
   if (count > 0 && (tops.includes('/') || (context.canAsk() && !args.flag('force')))) {
     const names = subtrees.map(({ top }) => lineText(top)).join(', ');
+    if (ephemeralCount > 0 && context.canAsk())
+      context.out.error(
+        `warning: running clients own ${toPlural(ephemeralCount, 'ephemeral znode')} there, such as locks, which no undo brings back`,
+      );
     await requireConsent(`Delete ${toPlural(count, 'znode')} in ${names}?`, args, context);
   }
   for (const subtree of subtrees) await remove(subtree, { client, target }, args, context);

@@ -285,6 +285,47 @@ describe('on a default installation', () => {
     }
   });
 
+  test('the target of a move stays if its source has got another value', async (t) => {
+    const client = await session(t, servers);
+    await client.create('/cfg', 'only');
+    assertRun(await run('mv /cfg /cfg2'), 0, /moved/);
+    await client.create('/cfg', 'default');
+    assertRun(await run('undo /cfg2 --yes'), 1, /nothing was changed: \/cfg2 .*--overwrite/);
+    assertRun(await run('undo /cfg2 --yes --overwrite'), 0, /Done/);
+    assert.deepEqual([await textOf(client, '/cfg'), await client.exists('/cfg2')], ['only', null]);
+  });
+
+  test('parents that went after their children return, or get their counters back', async (t) => {
+    const [client, other] = [await session(t, servers), await session(t, servers)];
+    const parents = [0, 1, 2, 3, 4].map((it) => `/qs/${it}`);
+    await client.create('/qs');
+    for (const path of parents) {
+      await client.multi([
+        { kind: 'create', path },
+        { kind: 'create', path: `${path}/item` },
+        { kind: 'raise', path, sequence: 10 },
+      ]);
+    }
+    await client.multi(parents.map((it) => ({ kind: 'delete', path: `${it}/item` })));
+    const row = hexText(client.lastZxidSeen);
+    for (const path of parents) await other.delete(path);
+    await other.create('/qs/0', 'theirs');
+    assertRun(await run(`undo -r /qs --row ${row} --yes`), 0, /created 9 znodes, raised/);
+    for (const path of parents) assert.equal((await client.exists(path))?.cversion, 19, path);
+    assert.equal(await textOf(client, '/qs/0'), 'theirs');
+  });
+
+  test('--to overwrites a write after its plan only in a heartbeat that it has named', async (t) => {
+    const client = await session(t, servers);
+    await client.create('/hb', 'then');
+    const line = `undo /hb --to ${hexText(client.lastZxidSeen)}`;
+    const confirm = async () => (await client.setData('/hb', 'theirs')) !== null;
+    for (let i = 0; i < 4; i++) await confirm();
+    assertRun(await run(line, { confirm }), 1, /nothing was changed: \/hb has changed/);
+    assertRun(await run(line, { confirm }), 0, /\/hb: a client keeps writing it/);
+    assert.equal(await textOf(client, '/hb'), 'then');
+  });
+
   test('a creation is not taken back if a client has added a child', async (t) => {
     const client = await session(t, servers);
     await client.create('/grown');

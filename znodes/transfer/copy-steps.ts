@@ -1,6 +1,7 @@
 /** Compares a subtree or an export with the place to which it is copied. */
 
 import type { ACL } from '../../protocol/generated/data.ts';
+import { equalInt64 } from '../../protocol/int64.ts';
 import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { isMaskedAcl, looksEqual, permitsAll } from '../tree/acls.ts';
@@ -209,7 +210,8 @@ function stepForExisting(
     isPlainInterim(present.acl, acl)
   ) {
     // Raising a version needs the data, which the interim ACL can hide.
-    const change = { ...update, present: { ...present, data }, acl };
+    const known = equalInt64(stat.czxid, stat.mzxid) ? { ...present, data } : present;
+    const change = { ...update, present: known, acl };
     return { outcome: 'overwritten', path, change, hasOtherKind };
   }
   if (existing === 'refuse' && present.data !== 'unknown')

@@ -52,7 +52,7 @@ type Fact =
   | readonly [path: string, kind: ApiOp, before: Stored | null, after: Stored | null]
   | readonly [path: string, kind: 'then', value: Stored]
   | readonly [path: string, kind: 'now']
-  | readonly [path: string, kind: Sighting, numbers: Numbers];
+  | readonly [path: string, kind: Sighting | 'above', numbers: Numbers];
 
 /** When counters were seen: at some time, just before the delete, or before a later delete. */
 export type Sighting = 'once' | 'last' | 'again';
@@ -103,6 +103,12 @@ export class Goals {
     this.#want(line.path);
     this.#weigh?.(line.path.length + JSON.stringify(value).length, 'past');
     return this.#facts.add([line.path, 'then', value]);
+  }
+
+  /** Adds an ancestor of which only the counters are to return. */
+  addAncestor({ path, stat }: ApiNode): Promise<void> {
+    this.#want(path);
+    return this.#facts.add([path, 'above', toNumbers(countersOf(stat))]);
   }
 
   /** Adds a present znode, which is deleted unless it existed at that moment. */
@@ -176,7 +182,7 @@ const ANCESTOR = {
   ...{ counters: NO_COUNTERS, knowsCounters: false, isDeletedAgain: false },
 } as const;
 
-/** Returns whether a goal stands for an ancestor, which stays as it is. */
+/** Returns whether a goal stands for an ancestor, whose value and ACL stay as they are. */
 export function isAncestor({ hasData, hasAcl }: Goal): boolean {
   return !hasData && !hasAcl;
 }
@@ -209,10 +215,12 @@ function toGoal(facts: readonly Fact[]): Goal | null {
       wanted = fact[2];
       see(wanted[3], false);
     } else {
-      see(fact[2], fact[1] !== 'once');
+      see(fact[2], fact[1] === 'last' || fact[1] === 'again');
       isDeletedAgain ||= fact[1] === 'again';
     }
   }
+  if (left === undefined && facts.some(([, kind]) => kind === 'above'))
+    return { ...ANCESTOR, path: facts[0]![0], counters: highest };
   if (left === undefined || (wanted === null && left === null)) return null;
   // A client may remember a later version, which has stood for another value.
   const beyond = (own: number | null | undefined, seen: number): number =>

@@ -15,7 +15,7 @@ import { isMarkedInterim } from '../write/interim-acl.ts';
 import { RefusedWrite } from '../write/write-refusal.ts';
 import type { Goal, Goals } from './goals.ts';
 import type { UndoRules, Verdict } from './verdict.ts';
-import { judge } from './verdict.ts';
+import { judge, kindOf } from './verdict.ts';
 
 /** A goal with its verdict. `index` is its position, which is the same in each pass. */
 export type Judged = {
@@ -33,6 +33,8 @@ export type Undo = {
   readonly tree: TreeRequest;
   readonly goals: Goals;
   readonly rules: UndoRules;
+  /** Whether the past can be that of another ensemble, whose zxids say nothing about this tree. */
+  readonly isFromFiles: boolean;
   /** Limit of a multi. */
   readonly maxBytes?: number | undefined;
 };
@@ -43,6 +45,8 @@ export type Agreed = {
   readonly zxid: Zxid;
   /** By `index`, the aversion of each znode that the plan changes; null for the others. */
   readonly aversions?: readonly (number | null)[];
+  /** The indexes of the znodes that it has named as heartbeats. */
+  readonly heartbeats?: ReadonlySet<number>;
 };
 
 /**
@@ -86,7 +90,10 @@ export async function* judgeTree(
 /** Sets and returns the verdict about `it.node`. @throws as {@link judgeTree} */
 export function decide(it: Judged, rules: UndoRules, agreed: Agreed | null): Verdict {
   const { goal, node, parent } = it;
+  const isChecked = agreed?.heartbeats?.has(it.index) === false;
   it.verdict = judge(goal, node, rules);
+  if (isChecked && it.verdict.live === 'heartbeat')
+    it.verdict = judge(goal, node, { ...rules, nowMs: Infinity });
   if (it.verdict.change?.kind === 'create' && !canHaveChildren(parent!))
     it.verdict = { obstacle: 'noParent' };
   if (agreed !== null && isAfterPlan(it, agreed)) it.verdict = {};
@@ -104,7 +111,8 @@ function isAfterPlan({ goal, index, node, verdict }: Judged, { zxid, aversions }
   if (change === undefined) return false;
   const aversion = aversions?.[index];
   if (typeof node === 'string') return aversion === null;
-  if (live === 'same' || live === 'filled' || live === 'kept') return false;
+  if (live === 'same' || live === 'filled' || live === 'kept' || kindOf(change) === 'raise')
+    return false;
   const { stat } = node;
   const isNewer = compareInt64(stat.czxid, zxid) > 0;
   if (

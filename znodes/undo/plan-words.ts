@@ -15,6 +15,7 @@ export const REASONS: Readonly<Record<Reason, string>> = {
   deletedLater: 'it was deleted later',
   hasChildren: 'it has children that stay',
   noParent: 'its parent is missing',
+  onlyCopy: 'it was moved here, and stays because not all of the move can be taken back',
   unknownValue: 'its old value is older than the logs, or an ACL forbids reading it',
   maskedAcl: 'the hashes in its old ACL are hidden without the permission ADMIN',
   hidden: 'its ACL forbids reading it',
@@ -36,7 +37,7 @@ export const REASONS: Readonly<Record<Reason, string>> = {
 
 const DIFFERENCES: Readonly<Record<Difference, string>> = {
   leftOut: 'left out',
-  kept: 'kept with a newer value',
+  kept: 'kept with a newer value and ACL',
   otherKind: 'of another kind than before',
   countersUnknown: 'with counters that may be too low',
   behind: 'with lower counters than before',

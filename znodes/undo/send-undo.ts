@@ -8,11 +8,13 @@ import type { NodeChange } from '../write/node-change.ts';
 import type { WriterOptions } from '../write/node-writer.ts';
 import { NodeWriter } from '../write/node-writer.ts';
 import { RefusedWrite } from '../write/write-refusal.ts';
+import { isAncestor } from './goals.ts';
 import type { Judged, Undo } from './judge-tree.ts';
 import { changedSincePlan, decide, judgeTree } from './judge-tree.ts';
-import type { ActionKind, UndoPlan } from './undo-plan.ts';
-import { countsOf, isAtomic, kindOf, UNDO_WRITES } from './undo-plan.ts';
-import type { Verdict } from './verdict.ts';
+import type { UndoPlan } from './undo-plan.ts';
+import { countsOf, isAtomic, UNDO_WRITES } from './undo-plan.ts';
+import type { ActionKind, Verdict } from './verdict.ts';
+import { kindOf } from './verdict.ts';
 
 /** What an undo has done, and the znodes that still differ from the past. */
 export type UndoResult = {
@@ -43,6 +45,13 @@ export class UndoStoppedError extends Error {
   }
 }
 
+/** The source of a move returns before its target goes, so that there is always a copy. */
+const MOVE_ORDER = [false, true].map(
+  (goes) =>
+    ({ goal }: Judged) =>
+      (goal.wanted === null && !isAncestor(goal)) === goes,
+);
+
 /**
  * Judges each znode again just before it is written, and once more if the server reports a
  * conflict. An undo that overwrites or deletes first checks all of them.
@@ -61,7 +70,10 @@ export function sendUndo(
     differences: new Findings(1),
   };
   const origins = new WeakMap<NodeChange, Judged>();
-  const requirePlanned = ({ goal, index, verdict: { obstacle } }: Judged): void => {
+  const requirePlanned = ({ goal, index, verdict: { obstacle, live, limit } }: Judged): void => {
+    // The target of a move is deleted only if its source gets everything back.
+    if (undo.rules.move === 'free' && (live === 'kept' || limit === 'isEphemeral'))
+      throw changedSincePlan(goal.path);
     const isNew = plan.obstacles.count === 0 || agreed.aversions![index] !== null;
     if (obstacle !== undefined && isNew) throw changedSincePlan(goal.path);
   };
@@ -102,10 +114,12 @@ export function sendUndo(
         for await (const batch of judgeTree(undo, agreed))
           for (const it of batch) requirePlanned(it);
       }
-      for await (const batch of judgeTree(undo, agreed)) {
-        for (const it of batch) {
-          const change = accept(it);
-          if (change !== null) await writer.add(change);
+      for (const isDue of undo.rules.move === undefined ? [() => true] : MOVE_ORDER) {
+        for await (const batch of judgeTree(undo, agreed)) {
+          for (const it of batch.filter(isDue)) {
+            const change = accept(it);
+            if (change !== null) await writer.add(change);
+          }
         }
       }
       await writer.end();

@@ -1,6 +1,6 @@
 /** Reads from the past what an undo is to take back, and plans it. */
 
-import { isBelow, isSystemPath } from '../../protocol/path.ts';
+import { isBelow, isSystemPath, parentPath } from '../../protocol/path.ts';
 import { commonAncestor } from '../../storage/timeline/rows.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromHex } from '../api/api-json.ts';
@@ -25,6 +25,7 @@ import type { PastClock } from '../past/reach-text.ts';
 import { gapText, pointText } from '../past/reach-text.ts';
 import { resolveMoment } from '../past/resolve-moment.ts';
 import type { FoundRow } from '../past/whole-rows.ts';
+import { unlessDenied } from '../past/whole-rows.ts';
 import { countersOf } from '../tree/counters.ts';
 import { walkIfPresent } from '../tree/tree-walk.ts';
 import type { GoalPorts, Sighting } from './goals.ts';
@@ -32,6 +33,7 @@ import { Goals } from './goals.ts';
 import type { Agreed, Undo } from './judge-tree.ts';
 import type { UndoPlan } from './undo-plan.ts';
 import { planUndo } from './undo-plan.ts';
+import type { UndoRules } from './verdict.ts';
 
 export type UndoPorts = GoalPorts &
   Pick<Undo, 'tree' | 'maxBytes'> & {
@@ -75,7 +77,15 @@ type OfDeletes = {
 };
 
 /** Where the past of an undo is read, and the last transaction before what it takes back. */
-type Start = { readonly source: PastSource; readonly zxid: Hex; readonly reach: ApiReach };
+type Start = {
+  readonly source: PastSource;
+  readonly zxid: Hex;
+  readonly reach: ApiReach;
+  readonly isMove?: boolean;
+};
+
+/** Ancestors that are read one by one. More are taken from one export, if they branch. */
+const FEW_ANCESTORS = 4;
 
 /** Plans to return a subtree, and its missing ancestors, to a moment. */
 export async function planToMoment(
@@ -108,7 +118,12 @@ export async function planChanges(
   reach: ApiReach,
   ports: UndoPorts,
 ): Promise<Planned<OfRow>> {
-  const start = { source: row.source, zxid: addToHex(row.firstZxid, -1), reach };
+  const start = {
+    source: row.source,
+    zxid: addToHex(row.firstZxid, -1),
+    reach,
+    isMove: row.action?.kind === 'move',
+  };
   const fill = (goals: Goals) =>
     addChanges(goals, rowChanges(row), { ...start, until: row.lastZxid }, ports);
   return {
@@ -178,7 +193,7 @@ function findMoment(
   });
 }
 
-/** Plans again while ancestors are missing, such as containers that the server has deleted. */
+/** Plans again with the ancestors that must return, such as containers that were left empty. */
 async function planGoals(
   fill: (goals: Goals) => Promise<void>,
   start: Start,
@@ -189,32 +204,55 @@ async function planGoals(
   const goals = new Goals(ports);
   // Files can be old, and the time of their end says nothing about what clients write now.
   const nowMs = (ports.past.isFiles ? ports.nowMs : reach.to.wallMs) ?? Infinity;
-  const undo = { tree, goals, maxBytes, rules: { sinceZxid: fromHex(zxid), overwrites, nowMs } };
+  const rules: UndoRules = {
+    sinceZxid: fromHex(zxid),
+    overwrites,
+    nowMs,
+    move: start.isMove ? 'free' : undefined,
+  };
+  let undo: Undo = { tree, goals, maxBytes, rules, isFromFiles: ports.past.isFiles };
   try {
     await fill(goals);
-    for (const added = new Set<string>(); ; ) {
-      const plan = await planUndo(undo, earlier);
-      const paths = plan.lackingAncestors.filter((it) => !added.has(it));
-      if (paths.length === 0) return { undo, plan, reach };
-      for (const path of paths) await addAncestor(goals, path, start, ports);
-      for (const path of paths) added.add(path);
+    let plan = await planUndo(undo, earlier);
+    if (plan.ancestors.size > 0) {
+      await addAncestors(goals, plan.ancestors, start, ports);
+      plan = await planUndo(undo, earlier);
     }
+    const blocking = [plan.obstacles, plan.live.of('kept'), plan.limits.of('isEphemeral')];
+    if (start.isMove === true && blocking.some(({ count }) => count > 0)) {
+      undo = { ...undo, rules: { ...rules, move: 'blocked' } };
+      plan = await planUndo(undo, earlier);
+    }
+    return { undo, plan, reach };
   } catch (error) {
     await goals.close();
     throw error;
   }
 }
 
-async function addAncestor(
+async function addAncestors(
   goals: Goals,
-  path: string,
+  ancestors: UndoPlan['ancestors'],
   start: Start,
   ports: UndoPorts,
 ): Promise<void> {
-  const found = await unlessRefused(start.source.api.node({ path, at: start.zxid }));
-  if (found === null) return;
-  await goals.addThen(found.node);
-  await addLaterCounters(goals, { path, recursive: false, when: 'last' }, start, ports);
+  const paths = [...ancestors.keys()];
+  const recursive =
+    paths.length > FEW_ANCESTORS && new Set(paths.map(parentPath)).size < paths.length;
+  const add = async (path: string): Promise<void> => {
+    for await (const it of nodesAt(start.source, {
+      path,
+      at: start.zxid,
+      ...(!recursive && { depth: 0 }),
+    })) {
+      const part = ancestors.get(it.path);
+      if (part !== undefined && it.kind === 'node')
+        await (part === 'whole' ? goals.addThen(it) : goals.addAncestor(it));
+    }
+    await addLaterCounters(goals, { path, recursive, when: 'last' }, start, ports);
+  };
+  for (const path of recursive ? [paths.reduce((a, b) => commonAncestor(a, b))] : paths)
+    await unlessDenied(add(path));
 }
 
 async function addChanges(

@@ -1,5 +1,6 @@
 /** What an undo is going to do: counts, and the first znodes of each kind. */
 import { createHash } from 'node:crypto';
+import { compareInt64 } from '../../protocol/int64.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { isBelow } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
@@ -15,10 +16,8 @@ import type { BehindReason } from '../write/raising.ts';
 import { isAncestor } from './goals.ts';
 import type { Agreed, Judged, Undo } from './judge-tree.ts';
 import { judgeTree } from './judge-tree.ts';
-import type { LimitReason, LiveReason, ObstacleReason } from './verdict.ts';
-
-/** 'raise' changes only counters. */
-export type ActionKind = NodeChange['kind'] | 'raise';
+import type { ActionKind, LimitReason, LiveReason, ObstacleReason } from './verdict.ts';
+import { kindOf } from './verdict.ts';
 
 export type UndoPlan = {
   readonly actions: Findings<ActionKind, NodeChange>;
@@ -33,8 +32,8 @@ export type UndoPlan = {
   readonly kinds: ReadonlySet<NodeLifetime['kind']>;
   /** The first write that a present ACL forbids. */
   readonly forbidden: { readonly kind: keyof typeof NEEDED; readonly path: string } | null;
-  /** Ancestors that the goals need, and that are missing or left unfinished by an undo. */
-  readonly lackingAncestors: readonly string[];
+  /** Ancestors that have to return too: 'whole', or only their counters if they exist again. */
+  readonly ancestors: ReadonlyMap<string, 'whole' | 'counters'>;
   readonly tally: WriterTally;
   readonly agreed: Agreed;
   /** A hash of what the plan depends on, and the zxids of its znodes do not show. */
@@ -56,14 +55,18 @@ const NEEDED: Readonly<Record<'create' | 'delete' | 'setData' | 'setACL', number
 export async function planUndo(undo: Undo, earlier: Agreed | null = null): Promise<UndoPlan> {
   const { tree } = undo.tree;
   await tree.sync();
-  const agreed = { zxid: earlier?.zxid ?? tree.lastZxid(), aversions: [] as (number | null)[] };
+  const agreed = {
+    zxid: earlier?.zxid ?? tree.lastZxid(),
+    aversions: [] as (number | null)[],
+    heartbeats: new Set<number>(),
+  };
   const writer = new NodeWriter(tree, REHEARSAL, { ...UNDO_WRITES, maxBytes: undo.maxBytes });
   const actions = new Findings<ActionKind, NodeChange>(NAMED_ZNODES);
   const obstacles = new Findings<ObstacleReason>(NAMED_ZNODES);
   const limits = new Findings<LimitReason>(NAMED_ZNODES);
   const live = new Findings<LiveReason>(NAMED_ZNODES);
   const kinds = new Set<NodeLifetime['kind']>();
-  const ancestors = new Set<string>();
+  const ancestors = new Map<string, 'whole' | 'counters'>();
   const hash = createHash('sha256');
   let top: string | null = null;
   let forbidden: UndoPlan['forbidden'] = null;
@@ -75,7 +78,7 @@ export async function planUndo(undo: Undo, earlier: Agreed | null = null): Promi
       while (agreed.aversions.length <= index) agreed.aversions.push(null);
       if (verdict.limit !== undefined) limits.add(verdict.limit, path);
       if (verdict.live !== undefined) live.add(verdict.live, path);
-      if (ancestors.size < NAMED_ZNODES) noteAncestors(it, ancestors);
+      noteAncestors(it, undo, ancestors);
       if (obstacle !== undefined) {
         obstacles.add(obstacle, path);
         hash.update(`${path}\0${obstacle}`);
@@ -83,7 +86,11 @@ export async function planUndo(undo: Undo, earlier: Agreed | null = null): Promi
       if (change === undefined) continue;
       const aversion = typeof node === 'string' ? 0 : node.stat.aversion;
       agreed.aversions[index] = aversion;
-      if (goal.left === 'any' && aversion !== 0) hash.update(`${path}\0${aversion}`);
+      const isHeartbeat = verdict.live === 'heartbeat';
+      if (isHeartbeat) agreed.heartbeats.add(index);
+      const isUnchecked = goal.left === 'any' || verdict.live === 'overwritten';
+      if (isHeartbeat || (isUnchecked && aversion !== 0))
+        hash.update(`${path}\0${aversion} ${isHeartbeat}`);
       actions.add(kindOf(change), change);
       if (change.kind === 'create') kinds.add(change.lifetime!.kind);
       if (top === null || !isBelow(path, top)) top = commonAncestor(top ?? path, path);
@@ -96,14 +103,8 @@ export async function planUndo(undo: Undo, earlier: Agreed | null = null): Promi
   const digest = hash.update(`${tally.steps > 0}`).digest('base64url');
   return {
     ...{ actions, obstacles, limits, live, behind, kinds, forbidden, tally, agreed, digest },
-    ...{ path: top, lackingAncestors: [...ancestors] },
+    ...{ path: top, ancestors },
   };
-}
-
-export function kindOf(change: NodeChange): ActionKind {
-  return change.kind === 'change' && change.data === undefined && change.acl === undefined
-    ? 'raise'
-    : change.kind;
 }
 
 export function countsOf({ actions }: UndoPlan): Record<ActionKind, number> {
@@ -121,13 +122,23 @@ export function isAtomic({ tally }: UndoPlan): boolean {
   return tally.multis + tally.acls <= 1;
 }
 
-function noteAncestors(it: Judged, paths: Set<string>): void {
-  const { goal, node, verdict } = it;
-  if (isAncestor(goal) && typeof node === 'object' && isMarkedInterim(node.acl))
-    paths.add(goal.path);
-  if (verdict.obstacle !== 'noParent') return;
-  for (let above = it.parent; above?.node === 'missing'; above = above.parent) {
-    if (isAncestor(above.goal)) paths.add(above.goal.path);
+function noteAncestors(
+  it: Judged,
+  { rules, isFromFiles }: Undo,
+  found: Map<string, 'whole' | 'counters'>,
+): void {
+  const { change, obstacle, live } = it.verdict;
+  const returns = change?.kind === 'create' || obstacle === 'noParent' || live !== undefined;
+  for (let above = it.parent; above?.parent && isAncestor(above.goal); above = above.parent) {
+    const { goal, node } = above;
+    if (node === 'denied' || found.has(goal.path)) continue;
+    if (node === 'missing' ? returns : isMarkedInterim(node.acl)) found.set(goal.path, 'whole');
+    else if (
+      node !== 'missing' &&
+      returns &&
+      (isFromFiles || compareInt64(node.stat.czxid, rules.sinceZxid) > 0)
+    )
+      found.set(goal.path, 'counters');
   }
 }
 

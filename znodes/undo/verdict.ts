@@ -1,7 +1,7 @@
 /** Decides what an undo does with one znode, from its goal and its present state. */
 
 import type { ACL } from '../../protocol/generated/data.ts';
-import { compareInt64, int64ToNumber } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, int64ToNumber } from '../../protocol/int64.ts';
 import { isSystemPath } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { hasNoOtherReaders, looksEqual, maskedAcl } from '../tree/acls.ts';
@@ -21,6 +21,7 @@ export type ObstacleReason =
   | 'deletedLater'
   | 'hasChildren'
   | 'noParent'
+  | 'onlyCopy'
   /** The old value is beyond the logs, or the user may not read it. */
   | 'unknownValue'
   | 'maskedAcl'
@@ -46,6 +47,9 @@ export type Verdict = {
   readonly live?: LiveReason | undefined;
 };
 
+/** 'raise' changes only counters. */
+export type ActionKind = NodeChange['kind'] | 'raise';
+
 export type UndoRules = {
   /** The znodes of the goals had been created by this transaction. */
   readonly sinceZxid: Zxid;
@@ -53,6 +57,8 @@ export type UndoRules = {
   readonly overwrites: boolean;
   /** Time of the last transaction, by the leader's clock. */
   readonly nowMs: number;
+  /** Present for a move. 'blocked' if a znode of its source cannot get its old value back. */
+  readonly move?: 'free' | 'blocked' | undefined;
 };
 
 /** A znode with so many writes since a moment, the last of them so recent, will have more. */
@@ -60,7 +66,8 @@ const HEARTBEAT = { writes: 5, ageMs: 60_000 } as const;
 
 export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules): Verdict {
   const { path, wanted, left } = goal;
-  if (isAncestor(goal)) return {};
+  if (isAncestor(goal))
+    return typeof node === 'string' || hasOwner(node.stat) ? {} : toRaise(goal, node);
   if (isSystemPath(path)) return { limit: 'system' };
   if (node === 'denied') return { obstacle: 'hidden' };
   const wasEphemeral = wanted?.lifetime !== 'unknown' && wanted?.lifetime.kind === 'ephemeral';
@@ -76,9 +83,10 @@ export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules):
   if (wanted !== null && !(wasEphemeral && isNew && goal.hasData)) {
     const isRemade = left === null || (left === 'any' && isNew);
     const verdict = isRemade
-      ? toRefill(goal, wanted, node, rules)
+      ? toRefill(goal, wanted, withKnownData(node, wanted), rules)
       : toChange(goal, wanted, node, { isNew });
-    return withHeartbeat(verdict, { goal, node, since: isNew ? 0 : wanted.version }, rules);
+    const since = shortfall(node.stat.version, wanted.version ?? 0) > 0 ? 0 : wanted.version;
+    return withHeartbeat(verdict, { goal, node, since }, rules);
   }
   if (left === null) return { limit: 'wasEphemeral' };
   if (node.data === 'unknown') return { obstacle: 'hidden' };
@@ -87,12 +95,19 @@ export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules):
     if (!equalData(left.data, node.data) || !looksEqual(left.acl, node.acl))
       return { obstacle: 'changedLater' };
   }
+  if (rules.move === 'blocked') return { obstacle: 'onlyCopy' };
   const change = { kind: 'delete', path, version: node.stat.version } as const;
   return withHeartbeat(
     { change, limit: wanted === null ? undefined : 'wasEphemeral' },
     { goal, node, since: 0 },
     rules,
   );
+}
+
+export function kindOf(change: NodeChange): ActionKind {
+  return change.kind === 'change' && change.data === undefined && change.acl === undefined
+    ? 'raise'
+    : change.kind;
 }
 
 function toCreate(goal: Goal, { data, acl, lifetime, isMasked }: GoalValue): Verdict {
@@ -122,7 +137,7 @@ function toRefill(
   if (whole.obstacle !== undefined) return whole;
   const { data, acl } = (whole.change ?? {}) as Partial<NodeUpdate>;
   const isUnfinished = isMarkedInterim(node.acl);
-  const isBlank = node.data === 'unknown' || (stat.dataLength === 0 && stat.version === 0);
+  const isBlank = stat.dataLength === 0 && stat.version === 0;
   const isChosen =
     (data !== undefined && !isBlank) || (acl !== undefined && stat.aversion !== 0 && !isUnfinished);
   const isKept = isChosen && !overwrites && left !== 'any';
@@ -130,7 +145,7 @@ function toRefill(
     ? 'kept'
     : isChosen
       ? 'overwritten'
-      : whole.change === undefined || isUnfinished
+      : data === undefined && (acl === undefined || isUnfinished)
         ? 'same'
         : 'filled';
   const hasOtherKind = wanted.lifetime !== 'unknown' && isOtherKind(node.lifetime, wanted.lifetime);
@@ -141,7 +156,9 @@ function toRefill(
   }
   // A client may remember the old version, which has stood for another value.
   const beyond = (number: number, other: unknown): number =>
-    isKept && other !== undefined && number !== 0 ? (number + 1) | 0 : number;
+    isKept && node.data !== 'unknown' && other !== undefined && number !== 0
+      ? (number + 1) | 0
+      : number;
   const { sequence, version, aversion } = goal.counters;
   const counters = { sequence, version: beyond(version, data), aversion: beyond(aversion, acl) };
   const writes = {
@@ -168,13 +185,30 @@ function toChange(
   const acl = goal.hasAcl ? judgeAcl(wanted, left, node, isNew) : null;
   if (typeof data === 'string') return { obstacle: data };
   if (typeof acl === 'string') return { obstacle: acl };
-  if (data === null && acl === null) return {};
+  // The zxids of a backup do not show that a znode of a rebuilt ensemble is another one.
+  const limit =
+    left === 'any' && wanted.lifetime !== 'unknown' && isOtherKind(node.lifetime, wanted.lifetime)
+      ? 'otherKind'
+      : undefined;
+  if (data === null && acl === null) return { ...toRaise(goal, node), limit };
   // The old value must not get readers that its own ACL did not have.
   if (!goal.hasAcl && wanted.acl !== 'unknown') {
     if (!hasNoOtherReaders(maskedAcl(node.acl), maskedAcl(wanted.acl)))
       return { obstacle: 'changedLater' };
   }
-  return { change: { kind: 'change', path, present: node, counters, ...data, ...acl } };
+  return { change: { kind: 'change', path, present: node, counters, ...data, ...acl }, limit };
+}
+
+function toRaise({ path, counters }: Goal, present: PresentNode): Verdict {
+  const isLower = lowerCounters(countersOf(present.stat), counters).length > 0;
+  return isLower ? { change: { kind: 'change', path, present, counters } } : {};
+}
+
+/** An interim ACL can hide the data. It is the old one if nobody has written it since the undo. */
+function withKnownData(node: PresentNode, { data }: GoalValue): PresentNode {
+  const { czxid, mzxid, aversion } = node.stat;
+  const isAsCreated = equalInt64(czxid, mzxid) && aversion === 0 && isMarkedInterim(node.acl);
+  return node.data === 'unknown' && isAsCreated ? { ...node, data } : node;
 }
 
 /** Where every value is to be replaced, a check of the version of a heartbeat could never pass. */
@@ -188,6 +222,7 @@ function withHeartbeat(
   if (change.kind === 'create' || (change.kind === 'change' && change.data === undefined))
     return verdict;
   if (
+    equalInt64(stat.czxid, stat.mzxid) ||
     shortfall(since, stat.version) < HEARTBEAT.writes ||
     nowMs - int64ToNumber(stat.mtime) > HEARTBEAT.ageMs
   )

@@ -73,6 +73,8 @@ type Write = { readonly op: WriteOp; readonly entry: Entry };
 const INTERIM_BYTES = 300;
 /** Attempts to write one znode that other clients keep changing. */
 const MAX_ATTEMPTS = 100;
+/** Conflicts after which a multi is halved, since each sends all of it again. */
+const MAX_REPETITIONS = 8;
 const DONE: WriteOutcome = { kind: 'done', zxid: INT64_ZERO, results: [] };
 
 /** A session that writes nothing, with which a writer tells what it would do. */
@@ -225,7 +227,7 @@ export class NodeWriter {
   /** Sends one multi, and again in another form if its failure calls for that. */
   async #send(entries: Entry[]): Promise<void> {
     const opened = new Map<Entry, readonly ACL[]>();
-    for (;;) {
+    for (let count = 0; ; count++) {
       await this.#openExisting(entries, opened);
       const interim = await this.#interimAcls(entries);
       const writes = writesOf(entries, interim);
@@ -239,13 +241,16 @@ export class NodeWriter {
       }
       const { code } = outcome;
       const { op, entry } = writes[outcome.index] ?? writes[0]!;
+      const isCrowded = isConflict(code) && count >= MAX_REPETITIONS;
       // A chroot lengthens the request, and the scheme `auth` the transaction.
-      if (outcome.isTooLong === true && entries.length > 1) {
+      if ((outcome.isTooLong === true || isCrowded) && entries.length > 1) {
         await this.#send(entries.slice(0, entries.length >> 1));
         return await this.#send(entries.slice(entries.length >> 1));
       }
       if (code === ErrorCode.NOAUTH && this.#learnsForbidding(entry)) continue;
       if (isConflict(code) && (await this.#adapts(entry, code, entries))) continue;
+      // A repetition recognizes a mark, but would take a restored ACL for a client's choice.
+      if (this.#options.interimForm === 'marked') opened.clear();
       // After an unknown outcome the old ACLs must not return: the new data may be there.
       await Promise.allSettled([...opened].map(([it, acl]) => this.#setAcl(it, acl, 'old')));
       throw new RefusedWrite(op, code);
@@ -382,9 +387,12 @@ export class NodeWriter {
     const unfinished = entries.filter((it) => newAcl(it) !== undefined || lacking(it) > 0);
     return this.#inSteps(unfinished, async (entry) => {
       const steps = entry.raising?.isSettled === true && !entry.raising.jumps ? lacking(entry) : 0;
+      const to = newAcl(entry);
+      const isOld = steps > 1 && to !== undefined && entry.aclState === 'old';
+      const meanwhile = isOld ? await this.#interimAcl({ from: entry.acl, to }) : entry.acl;
       for (let count = 1; count < steps; count++)
-        await this.#setAcl(entry, entry.acl, entry.aclState);
-      await this.#setAcl(entry, newAcl(entry) ?? entry.acl, 'final');
+        await this.#setAcl(entry, meanwhile, entry.aclState);
+      await this.#setAcl(entry, to ?? entry.acl, 'final');
     });
   }
 

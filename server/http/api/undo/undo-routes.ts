@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { TurnClock } from '../../../../lib/clock.ts';
+import { actionDoubt } from '../../../../lib/text/action-doubt.ts';
 import { parseTime } from '../../../../lib/text/moment.ts';
 import { isoUtcTime } from '../../../../lib/utc-time.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
@@ -146,6 +147,8 @@ async function describe(planned: Planned, asked: UndoTarget): Promise<ApiUndoPla
   };
   if (planned.kind !== 'row') return { ...shown, at: planned.at, notes };
   const { firstZxid, lastZxid, firstWallMs, whole } = planned.row;
+  const doubt = actionDoubt(planned.row.action);
+  if (doubt) notes.push(doubt);
   if (mayBeCut(planned)) notes.push(MAY_BE_CUT);
   const others = firstZxid === lastZxid ? await countOthers(planned) : 0;
   if (others > 0) {

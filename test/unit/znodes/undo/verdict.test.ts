@@ -66,7 +66,14 @@ const CASES: readonly Case[] = [
     { ...node('1', { numChildren: 1 }), ...CONTAINER },
     'otherKind,same',
   ],
-  ['a heartbeat', value('1'), 'any', node('2', { version: 5 }), 'change,heartbeat'],
+  [
+    'a hidden later write',
+    value('1'),
+    null,
+    { ...INTERIM, stat: node('2', { mzxid: LATER }).stat },
+    'change,kept',
+  ],
+  ['a heartbeat', value('1'), 'any', node('2', { version: 5, mzxid: LATER }), 'change,heartbeat'],
   ['a heartbeat after a row', value('1'), value('2'), node('3', { version: 5 }), 'changedLater'],
   ['a create with a later change', null, value('1'), node('2'), 'changedLater'],
   ['an unknown old value', value('', { data: 'unknown' }), value('2'), node('2'), 'unknownValue'],
@@ -128,6 +135,12 @@ test('a newer value stays unless it is to be overwritten, and never has the old 
     counters: { ...goal.counters, version: 5 },
   });
   assert.deepEqual(verdictOf(goal, NEW, true).change, { ...change, data: Buffer.from('old') });
+});
+
+test('an equal znode of a rebuilt ensemble, whose zxids are lower, gets its counters', () => {
+  const counters = { ...NO_COUNTERS, sequence: 9 };
+  const { change } = verdictOf({ wanted: value('1'), left: 'any', counters }, node('1'));
+  assert.deepEqual(change, { kind: 'change', path: '/a', present: node('1'), counters });
 });
 
 test('a znode that is gone does not prevent the return of the ACLs of others', () => {

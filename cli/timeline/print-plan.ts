@@ -1,5 +1,6 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
+import { countOf } from '../../lib/text/repeats.ts';
 import { momentOptions } from '../../lib/text/undo-words.ts';
 import { isBelow } from '../../protocol/path.ts';
 import type { ApiWhole } from '../../znodes/api/api-types.ts';
@@ -167,7 +168,15 @@ export function repetition({ path, planned, args }: Proposal): string {
   return wholeCommand(wholeTarget(path, planned), args);
 }
 
-export function rowCommand({ scope, lastZxid }: FoundRow, args: Arguments): string {
+export function rowCommand(row: FoundRow, args: Arguments): string {
+  const { scope, firstZxid, lastZxid, session } = row;
+  // Single deletes can later become a part of a recursive delete, which `--row` would then mean.
+  if (row.action === null && row.cause === 'client' && row.counts.delete === countOf(row)) {
+    return wholeCommand(
+      { path: scope.path, to: addToHex(firstZxid, -1), until: lastZxid, deletedBy: session },
+      args,
+    );
+  }
   return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
 }
 

@@ -183,8 +183,9 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   }
   const changed = counts.create + counts.change + counts.delete;
   const rest = Object.fromEntries(differences.all.map(({ reason, count }) => [reason, count]));
+  const isPart = proposal.planned.kind === 'row' && proposal.planned.row.whole !== undefined;
   if (args.flag('json')) out.json({ kind: 'done', changed, leftOut: 0, ...rest });
-  else out.line(`Done: ${summary}.`);
+  else out.line(`Done: ${summary}${isPart ? '; the row may be only a part, see above' : ''}.`);
   return Exit.FINE;
 }
 

@@ -36,8 +36,7 @@ const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ');
 const JAVA_DATE = /^(?:mon|tue|wed|thu|fri|sat|sun) ([a-z]{3}) (\d\d?) (\d.+) (\d{4})$/i;
 const DAY = /^(?:(\d{4})([-./])(\d\d)\2(\d\d)|today|yesterday)/;
 const CLOCK = /^,?[ t]?(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?(?: ?([ap])m\b)?/i;
-/** In a query, an unescaped plus sign arrives as a blank. */
-const OFFSET = /^(?: ?(?:UTC|GMT)?([+-])| (?=\d\d:))([01]?\d)(?::?([0-5]\d))?$/;
+const OFFSET = /^ ?(?:UTC|GMT)?([+-])([01]?\d)(?::?([0-5]\d))?$/;
 /** Hours east of Greenwich. CST, IST, BST and others have several meanings. */
 const ZONES: Readonly<Record<string, number>> = {
   ...{ Z: 0, UT: 0, UTC: 0, GMT: 0, WET: 0, WEST: 1, CET: 1, CEST: 2, EET: 2, EEST: 3 },

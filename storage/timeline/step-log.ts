@@ -17,7 +17,7 @@ import type { FileSource } from './timeline-files.ts';
 const LARGE_BYTES = 32 << 10;
 const MAX_LOADED_BLOCKS = 6;
 /** Limit of the keys that are kept for a block, as a share of its size. */
-const MAX_KEY_SHARE = 1 / 32;
+const MAX_KEY_SHARE = 1 / 16;
 /** An entry is `key * ENTRY_STEPS + index of the transaction`. */
 const ENTRY_STEPS = 2 ** 22;
 const SLASH = 0x2f;
@@ -34,9 +34,9 @@ const [AT, BELOW, CHILD] = [1, 2, 3];
 
 /**
  * The sorted keys of blocks, by which a search skips them. They name parents, and not each znode.
- * Null for a block that has too many, and is read each time.
+ * A block that has too many has a Bloom filter of them, in bytes.
  */
-export type BlockKeys = WeakMap<LogBlock, Uint32Array | null>;
+export type BlockKeys = WeakMap<LogBlock, Uint32Array | Uint8Array>;
 
 type Loaded = {
   readonly reader: BlockReader;
@@ -86,8 +86,8 @@ export class PieceSteps implements StepLog {
     for (let index = start; index >= 0 && index < this.#blocks.length; index += direction) {
       const block = this.#blocks[index]!;
       if (!this.#keys.has(block)) this.#keys.set(block, await this.#readKeys(block));
-      const keys = this.#keys.get(block) ?? null;
-      const mayHave = ({ ofBlock }: Keys): boolean => keys === null || includes(keys, ofBlock);
+      const keys = this.#keys.get(block)!;
+      const mayHave = ({ ofBlock }: Keys): boolean => mayHold(keys, ofBlock);
       if (all.some(mayHave)) passed.push(index);
       if (own.some(mayHave)) {
         for (const next of passed) {
@@ -106,7 +106,7 @@ export class PieceSteps implements StepLog {
         passed = [];
       }
       if (index === last) return;
-      const mayOpen = direction === -1 && keys !== null && includes(keys, opening);
+      const mayOpen = direction === -1 && mayHold(keys, opening);
       if (mayOpen && opens(await this.#load(block), opening, session)) return;
     }
   }
@@ -116,11 +116,15 @@ export class PieceSteps implements StepLog {
     return countWhile(blocks.length - 1, (i) => compareInt64(blocks[i]!.last, zxid) < 0);
   }
 
-  async #readKeys(block: LogBlock): Promise<Uint32Array | null> {
+  async #readKeys(block: LogBlock): Promise<Uint32Array | Uint8Array> {
     const keys = new Set<number>();
     await visitKeys(this.#keyReader, block, CHILD, (key) => keys.add(key));
-    const isSmall = keys.size * 4 <= Math.max(block.bytes * MAX_KEY_SHARE, 1024);
-    return isSmall ? Uint32Array.from(keys).sort() : null;
+    const maxBytes = Math.ceil(Math.max(block.bytes * MAX_KEY_SHARE, 1024));
+    if (keys.size * 4 <= maxBytes) return Uint32Array.from(keys).sort();
+    const filter = new Uint8Array(maxBytes);
+    for (const key of keys)
+      for (const bit of bitsOf(key, filter)) filter[bit >>> 3]! |= 1 << (bit & 7);
+    return filter;
   }
 
   async #load(block: LogBlock): Promise<Loaded> {
@@ -192,6 +196,15 @@ async function visitKeys(
     } else reader.opsAt(at, onOp);
   }
   return positions;
+}
+
+function mayHold(keys: Uint32Array | Uint8Array, key: number): boolean {
+  if (keys instanceof Uint32Array) return includes(keys, key);
+  return bitsOf(key, keys).every((bit) => (keys[bit >>> 3]! >>> (bit & 7)) & 1);
+}
+
+function bitsOf(key: number, filter: Uint8Array): number[] {
+  return [1, 2, 3, 4, 5].map((round) => (mix(mix(key, round), key) >>> 0) % (8 * filter.length));
 }
 
 type Keys = { readonly selector: StepSelector; readonly ofStep: number; readonly ofBlock: number };

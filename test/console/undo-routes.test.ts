@@ -96,7 +96,9 @@ test('rows are filtered by ephemerals, session and end, and activity counts the 
 
 test('an administrator gets the author of a write on any member, and nobody else does', async () => {
   await ann.create('/who', '');
-  for (const sid of [1, 2, 3]) {
+  // A member waits only briefly for another one, whose first query has to start a thread.
+  for (const sid of [1, 2, 3]) await call('history?path=/who', { sid });
+  for (const sid of [2, 1, 3]) {
     const { first } = await call<ApiRows>('rows?path=/who', { as: `Bearer ${TOKEN}`, sid });
     const { author } = first.rows[0] as ApiAuthoredRow;
     assert.deepEqual(author?.users, [{ scheme: 'digest', name: 'ann', isClaim: true }]);

@@ -117,7 +117,7 @@ export function parseQuery(
 
 /** @throws ApiError BAD_REQUEST */
 export function parseMoment(text: ApiMoment): Moment {
-  const moment = readMoment(text);
+  const moment = readMoment(withPlus(text));
   if (moment.kind === 'zxid') return { kind: 'zxid', zxid: fromHex(moment.zxid) };
   if (moment.kind === 'time') return { kind: 'time', wallMs: moment.ms };
   throw new ApiError(
@@ -132,7 +132,7 @@ export function parseMoment(text: ApiMoment): Moment {
  * does. A text that is no moment stays, for {@link parseMoment} to refuse.
  */
 export function fixedMoment(text: string, nowMs: number): ApiMoment {
-  const moment = readMoment(text, { nowMs });
+  const moment = readMoment(withPlus(text), { nowMs });
   if (moment.kind === 'refused') return text;
   return moment.kind === 'zxid' ? moment.zxid : isoUtcTime(moment.ms);
 }
@@ -222,4 +222,9 @@ function parseParameter(name: string, text: string): unknown {
 function parseTxn(text: string): ApiTxn {
   const [, session = '', zxid = ''] = /^([^@]*)@(.*)$/s.exec(text) ?? [];
   return { session: toHex(fromHex(session)), zxid: toHex(fromHex(zxid)) };
+}
+
+/** In a query, the unescaped plus sign of an offset arrives as a blank. */
+function withPlus(text: string): string {
+  return text.replace(/(?<=\d-\d\d[T ]\d\d:[\d:.,]{2,15}) (?=\d\d:\d\d$)/, '+');
 }

@@ -78,7 +78,7 @@ export class AuthorFinder {
       if (open().length === 0) return;
       if ((await unlessRefused(ask(source, open(), found))) === null) unasked.push(source.name);
     }
-    if (rows.some((row) => !found.has(row))) for (const name of unasked) this.#unasked.add(name);
+    if (open().length > 0) for (const name of unasked) this.#unasked.add(name);
   }
 }
 

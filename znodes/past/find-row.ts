@@ -28,16 +28,27 @@ export async function findRow(past: Past, { zxid, ...scope }: RowQuery): Promise
     const range = { ...query, session, since: addToHex(zxid, -1), until };
     return hasRow(source, range, (it) => it.lastZxid !== last.lastZxid && matches(it));
   };
+  const alone = { ...past, ...source, others: async () => NO_OTHERS };
   if (action === null) {
     const isRun = row.counts.set + row.counts.acl === 0;
-    const isPart = isRun && (await goesOn(scope, row, (it) => it.firstZxid === row.lastZxid));
-    const only = row.counts.create === 0 && { until: reach.to.zxid, deletedBy: session };
-    const whole = { path: scope.path, to: addToHex(row.firstZxid, -1), ...only };
+    // A later action can have taken the beginning of the run.
+    const { row: then } = isRun ? await rowAt(alone, { ...scope, asOf: zxid }, zxid) : { row };
+    const wasLonger = then?.kind === 'row' && compareHex(then.firstZxid, row.firstZxid) < 0;
+    const continues = isRun && (await goesOn(scope, row, (it) => it.firstZxid === row.lastZxid));
+    const isPart = wasLonger || continues;
+    const only = row.counts.create === 0 && {
+      until: continues ? reach.to.zxid : zxid,
+      deletedBy: session,
+    };
+    const whole = {
+      path: scope.path,
+      to: addToHex((wasLonger ? then : row).firstZxid, -1),
+      ...only,
+    };
     return { row: isPart ? { ...row, whole } : row, reach };
   }
   if (compareHex(action.lastZxid, zxid) === 0 && isBelow(action.path, scope.path))
     return { row, reach };
-  const alone = { ...past, ...source, others: async () => NO_OTHERS };
   const { row: then } = await rowAt(alone, { ...scope, asOf: zxid }, zxid);
   if (then?.kind !== 'row') return { row, reach };
   if (then.scope.path !== scope.path || then.scope.recursive !== scope.recursive)
@@ -51,9 +62,14 @@ export async function findRow(past: Past, { zxid, ...scope }: RowQuery): Promise
 }
 
 /** Yields exactly the changes of a row, newest first. */
-export function rowChanges(row: FoundRow): AsyncGenerator<ApiChange | ApiGap> {
+export async function* rowChanges(row: FoundRow): AsyncGenerator<ApiChange | ApiGap> {
   const { source, scope, session, firstZxid, lastZxid } = row;
-  return source.api.changes({ ...scope, session, firstZxid, lastZxid });
+  if (row.action !== null)
+    return yield* source.api.changes({ ...scope, session, firstZxid, lastZxid });
+  // With the session, the ends of a run could stand for an action that they have joined since.
+  for await (const it of source.api.changes({ ...scope, firstZxid, lastZxid })) {
+    if (it.kind === 'gap' || it.session === session) yield it;
+  }
 }
 
 async function rowAt(past: Past, query: RowsQuery, zxid: Hex): Promise<Found> {

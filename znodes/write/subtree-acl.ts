@@ -1,14 +1,13 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
-import type { ACL } from '../../protocol/generated/data.ts';
+import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { isBelow, ZOOKEEPER_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { ApiError } from '../api/api-error.ts';
 import { toApiStat, toHex } from '../api/api-json.ts';
 import type { ApiChanged } from '../api/tree-types.ts';
-import type { WriteOutcome } from '../tree/tree-port.ts';
 import { aclBytes, readOne, type TreeRequest, walkTree } from '../tree/tree-walk.ts';
-import { IN_FLIGHT } from './multis.ts';
+import { divided, IN_FLIGHT } from './multis.ts';
 import { afterPart, refusalError } from './write-refusal.ts';
 
 export type SubtreeAcl = {
@@ -46,27 +45,31 @@ export async function setSubtreeAcl(request: TreeRequest, change: SubtreeAcl): P
     if (czxid !== null && !equalInt64(czxid, (await readOne(tree, path, 'stat')).stat.czxid)) {
       throw await refusal(path, ErrorCode.BADVERSION);
     }
-    // The top comes first and alone, so that a conflict or an invalid ACL changes nothing.
-    const top = await session.setAcl(path, acl, version);
-    if (top.kind === 'refused') throw await refusal(path, top.code);
-    let [count, lastZxid] = [1, top.zxid];
-    const record = async (at: string, outcome: WriteOutcome): Promise<void> => {
-      if (outcome.kind === 'done') [count, lastZxid] = [count + 1, outcome.zxid];
-      else if (outcome.code !== ErrorCode.NONODE) throw await refusal(at, outcome.code);
+    /** The first and the last transaction. */
+    const done: Zxid[] = [];
+    let count = 0;
+    let stat: Stat | null = null;
+    const set = async (at: string): Promise<void> => {
+      const outcome = await session.setAcl(at, acl, at === path ? version : -1);
+      if (outcome.kind === 'done') {
+        done[Math.min(count++, 1)] = outcome.zxid;
+        if (at === path) stat = outcome.results[0]!.stat;
+      } else if (at === path || outcome.code !== ErrorCode.NONODE)
+        throw await refusal(at, outcome.code);
     };
-    for (let start = 0; start < descendants.length; start += roundCount) {
-      const round = descendants.slice(start, start + roundCount);
-      const settled = await Promise.allSettled(
-        round.map(async (it) => record(it, await session.setAcl(it, acl, -1))),
-      );
+    // Children come first, so that a repetition can still list the others. A top with a version
+    // comes before them, so that its conflict changes nothing.
+    const rounds = divided(descendants.reverse(), () => 1, roundCount);
+    for (const round of version === -1 ? [...rounds, [path]] : [[path], ...rounds]) {
+      const settled = await Promise.allSettled(round.map(set));
       for (const it of settled) if (it.status === 'rejected') throw afterPart(it.reason, count);
     }
     return {
-      results: [{ path, stat: toApiStat(top.results[0]!.stat!), count }],
+      results: [{ path, stat: toApiStat(stat!), count }],
       transactions: count,
       session: toHex(session.id),
-      firstZxid: toHex(top.zxid),
-      lastZxid: toHex(lastZxid),
+      firstZxid: toHex(done[0]!),
+      lastZxid: toHex(done.at(-1)!),
     };
   });
 }

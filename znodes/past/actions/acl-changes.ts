@@ -35,14 +35,23 @@ export async function aclsAround(
       .sort((a, b) => distance(a) - distance(b));
   }
 
+  /** A znode can have got the ACL on both sides of its top. The longer side is the command. */
   async function membersOf(top: Step): Promise<Members> {
+    const sides = await neighbours(top, { kind: 'acl', below: top.ops[0]!.path });
+    let longest = await follow(top, (sides[0]?.place ?? Infinity) > top.place ? 1 : -1);
+    if (sides.length === 2) {
+      const other = await follow(top, sides[1]!.place > top.place ? 1 : -1);
+      if (other.count > longest.count) longest = other;
+    }
+    return longest;
+  }
+
+  async function follow(top: Step, first: 1 | -1): Promise<Members> {
     const { path } = top.ops[0]!;
     const members = new Members(top);
     const seen = new Set([path]);
     const below = { kind: 'acl', below: path } as const;
-    const [nearest] = await neighbours(top, below);
-    const isForward = nearest === undefined || nearest.place > top.place;
-    for (const direction of isForward ? ([1, -1] as const) : ([-1, 1] as const)) {
+    for (const direction of [first, first === 1 ? -1 : 1] as const) {
       let last = path;
       for await (const next of find(top, direction, below, { kind: 'acl', at: path })) {
         const changed = next.ops[0]!.path;

@@ -1,7 +1,8 @@
 /** Finds what cp, import and undo write in several multis, with the ACLs that they set last. */
 import type { ACL } from '../../../protocol/generated/data.ts';
-import { equalInt64 } from '../../../protocol/int64.ts';
+import { equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { isBelow, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
+import { comparePaths } from '../../../storage/timeline/path-filter.ts';
 import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
 import { equalAcls } from '../../tree/acls.ts';
@@ -25,6 +26,8 @@ export class Copies {
   readonly #horizon: number;
   /** By the place of a multi. */
   readonly #series = new Map<number, Series>();
+  /** By session: the last series, which the many multis of other sessions must not displace. */
+  readonly #last = new Map<string, { series: Series; upTo: number }>();
 
   /** @param horizon the place after which changes are ignored */
   constructor(log: StepLog, horizon: number) {
@@ -34,7 +37,10 @@ export class Copies {
 
   /** Returns the copy that has a multi. It can consist of that multi alone. */
   async around(step: Step): Promise<Found | null> {
-    let series = this.#series.get(step.place);
+    const last = this.#last.get(int64Key(step.session));
+    const isOfLast =
+      last !== undefined && step.place <= last.upTo && last.series.members.has(step.place);
+    let series = isOfLast ? last.series : this.#series.get(step.place);
     if (series === undefined) {
       let start = step;
       for (let small = 0; small < MAX_SMALL_MULTIS; small = start.isLarge ? 0 : small + 1) {
@@ -43,6 +49,7 @@ export class Copies {
         start = previous;
       }
       series = await this.#from(start, step);
+      remember(this.#last, int64Key(step.session), { series, upTo: step.place }, MAX_REMEMBERED);
     }
     return series.isCopy && series.members.has(step.place) ? series : null;
   }
@@ -228,6 +235,8 @@ function continues(step: Step, next: Step): boolean {
   if (isSmall && !onlyCreates(next)) return false;
   const { path, op } = next.ops[0]!;
   if (step.ops.some((it) => it.path === path && it.op === op)) return false;
+  // A tool goes through a tree once, in its order. An application returns to its znodes.
+  if (op === 'set' && comparePaths(path, step.ops.at(-1)!.path) < 0) return false;
   const isBeside = !isBelow(next.top, step.top);
   const mayBeHeartbeat = isBeside && !next.isLarge && next.ops.every((it) => it.op !== 'create');
   if (mayBeHeartbeat && onlyCreates(step)) return false;

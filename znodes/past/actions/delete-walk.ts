@@ -73,8 +73,6 @@ class DeleteWalk {
   /** Where the action has probably begun, if a queue came before it. */
   #afterPause: number | null = null;
   #refusal: StepPoint | null = null;
-  /** Whether a retry after a stall would look the same as what has barred deletes. */
-  #isUnsure = false;
   #isOver = false;
 
   constructor(end: Step, top: string, queues: ReadonlyMap<string, number>) {
@@ -147,7 +145,6 @@ class DeleteWalk {
         this.#pending === null &&
         this.#refusal!.place < this.#oldest.place &&
         isPause(step, this.#refusal!);
-      this.#isUnsure ||= isStale;
       if (refusalCount < this.#refusalCount && !isStale) this.#lastRetry = this.#refusalCount;
       const isListed = isStale || refusalCount === this.#refusalCount;
       this.#deleted.delete(path);
@@ -170,7 +167,8 @@ class DeleteWalk {
     const hasPaused = isPause(step, newer);
     if (hasPaused) this.#afterPause ??= newer.place;
     if (this.#isBarred(step)) {
-      if (this.#isUnsure) this.doubted = step;
+      // A retry after a lost connection would look the same.
+      this.doubted = step;
       return;
     }
     const isRetried = this.#refusal !== null && this.#refusal.place < newer.place;

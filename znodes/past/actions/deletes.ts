@@ -53,7 +53,9 @@ export class Deletes {
       if (found !== null) break;
     }
     const failed = await this.#failedAfter(found?.members.last ?? step, found?.path ?? path);
-    found = (failed && (await this.#walk(failed, step))) ?? found;
+    const stopped = failed && (await this.#walk(failed, step));
+    if (stopped !== null)
+      found = { ...stopped, whole: stopped.whole ?? (await this.#beginningOf(stopped)) };
     if (found === null && step.isLarge) found = await this.#walk(await this.#brokenOff(step), step);
     if (found === null) return null;
     if (found.members.count === 1 && step.ops.length === 1 && found.whole === null) return null;
@@ -229,6 +231,16 @@ export class Deletes {
       [start, others] = [pointOf(step), []];
     }
     return { start, path };
+  }
+
+  /** A delete that has failed does not show its top. The deletes before it may belong to it. */
+  async #beginningOf({ members: { first }, path: top }: Found): Promise<Found['whole']> {
+    let [start, path] = [first, top];
+    for await (const step of this.#deletes(first, -1, highestOf(top))) {
+      if (start !== first && isPause(step, start)) break;
+      [start, path] = [pointOf(step), commonAncestor(path, step.top)];
+    }
+    return path === top ? null : { path, to: previousZxid(start.zxid) };
   }
 
   /** Subtrees that go one after the other can be the beginning of a delete that was interrupted. */

@@ -57,7 +57,7 @@ for (const [title, script, expected] of [
   [
     'the delete of a child that was restored stays apart',
     `${times(4, (i) => `1 -/a/k${i}`)}, 2 ${times(4, (i) => `+/a/k${i}`, ' ')}, ${times(4, (i) => `1 -/a/k${i}`)}, pause, 1 -/a`,
-    'delete /a 5 paused, run /a 4',
+    'delete /a 5 of /a paused, run /a 4',
   ],
   [
     'also before a first attempt of Curator',
@@ -98,7 +98,7 @@ for (const [title, script, expected] of [
   [
     'a delete before a new sibling stays apart',
     '1 -/a/b, pause, 2 +/a/c, 1 -/a/c, 1 -/a',
-    'delete /a 2, run /a/b 1',
+    'delete /a 2 of /a, run /a/b 1',
   ],
   [
     'a tree can be deleted at once',
@@ -159,6 +159,21 @@ for (const [title, script, expected] of [
     'a copy and the delete of other names are no move',
     '1 +/b large/b/x, 1 -/a/y -/a',
     'delete /a 2, run /b 2',
+  ],
+  [
+    'a retry after a lost connection names the whole',
+    '1 -/a/k, 1 -/a/b/x, 1 -/a/b, pause, 2 +/a/b, 1 -/a/b, 1 -/a',
+    'delete /a 2 of /a, delete /a/b 2, run /a/k 1',
+  ],
+  [
+    'a delete that fails after leaves names the whole',
+    '1 -/a/k1, 1 -/a/k2, 1 -/a/c/x, 1 -/a/c/y, 2 +/a/c/z, 1 notEmpty',
+    'delete /a/c 2 of /a, run /a 2',
+  ],
+  [
+    'an earlier setAcl does not cut a recursive one',
+    '1 acl/a/b, 1 acl/a, pause, 1 acl/a/a, 1 acl/a/b, 1 acl/a/c',
+    'acl /a 4 paused, run /a/b 1',
   ],
   ['one multi can be a move', '1 +/p +/p/b +/p/b/x -/a/x -/a', 'move / 5'],
 ] as const) {
@@ -273,6 +288,27 @@ test('a move names its source, also if ACLs follow', async () => {
   const log = new WrittenLog();
   log.write('1 +/b +/b/x -/a/x -/a, 1 open/b/x');
   assert.deepEqual((await rowsOf(log.past()))[0]?.move, { from: '/a', into: '/b' });
+});
+
+test('a run that a later delete divides keeps its changes, or names them', async () => {
+  const later = async (script: string): Promise<FoundRow> => {
+    const log = new WrittenLog();
+    const zxid = log.write(script);
+    log.write('pause, 1 -/app/a');
+    return (await findRow(log.past(), { path: '/app', recursive: true, zxid })).row as FoundRow;
+  };
+  const whole = { path: '/app', to: '0x0', until: '0x2', deletedBy: '0x1' };
+  assert.deepEqual((await later('1 -/app/a/1, 1 -/app/b/1')).whole, whole);
+  assert.equal((await zxidsOf(await later('1 -/app/a/1, 1 -/app/b/1, 1 -/app/a/2'))).length, 3);
+});
+
+test('a delete is found in a block with very many parents', async () => {
+  const log = new WrittenLog();
+  log.write(`1 -/a/b, 2 ${times(2000, (i) => `+/p${i}/x`, ' ')}, 1 -/a`);
+  assert.equal(
+    textOf((await rowsOf(log.past({ blockBytes: 1 << 20 }), { path: '/a' }))[0]!),
+    'delete /a 2',
+  );
 });
 
 test('a later refusal does not add to a row that was shown', async () => {

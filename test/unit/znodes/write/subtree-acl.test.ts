@@ -34,6 +34,6 @@ test('a conflict, a limit and an unreadable descendant change nothing', async ()
 test('a refusal counts all znodes that were changed', async () => {
   const tree = newTree();
   tree.beforeWrite = (count) => (count === 2 ? ErrorCode.NOAUTH : ErrorCode.OK);
-  await assert.rejects(setSubtreeAcl(tree.request, { path: '/a', acl }), /b denies ADMIN.*: 3\)/);
-  assert.equal(changed(tree).length, 3);
+  await assert.rejects(setSubtreeAcl(tree.request, { path: '/a', acl }), /c denies ADMIN.*: 2\)/);
+  assert.equal(changed(tree).length, 2);
 });

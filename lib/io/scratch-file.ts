@@ -5,13 +5,16 @@ import { join } from 'node:path';
 import type { ScratchFile } from '../spool.ts';
 
 /** Opens a file without a name, which only this process can read. */
-export async function openScratchFile(directory: string = tmpdir()): Promise<ScratchFile> {
+export async function openScratchFile(
+  directory: string = tmpdir(),
+): Promise<ScratchFile & { sync(): Promise<void> }> {
   const path = join(directory, `okapi-scratch-${randomUUID()}`);
   const handle = await open(path, 'wx+', 0o600);
   await unlink(path);
   return {
     append: (bytes) => handle.appendFile(bytes),
     read: (position, length) => readAt(handle, position, length),
+    sync: () => handle.datasync(),
     close: () => handle.close(),
   };
 }

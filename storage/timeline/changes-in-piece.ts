@@ -14,8 +14,8 @@ export type ChangesSource = OldValueSource & {
   readonly searchBytes: number;
 };
 
-/** Sorting a change takes about as long as searching so many bytes of the files. */
-const BYTES_PER_CHANGE = 4000;
+/** A search that reads fewer bytes again for each change is clearly faster than a sort. */
+const BYTES_PER_CHANGE = 1000;
 
 /**
  * Yields the changes within a range, newest first, in batches. A search for old values gives the

@@ -27,6 +27,8 @@ export const PAST_THREAD_TIMES: Pick<PastThreadOptions, 'jobMs' | 'idleMs' | 'ab
 /** A stream gets an empty line after this time, which is less than the idle timeout of HTTP. */
 const KEEP_ALIVE_MS = 5000;
 const EMPTY_LINE = Buffer.from('\n');
+/** The time of a job starts again after so much output, so that a subtree can have any size. */
+const PROGRESS_BYTES = 16 << 20;
 const YOUNG_MEGABYTES = 8;
 
 /** Runs queries about the past in one worker thread, which exists only while it is used. */
@@ -60,7 +62,7 @@ export class PastThread implements PastRunner {
       const release = await this.#slots.take(job.address, signal);
       const port = this.#start(job, signal, release);
       const messages = new Inbox(port, signal);
-      for (let isFirst = true; ; ) {
+      for (let isFirst = true, sentBytes = 0; ; ) {
         const message = await messages.next(isFirst ? null : KEEP_ALIVE_MS);
         if (message === null) yield EMPTY_LINE;
         else if (message.kind === 'end') return;
@@ -70,7 +72,10 @@ export class PastThread implements PastRunner {
           send(port, { kind: 'rights', bits: job.presentRights(message.paths) });
         } else {
           isFirst = false;
+          sentBytes += message.bytes.length;
           yield message.bytes;
+          if (sentBytes >= PROGRESS_BYTES && !signal.aborted) timer.refresh();
+          sentBytes %= PROGRESS_BYTES;
           send(port, { kind: 'more' });
         }
       }

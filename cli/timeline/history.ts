@@ -119,7 +119,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       if (row.kind === 'gap') printGap(row, isJson, context);
       else {
         const author = found.get(row) ?? (authors.isDenied ? 'hidden' : null);
-        printRow(row, author, { path, isJson }, context);
+        printRow(row, author, { path, args }, context);
       }
     }
     out.flush();
@@ -187,11 +187,11 @@ function filterOf(
 function printRow(
   row: FoundRow,
   author: RowAuthor,
-  { path, isJson }: { readonly path: string; readonly isJson: boolean },
+  { path, args }: { readonly path: string; readonly args: Arguments },
   context: Context,
 ): void {
-  if (!isJson) {
-    context.out.line(rowLines(row, author, path, context).join('\n'));
+  if (!args.flag('json')) {
+    context.out.line(rowLines(row, author, path, { ...context, args }).join('\n'));
     return;
   }
   const { source: _source, next: _next, changes, ...fields } = row;

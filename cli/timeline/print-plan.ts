@@ -1,12 +1,10 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
-import { countOf } from '../../lib/text/repeats.ts';
-import { momentOptions } from '../../lib/text/undo-words.ts';
 import { isBelow } from '../../protocol/path.ts';
-import type { ApiWhole } from '../../znodes/api/api-types.ts';
+import type { Hex } from '../../znodes/api/api-types.ts';
 import { AuthorFinder } from '../../znodes/past/author-finder.ts';
 import type { Past } from '../../znodes/past/past.ts';
-import { addToHex } from '../../znodes/past/past.ts';
+import { addToHex, compareHex } from '../../znodes/past/past.ts';
 import { pointText, reachText } from '../../znodes/past/reach-text.ts';
 import type { FoundRow } from '../../znodes/past/whole-rows.ts';
 import type { Judged } from '../../znodes/undo/judge-tree.ts';
@@ -18,26 +16,28 @@ import { isAtomic } from '../../znodes/undo/undo-plan.ts';
 import { countOthers } from '../../znodes/undo/undo-row.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Context } from '../command/context.ts';
-import { paint } from '../command/visible-text.ts';
+import { paint, visibleLine } from '../command/visible-text.ts';
 import { toPlural } from '../tool/text-table.ts';
 import { pathText } from '../tool/value-text.ts';
-import { repeatedCommand } from '../write/repeated-command.ts';
 import { actionJson, actionLines, changeLines, findingLine, findingLines } from './plan-text.ts';
 import type { TextPorts } from './row-text.ts';
 import { headLines, safePath, wrapped } from './row-text.ts';
+import { rowCommand, wholeCommand } from './undo-commands.ts';
 
 export type Proposal = {
   readonly path: string;
   readonly planned: Planned;
   readonly past: Past;
   readonly args: Arguments;
+  /** The servers that are written, and their last transaction before the past was opened. */
+  readonly servers: string;
+  readonly startZxid: Hex;
 };
 
-/** Options that a repetition needs again, besides the servers and the login. */
-const REPEATED_OPTIONS = ['max-bytes', 'from', 'log-dir', 'token-file'] as const;
-const REPEATED_FLAGS = ['partial', 'overwrite', 'without-counters'] as const;
+/** Whether the plan has said that it may be only a part of what the user means. */
+type Printed = { readonly isPart: boolean };
 
-export async function printPlan(proposal: Proposal, context: Context): Promise<void> {
+export async function printPlan(proposal: Proposal, context: Context): Promise<Printed> {
   const { planned, past, args } = proposal;
   const { out, style, time } = context;
   const { plan, undo } = planned;
@@ -70,11 +70,7 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<v
   await list('Plan:', actionLines(plan, style), ({ verdict: { change } }) =>
     change ? changeLines(change, style) : [],
   );
-  await list(
-    'Clients have worked on these since:',
-    findingLines(plan.live.all, style),
-    each('live'),
-  );
+  await list('Written since:', findingLines(plan.live.all, style), each('live'));
   if (plan.live.of('kept').count > 0)
     say('With --overwrite, the old values replace the newer ones.');
   await list('Cannot be taken back:', findingLines(plan.obstacles.all, style), each('obstacle'));
@@ -83,21 +79,28 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<v
   const lost = caveats(plan).map((text) => `  ${text}`);
   if (plan.limits.count === 0) await list('Does not return:', lost);
   else for (const line of lost) out.line(line);
-  if (planned.kind === 'row') await printSurroundings({ ...proposal, planned }, context);
+  const isPart =
+    planned.kind === 'row' && (await printSurroundings({ ...proposal, planned }, context)).isPart;
+  if (past.isFiles)
+    say(
+      `The past is that of ${visibleLine(past.name)}, and the undo writes to ${visibleLine(proposal.servers)}.`,
+    );
   say(reachText(planned.reach, { past, time }));
-  if (isAtomic(plan)) return;
+  if (isAtomic(plan)) return { isPart };
   const why = plan.tally.acls > 0 ? 'a multi cannot set ACLs' : 'it is too large for one multi';
   say(`Not atomic: ${why}, so clients can see a part of it. After an interruption, repeat:`);
   out.line(`  ${repetition(proposal)}`);
+  return { isPart };
 }
 
 /** Says where a row reaches beyond the path, what it is a part of, and what else may be meant. */
 async function printSurroundings(
-  { path, planned, past, args }: Proposal & { readonly planned: Planned<OfRow> },
+  { path, planned, past, args, startZxid }: Proposal & { readonly planned: Planned<OfRow> },
   context: Context,
-): Promise<void> {
+): Promise<Printed> {
   const { out, style } = context;
-  const { row, others } = planned;
+  const { row, others, reach } = planned;
+  let isPart = row.whole !== undefined;
   const say = (text: string): void => out.line(wrapped(text, style));
   if (!isBelow(row.path, path)) {
     say(
@@ -106,6 +109,7 @@ async function printSurroundings(
   } else if (row.firstZxid === row.lastZxid) {
     const count = await countOthers(planned);
     if (count > 0) {
+      isPart = true;
       say(
         `The multi has ${toPlural(count, 'more change')} of other znodes, which stay; okapi undo -r / --row ${row.lastZxid} takes back all of it.`,
       );
@@ -118,12 +122,20 @@ async function printSurroundings(
     );
     out.line(`  ${wholeCommand(row.whole, args)}`);
   }
+  if (past.isFiles && args.text('row') === null && compareHex(reach.to.zxid, startZxid) < 0) {
+    isPart = true;
+    say(
+      'The files end before the present, so they can lack the accident. This returns the subtree to their end:',
+    );
+    out.line(`  ${wholeCommand({ path, to: reach.to.zxid }, args)}`);
+  }
   if (others.length > 0) out.line(paint('You may mean an earlier delete instead:', 'bold', style));
   for (const it of others)
     out.line(`${await rowText(it, past, context)}\n  ${rowCommand(it, args)}`);
+  return { isPart };
 }
 
-export async function printPlanJson(proposal: Proposal, { out }: Context): Promise<void> {
+export async function printPlanJson(proposal: Proposal, { out }: Context): Promise<Printed> {
   const { path, planned, args } = proposal;
   const { plan, reach, undo } = planned;
   const of =
@@ -153,6 +165,7 @@ export async function printPlanJson(proposal: Proposal, { out }: Context): Promi
   }
   for (const path of plan.behind.all.flatMap(({ named }) => named))
     out.json({ kind: 'limit', path, reason: 'counterBehind' });
+  return { isPart: planned.kind === 'row' && planned.row.whole !== undefined };
 }
 
 /** Returns the time, the content and the author of a row. */
@@ -166,29 +179,4 @@ export async function rowText(row: FoundRow, past: Past, ports: TextPorts): Prom
 export function repetition({ path, planned, args }: Proposal): string {
   if (planned.kind === 'row') return rowCommand(planned.row, args);
   return wholeCommand(wholeTarget(path, planned), args);
-}
-
-export function rowCommand(row: FoundRow, args: Arguments): string {
-  const { scope, firstZxid, lastZxid, session } = row;
-  // Single deletes can later become a part of a recursive delete, which `--row` would then mean.
-  if (row.action === null && row.cause === 'client' && row.counts.delete === countOf(row)) {
-    return wholeCommand(
-      { path: scope.path, to: addToHex(firstZxid, -1), until: lastZxid, deletedBy: session },
-      args,
-    );
-  }
-  return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
-}
-
-function wholeCommand(whole: ApiWhole, args: Arguments): string {
-  return undoCommand([whole.path, ...momentOptions(whole)], args);
-}
-
-function undoCommand(words: readonly string[], args: Arguments): string {
-  const flags = REPEATED_FLAGS.filter((name) => args.flag(name)).map((name) => `--${name}`);
-  const options = REPEATED_OPTIONS.flatMap((name) => {
-    const value = args.text(name);
-    return value === null ? [] : [`--${name}`, value];
-  });
-  return repeatedCommand(['undo', ...words, ...flags, ...options], args);
 }

@@ -1,16 +1,16 @@
 /** The rows of a history, for people. */
 import { actionDoubt } from '../../lib/text/action-doubt.ts';
 import { countOf } from '../../lib/text/repeats.ts';
-import { momentOptions } from '../../lib/text/undo-words.ts';
 import { fromApiAcl, fromApiData } from '../../znodes/api/api-json.ts';
 import type { ApiAuthor, ApiChange, ApiData, ApiOp, ApiRow } from '../../znodes/api/api-types.ts';
+import type { Arguments } from '../command/arguments.ts';
 import type { Environment, TextStyle } from '../command/environment.ts';
 import { paint, shownPath, visibleLine } from '../command/visible-text.ts';
 import { valueDifference } from '../node/value-difference.ts';
 import { shortened, textWidth } from '../tool/fitted-table.ts';
-import { shellWord } from '../tool/shell-word.ts';
 import { toCountText, toPlural } from '../tool/text-table.ts';
 import { aclText, isOpenAcl } from '../tool/value-text.ts';
+import { wholeCommand } from './undo-commands.ts';
 
 export type TextPorts = Pick<Environment, 'style' | 'time'>;
 
@@ -44,17 +44,29 @@ const TERMINAL_LINES = 12;
  *
  * @param path the path of the query, which a row of many znodes names first
  */
-export function rowLines(row: ApiRow, author: RowAuthor, path: string, ports: TextPorts): string[] {
+export function rowLines(
+  row: ApiRow,
+  author: RowAuthor,
+  path: string,
+  ports: TextPorts & { readonly args: Arguments },
+): string[] {
   const { style } = ports;
   const details = detailLines(row, path, style).map((line) => fitted(INDENT + line, style));
   const { repeats, whole } = row;
   const notes = [
     repeats &&
       `The last of ${toCountText(repeats.count)} such changes since ${ports.time.formatLocal(repeats.firstWallMs)}.`,
-    whole &&
-      `It may be a part. For the whole: okapi undo ${visibleLine(shellWord(whole.path))} ${momentOptions(whole).join(' ')}`,
   ].flatMap((note) => (note ? noteLines(note, style) : []));
-  return [...headLines(row, author, ports), ...notes, ...details];
+  return [
+    ...headLines(row, author, ports),
+    ...notes,
+    ...(whole
+      ? [
+          `${INDENT}It may be a part. For the whole: ${visibleLine(wholeCommand(whole, ports.args))}`,
+        ]
+      : []),
+    ...details,
+  ];
 }
 
 /** Returns when, what and who: in one line, or in two if the terminal is too narrow. */

@@ -1,6 +1,5 @@
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { isBelow, ZOOKEEPER_PATH } from '../../protocol/path.ts';
-import type { Hex } from '../../znodes/api/api-types.ts';
 import { addToHex } from '../../znodes/past/past.ts';
 import type { FoundRow } from '../../znodes/past/whole-rows.ts';
 import type { Finding } from '../../znodes/tree/findings.ts';
@@ -10,11 +9,13 @@ import type { UndoPorts } from '../../znodes/undo/undo-goals.ts';
 import { type Planned, planDeletes, planToMoment } from '../../znodes/undo/undo-goals.ts';
 import { countsOf } from '../../znodes/undo/undo-plan.ts';
 import { AmbiguousUndoError, planRow } from '../../znodes/undo/undo-row.ts';
+import type { ObstacleReason } from '../../znodes/undo/verdict.ts';
 import { isConflict } from '../../znodes/write/write-refusal.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { parseId } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
+import { DEFAULT_SERVER } from '../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../command/exit.ts';
 import { MOMENT_FORM } from '../command/moment.ts';
 import { requireConsent, YES_OPTION } from '../command/question.ts';
@@ -35,7 +36,8 @@ import { openPast, serversPast } from './open-past.ts';
 import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from './past-options.ts';
 import { countsText } from './plan-text.ts';
 import type { Proposal } from './print-plan.ts';
-import { printPlan, printPlanJson, repetition, rowCommand, rowText } from './print-plan.ts';
+import { printPlan, printPlanJson, repetition, rowText } from './print-plan.ts';
+import { rowCommand } from './undo-commands.ts';
 
 export const undo: Command = {
   text: {
@@ -110,6 +112,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const client = await target.connect();
   // The plan must know all writes that were complete when the command began.
   await client.sync(path);
+  const startZxid = hexText(client.lastZxidSeen);
   const past = await openPast(args, context, { session: { target, client } });
   const ports: UndoPorts = {
     ...{ past, time, pathText, nowMs: time.nowMs(), openFile: context.openScratch },
@@ -140,7 +143,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     );
   });
   try {
-    return await carryOut({ path, planned, past, args }, context);
+    return await carryOut(
+      { path, planned, past, args, servers: target.connectString ?? DEFAULT_SERVER, startZxid },
+      context,
+    );
   } finally {
     await planned.undo.goals.close();
   }
@@ -151,7 +157,7 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   const { args } = proposal;
   const { plan, undo } = proposal.planned;
   const { forbidden, behind, tally } = plan;
-  await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
+  const { isPart } = await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
   out.flush();
   if (plan.obstacles.count > 0 && !args.flag('partial')) throw obstacleError(proposal);
   if (forbidden !== null) {
@@ -183,8 +189,8 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   }
   const changed = counts.create + counts.change + counts.delete;
   const rest = Object.fromEntries(differences.all.map(({ reason, count }) => [reason, count]));
-  const isPart = proposal.planned.kind === 'row' && proposal.planned.row.whole !== undefined;
-  if (args.flag('json')) out.json({ kind: 'done', changed, leftOut: 0, ...rest });
+  if (args.flag('json'))
+    out.json({ kind: 'done', changed, leftOut: 0, ...rest, ...(isPart && { isPart }) });
   else out.line(`Done: ${summary}${isPart ? '; the row may be only a part, see above' : ''}.`);
   return Exit.FINE;
 }
@@ -192,7 +198,10 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
 function endWithoutWrites({ path, planned, args }: Proposal, { out }: Context): Exit {
   const { obstacles, limits, live, behind } = planned.plan;
   // Where other znodes are back, the ephemerals among them are no failure.
-  const lost = planned.kind === 'moment' || live.count > 0 ? [limits.of('otherKind')] : limits.all;
+  const lost =
+    planned.kind === 'moment' || live.count > 0
+      ? [limits.of('otherKind')]
+      : limits.all.filter(({ reason }) => reason !== 'gone');
   const first = [...obstacles.all, live.of('kept'), ...lost, ...behind.all].find(
     ({ count }) => count > 0,
   );
@@ -215,19 +224,24 @@ function firstOf({ all, count }: { all: readonly Finding<unknown>[]; count: numb
 
 function obstacleError({ planned }: Proposal): CommandError {
   const { obstacles } = planned.plan;
-  const { reason } = obstacles.all[0]!;
-  const isOfRights = ['unknownValue', 'maskedAcl', 'hidden'].includes(reason);
-  const before: Hex | null = planned.kind === 'row' ? addToHex(planned.row.firstZxid, -1) : null;
-  const remedy = isOfRights
-    ? 'log in with more rights, or read files with --from'
-    : reason === 'onlyCopy'
-      ? '--overwrite replaces newer values at the source of the move'
-      : before === null
-        ? 'try again'
-        : `--to ${before} takes back the later changes, too`;
-  return new CommandError(
-    `nothing was changed: ${firstOf(obstacles)} cannot be taken back: ${REASONS[reason]}; ${remedy}; --partial leaves such znodes out`,
+  // The target of a move stays because of another znode, which is the one to name.
+  const all = obstacles.all.toSorted(
+    (a, b) => Number(a.reason === 'onlyCopy') - Number(b.reason === 'onlyCopy'),
   );
+  const { reason } = all[0]!;
+  const remedy = remedyFor(reason, planned);
+  return new CommandError(
+    `nothing was changed: ${firstOf({ all, count: obstacles.count })} cannot be taken back: ${REASONS[reason]}; ${remedy}; --partial leaves such znodes out`,
+  );
+}
+
+function remedyFor(reason: ObstacleReason, planned: Planned): string {
+  if (['unknownValue', 'maskedAcl', 'hidden'].includes(reason))
+    return 'log in with more rights, or read files with --from';
+  if (reason === 'onlyCopy') return '--overwrite replaces newer values at the source of the move';
+  if (planned.kind !== 'row') return 'try again';
+  if (planned.undo.rules.move !== undefined) return 'okapi mv moves the subtree back as it is now';
+  return `--to ${addToHex(planned.row.firstZxid, -1)} takes back the later changes, too`;
 }
 
 function stopError({ failure, isUnchanged }: UndoStoppedError, repeat: string): CommandError {

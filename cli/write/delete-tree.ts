@@ -5,7 +5,7 @@ import { hasOwner } from '../../znodes/tree/present-nodes.ts';
 import { IN_FLIGHT, SHORT_MULTI_BYTES } from '../../znodes/write/multis.ts';
 import type { NodeChange } from '../../znodes/write/node-change.ts';
 import type { WriterTally } from '../../znodes/write/node-writer.ts';
-import { writeNodes } from '../../znodes/write/node-writer.ts';
+import { unlessGone, writeNodes } from '../../znodes/write/node-writer.ts';
 import type { Environment } from '../command/environment.ts';
 import { ClientTree } from '../node/client-tree.ts';
 import { walkEntries } from '../node/read-tree.ts';
@@ -66,12 +66,11 @@ export async function deleteAll(
     await writeNodes(ClientTree.of(client), deletionsOf(paths), {
       maxBytes: SHORT_MULTI_BYTES,
       onStep,
+      onConflict: unlessGone,
     });
   } catch (error) {
-    // Each missing znode would fail another multi. A server with a small `jute.maxbuffer` closes
-    // the connection at each multi.
-    const isLost = isZkError(error, ErrorCode.CONNECTIONLOSS);
-    if (!isLost && !isZkError(error, ErrorCode.NONODE)) throw error;
+    // A server with a small `jute.maxbuffer` closes the connection at each multi.
+    if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
     while (doneCount < paths.length) {
       const some = paths.slice(doneCount, doneCount + IN_FLIGHT);
       const results = await Promise.allSettled(some.map((path) => client.delete(path)));
@@ -80,7 +79,7 @@ export async function deleteAll(
       progress.advance(doneCount);
       const failures = errors.filter((it) => !isZkError(it, ErrorCode.NONODE));
       // The multi whose reply was lost can have deleted the missing znodes.
-      onDeleted(some.length - (isLost ? failures : errors).length);
+      onDeleted(some.length - failures.length);
       if (failures.length > 0) throw failures[0];
     }
   }

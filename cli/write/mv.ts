@@ -70,7 +70,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   }
   if (rules.existing !== 'overwrite' && (await isPresent(destination.tree, destination.path))) {
     throw new CommandError(
-      `cannot move ${from}: ${to} exists; end it with a slash to move below it, or add --overwrite`,
+      `cannot move ${from}: ${to} exists; end it with a slash to move below it, or add --overwrite, which also continues an interrupted move`,
     );
   }
   const nodes = await openSource(source, { isRecursive: true });

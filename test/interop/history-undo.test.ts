@@ -285,8 +285,14 @@ describe('on a default installation', () => {
     }
   });
 
-  test('the target of a move stays if its source has got another value', async (t) => {
+  test('the target of a move stays if it was used, or if its source has another value', async (t) => {
     const client = await session(t, servers);
+    await client.create('/used');
+    assertRun(await run('mv /used /used2'), 0, /moved/);
+    await client.delete(
+      await client.create('/used2/', null, { mode: CreateMode.PERSISTENT_SEQUENTIAL }),
+    );
+    assertRun(await run('undo /used --yes'), 1, /used2 cannot .*changed later; okapi mv/);
     await client.create('/cfg', 'only');
     assertRun(await run('mv /cfg /cfg2'), 0, /moved/);
     await client.create('/cfg', 'default');
@@ -324,6 +330,20 @@ describe('on a default installation', () => {
     assertRun(await run(line, { confirm }), 1, /nothing was changed: \/hb has changed/);
     assertRun(await run(line, { confirm }), 0, /\/hb: a client keeps writing it/);
     assert.equal(await textOf(client, '/hb'), 'then');
+  });
+
+  test('a plain undo names a recent delete, and not the items that a consumer took', async (t) => {
+    const client = await session(t, servers);
+    const items = [1, 2, 3].map((it) => `/y/q/n000000000${it}`);
+    for (const path of ['/y', '/y/cfg', '/y/q', ...items]) await client.create(path);
+    assertRun(await run('rm /y/cfg'), 0, /^/);
+    for (const path of items) await client.delete(path);
+    await client.create('/y/new');
+    assertRun(
+      await run('undo /y --dry-run'),
+      0,
+      /You may mean.*\n.*deleted \/y\/cfg.*\n {2}okapi undo .*\nHistory/,
+    );
   });
 
   test('a creation is not taken back if a client has added a child', async (t) => {
@@ -399,6 +419,9 @@ describe('on a default installation', () => {
     await deleteTree(client, '/c/big');
     const line = ['undo', '/big', '--yes', '-s', `${servers}/c`];
     assertRun(await okapi(line), 0, /create {2}\/big\/a[\s\S]*too large for one multi/);
+    assert.deepEqual(await treeOf(client, '/c'), then);
+    await deleteTree(client, '/c');
+    assertRun(await okapi(line.with(1, '/')), 0, /created 5 znodes/);
     assert.deepEqual(await treeOf(client, '/c'), then);
   });
 

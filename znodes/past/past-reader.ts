@@ -329,7 +329,7 @@ function toApiRow(row: Row): Api.ApiRow {
       whole: {
         path: action.whole.path,
         to: toHex(action.whole.to),
-        until: toHex(action.lastZxid),
+        until: toHex(action.whole.until ?? action.lastZxid),
         deletedBy: toHex(row.session),
       },
     }),

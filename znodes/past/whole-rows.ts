@@ -35,7 +35,10 @@ export function wholeRows(
       source.api.history({ ...wider, ...range, ...asOf, session, limit: 1 }),
     );
     const found = page?.rows.find(
-      (it) => it.kind === 'row' && it.action?.lastZxid === action.lastZxid,
+      (it) =>
+        it.kind === 'row' &&
+        it.action?.lastZxid === action.lastZxid &&
+        it.action.kind === action.kind,
     );
     if (found?.kind !== 'row') return { ...part, whole };
     const isWhole = wider === scope && hasEnds(found);

@@ -1,7 +1,6 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
 import type { SpoolOptions } from '../../lib/spool.ts';
 import { Spool } from '../../lib/spool.ts';
-import { ErrorCode } from '../../protocol/error-code.ts';
 import type { Stat } from '../../protocol/generated/data.ts';
 import { isBelow } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
@@ -11,7 +10,7 @@ import { readAll } from '../tree/tree-walk.ts';
 import { SHORT_MULTI_BYTES } from '../write/multis.ts';
 import type { NodeChange } from '../write/node-change.ts';
 import type { WriterOptions } from '../write/node-writer.ts';
-import { NodeWriter } from '../write/node-writer.ts';
+import { NodeWriter, unlessGone } from '../write/node-writer.ts';
 import type { CopySource } from './copy-source.ts';
 import type { SourceNode } from './export-reader.ts';
 
@@ -68,7 +67,7 @@ export class Originals {
     const writer = new NodeWriter(this.#source.request.tree, session, {
       maxBytes: Math.min(maxBytes ?? Infinity, SHORT_MULTI_BYTES),
       // The server deletes a container whose children are gone.
-      onConflict: async (_, code) => (code === ErrorCode.NONODE ? null : undefined),
+      onConflict: unlessGone,
       onStep: (tally) => {
         this.deletedCount = tally.znodes;
         onStep?.(tally);

@@ -94,7 +94,7 @@ export function decide(it: Judged, rules: UndoRules, agreed: Agreed | null): Ver
   it.verdict = judge(goal, node, rules);
   if (isChecked && it.verdict.live === 'heartbeat')
     it.verdict = judge(goal, node, { ...rules, nowMs: Infinity });
-  if (it.verdict.change?.kind === 'create' && !canHaveChildren(parent!))
+  if (it.verdict.change?.kind === 'create' && parent !== null && !canHaveChildren(parent))
     it.verdict = { obstacle: 'noParent' };
   if (agreed !== null && isAfterPlan(it, agreed)) it.verdict = {};
   return it.verdict;

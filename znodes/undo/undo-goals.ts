@@ -81,7 +81,8 @@ type Start = {
   readonly source: PastSource;
   readonly zxid: Hex;
   readonly reach: ApiReach;
-  readonly isMove?: boolean;
+  /** The last transaction of a move. */
+  readonly moved?: Hex | undefined;
 };
 
 /** Ancestors that are read one by one. More are taken from one export, if they branch. */
@@ -122,7 +123,7 @@ export async function planChanges(
     source: row.source,
     zxid: addToHex(row.firstZxid, -1),
     reach,
-    isMove: row.action?.kind === 'move',
+    moved: row.action?.kind === 'move' ? row.lastZxid : undefined,
   };
   const fill = (goals: Goals) =>
     addChanges(goals, rowChanges(row), { ...start, until: row.lastZxid }, ports);
@@ -208,7 +209,7 @@ async function planGoals(
     sinceZxid: fromHex(zxid),
     overwrites,
     nowMs,
-    move: start.isMove ? 'free' : undefined,
+    move: start.moved ? 'free' : undefined,
   };
   let undo: Undo = { tree, goals, maxBytes, rules, isFromFiles: ports.past.isFiles };
   try {
@@ -218,9 +219,17 @@ async function planGoals(
       await addAncestors(goals, plan.ancestors, start, ports);
       plan = await planUndo(undo, earlier);
     }
+    // If the source is back, it is an interrupted undo that has deleted children of the target.
+    if (
+      start.moved !== undefined &&
+      plan.actions.of('create').count + plan.actions.of('change').count > 0
+    ) {
+      undo = { ...undo, rules: { ...rules, movedZxid: fromHex(start.moved) } };
+      plan = await planUndo(undo, earlier);
+    }
     const blocking = [plan.obstacles, plan.live.of('kept'), plan.limits.of('isEphemeral')];
-    if (start.isMove === true && blocking.some(({ count }) => count > 0)) {
-      undo = { ...undo, rules: { ...rules, move: 'blocked' } };
+    if (start.moved !== undefined && blocking.some(({ count }) => count > 0)) {
+      undo = { ...undo, rules: { ...undo.rules, move: 'blocked' } };
       plan = await planUndo(undo, earlier);
     }
     return { undo, plan, reach };

@@ -129,14 +129,14 @@ function noteAncestors(
 ): void {
   const { change, obstacle, live } = it.verdict;
   const returns = change?.kind === 'create' || obstacle === 'noParent' || live !== undefined;
-  for (let above = it.parent; above?.parent && isAncestor(above.goal); above = above.parent) {
+  for (let above = it.parent; above !== null && isAncestor(above.goal); above = above.parent) {
     const { goal, node } = above;
     if (node === 'denied' || found.has(goal.path)) continue;
     if (node === 'missing' ? returns : isMarkedInterim(node.acl)) found.set(goal.path, 'whole');
     else if (
       node !== 'missing' &&
       returns &&
-      (isFromFiles || compareInt64(node.stat.czxid, rules.sinceZxid) > 0)
+      ((isFromFiles && above.parent !== null) || compareInt64(node.stat.czxid, rules.sinceZxid) > 0)
     )
       found.set(goal.path, 'counters');
   }
@@ -144,7 +144,8 @@ function noteAncestors(
 
 async function findForbidden(tree: TreePort, it: Judged): Promise<UndoPlan['forbidden']> {
   const change = it.verdict.change!;
-  if (kindOf(change) === 'raise') return null;
+  // The parent of a chroot cannot be read.
+  if (kindOf(change) === 'raise' || (change.kind !== 'change' && it.parent === null)) return null;
   const kind = change.kind !== 'change' ? change.kind : change.acl ? 'setACL' : 'setData';
   const { goal, node, verdict } = change.kind === 'change' ? it : it.parent!;
   // The writer gives itself the rights on a parent whose ACL it sets.

@@ -7,13 +7,14 @@ import { isFolded } from '../../storage/timeline/rows.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromApiAcl } from '../api/api-json.ts';
 import type { ApiChange, ApiGap, ApiReach, Hex } from '../api/api-types.ts';
-import { findRow } from '../past/find-row.ts';
+import { findRow, wholeOfNeighbours } from '../past/find-row.ts';
 import type { RowsQuery } from '../past/history-rows.ts';
 import { openHistory } from '../past/history-rows.ts';
 import type { Past } from '../past/past.ts';
 import { unlessRefused } from '../past/past.ts';
 import { reachText } from '../past/reach-text.ts';
 import type { FoundRow } from '../past/whole-rows.ts';
+import { sequenceByName } from '../tree/counters.ts';
 import { isMarkedInterim } from '../write/interim-acl.ts';
 import type { OfRow, Planned, UndoPorts } from './undo-goals.ts';
 import { gapError, planChanges } from './undo-goals.ts';
@@ -22,7 +23,7 @@ import { countsOf } from './undo-plan.ts';
 /** Age up to which a delete is named as one that the user may mean. */
 const RECENT_MS = 24 * 3_600_000;
 /** Rows among which the largest delete of a subtree is looked for. */
-const SEARCHED_ROWS = 1000;
+const SEARCHED_ROWS = 5000;
 
 /** A plain undo would delete what a client has made again after a delete that is not restored. */
 export class AmbiguousUndoError extends Error {
@@ -76,7 +77,8 @@ export async function planRow(
     );
   }
   const others = zxid === null ? await recentDeletes(path, row, reach, ports) : [];
-  return { ...(await planChanges(row, reach, ports)), others };
+  const whole = row.whole ?? (await wholeOfNeighbours(row));
+  return { ...(await planChanges({ ...row, ...(whole && { whole }) }, reach, ports)), others };
 }
 
 /** Counts the changes of a row's transaction that are outside the row. */
@@ -154,7 +156,7 @@ async function planUnfinished(
 
 /**
  * Returns the recent deletes that the user may mean instead of the last row: that of the znode, and
- * the largest below it.
+ * the newest and the largest below it.
  *
  * @throws AmbiguousUndoError
  */
@@ -176,15 +178,18 @@ async function recentDeletes(
       throw new AmbiguousUndoError({ last, deletion: row });
   }
   if (!last.scope.recursive) return [...rows.values()];
-  let largest: FoundRow | null = null;
+  const below: FoundRow[] = [];
   for await (const row of deletesBefore(
     last,
     { path, since, recursive: true, ephemerals: false },
     ports.past,
   )) {
-    if (row.counts.delete > (largest?.counts.delete ?? last.counts.delete)) largest = row;
+    // Taking the items of a queue is the work of an application.
+    if (!row.action && row.changes.every((it) => sequenceByName(it.path) > 0)) continue;
+    below[0] ??= row;
+    if (row.counts.delete > below.at(-1)!.counts.delete) below[1] = row;
   }
-  if (largest !== null) rows.set(largest.lastZxid, largest);
+  for (const row of below) rows.set(row.lastZxid, row);
   return [...rows.values()];
 }
 

@@ -59,6 +59,8 @@ export type UndoRules = {
   readonly nowMs: number;
   /** Present for a move. 'blocked' if a znode of its source cannot get its old value back. */
   readonly move?: 'free' | 'blocked' | undefined;
+  /** The end of a move. Later changes of children in its target would not reach the source. */
+  readonly movedZxid?: Zxid | undefined;
 };
 
 /** A znode with so many writes since a moment, the last of them so recent, will have more. */
@@ -73,9 +75,10 @@ export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules):
   const wasEphemeral = wanted?.lifetime !== 'unknown' && wanted?.lifetime.kind === 'ephemeral';
   if (node === 'missing') {
     if (wanted === null) return {};
+    if (!goal.hasData) return { limit: 'gone' };
     if (wasEphemeral) return { limit: 'wasEphemeral' };
     if (left === 'any' || left === null) return toCreate(goal, wanted);
-    return goal.hasData ? { obstacle: 'deletedLater' } : { limit: 'gone' };
+    return { obstacle: 'deletedLater' };
   }
   const isNew = compareInt64(node.stat.czxid, rules.sinceZxid) > 0;
   if (hasOwner(node.stat) && (isNew || !wasEphemeral) && goal.hasData)
@@ -95,6 +98,8 @@ export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules):
     if (!equalData(left.data, node.data) || !looksEqual(left.acl, node.acl))
       return { obstacle: 'changedLater' };
   }
+  if (compareInt64(node.stat.pzxid, rules.movedZxid ?? node.stat.pzxid) > 0)
+    return { obstacle: 'changedLater' };
   if (rules.move === 'blocked') return { obstacle: 'onlyCopy' };
   const change = { kind: 'delete', path, version: node.stat.version } as const;
   return withHeartbeat(

@@ -84,6 +84,11 @@ export const REHEARSAL: WriteSession = {
   setAcl: async () => DONE,
 };
 
+/** An `onConflict` for deletes, which leaves out the znodes that others have deleted. */
+export async function unlessGone(_: NodeChange, code: number): Promise<null | undefined> {
+  return code === ErrorCode.NONODE ? null : undefined;
+}
+
 /** Writes changes that are ordered as {@link NodeWriter} needs them. */
 export function writeNodes(
   tree: TreePort,

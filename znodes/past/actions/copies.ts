@@ -61,7 +61,7 @@ export class Copies {
       { kind: 'batch', at: path },
       { kind: 'batch', below: path },
     ] as const;
-    for (const direction of isMarkedInterim(acl) ? ([1, -1] as const) : ([-1] as const)) {
+    for (const direction of isMarkedInterim(acl) ? ([1, -1] as const) : ([-1, 1] as const)) {
       for await (const multi of take(
         NEAR_MULTIS,
         this.#log.find({ from: step, direction, wanted }),
@@ -173,8 +173,18 @@ export class Copies {
       path = commonAncestor(path, own);
       if (isMarkedInterim(acl) && interim.size < MAX_ACLS) interim.add(own);
     };
+    // An undo also sets the ACLs of existing znodes that it fills, just before or after that.
+    const { ops } = await this.#log.at(from.zxid);
+    const filled = new Set(
+      ops.some(({ op }) => op === 'create')
+        ? ops.filter(({ op }) => op === 'set').map((it) => it.path)
+        : [],
+    );
+    for (const it of ops) if (it.op === 'create') filled.delete(it.path);
+    const isOfFilled = (step: Step): boolean =>
+      filled.has(step.ops[0]!.path) && !isPause(step, from);
     for await (const step of this.#log.find({ from, direction: -1, wanted })) {
-      if (!isMarkedInterim(step.ops[0]!.acl)) break;
+      if (!isMarkedInterim(step.ops[0]!.acl) && !isOfFilled(step)) break;
       add(step);
     }
     let misses = 0;
@@ -184,7 +194,11 @@ export class Copies {
       const old = acls.get(own);
       const isFinal =
         old !== null && (isMarkedInterim(old) || isPlainInterim(old, acl) || equalAcls(old, acl));
-      if (isMarkedInterim(acl) ? step.place < last.place : interim.delete(own) || isFinal) {
+      if (
+        isMarkedInterim(acl)
+          ? step.place < last.place
+          : interim.delete(own) || isFinal || isOfFilled(step)
+      ) {
         // Another copy can have created the znode again.
         if (!isChecked && old !== null && !(await this.#isCreatedBy(members, step))) break;
         isChecked ||= old !== null;

@@ -1,4 +1,4 @@
-import { equalInt64, int64Key } from '../../../protocol/int64.ts';
+import { compareInt64, equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { isBelow, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import { ancestorsOf, previousZxid } from '../../../storage/timeline/old-values.ts';
 import { commonAncestor } from '../../../storage/timeline/rows.ts';
@@ -13,6 +13,7 @@ const REFUSAL = { kind: 'refusal', below: ROOT_PATH } as const;
 
 /** A transaction that may be the last of a recursive delete of `top`. */
 type End = { readonly step: StepPoint; readonly top: string };
+type Burst = { readonly first: StepPoint; readonly last: StepPoint };
 
 /**
  * Finds recursive deletes. One ends with the delete of its top, or fails with NOTEMPTY, or breaks
@@ -24,6 +25,8 @@ export class Deletes {
   readonly #scope: string;
   /** By session and path: the first delete or refusal after the place `from`. */
   readonly #next = new Map<string, { from: number; step: StepPoint | null }>();
+  /** By session and path. */
+  readonly #bursts = new Map<string, Burst>();
   readonly #walks = new Map<string, Found>();
   /** By the place of a refusal. */
   readonly #failures = new Map<number, End | null>();
@@ -59,7 +62,29 @@ export class Deletes {
     if (found === null && step.isLarge) found = await this.#walk(await this.#brokenOff(step), step);
     if (found === null) return null;
     if (found.members.count === 1 && step.ops.length === 1 && found.whole === null) return null;
-    return { ...found, whole: found.whole ?? (step.isMulti ? null : await this.#seriesOf(found)) };
+    const whole = found.whole ?? (step.isMulti ? null : await this.#seriesOf(found));
+    if (whole === null) return found;
+    const { first, last } = await this.#burstAround(found.members, whole.path);
+    const to = compareInt64(first.zxid, whole.to) > 0 ? whole.to : previousZxid(first.zxid);
+    return { ...found, whole: { path: whole.path, to, until: last.zxid } };
+  }
+
+  /** Extends some deletes by those of their session in a subtree, up to a pause on each side. */
+  async #burstAround(inner: Burst, top: string): Promise<Burst> {
+    const key = `${int64Key(inner.first.session)} ${top}`;
+    const known = this.#bursts.get(key);
+    if (known && known.first.place <= inner.first.place && inner.last.place <= known.last.place)
+      return known;
+    const follow = async (from: StepPoint, direction: 1 | -1): Promise<StepPoint> => {
+      let end = from;
+      for await (const step of this.#deletes(from, direction, top)) {
+        if (isPause(step, end)) break;
+        end = pointOf(step);
+      }
+      return end;
+    };
+    const burst = { first: await follow(inner.first, -1), last: await follow(inner.last, 1) };
+    return remember(this.#bursts, key, burst, MAX_REMEMBERED);
   }
 
   async #walk({ step, top }: End, member: Step): Promise<Found | null> {

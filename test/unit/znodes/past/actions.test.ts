@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { countOf } from '../../../../lib/text/repeats.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type { ApiChange, PastApi } from '../../../../znodes/api/api-types.ts';
-import { findRow, rowChanges } from '../../../../znodes/past/find-row.ts';
+import { findRow, rowChanges, wholeOfNeighbours } from '../../../../znodes/past/find-row.ts';
 import {
   type FoundRow,
   openHistory,
@@ -175,6 +175,11 @@ for (const [title, script, expected] of [
     '1 acl/a/b, 1 acl/a, pause, 1 acl/a/a, 1 acl/a/b, 1 acl/a/c',
     'acl /a 4 paused, run /a/b 1',
   ],
+  [
+    'an undo has the ACL of a znode that it fills',
+    '1 acl/t, 1 =/t interim/t/q, 1 acl/t/q',
+    'copy /t 4',
+  ],
   ['one multi can be a move', '1 +/p +/p/b +/p/b/x -/a/x -/a', 'move / 5'],
 ] as const) {
   test(title, async () => {
@@ -309,6 +314,21 @@ test('a delete is found in a block with very many parents', async () => {
     textOf((await rowsOf(log.past({ blockBytes: 1 << 20 }), { path: '/a' }))[0]!),
     'delete /a 2',
   );
+});
+
+test('each part of a delete that broke off leads to the same whole', async () => {
+  const log = new WrittenLog();
+  log.write('1 -/d/f/x, 1 -/d/f, 1 -/d/e/x, 1 -/d/e, 1 -/d/c, 1 -/d/b/x, 1 -/d/b, 1 -/d/a');
+  const rows = await rowsOf(log.past());
+  assert.equal(rows.length, 5);
+  for (const row of rows) {
+    assert.deepEqual(row.whole ?? (await wholeOfNeighbours(row)), {
+      path: '/d',
+      to: '0x0',
+      until: '0x8',
+      deletedBy: '0x1',
+    });
+  }
 });
 
 test('a later refusal does not add to a row that was shown', async () => {

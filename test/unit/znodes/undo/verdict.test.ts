@@ -28,6 +28,7 @@ function node(text: string, stat: Partial<Stat> = {}, acl = OPEN_ACL_UNSAFE): Pr
     czxid: SINCE,
     mzxid: SINCE,
     mtime: SINCE,
+    pzxid: SINCE,
     dataLength: text.length,
     ephemeralOwner: int64FromNumber(0),
   };

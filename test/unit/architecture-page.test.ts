@@ -7,7 +7,7 @@ import { test } from 'node:test';
 const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 const read = (file: string): string => readFileSync(path.join(REPOSITORY, file), 'utf8');
 
-const SOURCES = ['lib', 'protocol', 'storage', 'election', 'server', 'cli']
+const SOURCES = ['lib', 'protocol', 'storage', 'election', 'znodes', 'server', 'cli']
   .flatMap((top) =>
     readdirSync(path.join(REPOSITORY, top), { recursive: true }).map((it) => `${top}/${it}`),
   )

@@ -53,8 +53,8 @@ class DeleteWalk {
   readonly #top: string;
   /** By family. */
   readonly #bars = new Map<string, Bar>();
-  /** Znodes whose earlier deletes are those of their predecessors. */
-  readonly #created = new Set<string>();
+  /** Where znodes were created. Earlier deletes are those of their predecessors. */
+  readonly #created = new Map<string, number>();
   /** Parents that got a child. Their other families are barred beyond a pause. */
   readonly #listedLater = new Set<string>();
   /** The number of refusals that have followed the delete of each path. */
@@ -149,7 +149,7 @@ class DeleteWalk {
       const isListed = isStale || refusalCount === this.#refusalCount;
       this.#deleted.delete(path);
       if (!isListed || equalInt64(owner, step.session) || this.#bars.size >= MAX_PATHS) continue;
-      if (this.#created.size < MAX_PATHS) this.#created.add(path);
+      if (this.#created.size < MAX_PATHS) this.#created.set(path, step.place);
       const family = familyOf(path);
       if (!this.#bars.has(family)) this.#bars.set(family, { place: step.place, count: 0 });
       if (!equalInt64(step.session, this.#oldest.session)) {
@@ -194,7 +194,7 @@ class DeleteWalk {
     if (this.#bars.size === 0) return false;
     const { path: own } = step.ops.at(-1)!;
     const paths = [own, ...ancestorsOf(own, this.#top)].slice(0, -1);
-    if (paths.some((path) => this.#created.has(path))) return true;
+    if (paths.some((path) => step.place < (this.#created.get(path) ?? 0))) return true;
     for (const path of paths) {
       const family = familyOf(path);
       const bar = this.#bars.get(family);

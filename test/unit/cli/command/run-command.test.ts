@@ -4,7 +4,9 @@ import type { Context, Target } from '../../../../cli/command/context.ts';
 import { CommandError, InvocationError, OutputClosedError } from '../../../../cli/command/exit.ts';
 import { runCommand } from '../../../../cli/command/run-command.ts';
 import { ConnectStringError } from '../../../../client/connect-string.ts';
+import { toNodeStat } from '../../../../client/node-stat.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
+import { MemoryTree } from '../../znodes/memory-tree.ts';
 
 async function run(line: readonly string[], changed: Partial<Context> = {}) {
   const { command, args } = await parseOkapi(line);
@@ -30,7 +32,8 @@ test('runCommand turns each kind of error into its message and exit code', async
 });
 
 test('commands run at the same time in one process, on the session of their context', async () => {
-  const session = { getData: async (path: string) => ({ data: Buffer.from(`of ${path}`) }) };
+  const stat = toNodeStat(new MemoryTree().statOf('/'));
+  const session = { getData: async (path: string) => ({ data: Buffer.from(`of ${path}`), stat }) };
   const target = { connect: async () => session } as unknown as Target;
   const paths = ['/a', '/b', '/c'];
   const results = await Promise.all(

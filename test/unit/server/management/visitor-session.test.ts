@@ -69,7 +69,12 @@ test('a multi that is refused as a whole has the code of the reply', async () =>
   const { session, reply } = await open();
   const outcome = session.multi([DELETE, DELETE]);
   reply(ErrorCode.THROTTLEDOP);
-  assert.deepEqual(await outcome, { kind: 'refused', code: ErrorCode.THROTTLEDOP, index: 0 });
+  assert.deepEqual(await outcome, {
+    kind: 'refused',
+    code: ErrorCode.THROTTLEDOP,
+    index: 0,
+    isTooLong: false,
+  });
 });
 
 test('a write without a reply has an unknown outcome, and the next is not sent', async () => {

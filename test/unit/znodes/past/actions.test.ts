@@ -180,6 +180,11 @@ for (const [title, script, expected] of [
     '1 acl/t, 1 =/t interim/t/q, 1 acl/t/q',
     'copy /t 4',
   ],
+  [
+    'a chain can be deleted at once',
+    '1 +/a, 1 +/a/b, 1 +/a/b/c, 1 -/a/b/c, 1 -/a/b, 1 -/a',
+    'delete /a 3, run /a 3',
+  ],
   ['one multi can be a move', '1 +/p +/p/b +/p/b/x -/a/x -/a', 'move / 5'],
 ] as const) {
   test(title, async () => {

@@ -16,9 +16,7 @@ import { assertLoopbackOnly } from './loopback-only.ts';
 export const PATIENCE_MS = 240_000;
 
 export type AppCommand = {
-  /** Name in messages, without spaces. */
-  readonly name: string;
-  /** The program and its arguments. It runs in a new directory. */
+  /** The program and its arguments. It runs in a directory of its own. */
   readonly command: readonly string[];
   /** Files of that directory: content by relative path. */
   readonly files: Readonly<Record<string, string>>;
@@ -27,29 +25,50 @@ export type AppCommand = {
 };
 
 /** A process of an application. It ends with the test process at the latest. */
-export type AppProcess = { readonly name: string; readonly child: ChildHandle };
+export class AppProcess {
+  readonly name: string;
+  readonly #commandFor: (servers: string) => AppCommand;
+  readonly #folder: string;
+  #child!: ChildHandle;
 
-/** Starts a process, and resolves when it is ready. Refuses to do so outside of the namespace. */
-export async function startProcess(options: AppCommand): Promise<AppProcess> {
-  assertLoopbackOnly();
-  const { name, files, ready } = options;
-  const folder = makeFolder(name);
-  for (const [file, content] of Object.entries(files)) {
-    await mkdir(path.dirname(path.join(folder, file)), { recursive: true });
-    await writeFile(path.join(folder, file), content);
+  /** @param name in messages, without spaces */
+  constructor(name: string, commandFor: (servers: string) => AppCommand) {
+    this.name = name;
+    this.#commandFor = commandFor;
+    this.#folder = makeFolder(name);
   }
-  const [program = '', ...args] = options.command;
-  const child = new ChildHandle(spawn(program, args, { cwd: folder }));
-  try {
-    const why = (): string => `${name} is not ready:\n${child.log}`;
-    await until(() => child.ended || ready.test(child.log), why, PATIENCE_MS);
-    if (child.ended) throw new Error(`${name} has ended (${child.exitText}):\n${child.log}`);
-    assertLoopbackOnly([child.pid]);
-  } catch (error) {
-    await child.kill('SIGKILL');
-    throw error;
+
+  /** The process of the last start. */
+  get child(): ChildHandle {
+    return this.#child;
   }
-  return { name, child };
+
+  /**
+   * Starts the process as a client of `servers`, on the data that it has left before. Resolves when
+   * it is ready. Refuses to do so outside of the namespace.
+   */
+  async start(servers: string): Promise<this> {
+    assertLoopbackOnly();
+    const { name } = this;
+    const { command, files, ready } = this.#commandFor(servers);
+    for (const [file, content] of Object.entries(files)) {
+      await mkdir(path.dirname(path.join(this.#folder, file)), { recursive: true });
+      await writeFile(path.join(this.#folder, file), content);
+    }
+    const [program = '', ...args] = command;
+    const child = new ChildHandle(spawn(program, args, { cwd: this.#folder }));
+    this.#child = child;
+    try {
+      const why = (): string => `${name} is not ready:\n${child.log}`;
+      await until(() => child.ended || ready.test(child.log), why, PATIENCE_MS);
+      if (child.ended) throw new Error(`${name} has ended (${child.exitText}):\n${child.log}`);
+      assertLoopbackOnly([child.pid]);
+    } catch (error) {
+      await child.kill('SIGKILL');
+      throw error;
+    }
+    return this;
+  }
 }
 
 /** Sends a POST to a port of the loopback. Resolves with the body if the status is 200. */

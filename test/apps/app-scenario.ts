@@ -1,12 +1,17 @@
-/** An application joins the busy ensemble, and writes while the ensemble's leader is killed. */
+/**
+ * An application joins the busy ensemble, and writes while the ensemble's leader is killed. Then
+ * its znodes are deleted and put back, and it moves to another ensemble.
+ */
 import type { TestContext } from 'node:test';
 import { BusyEnsemble } from '../soak/busy-ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { RUN_THREADS } from '../support/socket-threads.ts';
+import { copyAndSwitch, deleteAndUndo, REPLICAS, type Recovery } from './app-accidents.ts';
 import type { AppProcess } from './app-process.ts';
 import { assertLoopbackOnly } from './loopback-only.ts';
 import { eventually, NumberedRecords, type RecordStore } from './numbered-records.ts';
 
-export type Application = {
+export type Application = Recovery & {
   /** Creates a table, topic or collection with two replicas, whose state is in the ensemble. */
   create(name: string): Promise<RecordStore>;
   /**
@@ -24,7 +29,7 @@ export type StartApplication = (
 
 /** Leaves most of the CPU time to the application. */
 const LOAD = 0.05;
-const REPLICAS = [0, 1];
+const OKAPI = { kind: 'okapi' } as const;
 const KILL_COUNT = 2;
 /** Records that each replica must acknowledge after each fault. */
 const RECORDS_PER_STEP = 15;
@@ -32,12 +37,13 @@ const RECORDS_PER_STEP = 15;
 const LOG_LINES = 60;
 
 /** Rejects if the application loses a record or stops working, or a check of the ensemble fails. */
-export async function writeThroughKills(t: TestContext, start: StartApplication): Promise<void> {
+export async function writeThroughFaults(t: TestContext, start: StartApplication): Promise<void> {
   assertLoopbackOnly();
   const threads = RUN_THREADS === null ? {} : { socketThreads: RUN_THREADS };
   const busy = await BusyEnsemble.start({ load: LOAD, incidents: [], ...threads });
   assertLoopbackOnly(busy.members.map(({ pid }) => pid));
   const processes: AppProcess[] = [];
+  const other = await Ensemble.make({ 1: OKAPI, 2: OKAPI, 3: OKAPI });
   try {
     await busy.run(async (signal) => {
       const application = await start(busy.connectString, async (starting) => {
@@ -46,13 +52,17 @@ export async function writeThroughKills(t: TestContext, start: StartApplication)
         if (signal.aborted) await started.child.kill('SIGKILL');
         return started;
       });
-      for (const records of await runFaults(busy, application)) t.diagnostic(records.summary);
+      const all = await runFaults(busy, application);
+      await other.startAll();
+      await copyAndSwitch(application, { from: busy.connectString, to: other.connectString }, all);
+      for (const records of all) t.diagnostic(records.summary);
     });
   } catch (error) {
     for (const started of processes) t.diagnostic(endOfLog(started));
     throw error;
   } finally {
     await Promise.all(processes.map(({ child }) => child.kill('SIGKILL')));
+    await other.remove();
   }
   // This also requires that the application's sessions, ephemerals and watches vanish.
   const { replies } = await busy.finish();
@@ -85,6 +95,8 @@ async function runFaults(busy: BusyEnsemble, application: Application): Promise<
   for (const records of all) {
     for (const replica of REPLICAS) await records.assertKeptBy(replica);
   }
+
+  await deleteAndUndo(application, busy.connectString, all);
 
   if (application.killLeaderOf === undefined) return all;
   const survivor = await application.killLeaderOf(first.store);

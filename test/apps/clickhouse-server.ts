@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { skipUnless } from '../interop/program.ts';
 import { freePort } from '../support/free-port.ts';
-import { type AppProcess, post, startProcess } from './app-process.ts';
+import { AppProcess, post } from './app-process.ts';
 
 const PROGRAM = '/usr/sbin/clickhouse-server';
 
@@ -25,13 +25,15 @@ export function skipWithoutClickHouse(): string | false {
 /** Starts a server. The test file must have called `enterLoopbackOnly`. */
 export async function startClickHouse(options: ClickHouseOptions): Promise<ClickHouseServer> {
   const ports = { http: await freePort(), tcp: await freePort(), interserver: await freePort() };
-  const started = await startProcess({
-    name: `clickhouse-${options.replica}`,
+  const started = await new AppProcess(`clickhouse-${options.replica}`, (servers) => ({
     command: [PROGRAM, '--config-file=config.xml'],
-    files: { 'config.xml': configOf(options, ports), 'users.xml': USERS },
+    files: {
+      'config.xml': configOf({ ...options, connectString: servers }, ports),
+      'users.xml': USERS,
+    },
     ready: /Ready for connections/,
-  });
-  return { ...started, query: (sql) => post(ports.http, '/', sql) };
+  })).start(options.connectString);
+  return Object.assign(started, { query: (sql: string) => post(ports.http, '/', sql) });
 }
 
 const USERS = `<yandex>
@@ -77,6 +79,10 @@ function configOf(
   <merge_tree>
     <!-- By default, a table that has lost its session can be read-only for a minute. -->
     <zookeeper_session_expiration_check_period>1</zookeeper_session_expiration_check_period>
+    <!-- By default, the sources of a merged part stay for eight minutes. -->
+    <old_parts_lifetime>0</old_parts_lifetime>
+    <cleanup_delay_period>1</cleanup_delay_period>
+    <cleanup_delay_period_random_add>0</cleanup_delay_period_random_add>
   </merge_tree>
 </yandex>
 `;

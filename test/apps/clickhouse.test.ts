@@ -1,22 +1,30 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { numbersIn } from './app-process.ts';
-import { writeThroughKills } from './app-scenario.ts';
+import { writeThroughFaults } from './app-scenario.ts';
 import {
   type ClickHouseServer,
   skipWithoutClickHouse,
   startClickHouse,
 } from './clickhouse-server.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
-import type { RecordStore } from './numbered-records.ts';
+import { eventually, type RecordStore } from './numbered-records.ts';
 
 const skip = skipWithoutClickHouse() || enterLoopbackOnly();
 
-test('ClickHouse keeps each acknowledged row while leaders are killed', { skip }, (t) =>
-  writeThroughKills(t, async (connectString, own) => {
+test('ClickHouse keeps each acknowledged row through kills, undo and copy', { skip }, (t) =>
+  writeThroughFaults(t, async (connectString, own) => {
     const servers = await Promise.all(
       ['a', 'b'].map((replica) => own(startClickHouse({ connectString, replica }))),
     );
-    return { create: (name) => createTable(servers, name) };
+    return {
+      top: '/clickhouse',
+      servers,
+      create: (name) => createTable(servers, name),
+      prepare: ({ name }) => mergeParts(servers, name),
+      resume: ({ name }) =>
+        Promise.all(servers.map((it) => it.query(`SYSTEM RESTART REPLICA ${name}`))),
+    };
   }),
 );
 
@@ -33,4 +41,23 @@ async function createTable(
     write: (record, replica) => servers[replica]!.query(`INSERT INTO ${name} VALUES (${record})`),
     read: async (replica) => numbersIn(await servers[replica]!.query(`SELECT n FROM ${name}`)),
   };
+}
+
+/**
+ * A new part is dropped without an error if a merged part covers its block number. The sources of
+ * the merge must be gone, too: as long as one has the same name, the insert fails.
+ */
+function mergeParts(servers: readonly ClickHouseServer[], name: string): Promise<void> {
+  const parts = `SELECT level FROM system.parts WHERE table = '${name}'`;
+  return eventually(async () => {
+    for (const server of servers) {
+      if (numbersIn(await server.query(parts)).length > 1)
+        await server.query(`OPTIMIZE TABLE ${name}`);
+      assert.equal(
+        numbersIn(await server.query(parts)).length,
+        1,
+        `parts of ${name} on ${server.name}`,
+      );
+    }
+  });
 }

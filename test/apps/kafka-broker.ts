@@ -1,6 +1,6 @@
 /** A broker of Kafka in ZooKeeper mode, and Kafka's Java clients behind a port for HTTP. */
 import { freePort } from '../support/free-port.ts';
-import { type AppProcess, javaCommand, post, startProcess } from './app-process.ts';
+import { AppProcess, javaCommand, post } from './app-process.ts';
 
 export type KafkaBroker = AppProcess & { readonly id: number; readonly address: string };
 
@@ -12,37 +12,37 @@ export type KafkaClients = AppProcess & {
 /** Starts a broker. The test file must have called `enterLoopbackOnly`. */
 export async function startBroker(connectString: string, id: number): Promise<KafkaBroker> {
   const address = `127.0.0.1:${await freePort()}`;
-  const properties = [
+  const propertiesFor = (servers: string): string[] => [
     `broker.id=${id}`,
     `listeners=PLAINTEXT://${address}`,
-    `zookeeper.connect=${connectString}/kafka`,
+    `zookeeper.connect=${servers}/kafka`,
     'zookeeper.connection.timeout.ms=120000',
     'log.dirs=data',
     'auto.create.topics.enable=false',
     // Its buffer alone takes 128 MB of the heap.
     'log.cleaner.enable=false',
   ];
-  const started = await startProcess({
-    name: `kafka-${id}`,
+  const started = await new AppProcess(`kafka-${id}`, (servers) => ({
     command: javaCommand('kafka', ['kafka.Kafka', 'server.properties']),
-    files: { 'server.properties': properties.join('\n') },
+    files: { 'server.properties': propertiesFor(servers).join('\n') },
     ready: /\[KafkaServer id=\d+\] started/,
-  });
-  return { ...started, id, address };
+  })).start(connectString);
+  return Object.assign(started, { id, address });
 }
 
 /** Starts a process with a producer, a consumer and an admin client for the brokers. */
 export async function startClients(brokers: readonly KafkaBroker[]): Promise<KafkaClients> {
   const port = await freePort();
   const addresses = brokers.map(({ address }) => address).join();
-  const started = await startProcess({
-    name: 'kafka-clients',
+  const started = await new AppProcess('kafka-clients', (servers) => ({
     command: javaCommand('kafka', [
       '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
-      ...['KafkaClients', String(port), addresses],
+      ...['KafkaClients', String(port), servers],
     ]),
     files: {},
     ready: /^ready$/m,
+  })).start(addresses);
+  return Object.assign(started, {
+    run: (...words: readonly (string | number)[]) => post(port, `/${words.join('/')}`),
   });
-  return { ...started, run: (...words) => post(port, `/${words.join('/')}`) };
 }

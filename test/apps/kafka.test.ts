@@ -1,17 +1,19 @@
 import { test } from 'node:test';
 import { numbersIn, skipWithoutModule } from './app-process.ts';
-import { writeThroughKills } from './app-scenario.ts';
+import { writeThroughFaults } from './app-scenario.ts';
 import { type KafkaClients, startBroker, startClients } from './kafka-broker.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
 import { eventually, type RecordStore } from './numbered-records.ts';
 
 const skip = skipWithoutModule('kafka') || enterLoopbackOnly();
 
-test('Kafka keeps each acknowledged record while leaders are killed', { skip }, (t) =>
-  writeThroughKills(t, async (connectString, own) => {
+test('Kafka keeps each acknowledged record through kills, undo and copy', { skip }, (t) =>
+  writeThroughFaults(t, async (connectString, own) => {
     const brokers = await Promise.all([0, 1].map((id) => own(startBroker(connectString, id))));
     const clients = await own(startClients(brokers));
     return {
+      top: '/kafka',
+      servers: brokers,
       create: (name) => createTopic(clients, name),
       killLeaderOf: async ({ name }) => {
         // So the other broker must become the controller before it can lead the partition.

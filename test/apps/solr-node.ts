@@ -1,6 +1,6 @@
 /** A node of SolrCloud. Its default configset has documents with an id and nothing else. */
 import { freePort } from '../support/free-port.ts';
-import { type AppProcess, javaCommand, post, startProcess } from './app-process.ts';
+import { AppProcess, javaCommand, post } from './app-process.ts';
 
 export type SolrNode = AppProcess & {
   /** Its name in the state of the cluster. */
@@ -12,10 +12,9 @@ export type SolrNode = AppProcess & {
 /** Starts a node. The test file must have called `enterLoopbackOnly`. */
 export async function startSolr(connectString: string, name: string): Promise<SolrNode> {
   const port = await freePort();
-  const started = await startProcess({
-    name: `solr-${name}`,
+  const started = await new AppProcess(`solr-${name}`, (servers) => ({
     command: javaCommand('solr', [
-      ...[`-DzkHost=${connectString}/solr`, '-DcreateZkChroot=true', '-DwaitForZk=120'],
+      ...[`-DzkHost=${servers}/solr`, '-DcreateZkChroot=true', '-DwaitForZk=120'],
       ...[
         '-Dsolr.default.confdir=conf',
         '-Dsolr.log.dir=.',
@@ -30,12 +29,11 @@ export async function startSolr(connectString: string, name: string): Promise<So
       'conf/schema.xml': SCHEMA,
     },
     ready: /^ready$/m,
-  });
-  return {
-    ...started,
+  })).start(connectString);
+  return Object.assign(started, {
     nodeName: `127.0.0.1:${port}_solr`,
-    request: (target, body) => post(port, `/solr/${target}`, body),
-  };
+    request: (target: string, body?: string) => post(port, `/solr/${target}`, body),
+  });
 }
 
 function solrXml(port: number): string {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { numbersIn, skipWithoutModule } from './app-process.ts';
-import { writeThroughKills } from './app-scenario.ts';
+import { writeThroughFaults } from './app-scenario.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
 import { eventually, type RecordStore } from './numbered-records.ts';
 import { type SolrNode, startSolr } from './solr-node.ts';
@@ -16,14 +16,18 @@ type Replica = {
 
 const skip = skipWithoutModule('solr') || enterLoopbackOnly();
 
-test('Solr keeps each acknowledged document while leaders are killed', { skip }, (t) =>
-  writeThroughKills(t, async (connectString, own) => {
+test('Solr keeps each acknowledged document through kills, undo and copy', { skip }, (t) =>
+  writeThroughFaults(t, async (connectString, own) => {
     // The first node creates the chroot and uploads the configset.
     const nodes = [
       await own(startSolr(connectString, 'a')),
       await own(startSolr(connectString, 'b')),
     ];
     return {
+      top: '/solr',
+      servers: nodes,
+      // A running node deletes the index of a collection whose state.json is gone.
+      losable: '/solr/configs',
       create: (name) => createCollection(nodes, name),
       killLeaderOf: async ({ name }) => {
         const leader = await eventually(async () => {

@@ -47,7 +47,7 @@ test('a subtree equals its model after an undo, and after a copy', { skip }, asy
   t.after(() => Promise.all([java, python].map(({ child }) => child.kill('SIGKILL'))));
   const busy = await BusyEnsemble.start({
     seed: FIRST_SEED,
-    load: 0.02,
+    load: 0.05,
     incidents: [],
     config: CONFIG,
   });
@@ -64,7 +64,8 @@ test('a subtree equals its model after an undo, and after a copy', { skip }, asy
     }
     await Promise.all(members.map(({ client }) => client.close()));
   });
-  await busy.finish();
+  // After these requests, the servers need half a minute to come to rest.
+  await busy.finish({ isBrief: FIRST_SEED === LAST_SEED });
 });
 
 async function runSeed(t: TestContext, site: Site, seed: number): Promise<void> {

@@ -187,8 +187,9 @@ export class BusyEnsemble {
   /**
    * Completes the first round of incidents, stops the load, makes the last checks, and stops the
    * servers. The test's own clients must have ended, or end by their session timeout.
+   * `isBrief` does not wait until the servers have freed all sessions and files.
    */
-  finish(): Promise<SoakResult> {
+  finish({ isBrief = false }: { readonly isBrief?: boolean } = {}): Promise<SoakResult> {
     return this.#guard('the end', async () => {
       const members = this.#members;
       this.#calming.abort();
@@ -205,8 +206,10 @@ export class BusyEnsemble {
       }
       const memory = members.all.map((member) => this.#judgeMemoryOf(member));
       await Promise.all(this.#clients.map((client) => client.close()));
-      await untilAtRest(members);
-      await untilFilesAreFreed(members, this.#filesAtStart);
+      if (!isBrief) {
+        await untilAtRest(members);
+        await untilFilesAreFreed(members, this.#filesAtStart);
+      }
       await Promise.all(members.all.map((member) => member.stop()));
       this.#failure.signal.throwIfAborted();
       await this.#temp.remove();

@@ -102,9 +102,11 @@ export class ApiDispatch {
     const { admit, handlerOf } = this.#ports;
     const { path } = request;
     const fixed = (text: string): string => fixedMoment(text, this.#ports.clock.wallMs());
+    // The `since` of a series is a number.
+    const moments = path === `${API_PREFIX}series` ? [] : MOMENTS;
     const query = new URLSearchParams();
     for (const [name, text] of request.query)
-      query.append(name, MOMENTS.includes(name) ? fixed(text) : text);
+      query.append(name, moments.includes(name) ? fixed(text) : text);
     const route = this.#routeOf(request, rows);
     let visitor = admit(route, request);
     if (route.isChange && !visitor.isLoggedIn) {

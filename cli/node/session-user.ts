@@ -57,7 +57,9 @@ export async function askPermission(
 }
 
 /** Asks whoAmI. Apache ZooKeeper before 3.7 lacks it, and closes the connection. */
-export async function identitiesOf(client: OkapiClient): Promise<readonly ClientInfo[]> {
+export async function identitiesOf(
+  client: Pick<OkapiClient, 'whoAmI' | 'whenConnected'>,
+): Promise<readonly ClientInfo[]> {
   try {
     return await client.whoAmI();
   } catch {

@@ -6,6 +6,7 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { Target } from '../command/context.ts';
+import { identitiesOf } from '../node/session-user.ts';
 import { lineText } from '../tool/value-text.ts';
 
 export const BROKEN_JSON = 'the old value is valid JSON, and the new one is not';
@@ -18,8 +19,7 @@ export async function lockOutQuestion(
 ): Promise<string | null> {
   // Scripts do not pay for loading the checks of the server.
   const { defaultAccess, digestIds } = await import('../auth/infer-access.ts');
-  // Apache ZooKeeper before 3.7 lacks whoAmI, and closes the connection.
-  const infos = await client.whoAmI().catch(() => client.whenConnected().then(() => []));
+  const infos = await identitiesOf(client);
   const digests = [auth ?? '', ...addedAuth].flatMap((it) => /^digest:(.*)/s.exec(it)?.[1] ?? []);
   const ids = [
     ...infos.map((it) => ({ scheme: it.authScheme, id: it.user })),

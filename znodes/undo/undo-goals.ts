@@ -1,6 +1,6 @@
 /** Reads from the past what an undo is to take back, and plans it. */
 
-import { isBelow, isSystemPath, parentPath } from '../../protocol/path.ts';
+import { isSystemPath, parentPath } from '../../protocol/path.ts';
 import { commonAncestor } from '../../storage/timeline/rows.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromHex } from '../api/api-json.ts';
@@ -277,7 +277,7 @@ async function addChanges(
     if (it.kind === 'gap') throw gapError(it, ports.time);
     await goals.addChange(it);
     if (it.op !== 'delete' || it.before === 'denied') continue;
-    if (path === null || !isBelow(it.path, path)) path = commonAncestor(path ?? it.path, it.path);
+    path = commonAncestor(path ?? it.path, it.path);
     lacksCounters ||= it.before!.sequence === undefined;
   }
   if (path === null) return;

@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
-import { isBelow } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { comparePaths } from '../../storage/timeline/path-filter.ts';
 import { commonAncestor } from '../../storage/timeline/rows.ts';
@@ -93,7 +92,7 @@ export async function planUndo(undo: Undo, earlier: Agreed | null = null): Promi
         hash.update(`${path}\0${aversion} ${isHeartbeat}`);
       actions.add(kindOf(change), change);
       if (change.kind === 'create') kinds.add(change.lifetime!.kind);
-      if (top === null || !isBelow(path, top)) top = commonAncestor(top ?? path, path);
+      top = commonAncestor(top ?? path, path);
       forbidden ??= await findForbidden(tree, it);
       await writer.add(change);
     }

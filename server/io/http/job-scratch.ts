@@ -5,8 +5,6 @@ import type { Disk } from '../../../storage/ports.ts';
 
 /** Bytes that are written between two looks at the free space. */
 const LOOK_BYTES = 1 << 20;
-/** Otherwise the kernel writes hundreds of MB at once, and the log waits behind them. */
-const SYNC_BYTES = 4 << 20;
 
 /**
  * The temporary files of one query about the past. They lie beside the snapshots, because a
@@ -33,16 +31,11 @@ export class JobScratch {
     const file = await openScratchFile(this.#directory);
     this.#files.set(file, 0);
     if (this.#isClosed) await this.close();
-    let unsyncedBytes = 0;
     return {
       append: async (bytes) => {
         this.#files.set(file, (this.#files.get(file) ?? 0) + bytes.length);
         await this.#checkSpace(bytes.length);
         await file.append(bytes);
-        unsyncedBytes += bytes.length;
-        if (unsyncedBytes < SYNC_BYTES) return;
-        unsyncedBytes = 0;
-        await file.sync();
       },
       read: file.read,
       close: () => {

@@ -28,3 +28,11 @@ test('a spool returns its items in a stable order, from memory and from its file
   }
   assert(fileCount > 5 && fileCount < 12, `${fileCount} files`);
 });
+
+test('a scratch file of several steps has its bytes, and can be closed twice at once', async () => {
+  const file = await openScratchFile();
+  for (const byte of [1, 2, 3]) await file.append(Buffer.alloc(3 << 20, byte));
+  assert.deepEqual([...(await file.read((6 << 20) - 1, 2))], [2, 3]);
+  await Promise.all([file.close(), file.close()]);
+  await assert.rejects(file.read(0, 1), { code: 'EBADF' });
+});

@@ -321,6 +321,32 @@ describe('on a default installation', () => {
     assert.equal(await textOf(client, '/qs/0'), 'theirs');
   });
 
+  test('a parent that was made again is named if an ACL hides its counters', async (t) => {
+    const [bob, other] = [await session(t, servers, 'bob:pw'), await session(t, servers)];
+    const unreadable = [{ perms: 14, id: { scheme: 'world', id: 'anyone' } }];
+    for (const when of ['then', 'later', 'now', 'stayed']) {
+      const top = `/hidden-${when}`;
+      for (const path of [top, `${top}/q`, `${top}/q/item`]) await bob.create(path);
+      if (when === 'then' || when === 'stayed') await bob.setACL(top, unreadable);
+      const zxid = hexText(bob.lastZxidSeen);
+      if (when === 'later') await bob.setACL(top, unreadable);
+      await bob.delete(`${top}/q/item`);
+      if (when !== 'stayed') {
+        for (const path of [`${top}/q`, top]) await other.delete(path);
+        for (const path of [top, `${top}/q`]) await other.create(path);
+      }
+      if (when === 'now') await other.setACL(top, unreadable);
+      const undo = await run(`undo ${top}/q/item --to ${zxid} --yes`);
+      assertRun(undo, 0, /created 1 znode/);
+      assert.equal(
+        undo.out.includes(`${top}: the history lacks or hides`),
+        when !== 'stayed',
+        when,
+      );
+      assert.equal(undo.out.includes('counters that may be too low'), when !== 'stayed', when);
+    }
+  });
+
   test('--to overwrites a write after its plan only in a heartbeat that it has named', async (t) => {
     const client = await session(t, servers);
     await client.create('/hb', 'then');

@@ -35,6 +35,8 @@ export type Goal = {
   readonly knowsCounters: boolean;
   /** Whether it was created and deleted once more after the delete that is taken back. */
   readonly isDeletedAgain: boolean;
+  /** Whether it is an ancestor that may have been deleted and made again. Default false. */
+  readonly mayBeRemade?: boolean;
 };
 
 /** A value, short for the spool: 0 stands for the open ACL, and for a persistent znode. */
@@ -106,9 +108,9 @@ export class Goals {
   }
 
   /** Adds an ancestor of which only the counters are to return. */
-  addAncestor({ path, stat }: ApiNode): Promise<void> {
+  addAncestor(path: string, counters: SeenCounters = {}): Promise<void> {
     this.#want(path);
-    return this.#facts.add([path, 'above', toNumbers(countersOf(stat))]);
+    return this.#facts.add([path, 'above', toNumbers(counters)]);
   }
 
   /** Adds a present znode, which is deleted unless it existed at that moment. */
@@ -220,7 +222,7 @@ function toGoal(facts: readonly Fact[]): Goal | null {
     }
   }
   if (left === undefined && facts.some(([, kind]) => kind === 'above'))
-    return { ...ANCESTOR, path: facts[0]![0], counters: highest };
+    return { ...ANCESTOR, path: facts[0]![0], counters: highest, knowsCounters, mayBeRemade: true };
   if (left === undefined || (wanted === null && left === null)) return null;
   // A client may remember a later version, which has stood for another value.
   const beyond = (own: number | null | undefined, seen: number): number =>

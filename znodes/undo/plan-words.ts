@@ -26,7 +26,7 @@ export const REASONS: Readonly<Record<Reason, string>> = {
   gone: 'it was deleted later, and needs no ACL',
   otherKind:
     'it was made again as another kind (persistent, container or TTL), which stays while it has children or a newer value',
-  countersUnknown: 'the history lacks its last counters, so later numbers can be given again',
+  countersUnknown: 'the history lacks or hides its last counters, so numbers can be given again',
   same: 'it exists again with its old value, and stays',
   filled: 'it was made again, and gets its old value and ACL',
   kept: 'it was made again, and keeps its newer value and ACL',

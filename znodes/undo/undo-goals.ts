@@ -248,20 +248,25 @@ async function addAncestors(
   const paths = [...ancestors.keys()];
   const recursive =
     paths.length > FEW_ANCESTORS && new Set(paths.map(parentPath)).size < paths.length;
-  const add = async (path: string): Promise<void> => {
-    for await (const it of nodesAt(start.source, {
-      path,
-      at: start.zxid,
-      ...(!recursive && { depth: 0 }),
-    })) {
-      const part = ancestors.get(it.path);
-      if (part !== undefined && it.kind === 'node')
-        await (part === 'whole' ? goals.addThen(it) : goals.addAncestor(it));
+  const unread = new Set(paths);
+  /** Resolves with whether the user may read all that was asked for. */
+  const add = async (path: string): Promise<boolean> => {
+    const query = { path, at: start.zxid, ...(!recursive && { depth: 0 }) };
+    let isWhole = true;
+    for await (const it of nodesAt(start.source, query)) {
+      if (it.kind === 'denied') isWhole = false;
+      else if (!unread.delete(it.path)) continue;
+      else if (ancestors.get(it.path) === 'whole') await goals.addThen(it);
+      else await goals.addAncestor(it.path, countersOf(it.stat));
     }
     await addLaterCounters(goals, { path, recursive, when: 'last' }, start, ports);
+    return isWhole;
   };
+  let isWhole = true;
   for (const path of recursive ? [paths.reduce((a, b) => commonAncestor(a, b))] : paths)
-    await unlessDenied(add(path));
+    if ((await unlessDenied(add(path))) !== true) isWhole = false;
+  // The plan then says that their counters are unknown.
+  if (!isWhole) for (const path of unread) await goals.addAncestor(path);
 }
 
 async function addChanges(

@@ -128,16 +128,17 @@ function noteAncestors(
 ): void {
   const { change, obstacle, live } = it.verdict;
   const returns = change?.kind === 'create' || obstacle === 'noParent' || live !== undefined;
+  const isOld = ({ node }: Judged): boolean =>
+    typeof node !== 'string' && compareInt64(node.stat.czxid, rules.sinceZxid) <= 0;
+  /** A znode cannot have been deleted while it had a child. */
+  let hasStayed = isOld(it);
   for (let above = it.parent; above !== null && isAncestor(above.goal); above = above.parent) {
-    const { goal, node } = above;
-    if (node === 'denied' || found.has(goal.path)) continue;
-    if (node === 'missing' ? returns : isMarkedInterim(node.acl)) found.set(goal.path, 'whole');
-    else if (
-      node !== 'missing' &&
-      returns &&
-      ((isFromFiles && above.parent !== null) || compareInt64(node.stat.czxid, rules.sinceZxid) > 0)
-    )
-      found.set(goal.path, 'counters');
+    const { goal, node, parent } = above;
+    hasStayed ||= isOld(above) || (node === 'denied' && parent === null);
+    const isZxidInDoubt = isFromFiles && parent !== null && node !== 'denied';
+    if (node === 'missing' ? returns : node !== 'denied' && isMarkedInterim(node.acl))
+      found.set(goal.path, 'whole');
+    else if (returns && (!hasStayed || isZxidInDoubt)) found.set(goal.path, 'counters');
   }
 }
 

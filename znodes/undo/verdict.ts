@@ -68,8 +68,7 @@ const HEARTBEAT = { writes: 5, ageMs: 60_000 } as const;
 
 export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules): Verdict {
   const { path, wanted, left } = goal;
-  if (isAncestor(goal))
-    return typeof node === 'string' || hasOwner(node.stat) ? {} : toRaise(goal, node);
+  if (isAncestor(goal)) return judgeAncestor(goal, node, rules);
   if (isSystemPath(path)) return { limit: 'system' };
   if (node === 'denied') return { obstacle: 'hidden' };
   const wasEphemeral = wanted?.lifetime !== 'unknown' && wanted?.lifetime.kind === 'ephemeral';
@@ -113,6 +112,14 @@ export function kindOf(change: NodeChange): ActionKind {
   return change.kind === 'change' && change.data === undefined && change.acl === undefined
     ? 'raise'
     : change.kind;
+}
+
+function judgeAncestor(goal: Goal, node: PresentNode | Unread, rules: UndoRules): Verdict {
+  if (goal.mayBeRemade !== true || node === 'missing') return {};
+  if (node === 'denied') return { limit: 'countersUnknown' };
+  if (hasOwner(node.stat)) return {};
+  const isKnown = goal.knowsCounters || compareInt64(node.stat.czxid, rules.sinceZxid) <= 0;
+  return { ...toRaise(goal, node), limit: isKnown ? undefined : 'countersUnknown' };
 }
 
 function toCreate(goal: Goal, { data, acl, lifetime, isMasked }: GoalValue): Verdict {

@@ -155,8 +155,7 @@ export class ClientTree implements TreePort {
     try {
       return await work({
         id: client.session!.id,
-        multi: (ops) =>
-          this.#outcomeOf(client, sendOps(client, ops, { withStat: client !== reader })),
+        multi: (ops) => this.#outcomeOf(client, sendOps(client, ops)),
         setAcl: (path, acl, aversion, minAversion) =>
           this.#outcomeOf(
             client,
@@ -343,12 +342,7 @@ function toUnread(error: unknown): Unread {
 
 type Results = Extract<WriteOutcome, { kind: 'done' }>['results'];
 
-/** @param withStat false for commands, which need none: not every server has create2 */
-async function sendOps(
-  client: OkapiClient,
-  ops: readonly WriteOp[],
-  { withStat }: { readonly withStat: boolean },
-): Promise<Results> {
+async function sendOps(client: OkapiClient, ops: readonly WriteOp[]): Promise<Results> {
   // The longest value fits only into a request without the headers of a multi.
   const only = ops.length === 1 && !ops.some(raises) ? ops[0] : undefined;
   if (only?.kind === 'setData') {
@@ -356,13 +350,12 @@ async function sendOps(
     return [{ path, stat: toStat(await client.setData(path, data, version)) }];
   }
   if (only?.kind === 'create') {
-    const { kind: _, path, data, ...options } = only;
+    const { kind: _, path, data, withStat, ...options } = only;
     if (!withStat) return [{ path: await client.create(path, data, options), stat: null }];
     const created = await client.createWithStat(path, data, options);
     return [{ path: created.path, stat: toStat(created.stat) }];
   }
-  const sent = ops.map((op) => (op.kind === 'create' && withStat ? { ...op, withStat } : op));
-  return (await client.multi(sent)).map((result, at) => ({
+  return (await client.multi(ops)).map((result, at) => ({
     path: result.kind === 'create' ? result.path : ops[at]!.path,
     stat: 'stat' in result && result.stat !== null ? toStat(result.stat) : null,
   }));

@@ -64,7 +64,7 @@ export class VisitorSession implements WriteSession {
       return this.#single(
         typeOf(only),
         (w) => writeOp(w, only),
-        (r) => readResult(r, only),
+        (r) => readResult(r, only, typeOf(only)),
       );
     }
     const type = isRaising ? OpCode.raisingMulti : OpCode.multi;
@@ -81,8 +81,9 @@ export class VisitorSession implements WriteSession {
     }
     const results: Result[] = [];
     for (const [index, op] of ops.entries()) {
-      if (proto.readMultiHeader(reader).type !== OpCode.error) {
-        results.push(readResult(reader, op));
+      const header = proto.readMultiHeader(reader);
+      if (header.type !== OpCode.error) {
+        results.push(readResult(reader, op, header.type));
         continue;
       }
       const code = proto.readErrorResponse(reader).err;
@@ -236,7 +237,8 @@ function requestFrame(xid: number, type: number, write: (writer: JuteWriter) => 
 function typeOf(op: WriteOp): number {
   if (op.kind !== 'create') return OpCode[op.kind];
   if (op.mode === CreateMode.CONTAINER) return OpCode.createContainer;
-  return isTtl(op.mode) ? OpCode.createTTL : OpCode.create2;
+  if (isTtl(op.mode)) return OpCode.createTTL;
+  return op.withStat === true ? OpCode.create2 : OpCode.create;
 }
 
 function writeOp(writer: JuteWriter, op: WriteOp): void {
@@ -254,8 +256,11 @@ function writeMinimum(writer: JuteWriter, op: WriteOp): void {
   if (op.kind === 'create' || op.kind === 'setData') writer.writeInt((op.minVersion ?? 0) | 0);
 }
 
-function readResult(reader: JuteReader, { kind, path }: WriteOp): Result {
+/** @param type of the reply: a create with a version always gets a Stat */
+function readResult(reader: JuteReader, { kind, path }: WriteOp, type: number): Result {
   if (kind !== 'create') return { path, stat: kind === 'setData' ? readStat(reader) : null };
+  if (type === OpCode.create)
+    return { path: proto.readCreateResponse(reader).path ?? path, stat: null };
   const created = proto.readCreate2Response(reader);
   return { path: created.path ?? path, stat: created.stat };
 }

@@ -116,6 +116,8 @@ export type WriteOp =
       readonly acl: readonly ACL[];
       readonly mode: CreateMode;
       readonly ttlMs?: number;
+      /** Default false: Apache 3.8.0 and 3.8.1 cannot apply such a create inside a multi. */
+      readonly withStat?: boolean;
       readonly minVersion?: number;
     }
   | {
@@ -133,7 +135,7 @@ export type WriteOutcome =
       readonly kind: 'done';
       /** The zxid in the header of the reply. */
       readonly zxid: Zxid;
-      /** One for each operation: the path, as created, and the Stat of a create or setData. */
+      /** One for each operation: the path, as created, and the Stat of a setData or `withStat`. */
       readonly results: readonly { readonly path: string; readonly stat: Stat | null }[];
     }
   /** Nothing has changed. `code` is the ErrorCode of the operation at `index`. */

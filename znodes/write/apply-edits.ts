@@ -96,7 +96,7 @@ class EditRun {
             add({ kind: 'delete', path: it, version: -1, index, isOwn: false });
         }
       }
-      add({ ...edit, index, isOwn: true });
+      add({ ...edit, ...(edit.kind === 'create' && { withStat: true }), index, isOwn: true });
     }
     const { maxRequestBytes } = this.#request.tree;
     // The port knows the exact size of a single operation.

@@ -262,7 +262,18 @@ test('the session of a visitor raises all three numbers', async () => {
     }),
   );
   const node = { path: '/a', data: null, acl: OPEN_ACL_UNSAFE, mode: CreateMode.PERSISTENT };
-  await settled(session!.multi([{ kind: 'create', ...node, minVersion: 4 }]));
+  const created = await settled(
+    session!.multi([
+      { kind: 'create', ...node, minVersion: 4 },
+      { kind: 'create', ...node, path: '/b' },
+      { kind: 'create', ...node, path: '/c', withStat: true },
+    ]),
+  );
+  assert(created.kind === 'done');
+  assert.deepEqual(
+    created.results.map(({ path, stat }) => `${path} ${stat?.version}`),
+    ['/a 4', '/b undefined', '/c 0'],
+  );
   const change = { kind: 'setData', ...node, version: 4, minVersion: 8 } as const;
   const done = await settled(session!.multi([raise('/a', 30), change]));
   assert(done.kind === 'done');

@@ -111,7 +111,7 @@ async function deleteOriginals(
     if (!isExplained(error)) throw error;
     const left = toPlural(originals.count - originals.deletedCount, 'znode');
     throw new CommandError(
-      `${error.message}\nThe copy is written, and the source still has ${left}; to continue, run the command with --overwrite.`,
+      `${error.message}\nThe copy is written, and the source still has ${left}; to continue, run the command with --overwrite. What clients have deleted from the source meanwhile stays in the copy; okapi history -r shows it.`,
     );
   }
   progress.end();

@@ -493,6 +493,26 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       assert.equal(await client.exists('/x'), null);
     });
 
+    test('mv says that its copy has a znode which a client has taken meanwhile', async () => {
+      await writeNodes(ClientTree.of(client), [create('/jobs'), create('/jobs/a')]);
+      let count = 0;
+      const take = intercept('multi', async (call) => {
+        if (++count === 2) await client.delete('/jobs/a');
+        return await call();
+      });
+      const line = ['mv', '/jobs', `127.0.0.1:${other.port}/jobs${index}`];
+      await fail(line, /\/jobs\/a.*\n.*deleted from the source meanwhile stays in the copy/, take);
+    });
+
+    test('cp puts no children below a znode whose counters it cannot read', async () => {
+      const dropBox = create('/box', parseAcl('world:anyone:cdw'));
+      await writeNodes(ClientTree.of(client), [dropBox, create('/mail'), create('/mail/a')]);
+      const line = ['cp', '-r', '/mail', '/box'];
+      await fail(line, /cannot keep the counters.*\n {2}\/box\n[\s\S]*Nothing was changed/);
+      await succeed([...line, '--without-counters']);
+      await succeed(line);
+    });
+
     test('rm -r counts and asks, and tolerates znodes that others delete meanwhile', async () => {
       const children = Array.from({ length: 1500 }, (_, at) => create(`/r/${at}`));
       await writeNodes(ClientTree.of(client), [create('/r'), ...children]);

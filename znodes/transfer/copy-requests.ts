@@ -159,6 +159,7 @@ function notesOf({ behind, otherKind, skipped }: CopyResult): string[] {
   return [
     ...behind.all.flatMap((it) => about(it, BEHIND_REASONS[it.reason])),
     ...about(otherKind, OTHER_KIND),
+    ...about(skipped.of('unreadable'), 'it may not be read, and keeps its value and counters'),
     ...about(skipped.of('keeper'), 'it belongs to ClickHouse Keeper, and is left out'),
   ];
 }

@@ -65,6 +65,8 @@ export type CopyStep = {
   readonly why?: CopyObstacle;
   /** Whether it exists, and stays of another kind than its original. */
   readonly hasOtherKind?: boolean;
+  /** Whether it exists, and an ACL hides its counters. */
+  readonly hidesCounters?: boolean;
 };
 
 /** A znode with its path at the destination. */
@@ -166,7 +168,8 @@ function stepForExisting(
     why: 'unreadable',
     path,
   } as const;
-  if (present === 'denied' || (isDataOnly && present.data === 'unknown')) return unreadable;
+  if (present === 'denied' || (isDataOnly && present.data === 'unknown'))
+    return { ...unreadable, hidesCounters: counters.sequence !== 0 };
   const { stat } = present;
   if (hasOwner(stat) && existing !== 'skip' && !isDataOnly)
     return { outcome: 'refused', why: 'occupied', path };

@@ -23,6 +23,8 @@ export class Originals {
   readonly #openFile: SpoolOptions<Original>['openFile'];
   /** Those of the last pass, children first. */
   #spool: Spool<Original>;
+  /** Deletes of znodes with children. The server deletes a container whose children are gone. */
+  readonly #ofParents = new WeakSet<NodeChange>();
   deletedCount = 0;
 
   constructor(source: CopySource, openFile: SpoolOptions<unknown>['openFile']) {
@@ -58,7 +60,11 @@ export class Originals {
     for await (const batch of this.#spool.batches()) await this.#compare(batch, { isWhole: true });
     for await (const batch of this.#spool.batches()) {
       if (batch.length < this.count) await this.#compare(batch, { isWhole: false });
-      for (const [path, version] of batch) yield { kind: 'delete', path, version };
+      for (const [path, version, , childCount] of batch) {
+        const change = { kind: 'delete', path, version } as const;
+        if (childCount > 0) this.#ofParents.add(change);
+        yield change;
+      }
     }
   }
 
@@ -66,8 +72,8 @@ export class Originals {
   async delete(session: WriteSession, { maxBytes, onStep }: WriterOptions): Promise<void> {
     const writer = new NodeWriter(this.#source.request.tree, session, {
       maxBytes: Math.min(maxBytes ?? Infinity, SHORT_MULTI_BYTES),
-      // The server deletes a container whose children are gone.
-      onConflict: unlessGone,
+      onConflict: async (change, code) =>
+        this.#ofParents.has(change) ? unlessGone(change, code) : undefined,
       onStep: (tally) => {
         this.deletedCount = tally.znodes;
         onStep?.(tally);
@@ -90,7 +96,7 @@ export class Originals {
     );
     for (const [at, [path, , state, childCount]] of batch.entries()) {
       const now = entries[at]!;
-      if (now === 'missing' && !isWhole) continue;
+      if (now === 'missing' && !isWhole && childCount > 0) continue;
       const isSame = typeof now === 'object' && stateOf(now.stat) === state;
       if (isSame && (!isWhole || now.stat.numChildren === childCount)) continue;
       const problem = `cannot move ${escapeUnprintable(path)}: it has changed meanwhile`;

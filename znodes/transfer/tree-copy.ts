@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { isBelow, parentPath } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { Finding } from '../tree/findings.ts';
@@ -126,6 +127,8 @@ export class TreeCopy {
       refused: new Findings<CopyObstacle>(NAMED_ZNODES),
     };
     const kinds = new Findings<'otherKind'>(NAMED_ZNODES);
+    /** The ancestors with hidden counters. One that gets a child could give its number again. */
+    const hidden: string[] = [];
     for await (const steps of copySteps(this.#request, this.#job)) {
       for (const step of steps) {
         const { outcome, path, why, change } = step;
@@ -133,6 +136,12 @@ export class TreeCopy {
         if (outcome !== 'refused') counts[outcome] += 1;
         if (outcome === 'skipped' || outcome === 'refused') found[outcome].add(why!, path);
         if (step.hasOtherKind === true) kinds.add('otherKind', path);
+        if (outcome === 'created' || step.hidesCounters === true) {
+          while (hidden.length > 0 && !isBelow(path, hidden.at(-1)!)) hidden.pop();
+          if (outcome !== 'created') hidden.push(path);
+          else if (hidden.length > 0 && hidden.at(-1) === parentPath(path))
+            writer.behind.add('notPermitted', hidden.pop()!);
+        }
         if (change !== undefined) await writer.add(change);
       }
     }

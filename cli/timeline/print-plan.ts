@@ -34,6 +34,8 @@ export type Proposal = {
   readonly startZxid: Hex;
 };
 
+type OfRowProposal = Proposal & { readonly planned: Planned<OfRow> };
+
 /** Whether the plan has said that it may be only a part of what the user means. */
 type Printed = { readonly isPart: boolean };
 
@@ -94,26 +96,20 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
 }
 
 /** Says where a row reaches beyond the path, what it is a part of, and what else may be meant. */
-async function printSurroundings(
-  { path, planned, past, args, startZxid }: Proposal & { readonly planned: Planned<OfRow> },
-  context: Context,
-): Promise<Printed> {
+async function printSurroundings(proposal: OfRowProposal, context: Context): Promise<Printed> {
+  const { path, planned, past, args } = proposal;
   const { out, style } = context;
   const { row, others, reach } = planned;
-  let isPart = row.whole !== undefined;
+  const { isPart, otherCount, endsEarly } = await findRest(proposal);
   const say = (text: string): void => out.line(wrapped(text, style));
   if (!isBelow(row.path, path)) {
     say(
       `The row reaches beyond ${pathText(path)}; --to ${addToHex(row.firstZxid, -1)} takes back only that subtree.`,
     );
-  } else if (row.firstZxid === row.lastZxid) {
-    const count = await countOthers(planned);
-    if (count > 0) {
-      isPart = true;
-      say(
-        `The multi has ${toPlural(count, 'more change')} of other znodes, which stay; okapi undo -r / --row ${row.lastZxid} takes back all of it.`,
-      );
-    }
+  } else if (otherCount > 0) {
+    say(
+      `The multi has ${toPlural(otherCount, 'more change')} of other znodes, which stay; okapi undo -r / --row ${row.lastZxid} takes back all of it.`,
+    );
   }
   if (mayBeCut(planned)) say(MAY_BE_CUT);
   if (row.whole !== undefined) {
@@ -122,8 +118,7 @@ async function printSurroundings(
     );
     out.line(`  ${wholeCommand(row.whole, args)}`);
   }
-  if (past.isFiles && args.text('row') === null && compareHex(reach.to.zxid, startZxid) < 0) {
-    isPart = true;
+  if (endsEarly) {
     say(
       'The files end before the present, so they can lack the accident. This returns the subtree to their end:',
     );
@@ -135,9 +130,26 @@ async function printSurroundings(
   return { isPart };
 }
 
+/** Finds what a row leaves out: other changes of its multi, and the time after its files. */
+async function findRest({
+  path,
+  planned,
+  past,
+  args,
+  startZxid,
+}: OfRowProposal): Promise<Printed & { readonly otherCount: number; readonly endsEarly: boolean }> {
+  const { row, reach } = planned;
+  const isOneTransaction = isBelow(row.path, path) && row.firstZxid === row.lastZxid;
+  const otherCount = isOneTransaction ? await countOthers(planned) : 0;
+  const endsEarly =
+    past.isFiles && args.text('row') === null && compareHex(reach.to.zxid, startZxid) < 0;
+  return { isPart: row.whole !== undefined || otherCount > 0 || endsEarly, otherCount, endsEarly };
+}
+
 export async function printPlanJson(proposal: Proposal, { out }: Context): Promise<Printed> {
   const { path, planned, args } = proposal;
   const { plan, reach, undo } = planned;
+  const isPart = planned.kind === 'row' && (await findRest({ ...proposal, planned })).isPart;
   const of =
     planned.kind !== 'row'
       ? { to: planned.at }
@@ -150,6 +162,7 @@ export async function printPlanJson(proposal: Proposal, { out }: Context): Promi
     kind: 'plan',
     path,
     ...of,
+    ...(isPart && { isPart }),
     isAtomic: isAtomic(plan),
     repeat: repetition(proposal),
     reach,
@@ -165,7 +178,7 @@ export async function printPlanJson(proposal: Proposal, { out }: Context): Promi
   }
   for (const path of plan.behind.all.flatMap(({ named }) => named))
     out.json({ kind: 'limit', path, reason: 'counterBehind' });
-  return { isPart: planned.kind === 'row' && planned.row.whole !== undefined };
+  return { isPart };
 }
 
 /** Returns the time, the content and the author of a row. */

@@ -39,6 +39,8 @@ import type { Proposal } from './print-plan.ts';
 import { printPlan, printPlanJson, repetition, rowText } from './print-plan.ts';
 import { rowCommand } from './undo-commands.ts';
 
+const PART = '; the row may be only a part, see above';
+
 export const undo: Command = {
   text: {
     name: 'undo',
@@ -170,7 +172,7 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
       `nothing was changed: ${firstOf(behind)} cannot keep its counters: ${REASONS[behind.all[0]!.reason]}; ${COUNTERS_REMEDY}`,
     );
   }
-  if (tally.steps === 0) return endWithoutWrites(proposal, context);
+  if (tally.steps === 0) return endWithoutWrites(proposal, { isPart }, context);
   if (args.flag('dry-run')) return Exit.FINE;
   await requireConsent(`Undo: ${countsText(countsOf(plan), 'plan')}?`, args, context);
   progress.begin('undoing', tally.steps, 'steps');
@@ -181,7 +183,9 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   );
   progress.end();
   const { counts, differences } = result;
-  const summary = [countsText(counts, 'done'), ...differenceTexts(result, pathText)].join('; ');
+  const summary = [countsText(counts, 'done'), ...differenceTexts(differences.all, pathText)].join(
+    '; ',
+  );
   if (differences.of('behind').count > 0 && !args.flag('without-counters')) {
     throw new CommandError(
       `the undo is incomplete: ${summary}; pause their clients, and run: ${repetition(proposal)}`,
@@ -191,11 +195,15 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   const rest = Object.fromEntries(differences.all.map(({ reason, count }) => [reason, count]));
   if (args.flag('json'))
     out.json({ kind: 'done', changed, leftOut: 0, ...rest, ...(isPart && { isPart }) });
-  else out.line(`Done: ${summary}${isPart ? '; the row may be only a part, see above' : ''}.`);
+  else out.line(`Done: ${summary}${isPart ? PART : ''}.`);
   return Exit.FINE;
 }
 
-function endWithoutWrites({ path, planned, args }: Proposal, { out }: Context): Exit {
+function endWithoutWrites(
+  { path, planned, args }: Proposal,
+  { isPart }: { readonly isPart: boolean },
+  { out }: Context,
+): Exit {
   const { obstacles, limits, live, behind } = planned.plan;
   // Where other znodes are back, the ephemerals among them are no failure.
   const lost =
@@ -210,8 +218,15 @@ function endWithoutWrites({ path, planned, args }: Proposal, { out }: Context): 
       `nothing was changed: ${pathText(first.named[0]!)} cannot return: ${REASONS[first.reason]}`,
     );
   }
-  if (args.flag('json')) out.json({ kind: 'done', changed: 0, leftOut: 0 });
-  else out.line(`Nothing to do: ${pathText(path)} is as it was then.`);
+  const unknown = limits.of('countersUnknown');
+  const rest = {
+    ...(unknown.count > 0 && { countersUnknown: unknown.count }),
+    ...(isPart && { isPart }),
+  };
+  const notes = differenceTexts(unknown.count > 0 ? [unknown] : [], pathText);
+  const summary = [`${pathText(path)} is as it was then`, ...notes].join('; ');
+  if (args.flag('json')) out.json({ kind: 'done', changed: 0, leftOut: 0, ...rest });
+  else out.line(`Nothing to do: ${summary}${isPart ? PART : ''}.`);
   return Exit.FINE;
 }
 

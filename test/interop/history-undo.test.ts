@@ -9,7 +9,12 @@ import { runCommand } from '../../cli/command/run-command.ts';
 import { hexText } from '../../cli/tool/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { skipWithoutApache, startApache } from '../support/apache-server.ts';
+import {
+  findDebianApache,
+  skipWithout,
+  skipWithoutApache,
+  startApache,
+} from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -146,6 +151,29 @@ test('with --from, they work on a running Apache ZooKeeper', {
   assert.deepEqual(await treeOf(client, '/app'), later);
   assertRun(await okapi(['undo', '/app', '--to', zxid, ...from, ...options]), 0, /changed 1 znode/);
   assert.deepEqual(await treeOf(client, '/app'), then);
+});
+
+test('a member of Apache 3.8.0 applies what the console puts back', {
+  skip: skipWithout(findDebianApache()),
+}, async (t) => {
+  const ensemble = await Ensemble.make({ 1: { kind: 'apache 3.8' }, 2: { kind: 'okapi' } });
+  t.after(() => ensemble.remove());
+  await ensemble.startAll();
+  const { address } = ensemble.member(2);
+  const client = await session(t, address, 'bob:pw');
+  await createApp(client, '/app');
+  await client.setData('/app', 'has a version');
+  const [then, to] = [await treeOf(client, '/app'), hexText(client.lastZxidSeen)];
+  await deleteTree(client, '/app');
+  const headers = { 'content-type': 'application/json', authorization: 'digest bob:pw' };
+  const post = async (route: string, body: object): Promise<string> => {
+    const init = { method: 'POST', headers, body: JSON.stringify(body) };
+    return (await fetch(`http://${address}/api/v1/${route}`, init)).text();
+  };
+  const { target, fingerprint } = JSON.parse(await post('undo/plan', { path: '/app', to }));
+  assert.match(await post('undo', { ...target, fingerprint }), /"kind":"done"/);
+  const ofApache = await session(t, ensemble.member(1).address, 'bob:pw');
+  assert.deepEqual(await treeOf(ofApache, '/app'), then);
 });
 
 describe('on a default installation', () => {
@@ -324,14 +352,14 @@ describe('on a default installation', () => {
   test('a parent that was made again is named if an ACL hides its counters', async (t) => {
     const [bob, other] = [await session(t, servers, 'bob:pw'), await session(t, servers)];
     const unreadable = [{ perms: 14, id: { scheme: 'world', id: 'anyone' } }];
-    for (const when of ['then', 'later', 'now', 'stayed']) {
+    for (const when of ['then', 'later', 'twice', 'now', 'stayed']) {
       const top = `/hidden-${when}`;
       for (const path of [top, `${top}/q`, `${top}/q/item`]) await bob.create(path);
       if (when === 'then' || when === 'stayed') await bob.setACL(top, unreadable);
       const zxid = hexText(bob.lastZxidSeen);
-      if (when === 'later') await bob.setACL(top, unreadable);
+      if (when === 'later' || when === 'twice') await bob.setACL(top, unreadable);
       await bob.delete(`${top}/q/item`);
-      if (when !== 'stayed') {
+      for (let count = { stayed: 0, twice: 2 }[when] ?? 1; count > 0; count--) {
         for (const path of [`${top}/q`, top]) await other.delete(path);
         for (const path of [top, `${top}/q`]) await other.create(path);
       }
@@ -344,7 +372,28 @@ describe('on a default installation', () => {
         when,
       );
       assert.equal(undo.out.includes('counters that may be too low'), when !== 'stayed', when);
+      const again = await run(`undo ${top}/q/item --to ${zxid} --yes`);
+      assertRun(again, 0, when === 'stayed' ? /as it was then\.$/m : /Nothing to do.*too low/);
     }
+  });
+
+  test('a parent gets its counters if it is younger than the moment, or than the plan', async (t) => {
+    const [client, other] = [await session(t, servers), await session(t, servers)];
+    await client.create('/young');
+    const zxid = hexText(client.lastZxidSeen);
+    for (const path of ['/young/q', '/young/q/item']) await other.create(path);
+    await other.multi([{ kind: 'raise', path: '/young/q', sequence: 1000 }]);
+    await client.delete('/young/q/item');
+    const line = `undo /young --to ${zxid} --deleted-by ${hexText(client.session!.id)}`;
+    const remake = async (): Promise<boolean> => {
+      await other.transaction().delete('/young/q').create('/young/q').commit();
+      return true;
+    };
+    const asked = { canAsk: () => true, confirm: remake };
+    assertRun(await run(line, asked), 1, /nothing was changed: \/young\/q has changed since/);
+    assertRun(await run(`${line} --yes`), 0, /Done: created 1 znode, raised[^;]*$/);
+    const next = await other.create('/young/q/', '', { mode: CreateMode.PERSISTENT_SEQUENTIAL });
+    assert(Number(next.slice(-10)) >= 1000, next);
   });
 
   test('--to overwrites a write after its plan only in a heartbeat that it has named', async (t) => {
@@ -389,6 +438,7 @@ describe('on a default installation', () => {
     assertRun(await run(`undo /l --row ${row} --yes`), 1, /\/l\/x cannot .* changed later/);
     assert.equal(await textOf(client, '/l/y'), '2');
     assertRun(await run(`undo /l/y --dry-run`), 0, /The multi has 1 more change/);
+    assertRun(await run(`undo /l/y --dry-run --json`), 0, /"isPart":true/);
     assertRun(await run(`undo /l --row ${row} --yes --partial`), 0, /1 znode left out/);
     assert.deepEqual([await textOf(client, '/l/x'), await textOf(client, '/l/y')], ['3', '1']);
   });

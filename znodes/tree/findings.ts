@@ -20,8 +20,8 @@ export class Findings<Reason, Item = string> {
     if (found.count++ < this.#maxNamed) found.named.push(item);
   }
 
-  of(reason: Reason): Finding<Reason, Item> {
-    return this.#found.get(reason) ?? { reason, count: 0, named: [] };
+  of<One extends Reason>(reason: One): Finding<One, Item> {
+    return { count: 0, named: [], ...this.#found.get(reason), reason };
   }
 }
 

@@ -54,6 +54,7 @@ type Fact =
   | readonly [path: string, kind: ApiOp, before: Stored | null, after: Stored | null]
   | readonly [path: string, kind: 'then', value: Stored]
   | readonly [path: string, kind: 'now']
+  | readonly [path: string, kind: 'hidden']
   | readonly [path: string, kind: Sighting | 'above', numbers: Numbers];
 
 /** When counters were seen: at some time, just before the delete, or before a later delete. */
@@ -75,6 +76,8 @@ export class Goals {
   readonly #weigh: GoalPorts['weigh'];
   /** The paths that are to exist, with their highest numbers; null if they are too many. */
   #wanted: Map<string, Numbers | null> | null = new Map();
+  /** Those of them with a delete that the user may not read. */
+  readonly #hidden = new Set<string>();
   #pathCharacters = 0;
 
   constructor({ openFile, weigh }: GoalPorts) {
@@ -108,7 +111,7 @@ export class Goals {
   }
 
   /** Adds an ancestor of which only the counters are to return. */
-  addAncestor(path: string, counters: SeenCounters = {}): Promise<void> {
+  addAncestor(path: string, counters: Counters): Promise<void> {
     this.#want(path);
     return this.#facts.add([path, 'above', toNumbers(counters)]);
   }
@@ -133,6 +136,13 @@ export class Goals {
       this.#wanted?.set(path, highest as unknown as Numbers);
     }
     await this.#facts.add([path, when, numbers]);
+  }
+
+  /** Adds a later delete whose counters an ACL hides. */
+  async addHiddenDelete(path: string): Promise<void> {
+    if (!this.mayWant(path) || this.#hidden.has(path)) return;
+    if (this.#wanted !== null) this.#hidden.add(path);
+    await this.#facts.add([path, 'hidden']);
   }
 
   /** Yields the goals depth first, each after all of its ancestors. */
@@ -216,11 +226,12 @@ function toGoal(facts: readonly Fact[]): Goal | null {
       if (fact[1] === 'now') continue;
       wanted = fact[2];
       see(wanted[3], false);
-    } else {
+    } else if (fact[1] !== 'hidden') {
       see(fact[2], fact[1] === 'last' || fact[1] === 'again');
       isDeletedAgain ||= fact[1] === 'again';
     }
   }
+  knowsCounters &&= facts.every(([, kind]) => kind !== 'hidden');
   if (left === undefined && facts.some(([, kind]) => kind === 'above'))
     return { ...ANCESTOR, path: facts[0]![0], counters: highest, knowsCounters, mayBeRemade: true };
   if (left === undefined || (wanted === null && left === null)) return null;

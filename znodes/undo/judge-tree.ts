@@ -14,6 +14,7 @@ import type { TreeRequest } from '../tree/tree-walk.ts';
 import { isMarkedInterim } from '../write/interim-acl.ts';
 import { RefusedWrite } from '../write/write-refusal.ts';
 import type { Goal, Goals } from './goals.ts';
+import { isAncestor } from './goals.ts';
 import type { UndoRules, Verdict } from './verdict.ts';
 import { judge, kindOf } from './verdict.ts';
 
@@ -97,7 +98,18 @@ export function decide(it: Judged, rules: UndoRules, agreed: Agreed | null): Ver
   if (it.verdict.change?.kind === 'create' && parent !== null && !canHaveChildren(parent))
     it.verdict = { obstacle: 'noParent' };
   if (agreed !== null && isAfterPlan(it, agreed)) it.verdict = {};
+  const returns = it.verdict.change?.kind === 'create' || it.verdict.live !== undefined;
+  if (returns && agreed?.aversions !== undefined) requireSameAncestors(it, agreed);
   return it.verdict;
+}
+
+/** The plan lacks the last counters of an ancestor that was made again after it. */
+function requireSameAncestors({ parent }: Judged, { zxid }: Agreed): void {
+  for (let above = parent; above !== null && isAncestor(above.goal); above = above.parent) {
+    const { goal, node } = above;
+    if (typeof node === 'string') continue;
+    if (compareInt64(node.stat.czxid, zxid) > 0) throw changedSincePlan(goal.path);
+  }
 }
 
 /**

@@ -1,8 +1,9 @@
 /** What a plan of an undo says in words, on a terminal and in the console. */
 import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
+import type { Finding } from '../tree/findings.ts';
 import type { BehindReason } from '../write/raising.ts';
 import { BEHIND_REASONS } from '../write/raising.ts';
-import type { Difference, UndoResult } from './send-undo.ts';
+import type { Difference } from './send-undo.ts';
 import type { OfRow, Planned } from './undo-goals.ts';
 import type { UndoPlan } from './undo-plan.ts';
 import type { LimitReason, LiveReason, ObstacleReason } from './verdict.ts';
@@ -58,10 +59,10 @@ export function caveats({ actions, kinds }: UndoPlan): string[] {
 
 /** Returns the parts of a sentence about the znodes that an undo has not made as they were. */
 export function differenceTexts(
-  { differences }: UndoResult,
+  differences: readonly Finding<Difference>[],
   pathText: (path: string) => string,
 ): string[] {
-  return differences.all.map(({ reason, count, named }) => {
+  return differences.map(({ reason, count, named }) => {
     const example =
       reason === 'leftOut' ? '' : ` (${pathText(named[0]!)}${count > 1 ? ', …' : ''})`;
     return `${count} znode${count === 1 ? '' : 's'} ${DIFFERENCES[reason]}${example}`;

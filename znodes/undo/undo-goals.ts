@@ -26,7 +26,7 @@ import { gapText, pointText } from '../past/reach-text.ts';
 import { resolveMoment } from '../past/resolve-moment.ts';
 import type { FoundRow } from '../past/whole-rows.ts';
 import { unlessDenied } from '../past/whole-rows.ts';
-import { countersOf } from '../tree/counters.ts';
+import { countersOf, NO_COUNTERS } from '../tree/counters.ts';
 import { walkIfPresent } from '../tree/tree-walk.ts';
 import type { GoalPorts, Sighting } from './goals.ts';
 import { Goals } from './goals.ts';
@@ -248,25 +248,28 @@ async function addAncestors(
   const paths = [...ancestors.keys()];
   const recursive =
     paths.length > FEW_ANCESTORS && new Set(paths.map(parentPath)).size < paths.length;
-  const unread = new Set(paths);
-  /** Resolves with whether the user may read all that was asked for. */
-  const add = async (path: string): Promise<boolean> => {
-    const query = { path, at: start.zxid, ...(!recursive && { depth: 0 }) };
-    let isWhole = true;
-    for await (const it of nodesAt(start.source, query)) {
-      if (it.kind === 'denied') isWhole = false;
-      else if (!unread.delete(it.path)) continue;
-      else if (ancestors.get(it.path) === 'whole') await goals.addThen(it);
-      else await goals.addAncestor(it.path, countersOf(it.stat));
+  for (const path of recursive ? [paths.reduce((a, b) => commonAncestor(a, b))] : paths) {
+    const unread = new Set(recursive ? paths : [path]);
+    /** Resolves with whether the user may read all of them. */
+    const read = async (): Promise<boolean> => {
+      const query = { path, at: start.zxid, ...(!recursive && { depth: 0 }) };
+      let isWhole = true;
+      for await (const it of nodesAt(start.source, query)) {
+        if (it.kind === 'denied') isWhole = false;
+        else if (!unread.delete(it.path)) continue;
+        else if (ancestors.get(it.path) === 'whole') await goals.addThen(it);
+        else await goals.addAncestor(it.path, countersOf(it.stat));
+      }
+      return isWhole;
+    };
+    const isWhole = (await unlessDenied(read())) === true;
+    for (const it of unread) {
+      await goals.addAncestor(it, NO_COUNTERS);
+      // It did not exist yet, so it need not have been deleted.
+      if (isWhole) await goals.addCounters(it, 'last', NO_COUNTERS);
     }
-    await addLaterCounters(goals, { path, recursive, when: 'last' }, start, ports);
-    return isWhole;
-  };
-  let isWhole = true;
-  for (const path of recursive ? [paths.reduce((a, b) => commonAncestor(a, b))] : paths)
-    if ((await unlessDenied(add(path))) !== true) isWhole = false;
-  // The plan then says that their counters are unknown.
-  if (!isWhole) for (const path of unread) await goals.addAncestor(path);
+    await unlessDenied(addLaterCounters(goals, { path, recursive, when: 'last' }, start, ports));
+  }
 }
 
 async function addChanges(
@@ -309,7 +312,8 @@ async function addLaterCounters(
   const addDeletes = async (from: PastSource, after: Hex): Promise<void> => {
     for await (const it of deletesIn(from, { ...scope, firstZxid: addToHex(after, 1) })) {
       if (it.kind === 'gap') throw gapError(it, time);
-      if (it.before !== 'denied') await goals.addCounters(it.path, when, it.before!);
+      if (it.before === 'denied') await goals.addHiddenDelete(it.path);
+      else await goals.addCounters(it.path, when, it.before!);
     }
   };
   await askAnyMember({ ...past, ...source }, (member) => addDeletes(member, zxid));

@@ -208,7 +208,12 @@ async function execute(
     const result = await sendUndo({ ...undo, tree: withoutAbort(undo.tree) }, plan, onStep);
     const { raise: _, ...counts } = result.counts;
     const leftOut = result.differences.of('leftOut').count;
-    report({ kind: 'done', counts, leftOut, differences: differenceTexts(result, String) });
+    report({
+      kind: 'done',
+      counts,
+      leftOut,
+      differences: differenceTexts(result.differences.all, String),
+    });
   } catch (error) {
     throw error instanceof UndoStoppedError ? stopError(error) : error;
   }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { JuteReader } from 'jute-ts';
 import { connect } from '../../client/io/connect.ts';
 import { QuorumConfig } from '../../election/quorum-config.ts';
@@ -111,6 +112,7 @@ async function sidsByRole(ensemble: Ensemble): Promise<{ leader: number; followe
 
 const FIRST = [1, 2, 3] as const;
 const JOINING = [4, 5] as const;
+const SILENCE_MS = 20_000;
 
 /** Changes of a running ensemble, requested by a client of one member. */
 class Changes {
@@ -166,7 +168,17 @@ class Changes {
 
   #checkCount = 0;
 
+  /** Gives up on a silent server, as a client does. If that is Okapi, the test fails. */
   async #votersOf(sid: number): Promise<string> {
+    const silence = delay(SILENCE_MS, 'no reply', { ref: false });
+    const voters = await Promise.race([this.#readVoters(sid), silence]);
+    const { kind, server } = this.#ensemble.member(sid);
+    if (voters === 'no reply' && kind === 'okapi')
+      assert.fail(`server ${sid} neither replies nor closes the connection:\n${server.log()}`);
+    return voters;
+  }
+
+  async #readVoters(sid: number): Promise<string> {
     const session = await this.#sessionOn(sid).catch(() => null);
     if (session === null) return 'nobody';
     try {

@@ -135,8 +135,8 @@ export async function assertAccessible(page: Page): Promise<void> {
 
 function findChromium(): string | undefined {
   const folders = (process.env['PATH'] ?? '').split(path.delimiter);
-  const candidates = ['chromium', 'chromium-browser', 'google-chrome'].flatMap((name) =>
-    folders.map((folder) => path.join(folder, name)),
-  );
+  // The first has the same engine, and builds no window for each profile.
+  const names = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
+  const candidates = names.flatMap((name) => folders.map((folder) => path.join(folder, name)));
   return process.env['CHROMIUM'] ?? candidates.find((file) => existsSync(file));
 }

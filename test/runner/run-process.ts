@@ -30,6 +30,15 @@ export type ProcessResult = {
   readonly notBegun: readonly string[];
 };
 
+/**
+ * Tests allocate many large buffers, and V8 would mark the whole heap after each few of them. That
+ * is a third of the CPU time of a simulation. Servers that tests start do not get this flag.
+ * Other versions can lack it, and an unknown flag prevents the start.
+ */
+const RARE_COLLECTIONS = process.versions.node.startsWith('24.')
+  ? ['--external-memory-accounted-in-global-limit']
+  : [];
+
 const SHARED_PROCESS = path.join(import.meta.dirname, 'shared-process.js');
 
 /**
@@ -72,8 +81,8 @@ async function runNode(file: string, options: ProcessOptions): Promise<number | 
   // gives each session an equal share of the CPU time, whatever its priority is.
   const [command = '', ...args] = [
     ...(niceness === null ? [] : ['timeout', '0', 'nice', '-n', String(niceness)]),
-    ...[process.execPath, '--enable-source-maps', '--test', '--test-reporter=spec'],
-    ...[`--test-timeout=${timeoutMs}`, file],
+    ...[process.execPath, ...RARE_COLLECTIONS, '--enable-source-maps', '--test'],
+    ...['--test-reporter=spec', `--test-timeout=${timeoutMs}`, file],
   ];
   const child = spawn(command, args, {
     detached: niceness === null,

@@ -8,7 +8,6 @@ import { cp, mkdir, readdir, rename, utimes, writeFile } from 'node:fs/promises'
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { compileWithCache } from '../../cli/io/code-cache.ts';
 import { DEPLOY_COPIES } from '../../scripts/docs/deploy-copies.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
@@ -129,9 +128,13 @@ describe('the packed package', () => {
     }
   });
 
-  test('has a code cache of the server that V8 accepts', () => {
+  test('has a code cache of the server that V8 accepts', async () => {
     const file = path.join(project, 'node_modules/okapi/dist/cli/bundle/server-script.js');
-    assert.equal(compileWithCache(file).cachedDataRejected, false);
+    // A cache holds for one set of V8's flags, and this process has others than a server.
+    const ask = `import { compileWithCache } from '${import.meta.resolve('../../cli/io/code-cache.js')}';
+      console.log('rejected: ' + compileWithCache(process.argv[1]).cachedDataRejected);`;
+    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', ask, file]);
+    assert.equal(stdout, 'rejected: false\n');
   });
 
   test('loads a few files of its own to start a server, and neither LMDB nor other packages', async () => {

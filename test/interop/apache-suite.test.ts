@@ -4,9 +4,10 @@
  * between their threads.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { mavenJars } from '../support/maven-jars.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { JAVA_FOLDER, javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
 import { runProgram, skipUnless } from './program.ts';
@@ -41,7 +42,7 @@ test(`Apache ZooKeeper's own tests against ${OKAPI.name}`, {
     config: { tickTime: '3000', '4lw.commands.whitelist': '*' },
   });
   const folder = (await makeTempDir('suite')).path;
-  const suite = readdirSync(SUITE).map((jar) => path.join(SUITE, jar));
+  const suite = mavenJars(SUITE).map((jar) => path.join(SUITE, jar));
   const result = await runProgram({
     command: 'java',
     args: [

@@ -1,18 +1,18 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { QUICK_JVM } from '../support/apache-server.ts';
+import { MAVEN_JARS, mavenJars } from '../support/maven-jars.ts';
 import { skipUnless } from './program.ts';
 
 /** The Maven project with the jars of ZooKeeper and Curator, and the Java programs of the tests. */
 export const JAVA_FOLDER: string = path.resolve(import.meta.dirname, '../../../test/interop/java');
-const JARS = path.join(JAVA_FOLDER, 'target/lib');
 /** The compiled Java programs of the tests. */
 export const JAVA_CLASSES: string = path.join(JAVA_FOLDER, 'target/classes');
 
 /** Returns the `skip` of a test that needs the built Maven project. */
 export function skipWithoutJavaSide(): string | false {
   return skipUnless(
-    existsSync(JARS) && existsSync(JAVA_CLASSES),
+    existsSync(MAVEN_JARS) && existsSync(JAVA_CLASSES),
     'the Java side is not built: run `mvn -q -f test/interop/java/pom.xml package`',
   );
 }
@@ -22,9 +22,9 @@ export function skipWithoutJavaSide(): string | false {
  * start of their name.
  */
 export function javaClasspath(options: { readonly without?: string } = {}): string {
-  const jars = readdirSync(JARS)
+  const jars = mavenJars()
     .filter((jar) => options.without === undefined || !jar.startsWith(options.without))
-    .map((jar) => path.join(JARS, jar));
+    .map((jar) => path.join(MAVEN_JARS, jar));
   return [JAVA_CLASSES, ...jars].join(path.delimiter);
 }
 

@@ -1,5 +1,5 @@
 /**
- * The same scripts for zkCli 3.9.5 with Apache's server, and for `okapi shell` with both servers.
+ * The same scripts for zkCli 3.9.7 with Apache's server, and for `okapi shell` with both servers.
  * Output, streams and exit codes must be equal; docs/shell.md lists the differences.
  */
 import assert from 'node:assert/strict';

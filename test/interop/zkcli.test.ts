@@ -1,5 +1,5 @@
 /**
- * Unchanged zkCli (3.9.5, and 3.8 of Debian): a script of all its commands for Apache ZooKeeper and
+ * Unchanged zkCli (3.9.7, and 3.8 of Debian): a script of all its commands for Apache ZooKeeper and
  * for Okapi. The transcripts must be equal, including zxids.
  */
 import assert from 'node:assert/strict';
@@ -33,7 +33,7 @@ type Version = {
 
 const VERSIONS: readonly Version[] = [
   {
-    name: 'zkCli 3.9.5',
+    name: 'zkCli 3.9.7',
     skip: skipWithoutJavaSide(),
     script: ZKCLI_3_9_SCRIPT,
     launch: () => ({

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { MAVEN_JARS, mavenJars, REFERENCE_VERSION } from './maven-jars.ts';
 import { type ServerOptions, startServer, type TestServer } from './test-server.ts';
 
 /** Options of an Apache ZooKeeper server; `javaProperties` become `-Dkey=value`. */
@@ -24,7 +25,6 @@ export type ApacheInstallation =
 
 /** Root of the repository, relative to dist/test/support. */
 const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
-const MAVEN_JARS = path.join(REPOSITORY, 'test/interop/java/target/lib');
 const DEBIAN_JARS = '/usr/share/java';
 const LOGBACK_FILE = 'logback.xml';
 /** Without this configuration, logback writes the debug messages of every library. */
@@ -37,7 +37,7 @@ const LOGBACK = `<configuration>
 `;
 
 /**
- * Finds java and the jars of ZooKeeper 3.9.5: the classpath in ZOOKEEPER_CLASSPATH, or the jars of
+ * Finds java and the jars of the reference: the classpath in ZOOKEEPER_CLASSPATH, or the jars of
  * the Maven project test/interop/java. Debian's 3.8 is no substitute, because its replies, metrics
  * and logs differ.
  */
@@ -48,13 +48,12 @@ export function findApache(): ApacheInstallation {
   if (ZOOKEEPER_CLASSPATH !== undefined && ZOOKEEPER_CLASSPATH !== '') {
     return { kind: 'found', java, classpath: completed(ZOOKEEPER_CLASSPATH) };
   }
-  if (existsSync(MAVEN_JARS) && readdirSync(MAVEN_JARS).some((jar) => isZooKeeperJar(jar))) {
+  if (mavenJars().some((jar) => isZooKeeperJar(jar))) {
     return { kind: 'found', java, classpath: completed(path.join(MAVEN_JARS, '*')) };
   }
   return {
     kind: 'missing',
-    reason:
-      'there are no jars of Apache ZooKeeper 3.9.5 here: run `mvn -f test/interop/java/pom.xml package`, or set ZOOKEEPER_CLASSPATH',
+    reason: `there are no jars of Apache ZooKeeper ${REFERENCE_VERSION} here: run \`mvn -f test/interop/java/pom.xml package\`, or set ZOOKEEPER_CLASSPATH`,
   };
 }
 
@@ -109,7 +108,7 @@ export function skipWithout(found: ApacheInstallation): string | false {
  */
 export function skipWithoutAdminServer(): string | false {
   const { CI } = process.env;
-  const jars = existsSync(MAVEN_JARS) ? readdirSync(MAVEN_JARS) : [];
+  const jars = mavenJars();
   if (CI === 'true' || jars.some((jar) => jar.startsWith('jetty-server-'))) return false;
   return 'the AdminServer needs jetty: run `mvn -f test/interop/java/pom.xml package`';
 }

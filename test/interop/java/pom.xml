@@ -16,13 +16,13 @@
   <properties>
     <maven.compiler.release>11</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <zookeeper.version>3.9.5</zookeeper.version>
+    <zookeeper.version>3.9.7</zookeeper.version>
     <curator.version>5.9.0</curator.version>
     <junit.version>1.8.2</junit.version>
     <logback.version>1.3.15</logback.version>
-    <!-- Versions in Apache's distribution of ZooKeeper 3.9.5. -->
+    <!-- Versions in Apache's distribution of ZooKeeper 3.9.7. -->
     <jetty.version>9.4.58.v20250814</jetty.version>
-    <jackson.version>2.15.2</jackson.version>
+    <jackson.version>2.22.3</jackson.version>
   </properties>
 
   <dependencies>
@@ -41,7 +41,7 @@
       <artifactId>curator-x-discovery</artifactId>
       <version>${curator.version}</version>
     </dependency>
-    <!-- Its names and types are compared with Okapi's. Maven Central has no 3.9.5. -->
+    <!-- Its names and types are compared with Okapi's. Maven Central has no 3.9.7. -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper-prometheus-metrics</artifactId>
@@ -59,7 +59,7 @@
     <dependency>
       <groupId>org.jline</groupId>
       <artifactId>jline</artifactId>
-      <version>3.25.1</version>
+      <version>3.30.14</version>
     </dependency>
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
@@ -96,6 +96,31 @@
 
   <build>
     <plugins>
+      <!-- The tests use every jar in these folders, so none of an earlier build may stay. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <execution>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>clean</goal>
+            </goals>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/lib</directory>
+                </fileset>
+                <fileset>
+                  <directory>${project.build.directory}/suite</directory>
+                </fileset>
+              </filesets>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>

@@ -23,7 +23,7 @@ for name in ("OpenSSL", "jks"):
     if name not in sys.modules:
         sys.modules[name] = unittest.mock.MagicMock(spec=types.ModuleType(name))
 
-os.environ.setdefault("ZOOKEEPER_VERSION", "3.9.5")
+os.environ.setdefault("ZOOKEEPER_VERSION", "3.9.7")
 
 from kazoo.testing import harness  # noqa: E402  the stubs must come first
 

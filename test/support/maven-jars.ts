@@ -1,0 +1,28 @@
+import { existsSync, readdirSync } from 'node:fs';
+import path from 'node:path';
+
+/** The release of Apache ZooKeeper that the tests compare with, as in test/interop/java/pom.xml. */
+export const REFERENCE_VERSION = '3.9.7';
+
+/** The folder with the libraries of the Maven project test/interop/java. */
+export const MAVEN_JARS: string = path.resolve(
+  import.meta.dirname,
+  '../../../test/interop/java/target/lib',
+);
+
+/**
+ * Returns the names of the jars in a folder that Maven fills; none if it has not run. Throws if a
+ * jar is of another release than the reference, because tests would pass against the wrong server.
+ */
+export function mavenJars(folder: string = MAVEN_JARS): readonly string[] {
+  const jars = existsSync(folder) ? readdirSync(folder) : [];
+  for (const jar of jars) {
+    const version = /^zookeeper-(?:jute-)?(\d+\.\d+\.\d+)/.exec(jar)?.[1];
+    if (version === undefined || version === REFERENCE_VERSION) continue;
+    throw new Error(
+      `${path.join(folder, jar)} is out of date: the reference is Apache ZooKeeper ${REFERENCE_VERSION}; ` +
+        'run `mvn -q -f test/interop/java/pom.xml package`',
+    );
+  }
+  return jars;
+}

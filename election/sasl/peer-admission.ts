@@ -53,7 +53,8 @@ export function refusalOf(
   if (!realms.includes(realm)) {
     return `${name} is not of the realm ${realms.join(' or ')}; if members are in its realm, add the realm to ${TRUSTED_REALMS}`;
   }
-  if (!serviceNames.includes(components[0]!)) {
+  // In Active Directory, a ticket has the name in the case in which its member has written it.
+  if (!serviceNames.some((it) => it.toLowerCase() === components[0]!.toLowerCase())) {
     return `${name} is not of the service ${serviceNames.join(' or ')}; if a member uses this principal, ${trust}`;
   }
   const host = components[1]!.toLowerCase();

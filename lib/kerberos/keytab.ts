@@ -2,7 +2,7 @@ import { ByteCursor } from './byte-cursor.ts';
 import type { EncryptionKey } from './encryption.ts';
 import { findEncryptionType } from './encryption-types.ts';
 import { KerberosError } from './kerberos-error.ts';
-import { isSamePrincipal, type Principal } from './principal.ts';
+import { isSameIgnoringCase, isSamePrincipal, type Principal } from './principal.ts';
 
 /** One key of a keytab. Its type may be unsupported. */
 export type KeytabEntry = {
@@ -46,12 +46,22 @@ export function parseKeytab(bytes: Buffer): KeytabEntry[] {
   return entries;
 }
 
-/** Returns the keys of a principal that have a supported type, the highest version first. */
+/**
+ * Returns the keys of a principal that have a supported type, the highest version first. If there
+ * are none, those of its name in another letter case count, as in Java. The results have the name
+ * `principal`, since a login must not change the spelling that ACLs have.
+ */
 export function usableKeys(entries: readonly KeytabEntry[], principal: Principal): KeytabEntry[] {
-  return entries
-    .filter((entry) => isSamePrincipal(entry.principal, principal))
-    .filter(({ key }) => findEncryptionType(key.type)?.keyBytes === key.bytes.length)
-    .sort((a, b) => b.kvno - a.kvno);
+  const usable = entries.filter(isUsable);
+  const exact = usable.filter((it) => isSamePrincipal(it.principal, principal));
+  const own =
+    exact.length > 0 ? exact : usable.filter((it) => isSameIgnoringCase(it.principal, principal));
+  return own.map((entry) => ({ ...entry, principal })).sort((a, b) => b.kvno - a.kvno);
+}
+
+/** Returns whether a key has a supported type, and the length of that type. */
+export function isUsable({ key }: KeytabEntry): boolean {
+  return findEncryptionType(key.type)?.keyBytes === key.bytes.length;
 }
 
 function readEntry(record: ByteCursor): KeytabEntry {

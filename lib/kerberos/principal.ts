@@ -1,7 +1,7 @@
 import { escapeUnprintable, shortened } from '../client-text.ts';
 import { KerberosError } from './kerberos-error.ts';
 
-/** `name[/host]@REALM`. Comparisons are exact, also in case, and ignore the name type. */
+/** `name[/host]@REALM`. Comparisons ignore the name type. */
 export type Principal = { readonly components: readonly string[]; readonly realm: string };
 
 const MAX_SHOWN_CHARS = 200;
@@ -48,6 +48,14 @@ export function isSamePrincipal(a: Principal, b: Principal): boolean {
     a.components.length === b.components.length &&
     a.components.every((part, index) => part === b.components[index])
   );
+}
+
+/**
+ * Compares as `PrincipalName.match` of the JDK, to find credentials. It must not decide who a
+ * client is: only Active Directory ignores case.
+ */
+export function isSameIgnoringCase(a: Principal, b: Principal): boolean {
+  return formatPrincipal(a).toLowerCase() === formatPrincipal(b).toLowerCase();
 }
 
 function invalid(text: string, why: string): KerberosError {

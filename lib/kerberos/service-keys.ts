@@ -1,7 +1,8 @@
 import { decrypt, KeyUsage } from './encryption.ts';
 import { encryptionTypeName, findEncryptionType } from './encryption-types.ts';
-import { type KeytabEntry, usableKeys } from './keytab.ts';
+import { isUsable, type KeytabEntry, usableKeys } from './keytab.ts';
 import { isSamePrincipal, type Principal, showPrincipal } from './principal.ts';
+import type { EncryptedData } from './structures.ts';
 import type { Ticket } from './ticket.ts';
 import { TicketError } from './ticket-error.ts';
 
@@ -21,29 +22,33 @@ export type ServiceKeys = {
   readonly permittedEnctypes: readonly number[];
 };
 
-/** A keytab can have several keys of one version and type, made with different salts. */
+/** Limits the work for a forged ticket. */
 const MAX_TRIED_KEYS = 4;
 const MAX_LISTED_ITEMS = 8;
 
 /**
- * Returns the plaintext of a ticket's encrypted part. If the keytab lacks the ticket's key version,
- * the newest is tried, as in Java: keytabs for Active Directory often have a wrong number.
+ * Returns the plaintext of a ticket's encrypted part. As in `ServiceCreds.getEKeys` of the JDK, the
+ * key decides and not the name on the ticket: that name is not protected, and an account of Active
+ * Directory has one key for all its names.
  *
  * @throws TicketError if no key of the service decrypts the ticket
  */
 export function decryptTicket({ service, encrypted }: Ticket, keys: ServiceKeys): Buffer {
   const { principal, keytab } = keys;
   const name = showPrincipal(service);
+  checkEncryptionType(encrypted.type, `the ticket for ${name}`, keys.permittedEnctypes);
+  const entries = keytab.entries();
+  const own = usableKeys(entries, principal ?? service);
+  const isUnknownName = principal === null && own.length === 0;
+  const plain = tryKeys(encrypted, isUnknownName ? entries.toReversed().filter(isUsable) : own);
+  if (plain !== null) return plain;
   if (principal !== null && !isSamePrincipal(service, principal)) {
     throw new TicketError(
       'principal',
-      `the ticket is for ${name}, but this server is ${showPrincipal(principal)}`,
-      "let the client connect by the host name in the server's principal, or configure that principal in the client",
+      `the ticket is for ${name}, but this server is ${showPrincipal(principal)}, whose keys do not decrypt it`,
+      `let the client connect by the host name in the server's principal, or configure that principal in the client; if both names belong to one account, export its present keys to ${keytab.path}`,
     );
   }
-  checkEncryptionType(encrypted.type, `the ticket for ${name}`, keys.permittedEnctypes);
-  const entries = keytab.entries();
-  const own = usableKeys(entries, service);
   const renew = `export the present keys of ${name} to ${keytab.path}`;
   if (own.length === 0) {
     const why = `the ticket is for ${name}, but ${keytab.path} has only keys of ${listPrincipals(entries)}`;
@@ -57,10 +62,6 @@ export function decryptTicket({ service, encrypted }: Ticket, keys: ServiceKeys)
   }
   const hasVersion = ofType.some(({ kvno }) => kvno === encrypted.kvno);
   const version = hasVersion ? encrypted.kvno : ofType[0]!.kvno;
-  for (const { key } of ofType.filter(({ kvno }) => kvno === version).slice(0, MAX_TRIED_KEYS)) {
-    const plain = decrypt(key, KeyUsage.TICKET, encrypted.cipher);
-    if (plain !== null) return plain;
-  }
   if (hasVersion || encrypted.kvno === null) {
     throw new TicketError(
       'key version',
@@ -75,6 +76,26 @@ export function decryptTicket({ service, encrypted }: Ticket, keys: ServiceKeys)
       ? renew
       : 'let the client log in again, and retain old keys in the keytab until their tickets end',
   );
+}
+
+/**
+ * Tries the keys of the ticket's version, then those of version 0, which in Java matches every
+ * version, then the others. Keytabs for Active Directory often have a wrong number.
+ */
+function tryKeys(
+  { type, kvno, cipher }: EncryptedData,
+  entries: readonly KeytabEntry[],
+): Buffer | null {
+  const ofType = entries.filter(({ key }) => key.type === type);
+  const likely = [kvno, 0].flatMap((version) => ofType.filter((it) => it.kvno === version));
+  const distinct = new Map(
+    [...likely, ...ofType].map(({ key }) => [key.bytes.toString('hex'), key]),
+  );
+  for (const key of [...distinct.values()].slice(0, MAX_TRIED_KEYS)) {
+    const plain = decrypt(key, KeyUsage.TICKET, cipher);
+    if (plain !== null) return plain;
+  }
+  return null;
 }
 
 /**

@@ -7,7 +7,12 @@ import { type KeytabEntry, MAX_KEYTAB_BYTES, parseKeytab, usableKeys } from '../
 import type { Krb5Conf } from '../krb5-conf.ts';
 import { LoginError } from '../login-error.ts';
 import { type LoginOptions, pathOfFileName } from '../login-options.ts';
-import { formatPrincipal, isSamePrincipal, type Principal } from '../principal.ts';
+import {
+  formatPrincipal,
+  isSameIgnoringCase,
+  isSamePrincipal,
+  type Principal,
+} from '../principal.ts';
 import { listPrincipals, listTypes } from '../service-keys.ts';
 import { principalOf } from '../service-names.ts';
 import { MAX_TICKET_CACHE_BYTES, parseTicketCache, type TicketCache } from '../ticket-cache.ts';
@@ -39,7 +44,7 @@ async function readKeys(options: LoginOptions, conf: Krb5Conf): Promise<readonly
   const principal = name === null ? first : principalOf(name, conf.defaultRealm ?? first.realm);
   const keys = usableKeys(entries, principal);
   if (keys.length > 0) return keys;
-  const own = entries.filter((entry) => isSamePrincipal(entry.principal, principal));
+  const own = entries.filter((entry) => isSameIgnoringCase(entry.principal, principal));
   if (own.length === 0) {
     const why = `it has no key of ${formatPrincipal(principal)}, only of ${listPrincipals(entries)}`;
     throw unusable(what, why, 'correct the principal, or export its keys');
@@ -60,7 +65,7 @@ async function readCache(
   const cache = await parsing({ ...source, remedy: 'run kinit' }, parseTicketCache);
   const wanted: Principal =
     options.principal === null ? cache.client : principalOf(options.principal, cache.client.realm);
-  if (isSamePrincipal(wanted, cache.client)) return { ...cache, name };
+  if (isSameIgnoringCase(wanted, cache.client)) return { ...cache, name };
   const why = `it belongs to ${formatPrincipal(cache.client)}`;
   throw unusable(what, why, `run kinit ${formatPrincipal(wanted)}`);
 }

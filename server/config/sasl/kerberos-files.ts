@@ -2,10 +2,10 @@
 
 import { KerberosError } from '../../../lib/kerberos/kerberos-error.ts';
 import {
+  isUsable,
   type KeytabEntry,
   MAX_KEYTAB_BYTES,
   parseKeytab,
-  usableKeys,
 } from '../../../lib/kerberos/keytab.ts';
 import {
   DEFAULT_KRB5_CONF,
@@ -16,7 +16,7 @@ import {
 } from '../../../lib/kerberos/krb5-conf.ts';
 import { loginOptionsOf, pathOfFileName } from '../../../lib/kerberos/login-options.ts';
 import {
-  isSamePrincipal,
+  isSameIgnoringCase,
   type Principal,
   parsePrincipal,
   showPrincipal,
@@ -120,17 +120,17 @@ async function readKeytab(path: string, { disk }: SaslFiles): Promise<readonly K
 
 function checkKeys({ principal, path, entries }: KeytabLogin, conf: Krb5Conf): void {
   const own = entries.filter(
-    (it) => principal === null || isSamePrincipal(it.principal, principal),
+    (it) => principal === null || isSameIgnoringCase(it.principal, principal),
   );
   const whose = principal === null ? '' : ` of ${showPrincipal(principal)}`;
   if (own.length === 0) {
     const others = entries.length === 0 ? '' : `, only keys of ${listPrincipals(entries)}`;
     const remedy = principal?.components.includes('_HOST')
       ? 'write the host name: _HOST is not replaced in a JAAS file'
-      : 'correct the principal, in which case matters, or export its keys';
+      : 'correct the principal, or export its keys';
     throw new KerberosError(`the keytab ${path} has no key${whose}${others}; ${remedy}`);
   }
-  const usable = own.filter((entry) => usableKeys([entry], entry.principal).length > 0);
+  const usable = own.filter(isUsable);
   const types = `the keys${whose} in ${path} have the encryption types ${listTypes(own)}`;
   if (usable.length === 0) {
     const remedy = 'enable AES for the principal, and export its keys again';

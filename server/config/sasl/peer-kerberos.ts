@@ -130,6 +130,6 @@ function warnOfMistakes(
     .flatMap((host) => serviceNamesOf(servicePrincipal, { host, client: own }, conf));
   if (accepted === null || asked.some((it) => isSamePrincipal(it, accepted))) return;
   const text = `members with this configuration will ask for ${servicePrincipal}, but this server is ${showPrincipal(accepted)}`;
-  const remedy = `write ${SERVICE_PRINCIPAL}=${accepted.components[0]}/_HOST, and the hosts of the principals in the server lines`;
+  const remedy = `unless these are names of one account, write ${SERVICE_PRINCIPAL}=${accepted.components[0]}/_HOST, and the hosts of the principals in the server lines`;
   findings.warn('AS_APACHE', place, SERVICE_PRINCIPAL, `${text}; ${remedy}`);
 }

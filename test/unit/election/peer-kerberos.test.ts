@@ -133,6 +133,7 @@ for (const port of ['election', 'quorum'] as const) {
   test(`a member, a probe and a trusted principal use the ${port} port`, async () => {
     const cases: readonly (readonly [string, number, Partial<AdmissionRules>?])[] = [
       ['zkquorum/two', 2],
+      ['ZKQuorum/TWO', 2],
       ['zkquorum/TWO', 2],
       ['zkquorum/two', 99],
       [SERVER, 3],

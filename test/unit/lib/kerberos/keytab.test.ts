@@ -35,6 +35,13 @@ test('the usable keys of a principal are those of AES, the newest first', () => 
   assert.deepEqual(keys, [ENTRIES[2], ENTRIES[0]]);
 });
 
+test('keys in another letter case count only if the principal has none of its own', () => {
+  const principal = principalOf('zk/a');
+  const other = keytabEntry('ZK/A@okapi.test', { kvno: 9 });
+  assert.deepEqual(usableKeys([other, ENTRIES[1]!], principal), [{ ...other, principal }]);
+  assert.deepEqual(usableKeys([other, ENTRIES[0]!], principal), [ENTRIES[0]]);
+});
+
 test('a file that is no complete keytab is refused', () => {
   for (const [bytes, message] of [
     [Buffer.alloc(0), /is empty/],

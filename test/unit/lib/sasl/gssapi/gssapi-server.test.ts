@@ -14,7 +14,7 @@ import {
 } from '../../../../../lib/kerberos/ap-messages.ts';
 import { decrypt, KeyUsage } from '../../../../../lib/kerberos/encryption.ts';
 import { ReplayCache } from '../../../../../lib/kerberos/replay-cache.ts';
-import { TicketFlag } from '../../../../../lib/kerberos/ticket.ts';
+import { decodeTicket, encodeTicket, TicketFlag } from '../../../../../lib/kerberos/ticket.ts';
 import { type RefusalCause, TicketError } from '../../../../../lib/kerberos/ticket-error.ts';
 import {
   decodeContextToken,
@@ -134,7 +134,7 @@ const REFUSED: readonly (readonly [string, Partial<LoginOptions>, RefusalCause, 
     'for another service of the keytab',
     { entry: keytabEntry('HTTP/zk1', { kvno: 7 }) },
     'principal',
-    /is for HTTP\/zk1@OKAPI.TEST, but this server is zookeeper\/zk1@OKAPI.TEST; /,
+    /is for HTTP\/zk1@OKAPI.TEST, but this server is zookeeper\/zk1@OKAPI.TEST, whose keys do not/,
   ],
   [
     'for another service, under the name of this one',
@@ -142,7 +142,12 @@ const REFUSED: readonly (readonly [string, Partial<LoginOptions>, RefusalCause, 
     'key version',
     /needs key version 7 .* has version 3, 2; export the present keys/,
   ],
-  ['for a name with a line feed', { entry: keytabEntry('a\nb') }, 'principal', /for a\\u000ab@/],
+  [
+    'for a name with a line feed',
+    { entry: keytabEntry('a\nb', { kvno: 7 }) },
+    'principal',
+    /for a\\u000ab@/,
+  ],
   ['of a removed key', { entry: keytabEntry(SERVICE, { kvno: 1 }) }, 'key version', /log in again/],
   [
     'of another key with a known number',
@@ -213,8 +218,38 @@ test('without a principal, tickets for all services of the keytab are accepted',
   const acceptor = acceptorOf({ principal: null });
   const login = loginOf({ entry: keytabEntry('HTTP/zk1', { kvno: 7 }) });
   assert.equal(logIn(login, serverOf(acceptor)), 'alice@OKAPI.TEST');
-  const { request } = loginOf({ entry: keytabEntry('host/zk1') });
+  const { request } = loginOf({ entry: keytabEntry('host/zk1', { kvno: 8 }) });
   assert.throws(() => serverOf(acceptor).reply(request), refusal('principal', /only keys of/));
+});
+
+test('a ticket with the key of the service is accepted under any name and version, but once', () => {
+  const names = [SERVICE, 'zookeeper/zk', 'ZooKeeper/ZK1', 'zookeeper/zk1@okapi.test', 'ZK1$'];
+  const { id, message } = decodeContextToken(loginOf().request);
+  const request = decodeApRequest(message);
+  const tokens = names.flatMap((name) =>
+    [2, 3, 0, null].map((kvno) => {
+      const encrypted = { ...decodeTicket(request.ticket).encrypted, kvno };
+      const ticket = encodeTicket({ service: principalOf(name), encrypted });
+      return encodeContextToken({ id, message: encodeApRequest({ ...request, ticket }) });
+    }),
+  );
+  for (const principal of [principalOf(SERVICE), principalOf('ZOOKEEPER/zk1@Okapi.Test'), null]) {
+    const used = acceptorOf({ principal });
+    serverOf(used).reply(tokens[0]!);
+    for (const token of tokens) {
+      serverOf(acceptorOf({ principal })).reply(token);
+      assert.throws(() => serverOf(used).reply(token), refusal('replay', /used before/));
+    }
+  }
+});
+
+test('of many keys, those of the ticket’s version and of version 0 are tried first', () => {
+  const entries = [0, 1, 2, 3, 4, 5, 6].map((kvno) => keytabEntry(SERVICE, { kvno }));
+  const acceptor = acceptorOf({ keytab: { path: 'zk.keytab', entries: () => entries } });
+  const withKey = (index: number) =>
+    logIn(loginOf({ entry: { ...entries[index]!, kvno: 1 } }), serverOf(acceptor));
+  for (const index of [0, 1, 6]) assert.equal(withKey(index), 'alice@OKAPI.TEST');
+  assert.throws(() => withKey(2), refusal('key version', /does not decrypt/));
 });
 
 test('a replay is refused for as long as its time is valid, also in another encoding', () => {

@@ -90,8 +90,8 @@ test('a section that cannot be honoured prevents the start, with cause and remed
     [keytab(new Error('EACCES')), /EACCES; make the file readable for the user of the server/],
     [keytab(Buffer.from('text')), /does not begin with .*; export the keys again/],
     [
-      keytab(encodeKeytab([keytabEntry('zookeeper/ZK1')])),
-      /no key of zookeeper\/zk1@OKAPI.TEST, only keys of zookeeper\/ZK1@OKAPI.TEST; correct/,
+      keytab(encodeKeytab([keytabEntry('zookeeper/zk2')])),
+      /no key of zookeeper\/zk1@OKAPI.TEST, only keys of zookeeper\/zk2@OKAPI.TEST; correct/,
     ],
     [keytab(encodeKeytab([keytabEntry('zookeeper/zk1', { type: 23 })])), /RC4.*; enable AES/],
     [withOptions(`${KEYTAB} principal="zookeeper/_HOST"`), /_HOST is not replaced/],

@@ -1,4 +1,4 @@
-import { KEY_NAMES } from '../../server/config/keys/keys.ts';
+import { findKey, KEY_NAMES } from '../../server/config/keys/keys.ts';
 import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
 import { EXTRA_LINES, type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
 import { ZooCfg, type ZooCfgLine } from './zoo-cfg.ts';
@@ -102,23 +102,47 @@ function serverLinesOf(image: ImageKind, variables: Variables): readonly ZooCfgL
     case 'confluent':
       return ['server', 'group', 'weight'].flatMap((family) => {
         const variable = `ZOOKEEPER_${family.toUpperCase()}S`;
-        const values = wordsOf(variables.get(variable)?.trim(), /\s*;\s*/);
+        const values = wordsOf(variables.get(variable)?.trim(), /\s*[;\n]\s*/);
         return values.map((value, at) => ({ key: `${family}.${at + 1}`, value, variable }));
       });
   }
 }
 
-/** Reads `key=value` pairs, which white space separates. */
+/**
+ * Reads `key=value` pairs, which white space separates, and comments. The official image writes
+ * each word on a line of its own, so there a `#` disables one word, not the rest of its line.
+ */
 function linesOfWords(variable: string, text: string): readonly ZooCfgLine[] {
-  return wordsOf(text).map((word, at) => {
-    const [, key, value] = /^([^=]+)=(.*)$/.exec(word) ?? [];
-    if (key !== undefined && value !== undefined) return { key, value, variable };
-    // The word can be a part of a password.
-    throw new VariableError(
-      `${variable}: word ${at + 1} is not key=value; write it as in ` +
-        `${variable === EXTRA_LINES ? 'snapCount=50000' : DEFAULT_SERVER}, without spaces`,
-    );
-  });
+  const pairs: ZooCfgLine[] = [];
+  const lines = text.split('\n');
+  for (const [index, line] of lines.entries()) {
+    let [hasMark, isComment] = [false, false];
+    for (const [at, word] of wordsOf(line).entries()) {
+      // The word can be a part of a password, so messages have only its place.
+      const place = `${variable}: word ${at + 1}${lines.length > 1 ? ` of line ${index + 1}` : ''}`;
+      const [, key, value = ''] = /^([^=]+)=(.*)$/.exec(word) ?? [];
+      hasMark ||= word.startsWith('#');
+      if (key === undefined) {
+        isComment = hasMark;
+        if (isComment) continue;
+        const example = variable === EXTRA_LINES ? 'snapCount=50000' : DEFAULT_SERVER;
+        throw new VariableError(
+          `${place} is not key=value; write it as in ${example}, without spaces`,
+        );
+      }
+      if (isComment && isSetting(key)) {
+        throw new VariableError(
+          `${place} sets ${key} inside a comment, where the official image applies it; move it to a line of its own, or disable it as #${key}=…`,
+        );
+      }
+      if (!isComment && !key.startsWith('#')) pairs.push({ key, value, variable });
+    }
+  }
+  return pairs;
+}
+
+function isSetting(key: string): boolean {
+  return findKey(key.replace(/^zookeeper\./, '')) !== undefined;
 }
 
 /** Returns the server lines. A single server is standalone, as in Bitnami's image. */

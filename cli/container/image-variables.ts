@@ -1,5 +1,5 @@
 import { InvocationError } from '../command/exit.ts';
-import { type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
+import { EXTRA_LINES, type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
 
 /** Variables of a container by name, without empty ones. */
 export type Variables = ReadonlyMap<string, string>;
@@ -22,7 +22,8 @@ export async function readVariables(
 ): Promise<Variables> {
   const variables = new Map<string, string>();
   const files: [name: string, path: string][] = [];
-  for (const [name, value = ''] of Object.entries(environment)) {
+  for (const [name, text = ''] of Object.entries(environment)) {
+    const value = plainValue(name, text);
     if (value === '' || isServiceLink(name, value)) continue;
     if (namesFile(name)) files.push([name, value]);
     else variables.set(name, value);
@@ -34,13 +35,28 @@ export async function readVariables(
     if (text === null) {
       throw new Error(`${name}=${path}: there is no such file; mount it, or remove the variable`);
     }
-    const value = text.replace(/[\r\n]+$/, '');
-    if (value !== '') variables.set(name.slice(0, -FILE_SUFFIX.length), value);
+    const variable = name.slice(0, -FILE_SUFFIX.length);
+    const value = plainValue(variable, text);
+    if (value !== '') variables.set(variable, value);
   }
   return variables;
 }
 
 const FILE_SUFFIX = '_FILE';
+const SERVER_PAIR = /(^["']?|\s)server\.\d+\s*=/;
+
+/**
+ * Returns a value without what a block of YAML or a file from Windows adds: the end of the last
+ * line, and comments among several lines.
+ */
+function plainValue(name: string, text: string): string {
+  const value = text.replace(/[\r\n]+$/, '');
+  // A password can begin with #. Comments among pairs have the rules of `linesOfWords`.
+  const hasPairs = name === EXTRA_LINES || (name === 'ZOO_SERVERS' && SERVER_PAIR.test(value));
+  if (!value.includes('\n') || /PASSWORDS?$/i.test(name) || hasPairs) return value;
+  const lines = value.split('\n').map((line) => line.replace(/(^|\s)#.*/s, '').trim());
+  return lines.filter((line) => line !== '').join('\n');
+}
 
 /** Whether the variable names a file with the value of another one, as ZOO_SERVER_ID_FILE. */
 function namesFile(name: string): boolean {
@@ -76,10 +92,9 @@ export function imageOf(variables: Variables, home: ImageKind | null): ImageKind
     );
   if (home === 'confluent' && has('ZOOKEEPER_SERVERS')) return 'confluent';
   const servers = variables.get('ZOO_SERVERS');
-  if (servers !== undefined)
-    return /(^["']?|\s)server\.\d+\s*=/.test(servers) ? 'official' : 'bitnami';
+  if (servers !== undefined) return SERVER_PAIR.test(servers) ? 'official' : 'bitnami';
   if (home === 'bitnami') return 'bitnami';
-  if (variables.get('ZOOKEEPER_SERVERS')?.includes(';')) return 'confluent';
+  if (/[;\n]/.test(variables.get('ZOOKEEPER_SERVERS') ?? '')) return 'confluent';
   const isConfluent = hasSettingOf('confluent');
   if (home === 'confluent' && isConfluent && !has('ZOO_DATA_DIR')) return 'confluent';
   if (hasSettingOf('official')) return 'official';

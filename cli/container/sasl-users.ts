@@ -51,7 +51,7 @@ function usersOf(prefix: string, enable: string, variables: Variables): readonly
   if (users.length !== passwords.length) {
     throw new VariableError(
       `${prefix}_PASSWORDS has ${passwords.length} passwords for ${users.length} users; ` +
-        'separate them by commas, which no password can contain',
+        'separate them by commas, which no password can contain, and write no comments among them',
     );
   }
   return users.map((user, i): Option => [`user_${user}`, passwords[i]!]);

@@ -52,6 +52,7 @@ async function run(args: Arguments, out: Output): Promise<number> {
   // The server reads these itself, and does not know `<name>_FILE`.
   for (const name of JVM_FLAG_VARIABLES) {
     if (variables.has(name)) process.env[name] = variables.get(name);
+    else delete process.env[name];
   }
   // For tests, which keep their user: the directory that stands for `/`.
   const root = variables.get('OKAPI_ROOT') ?? '';

@@ -200,7 +200,8 @@ function readFourLetterWords(settings: Settings, findings: Findings): ReadonlySe
     words.add(word);
     if ((FOUR_LETTER_WORDS as readonly string[]).includes(word)) continue;
     const meant = nearestName(word, FOUR_LETTER_WORDS);
-    const hint = meant === undefined ? 'it has no effect' : `did you mean ${meant}?`;
+    const otherwise = /\s/.test(word) ? 'separate words by commas' : 'it has no effect';
+    const hint = meant === undefined ? otherwise : `did you mean ${meant}?`;
     const text = `${word} is not a four-letter word; ${hint}`;
     findings.warn('UNKNOWN_KEY', setting, setting.name, text);
   }

@@ -5,6 +5,7 @@ import { imageOf, readVariables } from '../../../../cli/container/image-variable
 import type { ImageKind } from '../../../../cli/container/variable-table.ts';
 import { ZooCfg } from '../../../../cli/container/zoo-cfg.ts';
 import { parseProperties } from '../../../../server/config/properties.ts';
+import { planOf, type Texts } from './planned-container.ts';
 
 const FILES: Readonly<Record<string, string>> = {
   '/run/secrets/id': '3\r\n',
@@ -124,4 +125,52 @@ test('the heap is a quarter of the memory, or what the variables for the JVM say
     const found = heapMib(new Map(Object.entries(variables)), limitMib * 2 ** 20);
     assert.equal(found, heap, JSON.stringify(variables));
   }
+});
+
+test('variables as blocks with comments and CRLF mean the same as on one line', async () => {
+  const containers: readonly Texts[] = [
+    {
+      ZOO_MY_ID: '2',
+      ZOO_DATA_DIR: '%/srv',
+      ZOO_SERVERS: 'server.1=a:1:2;3 server.2=b:1:2;3',
+      ZOO_CFG_EXTRA: 'snapCount=500 maxCnxns=7',
+      JVMFLAGS: '-Xmx1g -Djute.maxbuffer=5000000',
+    },
+    {
+      ZOO_SERVERS: 'a:1:2 b:1:2',
+      ZOO_ENABLE_AUTH: 'yes',
+      ZOO_SERVER_USERS: 'ann bob',
+      ZOO_SERVER_PASSWORDS: '#a b',
+    },
+    { ZOOKEEPER_SERVER_ID: '1', ZOOKEEPER_SERVERS: 'a:1:2; b:1:2', ZOOKEEPER_CLIENT_PORT: '3' },
+  ];
+  for (const variables of containers) {
+    for (const end of ['\n', '\r\n']) {
+      const blocks = Object.entries(variables).map(([name, value]) => {
+        const words = value.split(/;? /);
+        const commented = [
+          '# -Dzookeeper.skipACL=yes',
+          '#skipACL=yes once',
+          '',
+          ...words.map((it) => `${it} # why`),
+        ];
+        return [name, (name.includes('PASSWORD') ? words : commented).join(end) + end];
+      });
+      assert.deepEqual(await planOf(Object.fromEntries(blocks)), await planOf(variables));
+    }
+  }
+});
+
+test('no comment hides a pair that the official image applies', async () => {
+  for (const [variables, message] of [
+    [
+      { ZOO_CFG_EXTRA: '# folded by YAML sslQuorum=true\n' },
+      /word 5 sets sslQuorum inside a comment/,
+    ],
+    [{ ZOO_SERVERS: 'server.1=a:1:2\n# server.2=b:1:2' }, /word 2 of line 2 sets server.2 inside/],
+  ] as const) {
+    await assert.rejects(planOf(variables), { message });
+  }
+  const { lines } = await planOf({ ZOO_CFG_EXTRA: '#snapCount=5 maxCnxns=7' });
+  assert(lines.includes('maxCnxns=7'));
 });

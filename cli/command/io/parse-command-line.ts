@@ -69,7 +69,8 @@ export async function parseCommandLine(
     });
   }
   try {
-    const javaOption = options.find((arg) => arg.startsWith('-X'));
+    const hasOwnX = command?.text.options.some(({ name }) => name === 'X');
+    const javaOption = !hasOwnX && options.find((arg) => arg.startsWith('-X'));
     if (javaOption) throw new InvocationError(`${javaOption} is an option of the JVM; remove it`);
     if (command === undefined) {
       return (await import('./yargs-parser.ts')).rejectUnknownCommand(others, entries);

@@ -19,6 +19,7 @@ import type { Context } from '../../command/context.ts';
 import { closeUnaskedDebugger } from '../../io/close-debugger.ts';
 import { findLogin } from '../../login/io/find-login.ts';
 import { AUTH_VARIABLE, TOKEN_VARIABLE } from '../../login/login.ts';
+import { missingOptionLines } from '../keepalived-options.ts';
 import { vipLint } from '../lint.ts';
 import { vipFamilies } from '../vip-families.ts';
 import { vipText } from '../vip-text.ts';
@@ -45,6 +46,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   closeUnaskedDebugger();
   const log = new AgentLog(args, out);
   const write = (line: string): void => log.line(line);
+  for (const line of missingOptionLines(args)) write(line);
   const access = await AgentAccess.open(args.text('client-configuration'), write);
   // The nodes belong to auth_pass, so the agent adds no other identity of addAuth.
   const { sasl } = await findLogin(args, access);

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import {
   expandKeepalivedOptions,
   findLostOptions,
+  missingOptionLines,
 } from '../../../../cli/vip/keepalived-options.ts';
 import { parseOkapi } from '../../../support/tool-run.ts';
 
@@ -12,6 +13,7 @@ const CASES: readonly (readonly [given: string, expanded: string])[] = [
   ['-f/etc/ka.conf -i ka1', '-f /etc/ka.conf -i ka1'],
   ['--dont-fork --log-console --log-detail', '-n -l -D'],
   ['--log-facility=6 --use-file ka.conf', '-S 6 -f ka.conf'],
+  ['-tf ka.conf --dont-f --all -xAtcp:a:705', '-t -f ka.conf -n --all -x -A tcp:a:705'],
   ['--ensemble zk1:2181 --help', '--ensemble zk1:2181 --help'],
 ];
 
@@ -25,6 +27,29 @@ test('okapi vip accepts the options of service files and containers', async () =
   for (const options of ['-D -S 6', '-nlD -f ka.conf -d -P', '--dont-fork --log-console']) {
     const { command } = await parseOkapi(['vip', ...options.split(' ')]);
     assert.equal(command.text.name, 'vip');
+  }
+});
+
+test('an option for something that the agent lacks is accepted, and named', async () => {
+  for (const options of ['-XDx -r/a', '--snmp --all --vrrp_pid /a']) {
+    const { args } = await parseOkapi(['vip', ...options.split(' ')]);
+    assert.deepEqual(missingOptionLines(args), [
+      'keepalived’s option --snmp (-x) has no effect: there is no SNMP agent; use @okapi metrics',
+      'keepalived’s option --vrrp_pid (-r) has no effect: it is one process; use the pid file of -p',
+    ]);
+  }
+});
+
+test('an option that cannot be ignored is refused with its cause', () => {
+  for (const [option, message] of [
+    ['-nsblue', /--namespace \(-s\) is not supported: .*ip netns exec/],
+    ['--dont-release-vrrp', /under the lease/],
+    ['--signum=DATA', /USR1 for DATA/],
+    ['-g/var/log/ka', /no log file/],
+    ['--config-test=out', /takes no file/],
+    ['-t/tmp/out', /takes no file/],
+  ] as const) {
+    assert.throws(() => expandKeepalivedOptions([option]), { message });
   }
 });
 

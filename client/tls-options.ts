@@ -23,9 +23,8 @@ export type TlsOptions = {
   /** Whether `ca` can contain certificates that others have issued. Default false. */
   readonly allowPartialTrustChain?: boolean;
   /**
-   * Whether servers are also trusted if a Java client with the certificates in `ca` would trust
-   * them: their certificate is in `ca` and has expired, or has the name of its authority, or that
-   * authority has expired. Default false.
+   * Whether certificates must also pass the rules of Java. As there, a server whose own certificate
+   * is in `ca` is then trusted even after that has expired. Default false.
    */
   readonly trustsAsJava?: boolean;
   /**

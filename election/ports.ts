@@ -40,6 +40,9 @@ export interface Network {
 
   /** Starts to listen. No event occurs within this call. */
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener;
+
+  /** Tells a network that checks certificates which hosts the members have now. */
+  setMemberHosts?(hosts: readonly string[]): void;
 }
 
 /** A connection. */

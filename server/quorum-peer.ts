@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { Network } from '../election/ports.ts';
+import { hostsOfMembers } from '../election/sasl/peer-admission.ts';
 import { SaslNetwork } from '../election/sasl/sasl-network.ts';
 import { type PeerKerberos, type PeerPort, saslPeersOf } from '../election/sasl/sasl-peers.ts';
 import { toServerId } from '../election/server-id.ts';
@@ -425,6 +426,9 @@ export class QuorumPeer {
     if (this.member === null) return;
     const { committed, proposed } = this.member.membership;
     this.#ports.peerKerberos?.setMembers([committed, proposed]);
+    this.#ports.network?.setMemberHosts?.(
+      [...hostsOfMembers([committed, proposed]).values()].flat(),
+    );
   }
 
   /** Returns the parts for a service on the current database. */

@@ -18,6 +18,7 @@ import { type ExaminedConfig, examineConfig } from './doctor-config.ts';
 import { examineFiles, examineRunning } from './doctor-directories.ts';
 import { examineMembers } from './doctor-members.ts';
 import { spaceAt } from './doctor-needs.ts';
+import { examinePeers } from './doctor-peers.ts';
 import { examineReplaced } from './doctor-replaced.ts';
 import { type ExaminedState, examineState } from './doctor-state.ts';
 
@@ -29,7 +30,7 @@ export const doctor: Command = {
       'would load, skip, truncate or delete, and how much memory and disk space it needs. The data ' +
       'can be that of Okapi or of Apache ZooKeeper 3.4 to 3.9, and its server can be running. The ' +
       'command does not change the data. For a member of an ensemble, it also compares the settings ' +
-      'that must be equal with those of the members that run. It lists what is open to everybody.\n\n' +
+      'that must be equal with those of the members that run, and tries TLS with them. It lists what is open to everybody.\n\n' +
       'Run it as the user of the server. The exit code is 1 if the start would fail, or if there is ' +
       'an error to fix first.',
     operands: [
@@ -60,6 +61,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     await examineReplaced(config.source, ports, diagnosis);
     await examineCheckpoints(config.source, ports, diagnosis);
     await examineMembers(config.source.config, ports.machine, diagnosis);
+    await examinePeers(config.source.config, ports.machine, diagnosis);
     state = await examineState(config.source, ports, diagnosis);
   }
   const { out } = ports;

@@ -58,6 +58,10 @@ export class TcpNetwork implements Network {
     this.#tls = tls;
   }
 
+  setMemberHosts(hosts: readonly string[]): void {
+    this.#tls?.setMemberHosts(hosts);
+  }
+
   dial(endpoint: PeerEndpoint, timeoutMs: number, events: LinkEvents): Link {
     const tls = this.#tls?.dialsTls === true ? this.#tls : null;
     const options = {

@@ -1,22 +1,19 @@
 import type { Socket, TcpNetConnectOpts } from 'node:net';
 import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
-import {
-  type KnownNames,
-  whyAddressRejected,
-  whyOtherServer,
-} from '../../lib/io/certificate-hosts.ts';
+import { SYSTEM_NAMES, whyAddressRejected } from '../../lib/io/certificate-hosts.ts';
 import { notTrusted, PeerVerifier } from '../../lib/io/peer-verifier.ts';
 import { type AcceptedTls, TlsAcceptor } from '../../lib/io/tls-acceptor.ts';
 import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import { type NameRules, whyOtherServer } from '../../lib/tls/certificate-names.ts';
 import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
 import { type TlsContext, toClientContext } from '../../lib/tls/tls-settings.ts';
 import { formatEndpoint } from '../../protocol/election-handshake.ts';
 import type { Trace } from '../ports.ts';
-import { remedyFor, tlsReason } from './tls-remedy.ts';
+import { remedyFor, tlsReason } from '../tls-remedy.ts';
 
 /** How the servers of an ensemble use TLS among themselves. */
 export type PeerTlsOptions = AcceptedTls &
-  KnownNames & {
+  NameRules & {
     /** Whether this server uses TLS when it connects to a peer. */
     readonly dialsTls: boolean;
     /** Whether the certificate of a dialled peer must contain its host name or address. */
@@ -30,7 +27,7 @@ const SAME_MESSAGE_MS = 60_000;
 
 /** Secures connections between the servers of an ensemble. */
 export class TlsPeers {
-  readonly #options: PeerTlsOptions;
+  #options: PeerTlsOptions;
   readonly #log: Trace;
   readonly #repeats: RepeatLimit = new RepeatLimit({ intervalMs: SAME_MESSAGE_MS });
   readonly #verifier: PeerVerifier;
@@ -57,6 +54,11 @@ export class TlsPeers {
     this.#context = context;
   }
 
+  /** Uses the hosts of other members for new connections. */
+  setMemberHosts(memberHosts: readonly string[]): void {
+    this.#options = { ...this.#options, memberHosts };
+  }
+
   /** Connects to a peer. `onSecured` is called when the connection can be used. */
   connect(
     options: TcpNetConnectOpts & { readonly host: string },
@@ -67,7 +69,7 @@ export class TlsPeers {
     const socket = connect({
       ...options,
       secureContext: this.#dialContext,
-      // The certificate is checked below, because OpenSSL does not accept all that Java accepts.
+      // The certificate is checked below, where the reason for a rejection is known.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });
@@ -108,24 +110,24 @@ export class TlsPeers {
     });
     if (revoked !== null) return notTrusted(revoked);
     if (!this.#options.checksNames) return null;
-    return whyOtherServer(verdict.path[0]!.x509, host, socket.remoteAddress ?? host, this.#options);
+    const server = { host, address: socket.remoteAddress ?? host };
+    return whyOtherServer(verdict.path[0]!.x509, server, this.#options, SYSTEM_NAMES);
   }
 
   /**
    * Returns a function that secures an accepted connection, and passes it on when it can be used.
    */
   acceptor(onSocket: (socket: Socket) => void): (socket: Socket) => void {
-    const checks = this.#options;
     let context = this.#context;
     const acceptor = new TlsAcceptor(
-      { ...checks, context },
+      { ...this.#options, context },
       {
         onSocket: (socket) => {
           if (!(socket instanceof TLSSocket)) this.#reportPlainText(socket.remoteAddress ?? '');
           onSocket(socket);
         },
         onFailed: (peer, reason) => this.#report(peer, reason),
-        reject: (socket, certificate) => whyAddressRejected(socket, certificate, checks),
+        reject: (socket, certificate) => whyAddressRejected(socket, certificate, this.#options),
       },
       this.#verifier,
     );

@@ -1,8 +1,12 @@
-import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
-import { DerError } from '../der.ts';
 import { type Certificate, Extension, readCertificate } from '../tls/certificate.ts';
-import { type CertificateUse, type Distrust, whyPathInvalid } from '../tls/certificate-rules.ts';
+import { hasIssued, readTrusted } from '../tls/certificate-chain.ts';
+import {
+  type CertificateUse,
+  type Distrust,
+  whyOutOfTime,
+  whyPathInvalid,
+} from '../tls/certificate-rules.ts';
 import type { TlsContext } from '../tls/tls-settings.ts';
 import { RevocationCheck } from './revocation-check.ts';
 
@@ -16,17 +20,6 @@ export type Verdict =
   /** `path` has the certificate of the peer, then the signer of each up to a trusted one. */
   | { readonly kind: 'trusted'; readonly path: readonly Certificate[] };
 
-/**
- * Reasons of OpenSSL for certificates that Java can accept: the issuer has the same name as the
- * holder, or the trusted certificate is out of time. The script with which Apache ZooKeeper's own
- * tests make certificates creates such ones, and an authority that is valid for a month.
- */
-const DISPUTED: readonly string[] = [
-  'DEPTH_ZERO_SELF_SIGNED_CERT',
-  'CERT_HAS_EXPIRED',
-  'CERT_NOT_YET_VALID',
-];
-
 /** Extensions that only OpenSSL's verdict accounts for. */
 const CONSTRAINTS = [Extension.NAME_CONSTRAINTS, Extension.POLICY_CONSTRAINTS];
 /** Certificates of a peer that are examined: as Java's jdk.tls.maxCertificateChainLength. */
@@ -36,8 +29,11 @@ const MAX_CHAIN_LENGTH = 10;
  * Decides about the certificate of a peer after a handshake with `rejectUnauthorized: false`, which
  * alone lets a server learn the reason for a rejection.
  *
- * OpenSSL's verdict and Java's rules must both accept the peer. OpenSSL is overruled only for a
- * certificate that is itself trusted, and for the reasons in {@link DISPUTED}.
+ * OpenSSL's refusal is final, and Java's rules can only add to it. The one exception is a
+ * certificate that is itself in the trust store, byte for byte: Java accepts it without further
+ * checks. Apache's guide "Quorum TLS" makes such certificates with keytool's default of 90 days, so
+ * ensembles run on expired ones. Test: "it has expired, and is itself trusted" in
+ * test/interop/peer-certificates.test.ts.
  */
 export class PeerVerifier {
   #trust: Trust = {};
@@ -102,11 +98,7 @@ export class PeerVerifier {
     const { allowSha1 } = this.#trust;
     const fault = whyPathInvalid(path, { side, decrypts, allowSha1, nowMs: Date.now() });
     if (fault !== null || socket.authorized || path.length === 1) return fault;
-    // OpenSSL reports its last fault only, which can hide others.
-    const code = String(socket.authorizationError);
-    const limiting = path.find(({ extensions }) => CONSTRAINTS.some((oid) => extensions.has(oid)));
-    if (DISPUTED.includes(code) && limiting === undefined) return null;
-    return { code, text: explainOpenSsl(code, limiting, side) };
+    return explainOpenSsl(String(socket.authorizationError), path, side);
   }
 
   /** Returns null if the signatures do not lead to a trusted certificate. */
@@ -135,35 +127,33 @@ export function notTrusted({ code, text }: Distrust): string {
   return `its certificate is not trusted: ${code}: ${text}`;
 }
 
-/** A trusted certificate that is malformed confirms nobody, and must not affect the others. */
-function readTrusted(pem: string): Certificate[] {
-  try {
-    return [readCertificate(new X509Certificate(pem).raw)];
-  } catch (error) {
-    if (error instanceof DerError) return [];
-    throw error;
-  }
-}
-
-function hasIssued(authority: Certificate, { x509 }: Certificate): boolean {
-  return x509.checkIssued(authority.x509) && x509.verify(authority.key);
-}
-
 function unknownIssuer(socket: TLSSocket): Distrust {
   const code = socket.authorized ? 'CERT_UNTRUSTED' : String(socket.authorizationError);
   const text =
     'no chain leads to a trusted authority; add its authority to the trust store, or the intermediate certificates to its key store';
-  return { code, text };
+  return { code, text, isForeign: true };
 }
 
 /** Explains a fault that only OpenSSL has found. Node.js has no codes for many of them. */
-function explainOpenSsl(code: string, limiting: Certificate | undefined, side: string): string {
+function explainOpenSsl(code: string, path: readonly Certificate[], side: string): Distrust {
+  const { name, isSelfIssued } = path[0]!;
+  if (isSelfIssued && code === 'DEPTH_ZERO_SELF_SIGNED_CERT') {
+    const text = `${name} has the same subject as its authority, so OpenSSL takes it for self-signed; issue it with another subject, or add the certificate itself to the trust store`;
+    return { code: 'CERT_REJECTED', text };
+  }
+  const outOfTime = whyOutOfTime(path.at(-1)!, Date.now());
+  if (outOfTime?.code === code) return { code, text: `the trusted authority ${outOfTime.text}` };
+  return { code, text: explainLimit(code, path, side) };
+}
+
+function explainLimit(code: string, path: readonly Certificate[], side: string): string {
   if (code === 'INVALID_PURPOSE') {
     return `OpenSSL requires ${side}Auth in each extended key usage, also of authorities; add it`;
   }
   if (code === 'PATH_LENGTH_EXCEEDED') {
     return 'the trusted authority permits fewer authorities below it; trust the issuer directly';
   }
+  const limiting = path.find(({ extensions }) => CONSTRAINTS.some((oid) => extensions.has(oid)));
   return limiting === undefined
     ? 'OpenSSL rejects the chain; see the reason with openssl verify'
     : `it violates the constraints of ${limiting.name}, or they cannot be checked; see the reason with openssl verify`;

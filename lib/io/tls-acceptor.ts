@@ -89,19 +89,7 @@ export class TlsAcceptor {
   /** Uses other keys and certificates for new connections, and other revocation lists for all. */
   update(context: TlsContext): void {
     this.#verifier.update(context);
-    this.#server.setSecureContext(context);
-    // A patch of Node.js, for correctness: `setSecureContext` ignores
-    // `allowPartialTrustChain`. It is not in server/io/tuning/, because election/ needs it too. The
-    // test of renegotiation in tls-acceptor.test.ts fails if Node.js ignores `_sharedCreds`.
-    const secureContext = createSecureContext({
-      ...context,
-      // Suites with DHE need this.
-      dhparam: 'auto',
-      honorCipherOrder: true,
-      secureOptions: SINGLE_HANDSHAKE,
-      sessionIdContext: 'okapi',
-    });
-    Object.assign(this.#server, { _sharedCreds: secureContext });
+    useContext(this.#server, context);
   }
 
   /** Secures a new connection. */
@@ -228,6 +216,23 @@ export class TlsAcceptor {
     this.#events.onFailed(`${address}:${socket.remotePort ?? 0}`, reason);
     socket.destroy();
   }
+}
+
+/** Lets a server secure new connections with a context. */
+export function useContext(server: Server, context: TlsContext): void {
+  server.setSecureContext(context);
+  // A patch of Node.js, for correctness: `setSecureContext` ignores
+  // `allowPartialTrustChain`. It is not in server/io/tuning/, because election/ needs it too. The
+  // test of renegotiation in tls-acceptor.test.ts fails if Node.js ignores `_sharedCreds`.
+  const secureContext = createSecureContext({
+    ...context,
+    // Suites with DHE need this.
+    dhparam: 'auto',
+    honorCipherOrder: true,
+    secureOptions: SINGLE_HANDSHAKE,
+    sessionIdContext: 'okapi',
+  });
+  Object.assign(server, { _sharedCreds: secureContext });
 }
 
 /** Returns the certificate that a {@link TlsAcceptor} has verified, in DER, or null. */

@@ -1,5 +1,6 @@
-import type { X509Certificate } from 'node:crypto';
-import { readCertificate } from './certificate.ts';
+import { X509Certificate } from 'node:crypto';
+import { DerError } from '../der.ts';
+import { type Certificate, readCertificate } from './certificate.ts';
 
 /**
  * Returns `own`, followed by the certificate of its issuer, and so on, as far as they are among
@@ -39,4 +40,19 @@ function issuerOf(
   const endOf = ({ raw }: X509Certificate): number => readCertificate(raw).notAfterMs;
   // A store can have the renewed certificate of an authority beside the old one.
   return issuers.sort((a, b) => endOf(b) - endOf(a))[0];
+}
+
+/** A trusted certificate that is malformed confirms nobody, and must not affect the others. */
+export function readTrusted(pem: string): Certificate[] {
+  try {
+    return [readCertificate(new X509Certificate(pem).raw)];
+  } catch (error) {
+    if (error instanceof DerError) return [];
+    throw error;
+  }
+}
+
+/** Returns whether an authority has signed a certificate. */
+export function hasIssued(authority: Certificate, { x509 }: Certificate): boolean {
+  return x509.checkIssued(authority.x509) && x509.verify(authority.key);
 }

@@ -9,6 +9,8 @@ export type Distrust = {
   readonly code: string;
   /** The cause and the remedy. */
   readonly text: string;
+  /** Whether the cause is that no chain leads to the trust store. */
+  readonly isForeign?: boolean;
 };
 
 /** What the holder of a certificate does with it. */
@@ -34,7 +36,7 @@ const MIN_CURVE_BITS = 224;
  * Returns why Java would reject a path of certificates, or that one is signed with SHA-1; null if
  * there is no such fault. Constraints of names are not evaluated.
  *
- * As in Java, neither the age nor the signature of the trusted certificate counts.
+ * The age of the trusted certificate is left to OpenSSL, which also finds a renewed one.
  *
  * @param path the certificate of a peer, then the signer of each; the last one is trusted
  */

@@ -12,7 +12,7 @@ export class CipherSuiteError extends Error {
   }
 }
 
-/** The suites of Apache ZooKeeper. Those of Node.js include some without forward secrecy. */
+/** The suites of Apache ZooKeeper 3.9.5. Some of 3.9.7 and of Node.js lack forward secrecy. */
 export const DEFAULT_SUITES: readonly string[] = [
   ...[
     '128_GCM_SHA256',

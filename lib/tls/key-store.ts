@@ -1,6 +1,7 @@
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { asBuffer } from '../as-buffer.ts';
 import { DerError, DerReader, Tag } from '../der.ts';
+import { X509Tag } from './certificate.ts';
 import { chainOf, inCircles } from './certificate-chain.ts';
 import { JKS_MAGIC, readJks } from './jks.ts';
 import { damaged, KeyStoreError, unsupported } from './key-store-error.ts';
@@ -100,11 +101,21 @@ function readContent(bytes: Buffer, password: string | null): StoreContent {
   }
   // Text can begin with the same byte, but not with the length that follows it.
   if (bytes[0] === Tag.SEQUENCE && bytes[1]! >= 0x80) {
-    if (isBcfks(bytes)) throw unsupported('the format BCFKS');
-    return readPkcs12(bytes, password ?? '');
+    return readDer(bytes, password ?? '');
   }
   const content = readPem(bytes, password ?? '');
   if (content.keys.length > 0 || content.certificates.length > 0) return content;
+  if (bytes.includes('-----BEGIN PKCS7-----')) throw inPkcs7('PEM');
+  if (bytes.includes('CERTIFICATE REQUEST-----')) {
+    throw new KeyStoreError(
+      'INCOMPLETE',
+      'it is a request for a certificate',
+      'use the certificate that the authority has issued for it',
+    );
+  }
+  if (bytes.includes('-----BEGIN X509 CRL-----')) {
+    throw new KeyStoreError('INCOMPLETE', 'it is a revocation list', 'name it in crl.location');
+  }
   throw new KeyStoreError(
     'UNSUPPORTED',
     'it is not in the format JKS, PKCS12 or PEM',
@@ -114,9 +125,33 @@ function readContent(bytes: Buffer, password: string | null): StoreContent {
 
 const JCEKS_MAGIC = 0xcececece;
 
-/** A file of Bouncy Castle begins with a structure, one in PKCS12 with its version. */
-function isBcfks(bytes: Buffer): boolean {
-  return new DerReader(bytes).enter(Tag.SEQUENCE).next().tag === Tag.SEQUENCE;
+/** Tells PKCS12 from the other files in DER that are taken for a store, by their first fields. */
+function readDer(bytes: Buffer, password: string): StoreContent {
+  const fields = new DerReader(bytes).enter(Tag.SEQUENCE);
+  const { tag, content } = fields.next();
+  if (tag === Tag.OID) throw inPkcs7('DER');
+  const others = tag === Tag.SEQUENCE ? fields.rest().map((it) => it.tag) : [];
+  if (others[1] === X509Tag.BIT_STRING) {
+    const remedy = 'convert it to PEM with openssl x509 -inform DER -in FILE -out FILE.pem';
+    throw new KeyStoreError(
+      'UNSUPPORTED',
+      'it is a single certificate, request or revocation list in DER',
+      remedy,
+    );
+  }
+  // Private keys are encrypted, or have version 0 or 1. PKCS12 has version 3.
+  if (others[0] === Tag.OCTET_STRING || (tag === Tag.INTEGER && content[0]! < 2)) {
+    const remedy =
+      'convert it to PEM with openssl pkey -inform DER -in FILE, and append its certificate';
+    throw new KeyStoreError('UNSUPPORTED', 'it is a private key in DER', remedy);
+  }
+  if (tag === Tag.SEQUENCE) throw unsupported('the format BCFKS');
+  return readPkcs12(bytes, password);
+}
+
+function inPkcs7(form: 'PEM' | 'DER'): KeyStoreError {
+  const remedy = `convert it with openssl pkcs7 -print_certs -inform ${form} -in FILE -out FILE.pem`;
+  return new KeyStoreError('UNSUPPORTED', 'it is a bundle of certificates in PKCS7', remedy);
 }
 
 function incomplete(reason: string): KeyStoreError {

@@ -244,6 +244,8 @@ export type PeerTls = TlsConfig & {
   readonly acceptsPlainText: boolean;
   /** Whether the certificate of a peer must contain the name that this server connects to. */
   readonly checksNames: boolean;
+  /** Whether names are compared as Java does for HTTPS, without a reverse look-up. */
+  readonly followsHttps: boolean;
   /** Whether the certificate of a member passes `checksAddresses` from any address. */
   readonly acceptsAnyMember: boolean;
 };

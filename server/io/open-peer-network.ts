@@ -1,6 +1,5 @@
 import { TcpNetwork } from '../../election/io/tcp-network.ts';
 import { TlsPeers } from '../../election/io/tls-peers.ts';
-import type { QuorumConfig } from '../../election/quorum-config.ts';
 import type { PeerKerberos } from '../../election/sasl/sasl-peers.ts';
 import { openTls } from '../../lib/io/open-tls.ts';
 import type { Log } from '../../lib/log.ts';
@@ -21,7 +20,7 @@ export async function openPeerNetwork(
   families?: TlsFamilies,
 ): Promise<TcpNetwork | null> {
   if (ensemble === null) return null;
-  const { tls, quorum, proposed } = ensemble;
+  const { tls } = ensemble;
   if (tls === null) return new TcpNetwork();
   let peers: TlsPeers | null = null;
   // The watch of the files ends with the process.
@@ -36,8 +35,7 @@ export async function openPeerNetwork(
     throw new StartError(`cannot use TLS between servers: ${error.message}`);
   });
   families?.set('quorum', context);
-  const memberHosts = [...new Set([quorum, proposed].flatMap(hostsOf))];
-  peers = new TlsPeers({ ...tls, context, memberHosts }, log);
+  peers = new TlsPeers({ ...tls, context }, log);
   return new TcpNetwork({ tls: peers });
 }
 
@@ -53,9 +51,4 @@ export async function loadPeerKerberos(
   const config = ensemble?.sasl?.kerberos ?? null;
   if (config === null) return null;
   return (await import('./open-peer-kerberos.ts')).openPeerKerberos(config, server, log);
-}
-
-function hostsOf(config: QuorumConfig | null): readonly string[] {
-  const lines = config === null ? [] : [...config.servers.values()];
-  return lines.flatMap(({ addresses }) => addresses.map(({ host }) => host));
 }

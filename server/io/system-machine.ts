@@ -1,16 +1,17 @@
-import { X509Certificate } from 'node:crypto';
-import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { access, constants, lstat, readFile, readlink, realpath, stat } from 'node:fs/promises';
 import { createServer, isIP } from 'node:net';
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { whyOtherHost } from '../../lib/io/certificate-hosts.ts';
+import { SYSTEM_NAMES } from '../../lib/io/certificate-hosts.ts';
 import { loadTls } from '../../lib/io/load-tls.ts';
+import { tryHandshake } from '../../lib/io/trial-handshake.ts';
+import { readCertificate } from '../../lib/tls/certificate.ts';
 import { deadlinesOf } from '../../lib/tls/deadlines.ts';
 import { fromPem } from '../../lib/tls/pem.ts';
-import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
+import type { TlsContext, TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { memoryBytes } from '../../storage/io/memory-size.ts';
 import type { TokenFacts } from '../http/token.ts';
 import { type ProcessResources, readResources } from '../startup/process-resources.ts';
@@ -25,6 +26,7 @@ import { readTokenFile } from './http/token-file.ts';
 
 /** Time limit for the resolution of a name. A slower name is useless for a start. */
 const RESOLVE_TIMEOUT_MS = 1000;
+const DISCARD_PORT = 9;
 
 /** Provides facts about this machine, and about the permissions of this process. */
 export class SystemMachine implements StartMachine {
@@ -109,16 +111,24 @@ export class SystemMachine implements StartMachine {
   }
 
   async resolve(host: string): Promise<readonly string[]> {
-    if (isIP(host) !== 0) return [host];
-    const found = lookup(host, { all: true }).then(
-      (all) => all.map(({ address }) => address),
-      () => [],
+    return isIP(host) === 0 ? inTime(SYSTEM_NAMES.resolve(host), []) : [host];
+  }
+
+  nameOf(address: string): Promise<string | null> {
+    return inTime(SYSTEM_NAMES.nameOf(address), null);
+  }
+
+  async sourceAddress(target: string): Promise<string | null> {
+    const { createSocket } = process.getBuiltinModule('node:dgram');
+    // For UDP, `connect` only chooses the route, and sends nothing.
+    const socket = createSocket(isIP(target) === 6 ? 'udp6' : 'udp4');
+    socket.connect(DISCARD_PORT, target);
+    const address = await once(socket, 'connect').then(
+      () => socket.address().address,
+      () => null,
     );
-    const tooLate = new AbortController();
-    const timeout = delay(RESOLVE_TIMEOUT_MS, [], { signal: tooLate.signal }).catch(() => []);
-    const addresses = await Promise.race([found, timeout]);
-    tooLate.abort();
-    return addresses;
+    socket.close();
+    return address;
   }
 
   readToken(path: string): TokenFacts {
@@ -129,7 +139,7 @@ export class SystemMachine implements StartMachine {
     try {
       const context = await loadTls(settings);
       const { keyCount = 1 } = context;
-      const own = context.cert === undefined ? {} : { own: examineOwn(context.cert, context.ca) };
+      const own = await examineOwn(context);
       const deadlines = deadlinesOf(context);
       return { kind: 'usable', deadlines, keyCount, ...own, nowMs: Date.now() };
     } catch (error) {
@@ -148,27 +158,31 @@ function readKernelFile(path: string): string | undefined {
   }
 }
 
-/** @param trusted the trust store; undefined if there is none */
-function examineOwn(chain: string, trusted: readonly string[] | undefined): OwnCertificate {
-  const shown = fromPem(chain).map((der) => new X509Certificate(der));
-  const own = shown[0]!;
-  const isTrustedBy = (pem: string): boolean => {
-    try {
-      const authority = new X509Certificate(pem);
-      const isIssuerOf = (it: X509Certificate): boolean =>
-        it.checkIssued(authority) && it.verify(authority.publicKey);
-      return shown.some((it) => it.raw.equals(authority.raw) || isIssuerOf(it));
-    } catch {
-      // A trusted certificate that is malformed confirms nobody.
-      return false;
-    }
-  };
+async function examineOwn(
+  context: TlsContext,
+): Promise<Pick<TlsFacts & { kind: 'usable' }, 'own' | 'handshakeFailure'>> {
+  const { cert, asClient } = context;
+  if (cert === undefined) return {};
+  const trial = await tryHandshake(context);
+  if (trial.kind === 'failed') return { handshakeFailure: trial.reason };
+  const shown = (side: 'server' | 'client', chain: string): OwnCertificate => ({
+    certificate: readCertificate(fromPem(chain)[0]!),
+    distrust: trial[side],
+  });
   return {
-    // With self-signed certificates, a trust store often has those of the others only.
-    isForeign: () =>
-      trusted !== undefined && own.issuer !== own.subject && !trusted.some(isTrustedBy),
-    whyOtherHost: (hosts) => whyOtherHost(own, hosts),
+    own: { server: shown('server', cert), client: shown('client', asClient?.cert ?? cert) },
   };
+}
+
+/** Resolves with the result of a look-up, or with `instead` if that takes too long. */
+async function inTime<Result>(found: Promise<Result>, instead: Result): Promise<Result> {
+  const tooLate = new AbortController();
+  const timeout = delay(RESOLVE_TIMEOUT_MS, instead, { signal: tooLate.signal }).catch(
+    () => instead,
+  );
+  const result = await Promise.race([found, timeout]);
+  tooLate.abort();
+  return result;
 }
 
 /** Returns the error code; null if the access is permitted. */

@@ -22,14 +22,22 @@ export class TlsFamilies {
     const daysTo = (endMs: number): number => (endMs - nowMs) / MS_PER_DAY;
     const shown: [Labels, number][] = [];
     const lists: [Labels, number][] = [];
-    for (const [use, { certificates, list, nextUpdates }] of this.#uses) {
-      for (const { subject, endMs } of certificates) shown.push([{ use, subject }, daysTo(endMs)]);
+    for (const [use, { certificates, authorities, list, nextUpdates }] of this.#uses) {
+      const ends = new Map<string, number>();
+      for (const { subject, endMs } of [...certificates, ...authorities.filter((it) => it.isOwn)]) {
+        ends.set(subject, Math.min(endMs, ends.get(subject) ?? endMs));
+      }
+      for (const [subject, endMs] of ends) shown.push([{ use, subject }, daysTo(endMs)]);
       if (list !== null) lists.push([{ use, source: 'file' }, daysTo(list.endMs)]);
       const downloadedMs = nextUpdates === undefined ? null : earliestNextUpdate(nextUpdates);
       if (downloadedMs !== null) lists.push([{ use, source: 'download' }, daysTo(downloadedMs)]);
     }
     const families = [
-      ['certificate', 'Time until a certificate that the server shows expires.', shown],
+      [
+        'certificate',
+        'Time until a certificate that the server shows, or its authority, expires.',
+        shown,
+      ],
       ['revocation_list', 'Time until the earliest next update of a revocation list.', lists],
     ] as const;
     return families.flatMap(([what, help, values]) =>

@@ -1,9 +1,9 @@
-import { toServerId } from '../../election/server-id.ts';
+import { whyOtherUse, whyOutOfTime } from '../../lib/tls/certificate-rules.ts';
 import { MS_PER_DAY } from '../../lib/tls/deadlines.ts';
 import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { isWildcard } from '../../protocol/election-handshake.ts';
 import type { Config } from '../config/config-type.ts';
+import { checkMemberNames } from './check-member-names.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
 import type { StartMachine, TlsFacts } from './start-machine.ts';
@@ -20,14 +20,18 @@ export async function checkTls(
   { machine }: StartCheckPorts,
 ): Promise<readonly Finding[]> {
   const peers = config?.ensemble?.tls?.settings;
-  const users: readonly (readonly [whom: string, settings: TlsSettings | undefined])[] = [
-    ['clients', config?.clientTls?.settings],
+  const users = [
+    ['clients', config?.clientTls],
     // Both have the files of ssl.quorum.*.
-    peers ? ['other servers', peers] : ['the AdminServer', config?.http?.adminTls?.settings],
-  ];
+    peers
+      ? (['other servers', config?.ensemble?.tls] as const)
+      : (['the AdminServer', config?.http?.adminTls] as const),
+  ] as const;
   const found: Finding[] = [];
-  for (const [whom, settings] of users) {
-    if (settings === undefined) continue;
+  for (const [whom, tls] of users) {
+    if (!tls) continue;
+    const { settings } = tls;
+    const checksOthers = settings === peers || tls.clientAuth !== 'none';
     const facts = await machine.readTls(settings);
     if (facts.kind === 'unusable') {
       found.push(prevents(TOPIC, `for ${whom}: ${facts.reason}`, null));
@@ -35,41 +39,66 @@ export async function checkTls(
     }
     found.push(...checkKeyStore(`for ${whom} in ${settings.keyStore?.path}`, facts));
     found.push(...checkList(`for ${whom} in ${settings.revocation?.path}`, facts));
+    if (checksOthers)
+      found.push(...checkTrustStore(`for ${whom} in ${settings.trustStore?.path}`, facts));
+    if (facts.handshakeFailure !== undefined) {
+      const what = `for ${whom}: a handshake with ${settings.keyStore?.path} fails (${facts.handshakeFailure})`;
+      const remedy = 'permit versions and cipher suites that fit its type of key';
+      found.push(finding('warning', TOPIC, what, remedy));
+    }
     if (settings === peers) found.push(...(await checkAsPeer(config!, facts, machine)));
+    else found.push(...checkAsServer(settings, facts));
   }
   return found;
 }
 
-/** Finds the key store of another server or ensemble, which this server itself could use. */
+/** Finds a key store that this server can use, but that the other members refuse. */
 async function checkAsPeer(
-  { ensemble, serverId }: Config,
+  config: Config,
   { own }: Usable,
   machine: StartMachine,
 ): Promise<readonly Finding[]> {
   if (own === undefined) return [];
-  const { settings, checksNames, looksUpNames } = ensemble!.tls!;
+  const { settings, clientAuth } = config.ensemble!.tls!;
   const refusal = `members with this configuration will refuse ${settings.keyStore?.path}`;
-  if (own.isForeign()) {
-    const what = `${refusal}: no chain leads from its certificate to ${settings.trustStore?.path}`;
-    const remedy =
-      'use the key store of this member, or add its authority to the trust stores of all members';
-    return [finding('warning', TOPIC, what, remedy)];
-  }
-  if (!checksNames || serverId === null) return [];
-  const { servers } = ensemble!.quorum;
-  const hosts = [...servers.values()].flatMap((it) => it.addresses.map(({ host }) => host));
-  const isOfMember = own.whyOtherHost(hosts) === null;
-  for (const { host } of servers.get(toServerId(serverId))?.addresses ?? []) {
-    if (isWildcard(host) || own.whyOtherHost([host]) === null) continue;
-    const addresses = await machine.resolve(host);
-    // Then the name that the others find for the address is not known here.
-    if (looksUpNames && addresses.includes(host) && !isOfMember) continue;
-    const why = own.whyOtherHost([host, ...addresses]);
-    if (why === null) continue;
-    const remedy = `use the key store of this member, or write the host of server.${serverId} as its certificate has it`;
-    return [finding('warning', TOPIC, `${refusal}: ${why}`, remedy)];
-  }
-  return [];
+  const refused = (clientAuth === 'none' ? [own.server] : [own.server, own.client]).find(
+    // With self-signed certificates, a trust store often has those of the others only.
+    ({ certificate, distrust }) =>
+      distrust !== null && !(distrust.isForeign === true && certificate.isSelfIssued),
+  );
+  const names = await checkMemberNames(config, own, machine);
+  if (refused === undefined) return names;
+  const { isForeign, text } = refused.distrust!;
+  const when = refused === own.client ? ' when this server connects to them as a client' : '';
+  const foreign = `no chain leads from its certificate to ${settings.trustStore?.path}; use the key store of this member, add the intermediate certificates to it, or add its authority to the trust stores of all members`;
+  return [
+    finding('warning', TOPIC, `${refusal}${when}: ${isForeign === true ? foreign : text}`, null),
+    ...names,
+  ];
+}
+
+/** The trust stores of clients are not known here, so only the certificate itself is judged. */
+function checkAsServer({ keyStore }: TlsSettings, { own, nowMs }: Usable): readonly Finding[] {
+  if (own === undefined) return [];
+  const { certificate, distrust } = own.server;
+  const fault =
+    whyOtherUse(certificate, { side: 'server' }) ??
+    (nowMs < certificate.notBeforeMs ? whyOutOfTime(certificate, nowMs) : null) ??
+    (distrust?.code === 'CERT_REJECTED' || distrust?.code === 'CERT_REVOKED' ? distrust : null);
+  if (fault === null) return [];
+  return [finding('warning', TOPIC, `clients can refuse ${keyStore?.path}: ${fault.text}`, null)];
+}
+
+/** Java goes on trusting an authority that has expired, so its end is easily overlooked. */
+function checkTrustStore(where: string, { deadlines, nowMs }: Usable): readonly Finding[] {
+  const ending = deadlines.authorities
+    .filter(({ endMs }) => endMs - nowMs < WARNING_DAYS * MS_PER_DAY)
+    .map(({ subject, endMs }) => `${subject} ${describeEnd(endMs - nowMs)}`);
+  if (ending.length === 0) return [];
+  const what = `of the authorities ${where}, ${ending.join(', and ')}`;
+  const remedy =
+    'after its end, the certificates that an authority has signed are refused: renew it with the same key and subject, or remove it';
+  return [finding('warning', TOPIC, what, remedy)];
 }
 
 function checkKeyStore(where: string, { deadlines, keyCount, nowMs }: Usable): readonly Finding[] {

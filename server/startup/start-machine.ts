@@ -1,3 +1,5 @@
+import type { Certificate } from '../../lib/tls/certificate.ts';
+import type { Distrust } from '../../lib/tls/certificate-rules.ts';
 import type { Deadlines } from '../../lib/tls/deadlines.ts';
 import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
 import type { TokenFacts } from '../http/token.ts';
@@ -36,12 +38,11 @@ export type ListenProblem =
   | 'not permitted'
   | 'impossible';
 
-/** What others will find when they check the certificate of this server. */
+/** The certificate that this server shows as one side of a connection. */
 export type OwnCertificate = {
-  /** Returns whether an authority has issued it, and no chain leads to the own trust store. */
-  readonly isForeign: () => boolean;
-  /** Returns why it belongs to none of these names and addresses; null if it belongs to one. */
-  readonly whyOtherHost: (hosts: readonly string[]) => string | null;
+  readonly certificate: Certificate;
+  /** Why a peer with the same trust store refuses it, apart from its names; else null. */
+  readonly distrust: Distrust | null;
 };
 
 /** What the files of TLS contain. */
@@ -51,8 +52,10 @@ export type TlsFacts =
       readonly deadlines: Deadlines;
       /** Number of certificates with a key in the key store. */
       readonly keyCount: number;
-      /** The certificate that the server shows; absent without a key store. */
-      readonly own?: OwnCertificate;
+      /** What a handshake of the server with itself has shown; absent without one. */
+      readonly own?: { readonly server: OwnCertificate; readonly client: OwnCertificate };
+      /** Why that handshake has failed; absent if it has not. */
+      readonly handshakeFailure?: string;
       /** Time of the examination, in ms since 1970. */
       readonly nowMs: number;
     }
@@ -74,6 +77,10 @@ export interface StartMachine {
    * @param port 0 for any port, to check only the address
    */
   tryListening(host: string | null, port: number): Promise<ListenProblem | null>;
+  /** Returns the name of an address by a reverse look-up; null if it has none. */
+  nameOf(address: string): Promise<string | null>;
+  /** Returns the address from which this machine connects to another; null without a route. */
+  sourceAddress(target: string): Promise<string | null>;
   /** Returns the addresses of a name; none if it cannot be resolved soon. */
   resolve(host: string): Promise<readonly string[]>;
   /** Reads the files that `settings` names. */

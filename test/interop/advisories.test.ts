@@ -5,7 +5,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { digestId } from '../../client/digest-id.ts';
 import { connect } from '../../client/io/connect.ts';
-import { whyOtherServer } from '../../lib/io/certificate-hosts.ts';
+import { SYSTEM_NAMES } from '../../lib/io/certificate-hosts.ts';
+import { whyOtherServer } from '../../lib/tls/certificate-names.ts';
 import { parseConfig } from '../../server/config/config.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
 import { Ensemble, until } from '../support/ensemble.ts';
@@ -77,9 +78,12 @@ test(
       parseConfig([...lines, line].join('\n'), { file: 'zoo.cfg', systemProperties: new Map() })
         .config;
     const isAccepted = async (host: string, tls: { readonly looksUpNames: boolean }) =>
-      (await whyOtherServer(certificate, host, '127.0.0.1', tls)) === null;
+      (await whyOtherServer(certificate, { host, address: '127.0.0.1' }, tls, SYSTEM_NAMES)) ===
+      null;
 
-    const { clientTls, ensemble } = configWith('ssl.quorum.allowReverseDnsLookup=false');
+    const { clientTls, ensemble } = configWith(
+      'fips-mode=false\nssl.quorum.allowReverseDnsLookup=false',
+    );
     assert.equal(await isAccepted('127.0.0.1', clientTls!), false);
     assert.equal(await isAccepted('127.0.0.1', ensemble!.tls!), false);
     const allowing = configWith('ssl.allowReverseDnsLookup=true').clientTls!;
@@ -127,15 +131,13 @@ test(
 );
 
 test(
-  'CVE-2026-59969: a check of the names of peers works with fips-mode',
+  'CVE-2026-59969: the names of peers are checked by default, and the doctor tells it',
   WITH_OPENSSL,
   async (t) => {
     const options = { formats: 'pem', hosts: ['zk9'] } as const;
     const { server, ca } = await makeCertificates(await directoryFor(t), options);
     const config = {
       sslQuorum: 'true',
-      'fips-mode': 'true',
-      'ssl.quorum.hostnameVerification': 'true',
       'ssl.quorum.keyStore.location': server.pem,
       'ssl.quorum.trustStore.location': ca.pem,
     };
@@ -144,6 +146,9 @@ test(
     for (const sid of [1, 2]) await ensemble.start(sid, { ready: 'answering' });
     await ensemble.member(2).untilLogged(/its certificate is for DNS:zk9/);
     assert.equal(await ensemble.member(2).figure('zk_server_state'), undefined);
+    const { stdout } = await okapi('doctor', ensemble.member(2).server.configFile);
+    assert.match(stdout, /will refuse .*: its certificate is for DNS:zk9/);
+    assert.match(stdout, /would not connect to the member at .*: its certificate is for DNS:zk9/);
   },
 );
 

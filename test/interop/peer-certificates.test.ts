@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import type { AddressInfo } from 'node:net';
-import { test } from 'node:test';
+import { type AddressInfo, Server } from 'node:net';
+import { type TestContext, test } from 'node:test';
 import { createServer } from 'node:tls';
-import { TcpNetwork } from '../../election/io/tcp-network.ts';
-import { TlsPeers } from '../../election/io/tls-peers.ts';
-import { loadTls } from '../../lib/io/load-tls.ts';
+import type { TcpNetwork } from '../../election/io/tcp-network.ts';
+import { parseConfig } from '../../server/config/config.ts';
+import { openPeerNetwork } from '../../server/io/open-peer-network.ts';
 import {
   AUTHORITY,
   type IssueOptions,
@@ -28,8 +28,8 @@ type Case = IssueOptions & {
   readonly by?: 'expired';
   /** What the trust store contains. Defaults to the certificate of that authority. */
   readonly trusts?: 'itself' | 'another';
-  /** The host that the server connects to. Names are checked only if it is set. */
-  readonly dials?: string;
+  /** Whether only Apache ZooKeeper accepts it, as docs/compatibility.md says. */
+  readonly isRefusedHere?: boolean;
 };
 
 const YES = [true, true] as const;
@@ -39,7 +39,13 @@ const usage = (purpose: string): string => `extendedKeyUsage = ${purpose}\n`;
 const CASES: readonly Case[] = [
   { when: 'its authority is trusted', expected: YES },
   { when: 'another authority is trusted', trusts: 'another', expected: NO },
-  { when: 'it has the name of its authority', subject: AUTHORITY, hosts: [], expected: YES },
+  {
+    when: 'it has the name of its authority',
+    subject: AUTHORITY,
+    hosts: [],
+    expected: YES,
+    isRefusedHere: true,
+  },
   {
     when: 'it has the name of its authority, and has expired',
     ...{ subject: AUTHORITY, hosts: [], validDays: '0', expected: NO },
@@ -53,69 +59,40 @@ const CASES: readonly Case[] = [
     when: 'it has expired, and is itself trusted',
     ...{ validDays: '0', trusts: 'itself', expected: YES },
   },
-  { when: 'its authority has expired', by: 'expired', expected: YES },
-  {
-    when: 'it has the name of its authority, which has expired',
-    ...{ by: 'expired', subject: AUTHORITY, hosts: [], expected: YES },
-  },
-  {
-    when: 'both have expired',
-    ...{ by: 'expired', validDays: '0', expected: NO },
-  },
+  { when: 'its authority has expired', by: 'expired', expected: YES, isRefusedHere: true },
   { when: 'it is for clients', extensions: usage('clientAuth'), expected: [false, true] },
   { when: 'it is for servers', extensions: usage('serverAuth'), expected: [true, false] },
-  {
-    when: 'it is for clients, and its authority has expired',
-    ...{ by: 'expired', extensions: usage('clientAuth'), expected: [false, true] },
-  },
-  {
-    when: 'it is for servers, and its authority has expired',
-    ...{ by: 'expired', extensions: usage('serverAuth'), expected: [true, false] },
-  },
   { when: 'its key may not sign', extensions: 'keyUsage = keyAgreement\n', expected: NO },
-  {
-    when: 'it has an unknown critical extension, and its authority has expired',
-    ...{ by: 'expired', extensions: '1.2.3.4 = critical, ASN1:NULL\n', expected: NO },
-  },
-  { when: 'it contains the name', dials: 'localhost', hosts: ['localhost'], expected: YES },
-  { when: 'it contains another name', dials: 'localhost', hosts: ['zk9'], expected: [false, true] },
-  {
-    when: 'it contains another name, and its authority has expired',
-    ...{ by: 'expired', dials: 'localhost', hosts: ['zk9'], expected: [false, true] },
-  },
-  {
-    when: 'it contains the address of the name',
-    ...{ dials: 'localhost', hosts: ['127.0.0.1'], expected: YES },
-  },
-  {
-    when: 'it contains the name of the address',
-    ...{ dials: '127.0.0.1', hosts: ['localhost'], expected: YES },
-  },
-  {
-    when: 'it contains neither the address nor its name',
-    ...{ dials: '127.0.0.1', hosts: ['zk9', '10.0.0.1'], expected: [false, true] },
-  },
-  {
-    when: 'its subject is the name',
-    ...{ dials: 'localhost', hosts: [], subject: '/CN=localhost', expected: YES },
-  },
-  {
-    when: 'its subject is the address',
-    ...{ dials: '127.0.0.1', hosts: [], subject: '/CN=127.0.0.1', expected: YES },
-  },
-  {
-    when: 'its subject is the name, and it contains another one',
-    ...{ dials: 'localhost', hosts: ['zk9'], subject: '/CN=localhost', expected: [false, true] },
-  },
-  { when: 'it is for all names', dials: 'localhost', hosts: ['*'], expected: YES },
-  { when: 'it is for such names', dials: 'localhost', hosts: ['LOCAL*'], expected: YES },
-  {
-    when: 'it is for names of another form',
-    ...{ dials: 'localhost', hosts: ['*.localhost', 'x*'], expected: [false, true] },
-  },
 ];
 
-test('a server accepts the certificates of other members that Apache ZooKeeper accepts', {
+/** Names of a member that is at localhost, 127.0.0.1: alternative ones, and that of the subject. */
+const NAMES: readonly (readonly [hosts: readonly string[], subject?: string])[] = [
+  [['localhost']],
+  [['127.0.0.1']],
+  [['zk9', '10.0.0.1']],
+  [[], '/CN=localhost'],
+  [[], '/CN=127.0.0.1'],
+  [['zk9'], '/CN=localhost'],
+  [['10.0.0.1'], '/CN=localhost'],
+  [['*']],
+  [['LOCAL*']],
+  [['*.localhost', 'x*']],
+];
+
+const NO_NAMES = 'ssl.quorum.hostnameVerification=false';
+const RULES = [[], ['fips-mode=false']];
+/** All combinations of the keys about names. Each of them is true by default. */
+const COMBINATIONS = [
+  'fips-mode',
+  'ssl.quorum.hostnameVerification',
+  'ssl.quorum.clientHostnameVerification',
+  'ssl.quorum.allowReverseDnsLookup',
+].reduce<string[][]>(
+  (all, key) => all.flatMap((lines) => [true, false].map((it) => [...lines, `${key}=${it}`])),
+  [[]],
+);
+
+test('a server accepts no certificate of another server that Apache ZooKeeper refuses', {
   skip: skipWithoutCertificates('pem') || skipWithoutJavaSide(),
 }, async (t) => {
   const temp = await makeTempDir('peer-certificates');
@@ -125,71 +102,112 @@ test('a server accepts the certificates of other members that Apache ZooKeeper a
       makeCertificates(`${temp.path}/${at}`, { formats: 'pem', authorityDays }),
     ),
   );
-  const lines: string[] = [];
-  const found: (readonly [boolean, boolean])[] = [];
+  const meetings: { when: string; input: string; found: string; known: Case | undefined }[] = [];
+  const meet = async (
+    when: string,
+    member: OtherMember,
+    host: string,
+    keys: readonly string[],
+    known?: Case,
+  ): Promise<void> => {
+    const lines = [...storesOf(valid!.server.pem, valid!.ca.pem), ...keys];
+    const us = await networkOf(lines);
+    const found = `${await connects(us, host, member.port)} ${await accepts(us, member.network)}`;
+    const input = [host, member.port, member.callBackPort, ...lines].join(' ');
+    meetings.push({ when, input, found, known });
+  };
   for (const [at, each] of CASES.entries()) {
-    const { hosts, by, trusts, dials, expected: _, when: __, ...options } = each;
+    const { hosts, by, trusts, when, expected: _, isRefusedHere: __, ...options } = each;
     const authority = by === 'expired' ? expired! : valid!;
     const holder = await authority.issue(`case-${at}`, hosts, options);
     const stores = { itself: holder.certificate, another: other!.ca.pem };
     const trustStore = trusts === undefined ? authority.ca.pem : stores[trusts];
-    const own = await readFile(holder.pem);
-    const server = createServer({ key: own, cert: own }, (socket) => socket.on('error', () => {}));
-    server.listen(0, '127.0.0.1');
-    t.after(() => server.close());
-    await once(server, 'listening');
-    const { port } = server.address() as AddressInfo;
-    const host = dials ?? 'localhost';
-    lines.push(`${host} ${port} ${trustStore} ${holder.certificate} ${dials === undefined}`);
-
-    const us = await networkOf(valid!.server.pem, trustStore, dials !== undefined);
-    const them = await networkOf(holder.pem, valid!.ca.pem, false);
-    found.push([await connects(us, host, port), await accepts(us, them)]);
+    const keys = [NO_NAMES, `ssl.quorum.trustStore.location=${trustStore}`];
+    await meet(when, await startOther(t, holder.pem, valid!.ca.pem), 'localhost', keys, each);
+  }
+  for (const [at, [hosts, subject = '/CN=member']] of NAMES.entries()) {
+    const holder = await valid!.issue(`names-${at}`, hosts, { subject });
+    const member = await startOther(t, holder.pem, valid!.ca.pem);
+    const tries = [
+      ...RULES.flatMap((keys) => ['localhost', '127.0.0.1'].map((host) => ({ keys, host }))),
+      // Only a reverse look-up admits the first certificate here, so each key matters.
+      ...(at === 0 ? COMBINATIONS.map((keys) => ({ keys, host: '127.0.0.1' })) : []),
+    ];
+    for (const { keys, host } of tries)
+      await meet(`${subject} for [${hosts}] at ${host} with [${keys}]`, member, host, keys);
   }
   const { stdout, stderr } = await runProgram({
     command: 'java',
     args: [...SMALL_JVM, '-cp', javaClasspath(), 'okapi.PeerTlsMain'],
-    input: lines.join('\n'),
+    input: meetings.map(({ input }) => input).join('\n'),
     timeoutMs: 60_000,
   });
-  const apache = [...stdout.matchAll(/^checked (true|false) (true|false)$/gm)];
-  assert.equal(apache.length, CASES.length, `${JAVA_CLASSES}: ${stdout}${stderr}`);
-  const table = (rows: readonly (readonly [unknown, unknown])[]): readonly string[] =>
-    rows.map(([dial, accept], at) => `${CASES[at]!.when}: connects ${dial}, accepts ${accept}`);
-  const expected = table(CASES.map((each) => each.expected));
-  assert.deepEqual(table(apache.map(([, dial, accept]) => [dial, accept])), expected);
-  assert.deepEqual(table(found), expected);
+  const apache = [...stdout.matchAll(/^checked (.*)$/gm)].map(([, answer]) => answer);
+  assert.equal(apache.length, meetings.length, `${JAVA_CLASSES}: ${stdout}${stderr}`);
+  for (const [at, { when, found, known }] of meetings.entries()) {
+    if (known !== undefined) assert.equal(apache[at], known.expected.join(' '), when);
+    const expected = known?.isRefusedHere === true ? NO.join(' ') : apache[at];
+    assert.equal(`${when}: ${found}`, `${when}: ${expected}`);
+  }
 });
 
-/** Returns the network of a server with this key and trust store. */
-async function networkOf(
+type OtherMember = {
+  readonly network: TcpNetwork;
+  readonly port: number;
+  /** It connects to the port whose number it receives here. */
+  readonly callBackPort: number;
+};
+
+async function startOther(
+  t: TestContext,
   keyStore: string,
   trustStore: string,
-  checksNames: boolean,
-): Promise<TcpNetwork> {
-  const store = (path: string) => ({ path, type: 'PEM', password: '' }) as const;
-  const context = await loadTls({
-    keyStore: store(keyStore),
-    trustStore: store(trustStore),
-    minVersion: 'TLSv1.2',
-    maxVersion: 'TLSv1.3',
-    cipherSuites: null,
-  });
-  const tls = new TlsPeers(
-    {
-      context,
-      checksNames,
-      clientAuth: 'need',
-      acceptsPlainText: false,
-      handshakeTimeoutMs: 10_000,
-      dialsTls: true,
-      checksAddresses: false,
-      looksUpNames: true,
-    },
-    { debug: () => {}, info: () => {}, warn: () => {} },
-  );
-  return new TcpNetwork({ tls });
+): Promise<OtherMember> {
+  const own = await readFile(keyStore);
+  const network = await networkOf([...storesOf(keyStore, trustStore), NO_NAMES]);
+  const portOf = async (server: Server): Promise<number> => {
+    t.after(() => server.close());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    return (server.address() as AddressInfo).port;
+  };
+  const callBack = (port: Buffer): void => {
+    const events = { onOpen: ignore, onData: ignore, onClosed: ignore };
+    network.dial({ host: '127.0.0.1', port: Number(`${port}`) }, 10_000, events);
+  };
+  return {
+    network,
+    port: await portOf(
+      createServer({ key: own, cert: own }, (it) => it.on('error', ignore).resume()),
+    ),
+    callBackPort: await portOf(new Server((it) => it.on('error', ignore).on('data', callBack))),
+  };
 }
+
+function storesOf(keyStore: string, trustStore: string): readonly string[] {
+  return Object.entries({ keyStore, trustStore }).flatMap(([store, file]) => [
+    `ssl.quorum.${store}.location=${file}`,
+    `ssl.quorum.${store}.type=PEM`,
+  ]);
+}
+
+/** Returns the network of a server with these lines, which does not know the other as a member. */
+async function networkOf(lines: readonly string[]): Promise<TcpNetwork> {
+  const members = [1, 2, 3].map((sid) => `server.${sid}=127.0.0.${sid}:2888:3888`);
+  const text = [
+    'dataDir=/data',
+    'clientPort=2181',
+    'initLimit=5',
+    'syncLimit=2',
+    'sslQuorum=true',
+    ...members,
+    ...lines,
+  ].join('\n');
+  const { config } = parseConfig(text, { file: 'zoo.cfg', systemProperties: new Map() });
+  const log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+  return (await openPeerNetwork(config.ensemble, log))!;
+}
+
+function ignore(): void {}
 
 /** Resolves with whether a server considers a connection usable. */
 function connects(network: TcpNetwork, host: string, port: number): Promise<boolean> {

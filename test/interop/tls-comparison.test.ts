@@ -44,6 +44,8 @@ function pin(holder: Holder): Holder {
 
 const root = authority({ key: rsa });
 const expiredRoot = authority({ key: rsa, days: [-9, -1] });
+const renewedRoot = authority({ days: [-9, -1] });
+authority({ name: renewedRoot.name, key: renewedRoot.key });
 const pinned = pin(issue({ name: 'pinned' }));
 const stranger = issue({ name: 'stranger', isAuthority: true });
 const leaf = (by: Holder, options: Partial<IssueOptions> = {}): Holder =>
@@ -54,7 +56,6 @@ const { keyUsage, purpose, permittedHost, policy, requireExplicitPolicy, unknown
 const demanding = authority({ by: root, ...having(policy(1), requireExplicitPolicy()) });
 const shortKey = rsaKey(768);
 
-/** An expired root makes OpenSSL report that, which must not hide any other mistake. */
 function mistakesBelow(by: Holder): readonly Case[] {
   const below = (options: Partial<IssueOptions>): Holder => authority({ by, ...options });
   const orphan = leaf(below({}));
@@ -83,7 +84,12 @@ function mistakesBelow(by: Holder): readonly Case[] {
 
 const CERTIFICATES: readonly Case[] = [
   ...mistakesBelow(root),
-  ...mistakesBelow(expiredRoot),
+  ['an expired root', leaf(expiredRoot), 'apache'],
+  ['a root that is not valid yet', leaf(authority({ days: [1, 9] })), 'apache'],
+  ['an expired root beside its renewal', leaf(renewedRoot), 'both'],
+  ['the first of two roots with one name', leaf(authority({ name: 'twins' })), 'both'],
+  ['the second, without key identifiers', leaf(authority({ name: 'twins' })), 'apache'],
+  ['the name of its authority', leaf(root, { name: root.name, key: rsaKey(1024) }), 'apache'],
   ['RSA with 1024 bits', leaf(root, { key: rsaKey(1024) }), 'both'],
   ['an unknown authority', leaf(stranger), 'none'],
   ['a forged authority', leaf(issue({ name: root.name, isAuthority: true })), 'none'],
@@ -126,6 +132,12 @@ const DEFAULT_SUITES = [
 ]
   .map((cipher) => `ECDHE-RSA-AES${cipher}`)
   .concat('TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256');
+const NETTY_SUITES = [
+  'AES128-GCM-SHA256',
+  'AES128-SHA',
+  'AES256-SHA',
+  ...DEFAULT_SUITES.filter((suite) => !/\d-SHA\d|CHACHA/.test(suite)),
+];
 
 for (const kind of withControl(SERVERS)) {
   const { name, skip } = kind;
@@ -136,7 +148,7 @@ for (const kind of withControl(SERVERS)) {
       'ssl.enabledProtocols': 'SSLv2Hello,TLSv1.1,TLSv1.2,TLSv1.3',
     });
     await assertOutcomes(port, CERTIFICATES, isApache);
-    assert.deepEqual(await suitesOf(port, leaf(root)), DEFAULT_SUITES);
+    assert.deepEqual(await suitesOf(port, leaf(root)), isApache ? NETTY_SUITES : DEFAULT_SUITES);
     const old = { minVersion: 'TLSv1', maxVersion: 'TLSv1.1' } as const;
     assert.equal(await isServed(port, leaf(root), old), false);
   });
@@ -190,7 +202,9 @@ for (const kind of withControl(SERVERS)) {
       'ssl.ciphersuites': 'TLS_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
     });
     await assertOutcomes(port, cases, isApache, ['TLSv1.3']);
-    assert.deepEqual(await suitesOf(port, valid), ['TLS_AES_256_GCM_SHA384']);
+    // Apache's server ignores ssl.protocol.
+    const older = isApache ? ['ECDHE-RSA-AES128-GCM-SHA256'] : [];
+    assert.deepEqual(await suitesOf(port, valid), [...older, 'TLS_AES_256_GCM_SHA384']);
   });
 
   if (isApache) continue;

@@ -33,8 +33,8 @@ export type IssueOptions = {
   /** Default: a new key on P-256. */
   readonly key?: KeyObject;
   readonly digest?: Digest;
-  /** Host name in the certificate. Default `localhost`. */
-  readonly host?: string;
+  /** Host names and IPv4 addresses in the certificate. Default `localhost`. */
+  readonly host?: string | readonly string[];
   /** URL of the revocation list, or several. */
   readonly listUrl?: string | readonly string[];
   readonly extensions?: readonly Buffer[];
@@ -78,7 +78,7 @@ export function issue(options: IssueOptions): Holder {
   const all = [
     isAuthority
       ? extension('551d13', sequence(TRUE, ...limit), true)
-      : extension('551d11', sequence(der(0x82, Buffer.from(host)))),
+      : extension('551d11', sequence(...[host].flat().map(alternativeName))),
     ...(listUrl === undefined
       ? []
       : [extension('551d1f', sequence(...[listUrl].flat().map(pointOf)))]),
@@ -139,6 +139,11 @@ function signed(
   const algorithm = type === 'rsa' ? sequence(id, der(0x05)) : sequence(id);
   const data = sequence(...fields(algorithm));
   return sequence(data, algorithm, der(0x03, Buffer.of(0), sign(digest ?? 'sha256', data, key)));
+}
+
+function alternativeName(host: string): Buffer {
+  if (!/^\d+(\.\d+){3}$/.test(host)) return der(0x82, Buffer.from(host));
+  return der(0x87, Buffer.from(host.split('.').map(Number)));
 }
 
 function pointOf(url: string): Buffer {

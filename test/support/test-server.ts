@@ -17,6 +17,8 @@ export interface TestServer {
   readonly port: number;
   /** `dataDir` in its zoo.cfg. `stop` removes it unless the caller has provided it. */
   readonly dataDir: string;
+  /** Path of its zoo.cfg. */
+  readonly configFile: string;
   readonly pid: number;
   /** The version that the server reports, such as `3.9.5`. */
   readonly version: string;
@@ -126,6 +128,7 @@ async function startOnce(command: ServerCommand, options: ServerOptions): Promis
     host: '127.0.0.1',
     port,
     dataDir,
+    configFile,
     pid: handle.pid,
     version,
     log: () => handle.log,

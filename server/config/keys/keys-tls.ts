@@ -53,7 +53,7 @@ function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
       `${prefix}hostnameVerification`,
       boolean(true),
       forPeers
-        ? 'whether certificates must contain the names of peers; the default needs fips-mode=false'
+        ? 'whether certificates must contain the names of peers'
         : 'whether ssl.clientHostnameVerification has an effect',
     ),
     used(
@@ -64,7 +64,7 @@ function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
     used(
       `${prefix}allowReverseDnsLookup`,
       boolean(forPeers),
-      'whether a name of that address is sufficient',
+      `whether a name of that address is sufficient${forPeers ? '; with fips-mode, only the host of a member' : ''}`,
       { protects: 'ifFalse' },
     ),
     used(
@@ -92,13 +92,11 @@ function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
           { protects: false },
         )
       : notApplicable(`${prefix}handshakeDetectionTimeoutMillis`, 'ms to tell TLS from plain text'),
-    forPeers
-      ? used(
-          `${prefix}context.supplier.class`,
-          text(),
-          'Java class of TLS settings; with TLS, it prevents the start',
-        )
-      : notApplicable(`${prefix}context.supplier.class`, 'Java class of TLS settings'),
+    used(
+      `${prefix}context.supplier.class`,
+      text(),
+      'Java class of TLS settings; with TLS, it prevents the start',
+    ),
   ];
 }
 
@@ -171,11 +169,17 @@ export const TLS_KEYS: readonly ConfigKey[] = [
     'read the files of ssl.quorum.* again when they change',
   ),
   ...storeKeys('ssl.quorum.', true),
+  own(
+    'ssl.quorum.allowAnyMemberAddress',
+    boolean(false),
+    'accept a certificate with the host of a member from any address, as behind NAT',
+    { protects: false },
+  ),
   used(
     'fips-mode',
     boolean(true),
-    'true: names in certificates of peers are checked only if ssl.quorum.hostnameVerification or clientHostnameVerification is set to true',
-    { protects: 'ifFalse', onlyWith: ['sslQuorum', 'portUnification'] },
+    'false: certificates of peers can also contain the address of a host, or the name of a reverse look-up',
+    { protects: false },
   ),
   ...jvmStoreKeys('keyStore'),
   ...jvmStoreKeys('trustStore'),

@@ -68,26 +68,11 @@ export function readPeerTls(settings: Settings, findings: Findings): PeerTls | n
     const remedy = `add ${key}=<file with the certificate that has signed those of the members>`;
     settings.missing(key, cause, text, remedy);
   }
-  const supplier = 'ssl.quorum.context.supplier.class';
-  if (settings.text(supplier) !== null) {
-    const text = `${supplier}: Okapi cannot load a Java class, and would not apply its checks; remove it`;
-    findings.error('NOT_IN_THIS_RELEASE', settings.get(supplier)!, supplier, text);
-  }
-  // Before 3.9.6, Apache ZooKeeper checks no names with fips-mode, even if it is told to
-  // (CVE-2026-59969). Ensembles that do not ask for the check may have certificates without names.
-  const isAsked = ['hostnameVerification', 'clientHostnameVerification'].some(
-    (key) =>
-      settings.get(`ssl.quorum.${key}`) !== undefined && settings.boolean(`ssl.quorum.${key}`),
-  );
-  const checksNames =
-    settings.boolean('ssl.quorum.hostnameVerification') &&
-    (isAsked || !settings.boolean('fips-mode'));
   return {
     ...tls,
-    checksNames,
-    checksAddresses: tls.checksAddresses && checksNames,
-    // With fips-mode, members behind NAT work with Apache's server, and must work here.
-    acceptsAnyMember: settings.boolean('fips-mode'),
+    checksNames: settings.boolean('ssl.quorum.hostnameVerification'),
+    followsHttps: settings.boolean('fips-mode'),
+    acceptsAnyMember: settings.boolean('ssl.quorum.allowAnyMemberAddress'),
     reloadsFiles: settings.boolean('sslQuorumReloadCertFiles'),
     handshakeTimeoutMs: readHandshakeTimeout(settings, findings),
     dialsTls,
@@ -120,6 +105,11 @@ function readTls(
     const key = `${prefix}keyStore.location`;
     const text = `${key} is missing, and ${cause.name} needs it`;
     settings.missing(key, cause, text, `add ${key}=<file with key and certificate>`);
+  }
+  const supplier = `${prefix}context.supplier.class`;
+  if (settings.text(supplier) !== null) {
+    const text = `${supplier}: Okapi cannot load a Java class, and would not apply its checks; remove it`;
+    findings.error('NOT_IN_THIS_RELEASE', settings.get(supplier)!, supplier, text);
   }
   return {
     settings: files,

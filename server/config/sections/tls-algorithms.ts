@@ -70,7 +70,8 @@ function readVersions(
   let versions = VERSIONS;
   if (protocol !== undefined && !/^(TLS)?$/.test(protocol.text.trim())) {
     const named = versionsIn(protocol, findings);
-    // Apache ZooKeeper permits only this version for clients, and older ones, too, for peers.
+    // Apache ZooKeeper also permits older versions for peers. deviates: for clients, 3.9.7 ignores
+    // the key, while 3.9.5 permits only this version.
     versions = prefix === 'ssl.' ? named : VERSIONS.filter((version) => version <= named.at(-1)!);
   }
   const flags = jvmLimits(prefix, 'protocols', settings);

@@ -8,7 +8,6 @@ import { connect, isZkError, type TlsOptions, TlsOptionsError } from '../../../c
 import { socketsOf } from '../../../client/io/tls-sockets.ts';
 import {
   type Certificates,
-  type KeyFiles,
   makeCertificates,
   skipWithoutCertificates,
 } from '../../support/certificates.ts';
@@ -80,20 +79,21 @@ describe('a client with TLS', { skip: skipWithoutCertificates('pem') }, () => {
   it('trusts a server as a Java client does when the options say so', async (t) => {
     const old = await makeCertificates(`${temp.path}/old`, { formats: 'pem', authorityDays: '0' });
     const expired = await certificates.issue('expired', undefined, { validDays: '0' });
-    const cases: readonly (readonly [KeyFiles, ca: string])[] = [
-      [old.server, old.ca.pem],
-      [expired, expired.certificate],
-    ];
-    for (const [keys, trusted] of cases) {
-      const servers = await secureServer(t, { keys });
-      const options = { ca: await readFile(trusted), allowPartialTrustChain: true };
-      await assertFails({ servers, tls: options }, /certificate has expired/);
-      const tls = { ...options, trustsAsJava: true };
-      await (await connect({ servers, tls, retry: false })).close();
-      const servername = 'zk1.example';
-      await assertFails({ servers, tls: { ...tls, servername } }, /is for .*, not for zk1.example/);
-      await assertFails({ servers, tls: { ...tls, ca } }, /certificate has expired|not trusted/);
-    }
+    const servers = await secureServer(t, { keys: expired });
+    const options = { ca: await readFile(expired.certificate), allowPartialTrustChain: true };
+    await assertFails({ servers, tls: options }, /certificate has expired/);
+    const tls = { ...options, trustsAsJava: true };
+    await (await connect({ servers, tls, retry: false })).close();
+    const servername = 'zk1.example';
+    await assertFails({ servers, tls: { ...tls, servername } }, /is for .*, not for zk1.example/);
+    await assertFails({ servers, tls: { ...tls, ca } }, /certificate has expired|not trusted/);
+    await assertFails(
+      {
+        servers: await secureServer(t, { keys: old.server }),
+        tls: { ...tls, ca: await readFile(old.ca.pem) },
+      },
+      /the trusted authority .* has expired at .*; renew it/,
+    );
   });
 
   it('sends nothing to a server that it does not trust', async (t) => {

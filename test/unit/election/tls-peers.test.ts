@@ -115,7 +115,7 @@ describe('TLS between servers', { skip: skipWithoutCertificates('pem') }, async 
       'its certificate does not contain its address',
       { context: ofZk9 },
       { context },
-      /^acceptor: its certificate is for DNS:zk9\.example\.org, not for 127\.0\.0\.1: add the host/,
+      /^acceptor: its certificate is for DNS:zk9\.example\.org, not for 127\.0\.0\.1, from where it connects: .* add that address/,
     ],
     [
       'its certificate names a member with another address',

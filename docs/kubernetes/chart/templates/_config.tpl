@@ -8,6 +8,7 @@ client.certReload: true
 sslQuorum: true
 ssl.quorum.trustStore.location: /secrets/tls/{{ .quorumTrustStore }}
 ssl.quorum.hostnameVerification: true
+ssl.quorum.allowAnyMemberAddress: true
 sslQuorumReloadCertFiles: true
 {{- range $prefix := list "ssl" "ssl.quorum" }}
 {{ $prefix }}.keyStore.location: /secrets/tls/{{ $.Values.tls.keyStore }}

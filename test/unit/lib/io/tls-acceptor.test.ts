@@ -114,7 +114,7 @@ test('TlsAcceptor accepts the clients that clientAuth permits', { skip }, async 
   }
 });
 
-test('TlsAcceptor accepts a certificate with the name of its authority', { skip }, async (t) => {
+test('TlsAcceptor refuses a certificate with the name of its authority', { skip }, async (t) => {
   const directory = await directoryOf(t);
   const ours = await makeCertificates(`${directory}/ours`, { formats: 'pem' });
   const others = await makeCertificates(`${directory}/others`, { formats: 'pem' });
@@ -131,7 +131,7 @@ test('TlsAcceptor accepts a certificate with the name of its authority', { skip 
     await ask(tls.connect({ port, host: '127.0.0.1', ca, ...own }), 'hi');
     return await events.next();
   };
-  assert.equal(await answerTo(ours, '1'), 'known: hi');
+  assert.match(await answerTo(ours, '1'), /same subject as its authority.*; issue it with another/);
   assert.match(await answerTo(ours, '0'), /is not trusted: CERT_HAS_EXPIRED/);
   assert.match(await answerTo(others, '1'), /is not trusted: (DEPTH_ZERO_SELF|UNABLE_TO_VERIFY)/);
 });

@@ -263,3 +263,23 @@ test('readKeyStore tells unknown algorithms and impossible lengths from a wrong 
     assert.throws(() => readKeyStore(bytes, PASSWORD), withCode(code, text));
   }
 });
+
+test('a file that is mistaken for a store is named as what it is', () => {
+  const holder = issue({ name: 'a' });
+  const pkcs8 = { type: 'pkcs8', format: 'der' } as const;
+  const labelled = (label: string): Buffer =>
+    Buffer.from(holder.pem.replaceAll('CERTIFICATE', label));
+  const signedData = der(0x06, Buffer.from('2a864886f70d010702', 'hex'));
+  for (const [bytes, message] of [
+    [holder.der, /single certificate.* in DER; convert it to PEM with openssl x509/],
+    [holder.key.export(pkcs8), /private key in DER/],
+    [holder.key.export({ ...pkcs8, cipher: 'aes-128-cbc', passphrase: 'a' }), /private key in DER/],
+    [der(0x30, signedData, der(0xa0, holder.der)), /PKCS7; .* -inform DER/],
+    [labelled('PKCS7'), /PKCS7; .* -inform PEM/],
+    [labelled('CERTIFICATE REQUEST'), /a request for a certificate/],
+    [labelled('X509 CRL'), /a revocation list/],
+  ] as const) {
+    assert.throws(() => readTrustStore(bytes, ''), message);
+    assert.throws(() => readKeyStore(bytes, ''), message);
+  }
+});

@@ -84,18 +84,14 @@ test('parseConfig reads how peers use TLS', () => {
     ['sslQuorum=true', { dialsTls: true, acceptsPlainText: false }],
     ['sslQuorum=true\nportUnification=true', { dialsTls: true, acceptsPlainText: true }],
     ['portUnification=true', { dialsTls: false, acceptsPlainText: true }],
-    // As with Apache ZooKeeper, names count by default only without fips-mode.
-    ['sslQuorum=true', { checksNames: false, checksAddresses: false }],
-    ['sslQuorum=true\nfips-mode=false', { checksNames: true, checksAddresses: true }],
+    ['sslQuorum=true', { checksNames: true, checksAddresses: true, followsHttps: true }],
+    ['sslQuorum=true\nfips-mode=false', { checksAddresses: true, followsHttps: false }],
     [
-      'sslQuorum=true\nfips-mode=false\nssl.quorum.clientHostnameVerification=false',
+      'sslQuorum=true\nssl.quorum.clientHostnameVerification=false',
       { checksNames: true, checksAddresses: false },
     ],
-    ['sslQuorum=true\nfips-mode=false', { acceptsAnyMember: false }],
-    [
-      'sslQuorum=true\nssl.quorum.hostnameVerification=true',
-      { checksNames: true, acceptsAnyMember: true },
-    ],
+    ['sslQuorum=true\nssl.quorum.hostnameVerification=true', { acceptsAnyMember: false }],
+    ['sslQuorum=true\nssl.quorum.allowAnyMemberAddress=true', { acceptsAnyMember: true }],
     ['sslQuorum=true\nssl.quorum.clientHostnameVerification=true', { checksAddresses: true }],
     ['sslQuorum=true\nsslQuorumReloadCertFiles=true', { reloadsFiles: true }],
   ];
@@ -155,6 +151,10 @@ test('parseConfig says what is wrong with TLS', () => {
     [
       `${STANDALONE}${STORES}secureClientPort=2281\nssl.ocsp=true`,
       'zoo.cfg:7: ssl.ocsp=true: Okapi does not ask OCSP responders, and would accept revoked certificates; remove it, and set ssl.crl=true or ssl.crl.location',
+    ],
+    [
+      `${STANDALONE}${STORES}secureClientPort=2281\nssl.context.supplier.class=a.B`,
+      'zoo.cfg:7: ssl.context.supplier.class: Okapi cannot load a Java class, and would not apply its checks; remove it',
     ],
     [
       `${STANDALONE}${STORES}secureClientPort=2281\nssl.authProvider=ldap`,

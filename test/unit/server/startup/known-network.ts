@@ -24,9 +24,18 @@ export class KnownNetwork extends SystemMachine {
     return isIP(host) === 0 ? (this.#facts.names?.[host] ?? []) : [host];
   }
 
+  override async nameOf(address: string): Promise<string | null> {
+    const names = Object.entries(this.#facts.names ?? {});
+    return names.find(([, addresses]) => addresses.includes(address))?.[0] ?? null;
+  }
+
+  override async sourceAddress(): Promise<string | null> {
+    return this.#facts.addresses?.[0] ?? null;
+  }
+
   override async tryListening(host: string | null, port: number): Promise<ListenProblem | null> {
     const { addresses = [], ports = {} } = this.#facts;
-    const isHere = host === null || host.startsWith('127.') || addresses.includes(host);
+    const isHere = host === null || /^(127|0)\./.test(host) || addresses.includes(host);
     return isHere ? (ports[port] ?? null) : 'not here';
   }
 }

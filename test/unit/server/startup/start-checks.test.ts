@@ -13,7 +13,14 @@ import type {
   TlsFacts,
 } from '../../../../server/startup/start-machine.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
-import { type Holder, issue, keyStoreOf } from '../../../support/pki.ts';
+import {
+  extensions,
+  type Holder,
+  type IssueOptions,
+  issue,
+  keyStoreOf,
+  listOf,
+} from '../../../support/pki.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { KnownNetwork, type NetworkFacts } from './known-network.ts';
 
@@ -421,38 +428,124 @@ const NETWORK: readonly Case[] = [
   },
 ];
 
-const days = [-1, 100] as const;
-const authority = issue({ name: 'members', isAuthority: true, days });
-await writeFile(path.join(dir.path, 'ca.pem'), authority.pem);
+const authority = issue({ name: 'members', isAuthority: true });
+const expired = issue({ name: 'members', isAuthority: true, key: authority.key, days: [-9, -1] });
 
-async function memberWith(name: string, holder: Holder, says: readonly RegExp[]): Promise<Case> {
-  await writeFile(path.join(dir.path, name), keyStoreOf(holder));
-  const text = `${MEMBER.replace('10.0.0.1', 'zk1')}sslQuorum=true
-ssl.quorum.hostnameVerification=true
-ssl.quorum.keyStore.location=${dir.path}/${name}
-ssl.quorum.trustStore.location=${dir.path}/ca.pem`;
-  const network = { ...HERE, names: { zk1: ['10.0.0.1'] } };
+type MemberOptions = Partial<IssueOptions> & {
+  readonly lines?: string;
+  /** The host in its server line. */
+  readonly line?: string;
+  readonly trusts?: readonly Holder[];
+  readonly isRevoked?: boolean;
+  readonly network?: NetworkFacts;
+};
+
+async function memberWith(
+  name: string,
+  options: MemberOptions,
+  ...says: readonly RegExp[]
+): Promise<Case> {
+  const { lines = '', line = 'zk1', trusts = [authority] } = options;
+  const file = path.join(dir.path, name);
+  const by = name === 'self-signed' ? {} : { by: authority };
+  const holder = issue({ name: 'a', host: ['zk1', '10.0.0.1'], ...by, ...options });
+  await writeFile(file, keyStoreOf(holder));
+  await writeFile(`${file}.ca`, trusts.map(({ pem }) => pem).join(''));
+  await writeFile(`${file}.crl`, listOf(authority, { revoked: options.isRevoked ? [holder] : [] }));
+  const text = `${MEMBER.replace('10.0.0.1', line)}sslQuorum=true
+ssl.quorum.keyStore.location=${file}
+ssl.quorum.trustStore.location=${file}.ca
+ssl.quorum.crl.location=${file}.crl
+${lines.replace('FILE', file)}`;
+  const network = { ...HERE, names: { zk1: ['10.0.0.1'] }, ...options.network };
   return { name: `a member with the certificate ${name}`, text, myid: '1', network, says };
 }
 
-const another = issue({ name: 'members', isAuthority: true, days });
-const CERTIFICATES: readonly Case[] = [
-  await memberWith('own', issue({ name: 'a', by: authority, host: 'zk1', days }), []),
-  await memberWith('self-signed', issue({ name: 'a', host: 'zk1', days }), []),
-  await memberWith('of-zk2', issue({ name: 'a', by: authority, host: 'zk2', days }), [
-    /^warning TLS: .* will refuse .*of-zk2: its certificate is for DNS:zk2.*, not for zk1 or 10.0.0.1; use/,
-  ]),
-  await memberWith('foreign', issue({ name: 'a', by: another, host: 'zk1', days }), [
-    /^warning TLS: .* will refuse .*foreign: no chain leads from its certificate to .*ca\.pem; use/,
-  ]),
-];
+const TWO_ADDRESSES = { network: { addresses: ['10.9.9.9', '10.0.0.1'] } };
+const CERTIFICATES: readonly Case[] = await Promise.all([
+  memberWith('own', {}),
+  memberWith('self-signed', {}),
+  memberWith(
+    'of-zk2',
+    { host: 'zk2' },
+    /^warning TLS: .* will refuse .*of-zk2: its certificate is for DNS:zk2, not for zk1; use/,
+  ),
+  memberWith('unchecked', { host: 'zk2', lines: 'ssl.quorum.hostnameVerification=false' }),
+  memberWith('name-only', { host: 'zk1' }, /^note TLS: .* lacks the address 10.0.0.1: .*Apache/),
+  memberWith('address-only', { host: '10.0.0.1' }, /^warning TLS: .* not for zk1; use/),
+  memberWith(
+    'reverse',
+    { host: 'zk1', line: '10.0.0.1' },
+    /^warning TLS: .* not for 10.0.0.1; use/,
+  ),
+  memberWith('reverse-allowed', { host: 'zk1', line: '10.0.0.1', lines: 'fips-mode=false' }),
+  memberWith('wildcard-line', { host: 'zk1', line: '0.0.0.0' }, /^note TLS: .* lacks the address/),
+  memberWith(
+    'wildcard-line-other',
+    { host: 'wiki', line: '0.0.0.0' },
+    /^warning TLS: .* at 10.0.0.1: .* DNS:wiki/,
+  ),
+  memberWith(
+    'other-source',
+    TWO_ADDRESSES,
+    /^warning TLS: .* at 10.9.9.9: .*allowAnyMemberAddress/,
+  ),
+  memberWith('any-source', { ...TWO_ADDRESSES, lines: 'ssl.quorum.allowAnyMemberAddress=true' }),
+  memberWith(
+    'foreign',
+    { by: issue({ name: 'members', isAuthority: true }) },
+    /^warning TLS: .* will refuse .*foreign: no chain leads from its certificate to .*\.ca; use/,
+  ),
+  memberWith(
+    'for-servers',
+    { extensions: [extensions.purpose('server')] },
+    /^warning TLS: .* as a client: CN=a lacks the extended key usage clientAuth; issue/,
+  ),
+  memberWith('for-servers-unasked', {
+    extensions: [extensions.purpose('server')],
+    lines: 'ssl.quorum.clientAuth=none',
+  }),
+  memberWith(
+    'for-clients',
+    {
+      extensions: [extensions.purpose('client')],
+      lines: 'secureClientPort=2281\nssl.clientAuth=none\nssl.keyStore.location=FILE',
+    },
+    /^warning TLS: clients can refuse .* serverAuth/,
+    /^warning TLS: members .* serverAuth/,
+  ),
+  memberWith('early', { days: [1, 100] }, /will refuse .* is valid from .*; compare the clocks/),
+  memberWith('revoked', { isRevoked: true }, /will refuse .* is revoked; issue/),
+  memberWith(
+    'namesake',
+    { name: 'members' },
+    /will refuse .* same subject as its authority.*; issue/,
+  ),
+  memberWith(
+    'old-authority',
+    { trusts: [expired] },
+    /^warning TLS: of the authorities .*, CN=members has expired; /,
+    /will refuse .*: the trusted authority CN=members has expired at/,
+  ),
+  memberWith('renewed-authority', { trusts: [expired, authority] }),
+  memberWith(
+    'other-suites',
+    { lines: 'ssl.quorum.ciphersuites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256' },
+    /^warning TLS: .* a handshake with .* fails .* type of key/,
+  ),
+]);
 
 /** @param listDays days that are left of a list for a week */
 function tlsFacts({ days, listDays }: { days: number; listDays?: number }): TlsFacts {
   const certificates = [{ subject: 'CN=zk1', endMs: days * MS_PER_DAY }];
   const endMs = (listDays ?? 0) * MS_PER_DAY;
   const list = listDays === undefined ? null : { startMs: endMs - 7 * MS_PER_DAY, endMs };
-  return { kind: 'usable', deadlines: { certificates, list }, keyCount: 1, nowMs: 0 };
+  return {
+    kind: 'usable',
+    deadlines: { certificates, authorities: [], list },
+    keyCount: 1,
+    nowMs: 0,
+  };
 }
 
 function textOf({ severity, topic, what, remedy, preventsStart, mayPass }: Finding): string {

@@ -1,25 +1,23 @@
 package okapi;
 
 import java.io.BufferedReader;
-import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.X509ExtendedTrustManager;
 import org.apache.zookeeper.common.QuorumX509Util;
-import org.apache.zookeeper.common.X509Util;
+import org.apache.zookeeper.common.SSLContextAndOptions;
 import org.apache.zookeeper.common.ZKConfig;
 
 /**
- * Checks certificates as ZooKeeper's server does for other members. Each line of the input has a host, a port, a trust store,
- * the certificate of that port, and the value of fips-mode. Each line of the output says whether the server would connect
- * there, and accept a connection with this certificate, as far as trust is concerned.
+ * Makes the handshakes that ZooKeeper's server makes with other members. Each line of the input has
+ * the host and port of another member, a port at which that member can be asked to connect, and
+ * lines of the server's zoo.cfg. Each line of the output says whether the server connects there,
+ * and whether it accepts the connection of that member.
  */
 public final class PeerTlsMain {
   private static final int TIMEOUT_MS = 10_000;
@@ -30,35 +28,44 @@ public final class PeerTlsMain {
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       String[] words = line.split(" ");
-      boolean connects = connects(words[0], Integer.parseInt(words[1]), words[2], words[4]);
-      System.out.println("checked " + connects + " " + accepts(words[2], words[3]));
+      ZKConfig config = new ZKConfig();
+      for (int at = 3; at < words.length; at++) {
+        String[] setting = words[at].split("=", 2);
+        config.setProperty("zookeeper." + setting[0], setting[1]);
+      }
+      try (QuorumX509Util util = new QuorumX509Util()) {
+        SSLContextAndOptions context = util.createSSLContextAndOptions(config);
+        boolean connects = connects(context, words[0], Integer.parseInt(words[1]));
+        System.out.println("checked " + connects + " " + accepts(context, Integer.parseInt(words[2])));
+      }
     }
   }
 
-  private static boolean connects(String host, int port, String trustStore, String fipsMode) throws Exception {
-    ZKConfig config = new ZKConfig();
-    config.setProperty("zookeeper.ssl.quorum.trustStore.location", trustStore);
-    config.setProperty("zookeeper.ssl.quorum.trustStore.type", "PEM");
-    config.setProperty("zookeeper.fips-mode", fipsMode);
-    try (QuorumX509Util util = new QuorumX509Util();
-        SSLSocket socket = util.createSSLContextAndOptions(config).createSSLSocket()) {
+  private static boolean connects(SSLContextAndOptions context, String host, int port) throws IOException {
+    SSLSocket socket = context.createSSLSocket();
+    socket.connect(new InetSocketAddress(host, port), TIMEOUT_MS);
+    return shakesHands(socket);
+  }
+
+  /** As UnifiedServerSocket, which reads the first bytes to tell TLS from plain text. */
+  private static boolean accepts(SSLContextAndOptions context, int callBackPort) throws IOException {
+    InetAddress loopback = InetAddress.getByName("127.0.0.1");
+    try (ServerSocket server = new ServerSocket(0, 1, loopback);
+        Socket request = new Socket(loopback, callBackPort)) {
+      server.setSoTimeout(TIMEOUT_MS);
+      request.getOutputStream().write(String.valueOf(server.getLocalPort()).getBytes(StandardCharsets.US_ASCII));
+      Socket socket = server.accept();
+      return shakesHands(context.createSSLSocket(socket, socket.getInputStream().readNBytes(5)));
+    }
+  }
+
+  private static boolean shakesHands(SSLSocket socket) {
+    try (socket) {
+      socket.setTcpNoDelay(true);
       socket.setSoTimeout(TIMEOUT_MS);
-      socket.connect(new InetSocketAddress(host, port), TIMEOUT_MS);
       socket.startHandshake();
       return true;
     } catch (IOException rejected) {
-      return false;
-    }
-  }
-
-  private static boolean accepts(String trustStore, String certificate) throws Exception {
-    X509ExtendedTrustManager manager =
-        (X509ExtendedTrustManager) X509Util.createTrustManager(trustStore, "", "PEM", false, false, false, false, false, true);
-    try (InputStream file = new FileInputStream(certificate)) {
-      X509Certificate holder = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(file);
-      manager.checkClientTrusted(new X509Certificate[] {holder}, holder.getPublicKey().getAlgorithm());
-      return true;
-    } catch (CertificateException rejected) {
       return false;
     }
   }

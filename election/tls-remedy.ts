@@ -15,9 +15,14 @@ const REMEDIES: readonly { readonly reason: RegExp; readonly remedy: string | nu
     remedy: 'correct the certificate of the other server as the reason says',
   },
   {
+    reason: /from where it connects/,
+    remedy:
+      'if it is a server of this ensemble, add that address to its certificate; for a member behind NAT, set ssl.quorum.allowAnyMemberAddress=true; if the authority signs only for members, ssl.quorum.clientHostnameVerification=false is sufficient',
+  },
+  {
     reason: /certificate is for/,
     remedy:
-      'add the host to the certificate; behind NAT, set ssl.quorum.clientHostnameVerification=false; ssl.quorum.hostnameVerification=false checks no names',
+      'add the host to the certificate, or write the server line as the certificate has it; ssl.quorum.hostnameVerification=false accepts every certificate of the authority',
   },
   { reason: /no certificate/, remedy: 'set ssl.quorum.keyStore.location on the other server' },
   {
@@ -26,7 +31,7 @@ const REMEDIES: readonly { readonly reason: RegExp; readonly remedy: string | nu
   },
   {
     reason: /expired|not.yet.valid/i,
-    remedy: 'renew the certificate of the other server, or correct the clocks',
+    remedy: 'renew the certificate that the reason names, or correct the clocks',
   },
   {
     reason: /not trusted|self.signed|unable to (get|verify)/i,

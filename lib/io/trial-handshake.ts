@@ -1,0 +1,70 @@
+import { once } from 'node:events';
+import { duplexPair } from 'node:stream';
+import { connect, createSecureContext, createServer, type TLSSocket } from 'node:tls';
+import type { CertificateUse, Distrust } from '../tls/certificate-rules.ts';
+import { type TlsContext, toClientContext } from '../tls/tls-settings.ts';
+import { PeerVerifier } from './peer-verifier.ts';
+import { useContext } from './tls-acceptor.ts';
+
+export type Trial =
+  | { readonly kind: 'failed'; readonly reason: string }
+  /** Why each side is refused by the other; null if it is accepted. */
+  | ({ readonly kind: 'done' } & Readonly<Record<CertificateUse['side'], Distrust | null>>);
+
+/**
+ * Connects a context with itself, in memory, and checks both sides as for a real connection. Names
+ * are not compared, and no revocation list is downloaded.
+ */
+export async function tryHandshake(context: TlsContext): Promise<Trial> {
+  const trial = await shakeHands(context, context.ca);
+  // A trusted authority with the right name and another key ends the handshake without a verdict.
+  return trial.kind === 'done' ? trial : shakeHands(context, []);
+}
+
+/** @param ca the certificates that OpenSSL trusts */
+async function shakeHands(context: TlsContext, ca: string[] = []): Promise<Trial> {
+  const { revocation } = context;
+  const verifier = new PeerVerifier({
+    ...context,
+    ...(revocation && { revocation: { lists: revocation.lists, fetches: false } }),
+  });
+  const judge = async (
+    socket: TLSSocket,
+    side: CertificateUse['side'],
+  ): Promise<Distrust | null> => {
+    const verdict = verifier.verify(socket, side);
+    if (verdict.kind !== 'trusted') return verdict.kind === 'untrusted' ? verdict.distrust : null;
+    const revoked = await verifier.whyRevoked(socket, verdict.path, ignore);
+    return revocation?.fetches === true && revoked?.code === 'UNABLE_TO_GET_CRL' ? null : revoked;
+  };
+  const server = createServer({ requestCert: true, rejectUnauthorized: false });
+  useContext(server, { ...context, ca });
+  const accepting = new Promise<TLSSocket>((resolve, reject) => {
+    server.on('secureConnection', (socket) => resolve(socket.on('error', ignore)));
+    server.on('tlsClientError', reject);
+  });
+  const [near, far] = duplexPair();
+  server.emit('connection', far);
+  const dialled = connect({
+    socket: near,
+    secureContext: createSecureContext(toClientContext({ ...context, ca })),
+    rejectUnauthorized: false,
+    checkServerIdentity: () => undefined,
+  }).on('error', ignore);
+  try {
+    const [accepted] = await Promise.all([accepting, once(dialled, 'secureConnect')]);
+    return {
+      kind: 'done',
+      server: await judge(dialled, 'server'),
+      client: await judge(accepted, 'client'),
+    };
+  } catch (error) {
+    const { reason, message } = error as Error & { readonly reason?: string };
+    return { kind: 'failed', reason: reason ?? message };
+  } finally {
+    dialled.destroy();
+    far.destroy();
+  }
+}
+
+function ignore(): void {}

@@ -23,14 +23,15 @@ import org.apache.zookeeper.client.ZKClientConfig;
 /**
  * Connects clients and prints who they are for the server. Each line of the input is a client: `host:port`, and settings of
  * ZKClientConfig as `key=value` without `zookeeper.`, with tabs in between. The line of the same number in the output has the
- * identities of the client, or `rejected` if its first connection has failed. All are connected at the same time.
+ * identities of the client, or `rejected` if its first connection has failed.
  */
 public final class SecureClientsMain {
     private SecureClientsMain() {}
 
     public static void main(String[] args) throws Exception {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        ExecutorService pool = Executors.newCachedThreadPool();
+        // With more at once, handshakes on a busy machine exceed the 10 s that Netty permits.
+        ExecutorService pool = Executors.newFixedThreadPool(6);
         List<Future<String>> identities = new ArrayList<>();
         for (String line : input.lines().collect(Collectors.toList())) {
             identities.add(pool.submit(() -> identityOf(line.split("\t"))));

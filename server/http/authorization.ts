@@ -307,7 +307,8 @@ export class Authorizer {
     if (forwarded === undefined || this.#config.http?.trustsForwardedFor !== true) {
       return remoteAddress;
     }
-    return forwarded.split(',', 1)[0]!.trim();
+    // The proxy adds the last address; the client can have sent the others (ZOOKEEPER-5042).
+    return forwarded.slice(forwarded.lastIndexOf(',') + 1).trim();
   }
 
   #remedy(need: 'proof' | 'root ACL'): string {

@@ -42,8 +42,8 @@ test('the scheme ip believes X-Forwarded-For only if a key says so (CVE-2024-515
   const from = (list: string) => ({ authorization: 'ip', 'x-forwarded-for': list });
   assert.match(await snapshot(from('10.1.2.3'), { rootAcl }), /^403/);
   assert.match(await snapshot({ authorization: 'ip 10.1.2.3' }, { rootAcl, lines }), /^403/);
-  assert.equal(await snapshot(from('10.1.2.3 , 10.9.9.9'), { rootAcl, lines }), 'permitted');
-  assert.match(await snapshot(from('10.9.9.9, 10.1.2.3'), { rootAcl, lines }), /^403/);
+  assert.equal(await snapshot(from('10.9.9.9, 10.1.2.3'), { rootAcl, lines }), 'permitted');
+  assert.match(await snapshot(from('10.1.2.3, 10.9.9.9'), { rootAcl, lines }), /^403/);
   assert.match(await snapshot(from('10.1.2.3'), { rootAcl, lines }, 'client'), /^403/);
 });
 

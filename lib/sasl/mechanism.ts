@@ -7,8 +7,6 @@
 export type SaslIdentity = {
   /** The authenticated name: a user of DIGEST-MD5, or a Kerberos principal with its realm. */
   readonly name: string;
-  /** Name under which the client asks to act; null if it gave none. Nothing proves it. */
-  readonly authzid: string | null;
 };
 
 /** The server's side of one exchange. */

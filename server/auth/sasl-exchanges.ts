@@ -54,8 +54,7 @@ export class SaslExchanges {
     const reply = exchange.reply(Buffer.from(token));
     const user = exchange.identity?.name;
     if (user === undefined) return { token: reply, ids: [] };
-    // deviates: if the name has an @, Apache's server uses the name that the client wants to have,
-    // which can be that of another user.
+    // deviates: Apache's server applies the rules for Kerberos names to users of DIGEST-MD5, too.
     const { superUsers } = this.#parts.config;
     const id: Id = { scheme: 'sasl', id: user };
     return { token: reply, ids: superUsers.has(user) ? [id, { scheme: 'super', id: '' }] : [id] };

@@ -40,7 +40,6 @@ export class SaslPrincipals {
     const shortName = this.#rules.shortNameOf(principal);
     if (shortName === null) {
       this.#warnOfNoRule(principal, nowMs);
-      // deviates: Apache's server uses the authzid, which the client chooses.
       return formatPrincipal(principal);
     }
     const host = removesHost || components.length === 1 ? '' : `/${components[1]}`;

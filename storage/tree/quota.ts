@@ -4,7 +4,7 @@ import { encodePath, type PathBytes, pathText, startsWith } from '../../protocol
 import { EncodedOp } from '../txn/encoded-txn.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { PathTrie } from './path-trie.ts';
-import { StatsTrack } from './stats-track.ts';
+import { isValidStatsData, StatsTrack } from './stats-track.ts';
 import type { SubtreeSizes } from './subtree-sizes.ts';
 import type { TreeChanges } from './tree-cut.ts';
 
@@ -53,6 +53,7 @@ export type QuotaTree = {
 };
 
 const QUOTA_BYTES: PathBytes = encodePath(QUOTA_PATH);
+const BELOW_QUOTA_BYTES: PathBytes = encodePath(`${QUOTA_PATH}/`);
 const WITHIN: QuotaVerdict = { kind: 'within' };
 
 /**
@@ -76,6 +77,23 @@ export function checkQuota(tree: QuotaTree, change: QuotaChange): QuotaVerdict {
     change.bytesDiff === 0 ? NO_LIMITS : { hard: limits.byteHardLimit, soft: limits.bytes },
   );
   return bytes.kind === 'hard' || count.kind === 'within' ? bytes : count;
+}
+
+/**
+ * Whether a create or setData would write a malformed text to a node of a quota, or such a node for
+ * the root (PrepRequestProcessor.validateQuotaData).
+ *
+ * @param write its data follows its path, after a length
+ */
+export function isMalformedQuota(write: PathBytes & { readonly dataBytes: number }): boolean {
+  if (!startsWith(write, BELOW_QUOTA_BYTES)) return false;
+  const path = pathText(write);
+  const limited = limitedPath(path, LIMITS_NODE) ?? limitedPath(path, STATS_NODE);
+  if (limited === null) return false;
+  const { bytes, pathAt, pathBytes, dataBytes } = write;
+  const dataAt = pathAt + pathBytes + 4;
+  const data = dataBytes < 0 ? null : bytes.subarray(dataAt, dataAt + dataBytes);
+  return limited === '' || !isValidStatsData(data);
 }
 
 /** Negative limits mean that there is none. */
@@ -136,7 +154,7 @@ export class QuotaUpkeep {
     const limited = limitedPath(path, LIMITS_NODE);
     if (limited !== null) this.#trie.add(limited);
     const counted = limitedPath(path, STATS_NODE);
-    if (counted !== null) this.#recount(counted);
+    if (counted !== null && counted !== '') this.#recount(counted);
     this.#addUsage(path, dataBytes, 1);
   }
 
@@ -210,10 +228,7 @@ export class QuotaUpkeep {
 
 /**
  * Returns the path of the quota that the node at `path` belongs to, or null if its name is not
- * `name` or it is elsewhere.
- *
- * deviates: the root's is ''. A limits node there creates no quota; Apache's server exits because
- * of it.
+ * `name` or it is elsewhere. The root's is '', and the root has no quota.
  */
 function limitedPath(path: string, name: string): string | null {
   if (!path.startsWith(QUOTA_PATH) || !path.endsWith(name)) return null;

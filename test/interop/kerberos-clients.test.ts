@@ -145,13 +145,13 @@ describe('clients with Kerberos', { skip, concurrency: 1 }, () => {
         'AUTHFAILED',
       ]);
       assert.equal(await kazooId(whole, 'hbase'), 'sasl:hbase/h1@OKAPI.TEST');
-      assert.equal(await kazooId(short, 'carol', 'hbase'), 'sasl:carol_other');
+      assert.equal(await kazooId(short, 'carol'), 'sasl:carol_other');
       assert.equal(await kazooId(short, 'large'), 'sasl:large');
       assert((await stat(caches.get('large')!)).size > 128_000, 'the service ticket is large, too');
 
       // No rule applies to carol, who asks to be alice.
       const asked = await kazooId(whole, 'carol', 'alice@OKAPI.TEST');
-      assert.equal(asked, target === APACHE ? 'sasl:alice@OKAPI.TEST' : 'sasl:carol@OTHER.TEST');
+      assert.equal(asked, 'AUTHFAILED');
       if (target === APACHE) return;
       assert.match(whole.log(), /is for HTTP\/127.0.0.1@OKAPI.TEST, but this server is zookeeper/);
       assert.equal(whole.log().match(/no rule gives a client a short name/g)?.length, 1);

@@ -65,7 +65,7 @@ export function saslProperties(
   jaasFile: string,
   others: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  const all = { 'authProvider.sasl': SASL_PROVIDER, ...others };
+  const all = { 'authProvider.sasl': SASL_PROVIDER, 'fips-mode': 'false', ...others };
   return {
     'java.security.auth.login.config': jaasFile,
     ...Object.fromEntries(Object.entries(all).map(([key, value]) => [`zookeeper.${key}`, value])),

@@ -90,7 +90,12 @@ export class DigestMd5Server implements SaslServer {
     const isRight = response.length === expected.length && timingSafeEqual(response, expected);
     if (password === undefined) throw new SaslError(`there is no user ${JSON.stringify(user)}`);
     if (!isRight) throw new SaslError(`wrong password of user ${JSON.stringify(user)}`);
-    this.#identity = { name: user, authzid: facts.authzid?.toString() ?? null };
+    const asked = facts.authzid?.toString() ?? user;
+    if (asked !== user) {
+      const why = `user ${JSON.stringify(user)} asks to act as ${JSON.stringify(asked)}`;
+      throw new SaslError(`${why}; remove the authorization id (authzid) from the client`);
+    }
+    this.#identity = { name: user };
     return Buffer.from(`rspauth=${digestResponse(facts, 'server')}`);
   }
 }

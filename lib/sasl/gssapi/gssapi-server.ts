@@ -9,7 +9,7 @@ import {
 } from '../../kerberos/ap-messages.ts';
 import { encrypt, KeyUsage, type RandomBytes, randomKey } from '../../kerberos/encryption.ts';
 import { KerberosError } from '../../kerberos/kerberos-error.ts';
-import { formatPrincipal, type Principal } from '../../kerberos/principal.ts';
+import { formatPrincipal, type Principal, showPrincipal } from '../../kerberos/principal.ts';
 import { TicketError } from '../../kerberos/ticket-error.ts';
 import type { SaslIdentity, SaslServer } from '../mechanism.ts';
 import { SaslError } from '../sasl-error.ts';
@@ -22,6 +22,9 @@ import {
 } from './context-token.ts';
 import { unwrap, type WrapContext, wrap } from './wrap-token.ts';
 
+/** Characters of an authorization id that a message shows. */
+const MAX_SHOWN_LENGTH = 200;
+
 export type GssapiServerOptions = {
   readonly acceptor: KerberosAcceptor;
   /** Returns the time since 1970 in ms. */
@@ -31,10 +34,9 @@ export type GssapiServerOptions = {
    * Judges the client at the end of the exchange, and returns the name of its identity. Default:
    * every client is accepted, with its whole principal.
    *
-   * @param authzid null if the client has sent none
    * @throws SaslError to refuse the client
    */
-  readonly authorize?: (client: Principal, authzid: string | null) => string;
+  readonly authorize?: (client: Principal) => string;
 };
 
 /** An established security context. Each side wraps one token. */
@@ -87,8 +89,16 @@ export class GssapiServer implements SaslServer {
       case 'choice': {
         const { client, received } = state.context;
         const authzid = checkingTokens(() => authzidOf(unwrap(received, token)));
-        const name = this.#options.authorize?.(client, authzid) ?? formatPrincipal(client);
-        this.#state = { awaits: 'nothing', identity: { name, authzid } };
+        if (authzid !== null && authzid !== formatPrincipal(client)) {
+          const why = `${showPrincipal(client)} asks to act as ${JSON.stringify(authzid.slice(0, MAX_SHOWN_LENGTH))}`;
+          throw new TicketError(
+            'principal',
+            why,
+            'remove the authorization id (authzid) from the client',
+          );
+        }
+        const name = this.#options.authorize?.(client) ?? formatPrincipal(client);
+        this.#state = { awaits: 'nothing', identity: { name } };
         return null;
       }
       case 'nothing':

@@ -14,6 +14,7 @@ import { parentOf, pathText } from '../../../protocol/path-bytes.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
 import { CONTAINER_OWNER, isValidTtl, ttlOwner } from '../../../storage/tree/ephemeral-type.ts';
+import { isMalformedQuota } from '../../../storage/tree/quota.ts';
 import { listedBytes } from './node-state.ts';
 import {
   checkSession,
@@ -73,6 +74,7 @@ export function prepareCreate(
   op.hash = context.tree.hash(op);
   if (pending.find(op, op.hash) !== undefined) return ErrorCode.NODEEXISTS;
   if (isSessionNode(context, parent)) return ErrorCode.NOCHILDRENFOREPHEMERALS;
+  if (isMalformedQuota(op)) return ErrorCode.BADARGUMENTS;
   if (exceedsQuota(context, op, op.dataLength, 1)) return ErrorCode.QUOTAEXCEEDED;
   const childrenBytes = parent.childrenBytes + listedBytes(op, parentPath);
   if (withTooManyChildren(context, parentPath, childrenBytes, origin)) {

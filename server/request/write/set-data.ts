@@ -2,6 +2,7 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import { nextVersion } from '../../../protocol/raising.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
+import { isMalformedQuota } from '../../../storage/tree/quota.ts';
 import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import type { NodeState } from './node-state.ts';
 import {
@@ -25,6 +26,7 @@ export function prepareSetData(
   const node = findNode(context, request);
   if (typeof node === 'number') return node;
   if (!permits(context, node, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
+  if (isMalformedQuota(request)) return ErrorCode.BADARGUMENTS;
   const dataBytes = Math.max(request.dataBytes, 0);
   if (exceedsQuota(context, request, dataBytes - node.dataBytes, 0)) {
     return ErrorCode.QUOTAEXCEEDED;

@@ -7,15 +7,17 @@ import { test } from 'node:test';
 import { digestId } from '../../../client/digest-id.ts';
 import { digestResponse } from '../../../lib/sasl/digest-md5/digest-response.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { type ACL, readACL, readClientInfo } from '../../../protocol/generated/data.ts';
+import { type ACL, readACL } from '../../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE, Permission, READ_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { AddWatchMode, WatcherType } from '../../../protocol/watch-event.ts';
 import { auditText } from '../../../server/audit/audit-event.ts';
+import { checkQuota } from '../../../storage/tree/quota.ts';
 import { InProcessServer, simConfig } from '../../sim/in-process-server.ts';
 import type { NetworkClient, SentOperation } from '../../sim/network-client.ts';
 import * as ask from '../../vectors/requests.ts';
+import { create, logged, newTree } from '../storage/tree-txns.ts';
 
 const OWNER = { scheme: 'digest', id: digestId('owner', 'secret') };
 const PRIVATE: readonly ACL[] = [{ perms: Permission.ALL, id: OWNER }];
@@ -139,7 +141,7 @@ test('CVE-2026-100235: a write is checked against an ACL that is not yet committ
 });
 
 test('CVE-2026-100252: a client of DIGEST-MD5 cannot choose its identity', async () => {
-  // Apache's server finds no short name for this user, and then believes the client.
+  // Apache's server 3.9.5 finds no short name for this user, and then believes the client.
   const [user, password] = ['eve@OTHER', 'secret'];
   const users = new Map([[user, password]]);
   const sasl = { ...simConfig().sasl, users, superUsers: new Set(['admin']) };
@@ -154,41 +156,36 @@ test('CVE-2026-100252: a client of DIGEST-MD5 cannot choose its identity', async
     `username="${user}",realm="${realm}",nonce="${nonce}",nc=00000001,cnonce="c",qop=auth,` +
       `digest-uri="${uri}",authzid="admin",response=${digestResponse(facts, 'client')}`,
   );
-  assert.equal(err, ErrorCode.OK);
-  const { body } = client.request({ op: OpCode.whoAmI });
-  const ids = Array.from({ length: body.readInt() }, () => readClientInfo(body));
-  assert.deepEqual(
-    ids.filter(({ authScheme }) => authScheme !== 'ip').map(({ authScheme }) => authScheme),
-    ['sasl'],
-  );
-  assert.ok(ids.every((id) => id.user !== 'admin'));
+  assert.equal(err, ErrorCode.AUTHFAILED);
 });
 
-test('CVE-2026-100300: invalid quota nodes stop neither a server nor its next start', async () => {
-  const server = await InProcessServer.start({ config: { enforceQuota: true } });
-  const client = server.session();
-  const texts = [null, '', 'x', 'count=x,bytes=', '=;=,', 'count=1e99', `count=${'9'.repeat(30)}`];
-  const paths = texts.map((_, index) => `/q${index}`);
-  const quotas = ['/zookeeper/quota', '/zookeeper/quotas', '/zookeeper/quota/absent'];
-  for (const path of paths) must(client, ask.create(path));
-  for (const [index, quota] of [...paths.map((path) => quotas[0] + path), ...quotas].entries()) {
-    const data = texts[index] ?? null;
-    client.request(ask.create(quota));
-    for (const name of ['zookeeper_limits', 'zookeeper_stats']) {
-      must(client, ask.create(`${quota}/${name}`, { data }));
-      must(client, ask.setData(`${quota}/${name}`, data));
-    }
+test('CVE-2026-100300: invalid quota nodes are refused', async () => {
+  const client = (await InProcessServer.start()).session();
+  const isRefused = (operation: SentOperation): void =>
+    assert.equal(client.request(operation).err, ErrorCode.BADARGUMENTS);
+  const texts = [null, 'x', 'count=', '=;=,', `count=${'9'.repeat(19)}`, 'a=1,'.repeat(129)];
+  must(client, ask.create('/zookeeper/quota/a'));
+  for (const name of ['zookeeper_limits', 'zookeeper_stats']) {
+    const path = `/zookeeper/quota/a/${name}`;
+    for (const data of texts) isRefused(ask.create(path, { data }));
+    must(client, ask.create(path, { data: 'count=1' }));
+    for (const data of texts) isRefused(ask.setData(path, data));
+    must(client, ask.setData(path, 'a=1,'.repeat(128)));
+    isRefused(ask.create(`/zookeeper/quota/${name}`, { data: 'count=1' }));
   }
-  const write = (session: NetworkClient): void => {
-    for (const path of paths) {
-      must(session, ask.create(`${path}/child`, { data: 'x' }));
-      must(session, ask.remove(`${path}/child`));
-    }
-  };
-  write(client);
-  const restarted = await server.crashAndRestart();
-  const session = restarted.session();
-  write(session);
-  for (const quota of quotas) must(session, ask.remove(`${quota}/zookeeper_limits`));
-  assert.deepEqual([...server.fatals, ...restarted.fatals], []);
+});
+
+test('CVE-2026-100300: invalid quota nodes in an older log do not stop a server', () => {
+  for (const text of [null, 'x', 'count=x,bytes=', '=;=,', 'count=1e99']) {
+    const data = text === null ? null : Buffer.from(text);
+    const folders = ['/zookeeper/quota/a', '/zookeeper/quota/absent', '/zookeeper/quotas'];
+    const quotas = [...folders, '/zookeeper/quota'].flatMap((folder) =>
+      ['stats', 'limits'].map((name) => create(`${folder}/zookeeper_${name}`, { data })),
+    );
+    const tree = newTree();
+    const ops = [...['/a', ...folders].map((path) => create(path)), ...quotas, create('/a/child')];
+    for (const [index, op] of ops.entries()) tree.apply(logged(index + 1, op));
+    assert.deepEqual([tree.quotaPrefix('/a/child'), tree.quotaPrefix('/b')], ['/a', null]);
+    assert.equal(checkQuota(tree, { path: '/a/b', bytesDiff: 1, countDiff: 1 }).kind, 'within');
+  }
 });

@@ -111,7 +111,7 @@ test('the keys follow a keytab, unless it is incomplete or lacks the principal',
         return [];
       }
       const ids = [{ scheme: 'sasl', id: 'alice@OKAPI.TEST' }];
-      assert.deepEqual(exchanges.reply(login, choiceToken(login.context, 'b')), {
+      assert.deepEqual(exchanges.reply(login, choiceToken(login.context)), {
         token: null,
         ids,
       });

@@ -166,7 +166,7 @@ describe('usage of a quota', () => {
       create('/a'),
     );
     assert.equal(quotas.tree.quotaPrefix('/a'), null);
-    assert.equal(quotas.usage(''), 'count=6,bytes=15');
+    assert.equal(quotas.usage(''), '');
   });
 
   it('is not yet in the Stat of the reply to the create of the stats node', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { StatsTrack } from '../../../../storage/tree/stats-track.ts';
+import { isValidStatsData, StatsTrack } from '../../../../storage/tree/stats-track.ts';
+import { Random } from '../../../support/random.ts';
 
 function parse(text: string | null): StatsTrack {
   return new StatsTrack(text === null ? null : Buffer.from(text));
@@ -46,6 +47,22 @@ describe('StatsTrack', () => {
     stats.count += 2;
     stats.bytes -= 10;
     assert.equal(stats.toString(), 'count=6,bytes=-5=;byteHardLimit=6');
+  });
+
+  it('ignores malformed pairs, and those beyond 512 bytes', () => {
+    const text = `count=5,count=,bytes=9223372036854775808${','.repeat(512)}count=6`;
+    assert.equal(parse(text).toString(), 'count=5,bytes=-1');
+  });
+
+  it('writes a valid text with the same values, whatever it has read', () => {
+    const random = new Random(1);
+    const parts = ['count', 'bytes', 'é', '=', '=', ',', ';', '-', '+', '0', '7', '9'.repeat(18)];
+    for (let run = 0; run < 2000; run++) {
+      const text = Array.from({ length: random.below(12) }, () => random.pick(parts)).join('');
+      const written = parse(text).toBytes();
+      assert.ok(isValidStatsData(written), text);
+      assert.deepEqual(new StatsTrack(written).toBytes(), written, text);
+    }
   });
 
   for (const text of ['count', 'count=x,bytes=1', ',,count=', '=', 'count=1.5', '\u00ff=\u0000']) {

@@ -30,7 +30,7 @@ test('DigestMd5Server authenticates the client of the RFC, and proves itself', (
   );
   assert.equal(server.identity, null);
   assert.equal(server.reply(Buffer.from(EXAMPLE.response)).toString(), EXAMPLE.proof);
-  assert.deepEqual(server.identity, { name: 'chris', authzid: null });
+  assert.deepEqual(server.identity, { name: 'chris' });
 });
 
 test('DigestMd5Server allows one attempt', () => {
@@ -62,7 +62,7 @@ test('DigestMd5Server rejects every change of a response, and fails only with a 
         ...{ uri: 'imap/elwood.innosoft.com', authzid: null },
       };
       assert.equal(given.get('response')?.toString(), digestResponse(facts, 'client'), `${bytes}`);
-      assert.deepEqual(server.identity, { name: 'chris', authzid: null });
+      assert.deepEqual(server.identity, { name: 'chris' });
     } catch (error) {
       assert(error instanceof SaslError, `${bytes}: ${error}`);
       assert.equal(server.identity, null);

@@ -23,7 +23,6 @@ import {
 } from '../../../../../lib/sasl/gssapi/context-token.ts';
 import { GssapiServer } from '../../../../../lib/sasl/gssapi/gssapi-server.ts';
 import { unwrap, wrap } from '../../../../../lib/sasl/gssapi/wrap-token.ts';
-import { SaslError } from '../../../../../lib/sasl/sasl-error.ts';
 import {
   choiceToken,
   keytabEntry,
@@ -99,9 +98,9 @@ test('with mutual authentication, the recorded tokens are refused by another ser
     { ...own, sender: 'acceptor', sequenceNumber: reply.sequenceNumber! },
     server.reply(EMPTY)!,
   );
-  const choice = choiceToken(own, 'bob');
+  const choice = choiceToken(own, 'alice@OKAPI.TEST');
   assert.equal(server.reply(choice), null);
-  assert.deepEqual(server.identity, { name: 'alice@OKAPI.TEST', authzid: 'bob' });
+  assert.deepEqual(server.identity, { name: 'alice@OKAPI.TEST' });
 
   const other = serverOf();
   other.reply(request);
@@ -315,16 +314,13 @@ test('a client with a password is named as such', () => {
   assert.throws(() => serverOf().reply(EMPTY), refusal('token', /DIGEST-MD5/));
 });
 
-test('authorize names or refuses the client', () => {
+test('authorize names the client, which cannot ask for another name', () => {
   const run = (authzid: string): string | undefined => {
     const server = new GssapiServer({
       acceptor: acceptorOf(),
       wallMs: () => NOW_MS,
       random: (count) => random.bytes(count),
-      authorize: ({ components }, asked) => {
-        if (asked !== null) throw new SaslError(`not as ${asked}`);
-        return components[0]!;
-      },
+      authorize: ({ components }) => components[0]!,
     });
     const { request, context } = loginOf();
     server.reply(request);
@@ -332,7 +328,9 @@ test('authorize names or refuses the client', () => {
     return server.identity?.name;
   };
   assert.equal(run(''), 'alice');
-  assert.throws(() => run('bob'), { message: 'not as bob' });
+  for (const other of ['bob@OKAPI.TEST', 'alice']) {
+    assert.throws(() => run(other), refusal('principal', /asks to act as/));
+  }
 });
 
 test('an altered token is refused with a TicketError, unless both ciphertexts are intact', () => {

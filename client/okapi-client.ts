@@ -570,7 +570,8 @@ export class OkapiClient {
 
   /**
    * Reads several nodes in one request, at one state of the tree. Each read succeeds or fails
-   * separately.
+   * separately. Rejects with BADARGUMENTS above the server's `multiRead.maxOps` (1000 reads) or
+   * `multiRead.maxResponseBytes` (64 MiB).
    */
   async multiRead(
     ops: readonly MultiReadOp[],

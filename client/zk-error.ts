@@ -33,7 +33,7 @@ export class ZkError extends Error {
     const isLost =
       facts.code === ErrorCode.CONNECTIONLOSS || facts.code === ErrorCode.REQUESTTIMEOUT;
     const mayHaveBeenExecuted = facts.mayHaveBeenExecuted ?? isLost;
-    let reason = explain(facts.code);
+    let reason = explain(facts.code, facts.operation);
     if (mayHaveBeenExecuted) reason += '; the operation may have been executed';
     else if (isLost) reason += '; the operation was not executed';
     super(`${about}: ${facts.reason ?? reason}`);
@@ -51,7 +51,10 @@ export function isZkError(error: unknown, code?: number): error is ZkError {
 }
 
 /** Returns what a reader needs beyond the name, which the stack trace starts with. */
-function explain(code: number): string {
+function explain(code: number, operation: string): string {
+  if (code === ErrorCode.BADARGUMENTS && operation === 'multiRead') {
+    return "it exceeds the server's multiRead.maxOps or multiRead.maxResponseBytes; read fewer nodes at a time";
+  }
   return EXPLANATIONS.get(code) ?? errorCodeName(code);
 }
 

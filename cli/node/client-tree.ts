@@ -46,7 +46,10 @@ export type ClientTreePorts = {
 export const MAX_REQUEST_BYTES = 0xfffff;
 /** Bytes of data that are asked for at a time. */
 const READ_BYTES = 4 << 20;
-/** Limit of a multiRead, in bytes of paths and expected results. The server builds it at once. */
+/**
+ * Limit of a multiRead, in bytes of paths and expected results. The server builds it at once. It
+ * has fewer reads than the default of `multiRead.maxOps`.
+ */
 const MULTI_READ_BYTES = 64 << 10;
 const RESULT_BYTES = 100;
 /** Times in a row that a read can lose its connection, as at an election. */
@@ -259,10 +262,12 @@ export class ClientTree implements TreePort {
   async #readData(client: OkapiClient, paths: readonly string[]): Promise<DataRead[]> {
     if (this.#hasMultiRead && paths.length > 2) {
       const ops = paths.map((path) => ({ kind: 'getData', path }) as const);
-      // Servers before 3.6 lack multiRead, and close the connection.
+      // Servers before 3.6 lack multiRead, and close the connection. BADARGUMENTS means that the
+      // operator has lowered its limits.
       const results = await client.multiRead(ops).catch((error: unknown) => {
         this.#hasMultiRead = false;
         if (isZkError(error, ErrorCode.UNIMPLEMENTED)) return [];
+        if (isZkError(error, ErrorCode.BADARGUMENTS)) return [];
         throw error;
       });
       if (results.length === paths.length) {

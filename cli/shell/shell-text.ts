@@ -23,7 +23,7 @@ export const SHELL_TEXT: CommandText = {
     'On a terminal: a prompt with a working directory, history and completion, at which the ' +
     'commands on data and those of zkCli run in one session. help lists them.\n\n' +
     'With a command, or with commands on standard input, it runs scripts for zkCli.sh unchanged, ' +
-    'with the output and the exit codes of zkCli 3.9.5. Options stand before the command, and ' +
+    'with the output and the exit codes of zkCli 3.9.7. Options stand before the command, and ' +
     'can have one dash, as in -server.',
   operands: [
     {

@@ -1,10 +1,10 @@
 import { minuteInUtc } from './java-format.ts';
 
 /** Release of Apache ZooKeeper whose behaviour this server implements. */
-export const ZOOKEEPER_VERSION = '3.9.5';
+export const ZOOKEEPER_VERSION = '3.9.7';
 
 /**
- * Returns the version in `srvr`, `stat`, `mntr` and `envi`: `3.9.5-okapi.0.1.0, built on 2026-02-11
+ * Returns the version in `srvr`, `stat`, `mntr` and `envi`: `3.9.7-okapi.0.1.0, built on 2026-02-11
  * 20:18 UTC`.
  *
  * Clients and exporters read the three numbers before the hyphen as the version of ZooKeeper, and

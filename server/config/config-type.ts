@@ -116,6 +116,7 @@ export type Config = {
    * longer one is rejected. Null: there is no limit.
    */
   readonly maxChildrenReplyBytes: number | null;
+  readonly multiRead: MultiReadLimits;
   readonly connectionThrottle: ConnectionThrottleConfig;
 
   // -- transaction log --------------------------------------------------------------------------
@@ -404,6 +405,13 @@ export type RequestThrottleConfig = {
   readonly staleLatencyCheck: boolean;
 };
 
+/** Limits of one multiRead; null: there is no limit. */
+export type MultiReadLimits = {
+  readonly maxOps: number | null;
+  /** Counts data and the names of children, without Stats and headers. */
+  readonly maxResponseBytes: number | null;
+};
+
 /**
  * `connection_throttle_*`: a token bucket that connections draw from.
  *
@@ -455,6 +463,8 @@ export type SaslConfig = {
   readonly superPassword: string | null;
   /** Users that pass every ACL. */
   readonly superUsers: ReadonlySet<string>;
+  /** `fips-mode`, with which Apache ZooKeeper refuses DIGEST-MD5. */
+  readonly isFipsMode: boolean;
   /** Id in ACLs that stands for every user (`letAnySaslUserDoX`); null if there is none. */
   readonly anyUserId: string | null;
   /** Whether a client stays connected after its authentication has failed. */

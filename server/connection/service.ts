@@ -92,6 +92,7 @@ export class Service implements PipelineOwner {
       confirmsSyncs: role.mode !== 'standalone',
       read: new ReadContext(database.tree, this.watches, access, {
         maxBufferBytes,
+        multiRead: config.multiRead,
         canRaise: role.canRaise,
         traffic: metrics.namespaceTraffic,
         tickets: config.http === null ? null : parts.tickets,

@@ -20,6 +20,7 @@ import { TlsFamilies } from '../metrics/tls-families.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
 import type { StateListener } from '../server-state.ts';
 import { consoleAddress } from '../startup/console-address.ts';
+import { fipsNotice } from '../startup/fips-notice.ts';
 import { openAccessText } from '../startup/open-access.ts';
 import { StartError } from '../startup/start-error.ts';
 import { startHttp } from './http/start-http.ts';
@@ -246,6 +247,8 @@ export async function startServer(
   if (peer.mode === null) onState({ kind: 'looking' });
   const open = openAccessText({ ...config, clientPort: facts.port }, peer.history.database.tree);
   log.info({ open }, 'open to everybody');
+  const notice = fipsNotice(config);
+  if (notice !== null) log.info({ notice }, 'fips-mode does not disable passwords');
   const url = consoleAddress(config, { port, securePort });
   if (url !== null) log.info({ url }, 'serving the console');
   log.info(

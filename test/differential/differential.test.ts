@@ -5,9 +5,10 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { skipControl } from '../support/controls.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { Coverage } from './coverage.ts';
+import { borderSteps } from './generate/borders.ts';
 import { KNOWN_DIFFERENCES } from './known-differences.ts';
 import { minimise } from './minimise.ts';
-import { profileOf } from './profiles.ts';
+import { PROFILES, profileOf } from './profiles.ts';
 import { listSteps, reportFailure } from './report.ts';
 import { type Failure, Runner } from './run-seed.ts';
 import { freshPairs } from './server-pair.ts';
@@ -66,7 +67,7 @@ const EXPECTED_ANSWERS: Readonly<Record<string, readonly string[]>> = {
     'NOAUTH',
     'INVALIDACL',
   ],
-  multiRead: ['OK', 'MARSHALLINGERROR'],
+  multiRead: ['OK', 'BADARGUMENTS', 'MARSHALLINGERROR'],
   'multiRead (inside)': ['OK', 'NONODE', 'NOAUTH'],
   reconfig: ['UNIMPLEMENTED', 'RECONFIGDISABLED'],
   check: ['UNIMPLEMENTED', 'closed'],
@@ -97,6 +98,10 @@ test(`Okapi answers as Apache ZooKeeper 3.9.7 does, over ${FIXED_SEEDS} fixed an
   t.diagnostic(`new seeds: ${seeds.slice(FIXED_SEEDS).join(' ')}`);
   const failures: Failure[] = [];
   try {
+    for (const profile of PROFILES) {
+      const failure = await runner.runSteps(borderSteps(), profile, 0);
+      assert.equal(failure && reportFailure(failure), undefined, 'the steps of borders.ts differ');
+    }
     for (const seed of seeds) {
       const failure = await runConfirmed(t, runner, seed);
       if (failure === undefined) continue;

@@ -5,18 +5,18 @@
  */
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { Request, Step } from './step.ts';
+import type { Step } from './step.ts';
 
 /** What one server made of the request of a step. */
 export type Answer = {
   /** The reply's error, or undefined if there was no reply. */
   readonly err: number | undefined;
+  /** The error of the last reply, if the step has several requests. */
+  readonly lastErr: number | undefined;
   /** Whether the connection of the request was closed. */
   readonly closed: boolean;
   /** How many zxids the server handed out in the step. */
   readonly zxidCount: number;
-  /** Number of watch events on the connection. */
-  readonly eventCount: number;
 };
 
 export type KnownDifference = {
@@ -70,8 +70,8 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'internal-operation-from-a-client',
     reason:
-      'createSession and deleteContainer are made by servers for themselves. Apache takes them from clients as well: the ' +
-      'first answers with a second handshake, the second deletes without asking any ACL. Okapi does not know them.',
+      'createSession and deleteContainer are made by servers for themselves. From a client, Apache answers the ' +
+      'first with a second handshake, and closes the connection at the second without a reply. Okapi does not know them.',
     section: 'Internal operations',
     effect: 'answer',
     applies: (step, _a, b) =>
@@ -82,22 +82,19 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       b.zxidCount === 0,
   },
   {
-    id: 'missed-event-of-an-unreadable-node',
+    id: 'restored-watch-of-an-unreadable-node',
     reason:
-      'Apache ZooKeeper before 3.9.6 replies to setWatches with events of nodes that the client may not read ' +
-      '(CVE-2026-59739). Okapi sets the watch instead.',
+      'If a node that the client may not read has changed, setWatches of Apache ZooKeeper drops the watch, so ' +
+      'checkWatches reveals the change. Okapi sets the watch.',
     section: 'Restored watches',
     effect: 'answer',
+    // A step of `restoredWatchChecks`.
     applies: (step, a, b) =>
-      requestsOf(step).some(({ op }) => op === OpCode.setWatches || op === OpCode.setWatches2) &&
-      a.err === b.err &&
-      a.zxidCount === b.zxidCount &&
-      a.eventCount > b.eventCount,
+      step.kind === 'pipeline' &&
+      step.requests.length === 2 &&
+      a.err === ErrorCode.NOAUTH &&
+      b.err === ErrorCode.NOAUTH &&
+      a.lastErr === ErrorCode.NOWATCHER &&
+      b.lastErr === ErrorCode.OK,
   },
 ];
-
-function requestsOf(step: Step): readonly Request[] {
-  if (step.kind === 'request') return [step.request];
-  if (step.kind === 'connect') return step.handshake.behind;
-  return step.kind === 'pipeline' ? step.requests : [];
-}

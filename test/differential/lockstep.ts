@@ -14,10 +14,11 @@ import { decodeHandshake, decodeReply } from './decode.ts';
 import { PLAIN_HANDSHAKE } from './generate/handshakes.ts';
 import type { Answer, KnownDifference } from './known-differences.ts';
 import type { Drained } from './link.ts';
+import { restoredWatchChecks } from './restored-watches.ts';
 import type { ServerPair } from './server-pair.ts';
 import { ServerView } from './server-view.ts';
 import { CANDIDATE, Side } from './side.ts';
-import type { Handshake, Pieces, SessionChoice, Slot, Step } from './step.ts';
+import type { Handshake, Pieces, Request, SessionChoice, Slot, Step } from './step.ts';
 
 /** Where the servers disagree. */
 export type Difference = Mismatch & {
@@ -136,7 +137,23 @@ export class Lockstep {
       const difference = await this.#ensureConnection(step.slot);
       if (difference !== undefined) return difference;
     }
-    return this.#stepAlone(step);
+    return (await this.#stepAlone(step)) ?? this.#compareRestoredWatches(step);
+  }
+
+  /** Finds a watch that only one server has restored, before it makes a later step differ. */
+  async #compareRestoredWatches(step: Step): Promise<Difference | undefined> {
+    if (step.kind === 'stranger') return undefined;
+    const checks = requestsOf(step).map((request) => restoredWatchChecks(request, step.slot));
+    // After further requests, it is no longer known which nodes were readable.
+    if (checks.slice(0, -1).flat().length > 0) {
+      this.#both((side) => side.disconnect(step.slot, 'fin'));
+    }
+    for (const check of checks.at(-1) ?? []) {
+      if (!this.isOpen(step.slot)) break;
+      const difference = await this.#stepAlone(check);
+      if (difference !== undefined) return difference;
+    }
+    return undefined;
   }
 
   async #ensureConnection(slot: Slot): Promise<Difference | undefined> {
@@ -185,7 +202,8 @@ export class Lockstep {
 
   /** A read concerns its own connection alone, and that has answered. */
   #needsNoBarrier(step: Step): boolean {
-    return step.kind === 'request' && READS.has(step.request.op) && this.isOpen(step.slot);
+    if (step.kind !== 'request' && step.kind !== 'pipeline') return false;
+    return requestsOf(step).every(({ op }) => READS.has(op)) && this.isOpen(step.slot);
   }
 
   async #perform(step: Step): Promise<Mismatch | undefined> {
@@ -369,6 +387,12 @@ export class Lockstep {
   }
 }
 
+function requestsOf(step: Step): readonly Request[] {
+  if (step.kind === 'request') return [step.request];
+  if (step.kind === 'connect') return step.handshake.behind;
+  return step.kind === 'pipeline' ? step.requests : [];
+}
+
 function hasRequestsBehind(step: Step): boolean {
   return step.kind === 'pipeline' || (step.kind === 'connect' && step.handshake.behind.length > 0);
 }
@@ -379,10 +403,10 @@ function slotOf(step: Step): Slot {
 }
 
 function answerOf(drained: Drained | undefined, view: ServerView, zxidCount: number): Answer {
-  const first = drained?.items.find((item) => item.kind === 'reply' && !item.barrier);
-  const err = first?.kind === 'reply' ? decodeReply(first.op, first.frame, view).err : undefined;
-  const eventCount = drained?.items.filter((item) => item.kind === 'event').length ?? 0;
-  return { err, closed: drained?.closed ?? true, zxidCount, eventCount };
+  const errs = (drained?.items ?? []).flatMap((item) =>
+    item.kind === 'reply' && !item.barrier ? [decodeReply(item.op, item.frame, view).err] : [],
+  );
+  return { err: errs[0], lastErr: errs.at(-1), closed: drained?.closed ?? true, zxidCount };
 }
 
 function acceptedSession(drained: Drained | undefined): Int64 | undefined {

@@ -16,6 +16,8 @@ export const PROFILES: readonly Profile[] = [
       ...SUPER,
       extendedTypesEnabled: 'true',
       enforceQuota: 'true',
+      'multiRead.maxOps': '4',
+      'multiRead.maxResponseBytes': '200',
       reconfigEnabled: 'true',
       minSessionTimeout: '20000',
       maxSessionTimeout: '40000',
@@ -36,6 +38,8 @@ export const PROFILES: readonly Profile[] = [
     config: {
       ...SUPER,
       skipACL: 'yes',
+      'multiRead.maxOps': '0',
+      'multiRead.maxResponseBytes': '-1',
       extendedTypesEnabled: 'true',
       reconfigEnabled: 'true',
       maxSessionTimeout: '40000',

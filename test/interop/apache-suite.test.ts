@@ -1,7 +1,7 @@
 /**
  * Apache ZooKeeper's own tests, unchanged: those classes that see the server only as a client does.
  * `ExternalServerFactory` connects them with a running server, and `DeliveredEvents` removes races
- * between their threads.
+ * between their threads. `EmbeddedServerTests` omits five that configure the server.
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';

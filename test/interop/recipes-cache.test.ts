@@ -107,6 +107,24 @@ for (const kind of SERVERS.slice(0, 2)) {
       return into;
     }
 
+    test('a cache reads more nodes, data and names than a multiRead may have', async (t) => {
+      const config = { 'multiRead.maxOps': '10', 'multiRead.maxResponseBytes': '200' };
+      const limited = await kind.start({ config });
+      const client = await connect(`127.0.0.1:${limited.port}`);
+      t.after(() => client.close().then(() => limited.stop()));
+      const long = 'x'.repeat(201);
+      const many = ['/a', ...Array.from({ length: 20 }, (_, i) => `/a/${i}`), `/a/7/${long}`];
+      await client.multi(many.map((path) => ({ kind: 'create', path, data: '1' })));
+      await client.setData('/a/12', long);
+      await assert.rejects(client.multiRead(many.map((path) => ({ kind: 'getData', path }))), {
+        code: ErrorCode.BADARGUMENTS,
+        message: /multiRead\.maxOps/,
+      });
+      const cache = await new TreeCache(client, '/a').start();
+      assert.deepEqual(paths(cache), many.toSorted());
+      assert.equal(cache.get('/a/12')?.data?.toString(), long);
+    });
+
     test('the root appears, changes, vanishes and returns, below a chroot', async (t) => {
       const { client } = await open(t, {}, '/life');
       const cache = await new TreeCache(client, '/').start();

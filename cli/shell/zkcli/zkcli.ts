@@ -55,7 +55,7 @@ export type ZkCliHost = Pick<
   version(): string;
 };
 
-/** Runs commands of zkCli 3.9.5 in a session, with zkCli's output. The caller keeps the history. */
+/** Runs commands of zkCli 3.9.7 in a session, with zkCli's output. The caller keeps the history. */
 export class ZkCli {
   readonly #session: ShellSession;
   readonly #host: ZkCliHost;

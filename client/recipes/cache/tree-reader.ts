@@ -24,6 +24,8 @@ type Read = {
   readonly path: string;
   readonly place: Place;
   readonly childCount: number;
+  /** Whether it is sent without multiRead, because it exceeds `multiRead.maxResponseBytes`. */
+  readonly isPlain?: boolean;
 };
 
 /** Reads that are not sent yet. The children of a node become reads only when they are due. */
@@ -85,8 +87,7 @@ export class TreeReader {
       while (inFlight.length < MAX_REQUESTS_IN_FLIGHT) {
         const reads = this.#takeReads(backlog);
         if (reads.length === 0) break;
-        const ops = reads.map(({ kind, path }) => ({ kind, path }));
-        const reply = this.#client.multiRead(ops, { signal });
+        const reply = this.#send(reads, signal);
         // After a failure of an earlier request, this reply is not awaited.
         reply.catch(() => undefined);
         inFlight.push({ reads, reply });
@@ -99,11 +100,35 @@ export class TreeReader {
         signal.throwIfAborted();
         this.#options.update(() => this.#apply({ reads, results, scope }, backlog));
       } catch (error) {
-        // The request or its reply was too long.
-        if (!isZkError(error, ErrorCode.MARSHALLINGERROR) || reads.length === 1) throw error;
-        this.#maxReadCount = reads.length >> 1;
+        // The request or its reply was too long, for the client or for the server.
+        const isRefused = isZkError(error, ErrorCode.BADARGUMENTS) && !reads[0]!.isPlain;
+        if (isRefused && reads.length === 1) {
+          backlog.push([{ ...reads[0]!, isPlain: true }].values());
+          this.#maxReadCount = 1;
+          continue;
+        }
+        const isTooLong = isRefused || isZkError(error, ErrorCode.MARSHALLINGERROR);
+        if (!isTooLong || reads.length === 1) throw error;
+        this.#maxReadCount = Math.min(this.#maxReadCount, reads.length >> 1);
         backlog.push(reads.values());
       }
+    }
+  }
+
+  #send(reads: readonly Read[], signal: AbortSignal): Promise<readonly MultiReadResult[]> {
+    if (reads[0]!.isPlain) return this.#sendPlain(reads[0]!, signal);
+    const ops = reads.map(({ kind, path }) => ({ kind, path }));
+    return this.#client.multiRead(ops, { signal });
+  }
+
+  async #sendPlain({ kind, path }: Read, signal: AbortSignal): Promise<MultiReadResult[]> {
+    try {
+      return kind === 'getData'
+        ? [{ kind, ...(await this.#client.getData(path, { signal })) }]
+        : [{ kind, children: await this.#client.getChildren(path, { signal }) }];
+    } catch (error) {
+      if (!isZkError(error, ErrorCode.NONODE) && !isZkError(error, ErrorCode.NOAUTH)) throw error;
+      return [{ kind: 'error', error }];
     }
   }
 
@@ -163,7 +188,7 @@ export class TreeReader {
           const { code } = result.error;
           const isHidden = code === ErrorCode.NOAUTH && !this.#isFirstRead;
           if (code === ErrorCode.NONODE || isHidden) tree.remove(place);
-          // Okapi executes no further read once the reply is very long.
+          // Earlier releases of Okapi execute no further read once the reply is very long.
           else if (code === ErrorCode.MARSHALLINGERROR && index > 0) nextReads.push(read);
           else throw result.error;
           break;

@@ -139,6 +139,12 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     'maximum bytes of all pending large requests',
   ),
   used('largeRequestThreshold', integer(-1), 'bytes above which a request is large; -1: no limit'),
+  used('multiRead.maxOps', integer(1000), 'maximum number of reads in a multiRead; 0: no limit'),
+  used(
+    'multiRead.maxResponseBytes',
+    integer(67_108_864, { max: Number.MAX_SAFE_INTEGER }),
+    'maximum bytes of data and names that a multiRead returns; 0: only the fixed limit of 512 MiB',
+  ),
   own(
     'maxChildrenReplyBytes',
     integer(null, { min: 1 }),

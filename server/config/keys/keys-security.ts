@@ -140,6 +140,7 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   }),
   notApplicable('kinit', 'program that renews the tickets of Java'),
   notApplicable('kerberos.minReLoginTimeMs', 'ms between two logins of Java at the KDC'),
+  notApplicable('kerberos.shutdownTimeoutMs', 'ms to wait for the thread that renews tickets'),
   ...DEAD_KEYS.map((name) => notApplicable(name, 'in old guides; Apache ZooKeeper ignores it')),
   used('audit.enable', boolean(false), 'log who changed what'),
   own(

@@ -15,6 +15,7 @@ type Limits = Pick<
   | 'requestThrottle'
   | 'throttledOpWaitMs'
   | 'maxChildrenReplyBytes'
+  | 'multiRead'
   | 'connectionThrottle'
 >;
 
@@ -35,6 +36,10 @@ export function readLimits(settings: Settings): Limits {
     requestThrottle: readRequestThrottle(settings),
     throttledOpWaitMs: settings.limit('throttled_op_wait_time'),
     maxChildrenReplyBytes: settings.numberOrNull('maxChildrenReplyBytes'),
+    multiRead: {
+      maxOps: settings.limit('multiRead.maxOps'),
+      maxResponseBytes: settings.limit('multiRead.maxResponseBytes'),
+    },
     connectionThrottle: readConnectionThrottle(settings),
   };
 }

@@ -1,3 +1,4 @@
+import { isAscii } from 'node:buffer';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { writeErrorResponse } from '../../../protocol/generated/proto.ts';
 import {
@@ -10,50 +11,80 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { ReadContext } from './read-context.ts';
 
-/** Length of a reply from which further reads fail, unless `jute.maxbuffer` is larger. */
-const MAX_REPLY_BYTES = 32 << 20;
+/**
+ * Limit of a whole reply, whatever `multiRead.maxResponseBytes` is.
+ *
+ * deviates: Apache's server can have no limit, although one request can ask for 60 GB.
+ */
+const MAX_REPLY_BYTES = 512 << 20;
 
 /**
  * Executes multiRead: several getData and getChildren, each with its own result or error. None of
  * them sets a watch.
  *
- * A malformed operation ends the multiRead. The reply contains the results before it, and the error
- * in the header.
- *
- * deviates: Apache's server has no limit for the reply, although one request can ask for 60 GB.
+ * An operation that is malformed, or exceeds `multiRead.maxResponseBytes`, ends the multiRead. The
+ * reply contains the results before it, and the error in the header. Above `multiRead.maxOps`, the
+ * reply has no body (FinalRequestProcessor).
  */
 export function multiRead(read: ReadContext): ErrorCode {
   const multi = readMultiRequest(read.reader);
-  let error: ErrorCode = multi.kind === 'write' ? ErrorCode.MARSHALLINGERROR : ErrorCode.OK;
-  const endOffset = read.writer.offset + Math.max(MAX_REPLY_BYTES, read.maxBufferBytes);
-  for (const op of multi.kind === 'read' ? multi.ops : []) {
-    const { path } = op.request;
-    if (path === null) {
-      error = ErrorCode.MARSHALLINGERROR;
-      break;
-    }
-    if (read.writer.offset < endOffset) answer(read, op.type, path);
-    else writeError(read, ErrorCode.MARSHALLINGERROR);
-  }
+  if (multi.ops.length > (read.multiRead.maxOps ?? Infinity)) return ErrorCode.BADARGUMENTS;
+  const error = multi.kind === 'write' ? ErrorCode.MARSHALLINGERROR : answerAll(read, multi.ops);
   writeMultiEnd(read.writer);
   return error;
 }
 
-function answer(read: ReadContext, type: MultiReadOp['type'], path: string): void {
-  const node = read.tree.find(path);
+function answerAll(read: ReadContext, ops: readonly MultiReadOp[]): ErrorCode {
+  const { writer } = read;
+  const maxOffset = writer.offset + MAX_REPLY_BYTES;
+  let bytesLeft = read.multiRead.maxResponseBytes ?? Infinity;
+  for (const { type, request } of ops) {
+    if (request.path === null) return ErrorCode.MARSHALLINGERROR;
+    const start = writer.offset;
+    bytesLeft -= answer(read, type, request.path);
+    if (bytesLeft < 0 || writer.offset > maxOffset) {
+      writer.offset = start;
+      return ErrorCode.BADARGUMENTS;
+    }
+  }
+  return ErrorCode.OK;
+}
+
+/** Writes one result, and returns how much it counts for `multiRead.maxResponseBytes`. */
+function answer(read: ReadContext, type: MultiReadOp['type'], path: string): number {
+  const { tree, writer } = read;
+  const node = tree.find(path);
   const error = readError(read, node);
   if (error !== ErrorCode.OK) {
     writeError(read, error);
-    return;
+    return 0;
   }
-  writeMultiResultHeader(read.writer, type, 0);
+  writeMultiResultHeader(writer, type, 0);
   if (type === OpCode.getData) {
-    read.traffic.readPath(path, read.tree.dataLength(node));
-    read.tree.writeDataAndStat(node, read.writer);
-  } else {
-    read.traffic.readPath(path, read.tree.childNamesBytes(node));
-    read.tree.writeChildren(node, read.writer);
+    const dataBytes = tree.dataLength(node);
+    read.traffic.readPath(path, dataBytes);
+    tree.writeDataAndStat(node, writer);
+    return dataBytes;
   }
+  read.traffic.readPath(path, tree.childNamesBytes(node));
+  // The number of names does not count.
+  const namesAt = writer.offset + 4;
+  tree.writeChildren(node, writer);
+  return sizeOfNames(writer.buffer.subarray(namesAt, writer.offset));
+}
+
+/**
+ * Returns the size of encoded names as Apache's server counts it: four for each name, and one for
+ * each character. No valid name has a character beyond U+FFFF, which Java would count twice.
+ */
+function sizeOfNames(names: Buffer): number {
+  let size = names.length;
+  if (isAscii(names)) return size;
+  for (let at = 0; at < names.length; ) {
+    const end = at + 4 + names.readInt32BE(at);
+    for (at += 4; at < end; at++) if ((names[at]! & 0xc0) === 0x80) size -= 1;
+  }
+  return size;
 }
 
 function writeError({ writer }: ReadContext, err: ErrorCode): void {

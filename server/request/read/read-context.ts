@@ -2,6 +2,7 @@ import type { Id } from '../../../protocol/generated/data.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { ConnectionTickets } from '../../auth/connection-tickets.ts';
+import type { MultiReadLimits } from '../../config/config-type.ts';
 import type { NamespaceTraffic } from '../../metrics/namespace-traffic.ts';
 import type { Watcher, WatchManager } from '../../watch/watch-manager.ts';
 import { WatchMode } from '../../watch/watch-table.ts';
@@ -16,8 +17,7 @@ export class ReadContext extends NodeRead {
   readonly traffic: NamespaceTraffic;
   /** Null if the server answers no HTTP requests. */
   readonly tickets: ConnectionTickets | null;
-  /** `jute.maxbuffer`. */
-  readonly maxBufferBytes: number;
+  readonly multiRead: MultiReadLimits;
   /** As in Features. */
   readonly canRaise: boolean;
   watcher!: Watcher;
@@ -30,6 +30,7 @@ export class ReadContext extends NodeRead {
     access: AccessControl,
     options: {
       readonly maxBufferBytes: number;
+      readonly multiRead: MultiReadLimits;
       readonly canRaise: boolean;
       /** Counts the reads. */
       readonly traffic: NamespaceTraffic;
@@ -40,7 +41,7 @@ export class ReadContext extends NodeRead {
     this.tree = tree;
     this.watches = watches;
     this.access = access;
-    this.maxBufferBytes = options.maxBufferBytes;
+    this.multiRead = options.multiRead;
     this.canRaise = options.canRaise;
     this.traffic = options.traffic;
     this.tickets = options.tickets;

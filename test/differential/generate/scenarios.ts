@@ -8,11 +8,7 @@ import { request } from './requests.ts';
 
 const QUOTA = '/zookeeper/quota';
 
-/**
- * Sets, changes or removes a quota. Data of quota nodes is always well formed and never directly
- * below /zookeeper/quota: anything else ends Apache's server (StatsTrack and PathTrie throw while a
- * txn is applied).
- */
+/** Sets, changes or removes a quota. `borders.ts` has the malformed ones. */
 export function quotaSteps(random: Random, slot: Slot): Step[] {
   const target = random.pick([ROOT, `${ROOT}/a`, `${ROOT}/a/b`, `${ROOT}/b`, '/x']);
   const limits = `${QUOTA}${target}/zookeeper_limits`;

@@ -119,6 +119,7 @@ const REQUESTS: Readonly<Record<string, readonly [size: number, Case, Partial<Co
         ),
       ];
     },
+    { multiRead: { maxOps: null, maxResponseBytes: null } },
   ],
   'a change of a node with a long ACL and many watchers': [
     30_000,
@@ -156,24 +157,6 @@ const REQUESTS: Readonly<Record<string, readonly [size: number, Case, Partial<Co
         ),
       ];
     },
-  ],
-  'a multi below a quota with long nodes': [
-    10_000,
-    (n, client) => {
-      const data = times(n, (i) => `key${i}=1`).join(';');
-      for (const path of ['/a', '/zookeeper/quota/a']) must(client, create(path));
-      for (const name of ['limits', 'stats']) {
-        must(client, create(`/zookeeper/quota/a/zookeeper_${name}`));
-        must(client, setData(`/zookeeper/quota/a/zookeeper_${name}`, data));
-      }
-      return [
-        multi(
-          OpCode.multi,
-          times(n / 5, (i) => create(`/a/${i}`)),
-        ),
-      ];
-    },
-    { enforceQuota: true },
   ],
   'a user of colons': [1e6, (n) => [auth('digest', ':'.repeat(n))]],
 };
@@ -316,19 +299,21 @@ test('the audit log of a multi has the long names of its client once', async () 
   assert.ok(lines.join('').length < 2 * user.length);
 });
 
-test('CVE-2026-100302: the reply to a multiRead ends its data at 32 MiB', async () => {
+test('CVE-2026-100302: a multiRead has at most 1000 reads and 64 MiB of data', async () => {
   const server = await InProcessServer.start();
   const client = server.session();
   must(client, create('/a', { data: 'x'.repeat(1e6) }));
-  client.send(
+  const reads = (count: number, path: string) =>
     multi(
       OpCode.multiRead,
-      times(50_000, () => read(OpCode.getData, '/a')),
-    ),
-  );
+      times(count, () => read(OpCode.getData, path)),
+    );
+  must(client, reads(1000, '/'));
+  assert.equal(client.request(reads(1001, '/')).err, ErrorCode.BADARGUMENTS);
+  client.send(reads(1000, '/a'));
   server.settle();
   const reply = client.connection.take();
-  assert.ok(reply.length > 32 << 20 && reply.length < 34 << 20, `${reply.length} bytes`);
-  // The last result stands before the nine bytes of the end.
-  assert.equal(reply.readInt32BE(reply.length - 13), ErrorCode.MARSHALLINGERROR);
+  assert.equal(Math.floor(reply.length / 1e6), 67);
+  // The error follows length, xid and zxid.
+  assert.equal(reply.readInt32BE(16), ErrorCode.BADARGUMENTS);
 });

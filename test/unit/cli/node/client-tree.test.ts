@@ -88,8 +88,10 @@ test('a walk yields each znode once and in order, also after a lost connection',
 
 test('a walk works without multiRead, and gives up on a connection that stays lost', async () => {
   const { server, paths } = randomTree(1);
-  server.before = (operation) => (operation === 'multiRead' ? ErrorCode.UNIMPLEMENTED : undefined);
-  assert.deepEqual(await server.walk(), paths);
+  for (const code of [ErrorCode.UNIMPLEMENTED, ErrorCode.BADARGUMENTS]) {
+    server.before = (operation) => (operation === 'multiRead' ? code : undefined);
+    assert.deepEqual(await server.walk(), paths);
+  }
   server.before = () => ErrorCode.CONNECTIONLOSS;
   await assert.rejects(server.walk(), /connection was lost/);
 });

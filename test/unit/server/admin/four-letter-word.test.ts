@@ -299,7 +299,7 @@ test('envi uses the names of Apache ZooKeeper', () => {
   assert.equal(
     fourLetterWord('envi', serving({ environment })),
     `Environment:
-zookeeper.version=3.9.5-okapi.0.1.0, built on 2026-02-11 20:18 UTC
+zookeeper.version=3.9.7-okapi.0.1.0, built on 2026-02-11 20:18 UTC
 host.name=zk1
 java.version=<NA>
 java.vendor=<NA>

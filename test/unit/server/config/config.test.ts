@@ -89,6 +89,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
     },
     throttledOpWaitMs: null,
     maxChildrenReplyBytes: null,
+    multiRead: { maxOps: 1000, maxResponseBytes: 64 << 20 },
     connectionThrottle: {
       tokens: null,
       fillTimeMs: 1,
@@ -147,6 +148,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
       },
       superPassword: null,
       superUsers: new Set(),
+      isFipsMode: true,
       anyUserId: null,
       keepsFailedClients: false,
     },
@@ -235,6 +237,12 @@ test('parseConfig converts each key to the unit of its field', () => {
     ],
     ['jute.maxbuffer.extrasize=1', { juteMaxBufferExtraBytes: 1024 }],
     ['jute.maxbuffer=0x7fffffff', { juteMaxBufferBytes: 0x7fff_ffff, juteMaxBufferExtraBytes: 0 }],
+    ['multiRead.maxOps=0', { multiRead: { maxOps: null, maxResponseBytes: 64 << 20 } }],
+    ['multiRead.maxResponseBytes=-1', { multiRead: { maxOps: 1000, maxResponseBytes: null } }],
+    [
+      'multiRead.maxResponseBytes=5000000000',
+      { multiRead: { maxOps: 1000, maxResponseBytes: 5e9 } },
+    ],
     ['maxChildrenReplyBytes=1000', { maxChildrenReplyBytes: 1000 }],
     ['replacedRetainDays=30', { replacedRetainDays: 30 }],
     ['replacedRetainDays=0', { replacedRetainDays: null }],

@@ -7,7 +7,7 @@ import { findKey, KEY_NAMES, KEYS } from '../../../../../server/config/keys/keys
 import { DIGEST_ALGORITHMS } from '../../../../../server/config/keys/keys-security.ts';
 
 /**
- * Keys that Apache ZooKeeper 3.9.5 reads from zoo.cfg: those of its parser, and those that become
+ * Keys that Apache ZooKeeper 3.9.7 reads from zoo.cfg: those of its parser, and those that become
  * `zookeeper.<key>`.
  */
 const READ_BY_APACHE = `
@@ -56,6 +56,7 @@ const READ_BY_APACHE = `
   sessionRequireClientSASLAuth enforce.auth.enabled enforce.auth.schemes enableEagerACLCheck
   ensembleAuthName IPAuthenticationProvider.usexforwardedfor ssl.authProvider sasl.serverconfig
   kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal security.auth_to_local kinit
+  kerberos.shutdownTimeoutMs multiRead.maxOps multiRead.maxResponseBytes
   kerberos.minReLoginTimeMs requireKerberosConfig sslQuorum portUnification sslQuorumReloadCertFiles
   client.portUnification client.certReload ssl.sslProvider fips-mode audit.enable audit.impl.class
   admin.enableServer admin.serverAddress admin.serverPort admin.commandURL admin.idleTimeout

@@ -41,7 +41,6 @@ const VISITOR: Visitor = {
   users: [],
   isLoggedIn: true,
   hasProof: false,
-  isAdministrator: false,
   authorization: null,
 };
 

@@ -1,5 +1,5 @@
 /** ACLs as people read them, and as the command line writes them. */
-import type { ApiAclEntry } from '../../znodes/api/api-types.ts';
+import type { ApiAclEntry, ApiMe } from '../../znodes/api/api-types.ts';
 
 export const READ = 1;
 export const ADMIN = 16;
@@ -36,12 +36,12 @@ export function toOperand(acl: readonly ApiAclEntry[]): string {
 export function certainPermissions(
   acl: readonly ApiAclEntry[],
   before: readonly ApiAclEntry[],
-  visitor: { readonly address: string; readonly users: readonly string[] },
+  visitor: Pick<ApiMe, 'address' | 'users' | 'ignoresAddress'>,
 ): number {
   const applies = ({ scheme, id }: ApiAclEntry): boolean => {
     if (scheme === 'world') return id === 'anyone';
     if (scheme === 'auth') return visitor.users.some((it) => !it.startsWith('ip:'));
-    if (scheme === 'ip') return id === visitor.address;
+    if (scheme === 'ip') return id === visitor.address && !visitor.ignoresAddress;
     if (scheme !== 'digest') return visitor.users.includes(`${scheme}:${id}`);
     const isKnown = before.some((it) => it.scheme === scheme && it.id === id);
     return isKnown && visitor.users.includes(`digest:${id?.split(':')[0]}`);

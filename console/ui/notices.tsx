@@ -62,6 +62,9 @@ export function Problem({ error, retry, hasLogin = true }: ProblemProps): VNode 
           Your password may be wrong: a login accepts any, and only ACLs check it.
         </p>
       )}
+      {me.value?.ignoresAddress && hasCode(error, 'NO_AUTH') && (
+        <p class="muted">An ACL for your address counts here only with http.ipAcls=true.</p>
+      )}
     </Notice>
   );
 }

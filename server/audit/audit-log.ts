@@ -142,10 +142,13 @@ export class AuditLog implements RequestObserver {
       .map(({ scheme, id }) => access.provider(scheme)?.userName(id ?? '') ?? '')
       .filter((user) => user !== '')
       .reverse();
+    const ip = connection?.transport.remoteAddress ?? null;
+    // Over HTTP, the address is no identity.
+    if (ip !== null && !ids.some(({ scheme }) => scheme === 'ip')) users.push(ip);
     return {
       session: `0x${int64ToHex(sessionId)}`,
       user: users.join(','),
-      ip: connection?.transport.remoteAddress ?? null,
+      ip,
     };
   }
 

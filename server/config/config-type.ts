@@ -266,6 +266,10 @@ export type HttpConfig = {
   readonly tokenFile: string | null;
   /** Whether the API answers questions about the past. */
   readonly hasHistory: boolean;
+  /** How far back it answers them without a proof (`history.retainHours`). */
+  readonly pastHours: number;
+  /** Whether the address of a request to the API is an identity of the scheme `ip`. */
+  readonly hasIpAcls: boolean;
   /** Whether the client ports have the console, and whether it can change anything. */
   readonly console: 'on' | 'readOnly' | 'off';
   /** Where the AdminServer would listen; null unless the configuration asks for it. */

@@ -1,4 +1,4 @@
-import type { Config } from '../config/config-type.ts';
+import type { Config, HttpConfig } from '../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../config/four-letter-words.ts';
 
 /**
@@ -22,8 +22,6 @@ export type Need =
   | 'root ACL'
   /** What a ZooKeeper client needs: required authentication, and the ACLs of the znodes. */
   | 'ACLs'
-  /** A proof, or all permissions on a `/` that does not give them to everybody. */
-  | 'administrator'
   /** The port does not have the route. */
   | 'absent';
 
@@ -42,10 +40,17 @@ export type Route = {
   readonly access: Access;
   /** The four-letter word that shows or does the same; null if there is none. */
   readonly word: FourLetterWord | 'memb' | null;
+  /** Whether a reply can have names or data of znodes, which a URL alone must not get. */
+  readonly hasZnodes: boolean;
 };
+
+/** What a route of the API is for. 'status' is about the members or the visitor, without znodes. */
+export type ApiTopic = 'znodes' | 'past' | 'sessions' | 'status';
 
 /** A row of the JSON API. */
 export type ApiRoute = Route & {
+  /** `http.history=false` disables the topic 'past'. */
+  readonly topic: ApiTopic;
   /** Whether `http.console=false` disables the route. */
   readonly isConsole: boolean;
   /** Whether the route needs a login, and `http.console=readOnly` disables it. */
@@ -61,16 +66,17 @@ const OPERATOR = own('proof', 'proof', 'proof');
 const MAINTENANCE = own('proof', 'proof', 'absent');
 /** The other ports can be open to more than the clients, and lack their TLS. */
 const AS_CLIENT = own('ACLs', 'absent', 'absent');
-const ADMINISTRATOR = own('administrator', 'absent', 'absent');
 const CONSOLE = own('nothing', 'absent', 'absent');
 const OF_MEMBERS = own('word or proof', 'absent', 'absent');
-const ON_MEMBERS = own('proof', 'absent', 'absent');
+const ADMINISTRATOR = own('proof', 'absent', 'absent');
 const LIST = adminServer('nothing', 'nothing');
 const READING = adminServer('word', 'nothing');
 /** Resets, which a foreign page could send, and commands that show more than their word. */
 const BEYOND_WORD = adminServer('word and proof', 'nothing');
 /** On a new server every client can set the ACL of `/`, so it proves nothing on a client port. */
 const ALL_DATA = adminServer('proof', 'root ACL');
+
+const WORDS_WITH_PATHS: readonly Route['word'][] = ['dump', 'wchc', 'wchp'];
 
 /** Who may call each path. The router finds a handler only through a row. */
 export const PATH_ROUTES: readonly Route[] = [
@@ -89,42 +95,42 @@ export const PATH_ROUTES: readonly Route[] = [
 
 /** Who may call each path of the JSON API. */
 export const API_ROUTES: readonly ApiRoute[] = [
-  api('history', AS_CLIENT),
-  api('changes', AS_CLIENT),
-  api('node', AS_CLIENT),
-  api('children', AS_CLIENT),
-  api('export', AS_CLIENT),
-  api('me', AS_CLIENT),
-  api('authors', ADMINISTRATOR),
-  ofConsole('POST', 'login', CONSOLE),
-  ofConsole('POST', 'logout', CONSOLE),
+  api('past', 'history', AS_CLIENT),
+  api('past', 'changes', AS_CLIENT),
+  api('znodes', 'node', AS_CLIENT),
+  api('znodes', 'children', AS_CLIENT),
+  api('past', 'export', AS_CLIENT),
+  api('status', 'me', AS_CLIENT),
+  api('past', 'authors', ADMINISTRATOR),
+  post('status', 'login', CONSOLE),
+  post('status', 'logout', CONSOLE),
 
-  ofConsole('GET', 'table', AS_CLIENT),
-  ofConsole('GET', 'search', AS_CLIENT),
-  ofConsole('GET', 'sizes', AS_CLIENT),
-  ofConsole('GET', 'download', AS_CLIENT),
-  ofConsole('GET', 'events', AS_CLIENT),
-  change('changes', AS_CLIENT),
-  change('import', AS_CLIENT),
-  change('copy', AS_CLIENT),
+  ofConsole('znodes', 'table', AS_CLIENT),
+  ofConsole('znodes', 'search', AS_CLIENT),
+  ofConsole('znodes', 'sizes', AS_CLIENT),
+  ofConsole('znodes', 'download', AS_CLIENT),
+  ofConsole('znodes', 'events', AS_CLIENT),
+  change('znodes', 'changes', AS_CLIENT),
+  change('znodes', 'import', AS_CLIENT),
+  change('znodes', 'copy', AS_CLIENT),
 
-  ofConsole('GET', 'rows', AS_CLIENT),
-  ofConsole('GET', 'activity', AS_CLIENT),
-  ofConsole('POST', 'undo/plan', AS_CLIENT),
-  change('undo', AS_CLIENT),
+  ofConsole('past', 'rows', AS_CLIENT),
+  ofConsole('past', 'activity', AS_CLIENT),
+  post('past', 'undo/plan', AS_CLIENT),
+  change('past', 'undo', AS_CLIENT),
 
   // Beyond `memb`, each part of a reply needs its own word, or a proof.
-  ofConsole('GET', 'ensemble', OF_MEMBERS, 'memb'),
-  ofConsole('GET', 'series', OF_MEMBERS, 'memb'),
-  ofConsole('GET', 'advice', OF_MEMBERS, 'memb'),
-  ofConsole('GET', 'top', OF_MEMBERS, 'memb'),
-  ofConsole('GET', 'sessions', OF_MEMBERS, 'memb'),
-  ofConsole('GET', 'session', OF_MEMBERS, 'memb'),
-  ofConsole('GET', 'blame', AS_CLIENT),
-  change('drain', ON_MEMBERS),
-  change('undrain', ON_MEMBERS),
-  change('handover', ON_MEMBERS),
-  change('end-session', ON_MEMBERS),
+  ofConsole('status', 'ensemble', OF_MEMBERS, 'memb'),
+  ofConsole('status', 'series', OF_MEMBERS, 'memb'),
+  ofConsole('status', 'advice', OF_MEMBERS, 'memb'),
+  ofConsole('sessions', 'top', OF_MEMBERS, 'memb'),
+  ofConsole('sessions', 'sessions', OF_MEMBERS, 'memb'),
+  ofConsole('sessions', 'session', OF_MEMBERS, 'memb'),
+  ofConsole('znodes', 'blame', AS_CLIENT),
+  change('status', 'drain', ADMINISTRATOR),
+  change('status', 'undrain', ADMINISTRATOR),
+  change('status', 'handover', ADMINISTRATOR),
+  change('sessions', 'end-session', ADMINISTRATOR),
 ];
 
 /** Name of the list of the commands, which is at `admin.commandURL` itself. */
@@ -175,7 +181,7 @@ export type AccessConfig = Pick<Config, 'http' | 'fourLetterWords' | 'enforceAut
 
 /** What a request needs on a server with a given configuration. */
 export type Requirement =
-  | { readonly kind: 'nothing' | 'root ACL' | 'ACLs' | 'administrator' | 'absent' }
+  | { readonly kind: 'nothing' | 'root ACL' | 'ACLs' | 'absent' }
   /** `missingWord` would make the proof unnecessary, if it were in the whitelist. */
   | { readonly kind: 'proof'; readonly missingWord: Route['word'] }
   | { readonly kind: 'missing word'; readonly word: NonNullable<Route['word']> }
@@ -199,7 +205,6 @@ export function requirementOf(
     case 'nothing':
     case 'root ACL':
     case 'ACLs':
-    case 'administrator':
     case 'absent':
       return { kind: need };
     case 'proof':
@@ -213,30 +218,45 @@ export function requirementOf(
   }
 }
 
+/** Returns whether `http.console` and `http.history` leave anything of a route. */
+export function isOffered(
+  { topic, isConsole, isChange }: ApiRoute,
+  { console, hasHistory }: Pick<HttpConfig, 'console' | 'hasHistory'>,
+): boolean {
+  if ((isConsole && console === 'off') || (isChange && console !== 'on')) return false;
+  // Without the console, the present is read from the logs, too.
+  return hasHistory || !(topic === 'past' || (topic === 'znodes' && console === 'off'));
+}
+
 function route(
   method: Route['method'],
   name: string,
   access: Access,
   word: Route['word'] = null,
 ): Route {
-  return { name, method, access, word };
+  return { name, method, access, word, hasZnodes: WORDS_WITH_PATHS.includes(word) };
 }
 
-function api(name: string, access: Access): ApiRoute {
-  return { ...route('GET', `/api/v1/${name}`, access), isConsole: false, isChange: false };
+function api(topic: ApiTopic, name: string, access: Access): ApiRoute {
+  const row = route('GET', `/api/v1/${name}`, access);
+  return { ...row, topic, hasZnodes: topic !== 'status', isConsole: false, isChange: false };
 }
 
 function ofConsole(
-  method: Route['method'],
+  topic: ApiTopic,
   name: string,
   access: Access,
   word: Route['word'] = null,
 ): ApiRoute {
-  return { ...route(method, `/api/v1/${name}`, access, word), isConsole: true, isChange: false };
+  return { ...api(topic, name, access), word, isConsole: true };
 }
 
-function change(name: string, access: Access): ApiRoute {
-  return { ...ofConsole('POST', name, access), isChange: true };
+function post(topic: ApiTopic, name: string, access: Access): ApiRoute {
+  return { ...ofConsole(topic, name, access), method: 'POST' };
+}
+
+function change(topic: ApiTopic, name: string, access: Access): ApiRoute {
+  return { ...post(topic, name, access), isChange: true };
 }
 
 function own(client: Need, admin: Need, metrics: Need): Access {

@@ -19,6 +19,7 @@ import type { ApiBackend } from './api/api-backend.ts';
 import type { Visitor } from './api/api-handler.ts';
 import { type Login, Logins } from './api/logins.ts';
 import { type Credentials, parseCredentials } from './credentials.ts';
+import { mayBeUrlAlone } from './foreign-request.ts';
 import type { HttpReply, HttpRequest } from './http-message.ts';
 import { type NamesConfig, publicNames } from './public-names.ts';
 import type { Users } from './users.ts';
@@ -45,6 +46,11 @@ export type Refusal = {
 
 export const LOADING_DATA = 'the server is loading its data';
 
+const URL_ALONE = {
+  problem: 'a URL alone gets no names or data of znodes',
+  remedy: "add a header, as in curl -H 'Okapi-Request: 1'",
+} as const;
+
 const EACH_PERMISSION = [1, 2, 4, 8, 16].filter((bit) => (Permission.ALL & bit) !== 0);
 
 /** Decides whether a request has what its row of `access-table.ts` requires. */
@@ -62,9 +68,11 @@ export class Authorizer {
     const required = requirementOf(route, listener, this.#config);
     switch (required.kind) {
       case 'nothing':
-        return null;
+        // On the port of the AdminServer, Apache's server answers a URL alone, too.
+        if (listener === 'admin' || !route.hasZnodes || !mayBeUrlAlone(request)) return null;
+        if (this.#checkCredentials(request, 'proof') === null) return null;
+        return { status: 401, reason: `${URL_ALONE.problem}; ${URL_ALONE.remedy}` };
       case 'ACLs':
-      case 'administrator':
         return assert.fail('the routes of the API are checked by `admit`');
       case 'absent':
         return { status: 404, reason: `this port does not have ${request.path}` };
@@ -96,10 +104,6 @@ export class Authorizer {
     const visitor = this.#visitor({ ...request, headers: given }, backend);
     const { enforceAuth } = this.#config;
     if (route.access.client === 'nothing') return visitor;
-    if (required.kind === 'administrator') {
-      if (visitor.isAdministrator) return visitor;
-      throw new ApiError('NOT_ADMINISTRATOR', `${path} is for administrators`, this.adminRemedy());
-    }
     if (required.kind === 'missing word') {
       throw new ApiError('DISABLED', this.#missingWord(request, required.word).reason);
     }
@@ -110,8 +114,12 @@ export class Authorizer {
     }
     if (required.kind === 'ACLs' && !meetsRequirement(visitor.ids, enforceAuth)) {
       const problem = `the server requires authentication by ${enforceAuth.schemes.join(' or ')}`;
-      const remedy = `send the ticket of a connection that has logged in, as ${TICKET_HEADER}`;
+      const byAddress = enforceAuth.schemes.includes('ip') ? ', or set http.ipAcls=true' : '';
+      const remedy = `send the ticket of a connection that has logged in, as ${TICKET_HEADER}${byAddress}`;
       throw new ApiError('UNAUTHENTICATED', problem, remedy);
+    }
+    if (route.hasZnodes && !visitor.hasProof && mayBeUrlAlone(request)) {
+      throw new ApiError('UNAUTHENTICATED', URL_ALONE.problem, URL_ALONE.remedy);
     }
     return visitor;
   }
@@ -161,7 +169,7 @@ export class Authorizer {
     return this.#checkCredentials(request, 'proof') === null ? ALL_NAMES : names;
   }
 
-  /** Joins the identities of address, certificate, ticket and `Authorization`, or of `given`. */
+  /** Joins the identities of certificate, ticket and `Authorization`, or of `given`. */
   #visitor(request: HttpRequest, backend: ApiBackend, given: Login | null = null): Visitor {
     const users = this.#ports.users();
     assert(users !== null, 'a server with an API has loaded its data');
@@ -171,7 +179,10 @@ export class Authorizer {
       this.#ports.log.warn({ client: address, path, reason }, 'HTTP credentials refused');
       throw new ApiError('UNAUTHENTICATED', reason, remedy);
     };
-    const ids = [...access.initialIds(address, certificate)];
+    // The address can be that of a proxy, or of a program that sends requests for others.
+    const counts = ({ scheme }: Id): boolean =>
+      scheme !== 'ip' || this.#config.http?.hasIpAcls === true;
+    const ids = access.initialIds(address, certificate).filter(counts);
     const add = (further: readonly Id[]): void => {
       const isNew = (it: Id): boolean => !ids.some((o) => o.scheme === it.scheme && o.id === it.id);
       ids.push(...further.filter(isNew));
@@ -184,8 +195,8 @@ export class Authorizer {
       const lent =
         backend.idsOfTicket(ticket) ??
         refuse('the ticket is invalid, or its connection has ended', 'connect again');
-      // A ticket does not lend the address of its connection.
-      add(lent.filter(({ scheme }) => scheme !== 'ip'));
+      // A ZooKeeper client keeps the rights of its address, but cannot lend them to another one.
+      add(lent.filter(({ scheme, id }) => scheme !== 'ip' || id === address));
     }
     let [token, password]: (string | null)[] = [null, null];
     // A login takes the place of `Authorization`, which can be meant for a proxy.
@@ -200,14 +211,12 @@ export class Authorizer {
       }
       const { scheme, data } = credentials;
       add(
-        access.provider(scheme)?.authenticate(data, address, certificate) ??
+        access.provider(scheme)?.authenticate(data, address, certificate)?.filter(counts) ??
           refuse(`the scheme ${scheme} is not enabled, or lacks a certificate`),
       );
       if (scheme === 'digest') password = header;
     }
     const hasProof = token !== null || ids.some(({ scheme }) => scheme === 'super');
-    // Without a quorum, the ACL of / may be out of date.
-    const ownsRoot = backend.isServing() && ownsRootBy(ids, users) && !ownsRootBy([], users);
     return {
       address,
       certificate,
@@ -216,7 +225,6 @@ export class Authorizer {
       users: access.usersOf(ids),
       isLoggedIn: login !== null || ticket !== undefined || headers['authorization'] !== undefined,
       hasProof,
-      isAdministrator: hasProof || (ownsRoot && meetsRequirement(ids, this.#config.enforceAuth)),
       authorization: token ?? password ?? null,
     };
   }

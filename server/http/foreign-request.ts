@@ -1,3 +1,4 @@
+import { REQUEST_HEADER, TICKET_HEADER } from '../../znodes/api/api-query.ts';
 import type { HttpRequest } from './http-message.ts';
 
 /**
@@ -32,7 +33,7 @@ const BROWSER_HEADERS: readonly string[] = [
 
 /** Host names under which a server may be addressed. */
 export type HostNames = {
-  /** Names of this machine and of the members in the configuration. */
+  /** Names of this machine, and those of its ports and of the members in the configuration. */
   readonly own: readonly string[];
   /** Names of `http.allowedHosts`; `*` permits every name, `.example.org` all names below it. */
   readonly allowed: readonly string[];
@@ -47,7 +48,28 @@ export type HostNames = {
  */
 export function unknownHostOf({ headers }: HttpRequest, names: HostNames): string | null {
   const host = hostOf(headers['host'] ?? '');
-  return isKnownHost(host, names) ? null : host;
+  return isPrivateHost(host) || isNamedHost(host, names) ? null : host;
+}
+
+/**
+ * As `unknownHostOf`, but for a change. A neighbour of the browser can answer for a private name
+ * (mDNS, LLMNR, DHCP), so only the names count that the operator has given.
+ */
+export function unnamedHostOf({ headers }: HttpRequest, names: HostNames): string | null {
+  const host = hostOf(headers['host'] ?? '');
+  return isNamedHost(host, names) ? null : host;
+}
+
+/**
+ * Returns whether a program that fetches URLs for others may have sent a request. Such a program
+ * makes `Authorization: Basic` of `http://user:password@host`. A POST must have a body of the API.
+ */
+export function mayBeUrlAlone({ method, headers }: HttpRequest): boolean {
+  return (
+    method === 'GET' &&
+    [REQUEST_HEADER, TICKET_HEADER, 'okapi-origin'].every((name) => headers[name] === undefined) &&
+    !/^(digest |x509$)/.test(headers['authorization'] ?? '')
+  );
 }
 
 /**
@@ -94,10 +116,14 @@ function hostOf(header: string): string {
   return host.replace(/\.$/, '').toLowerCase();
 }
 
-function isKnownHost(host: string, { own, allowed }: HostNames): boolean {
-  if (IPV4_ADDRESS.test(host) || IPV6_ADDRESS.test(host) || !host.includes('.')) return true;
-  if (PRIVATE_SUFFIXES.some((suffix) => host.endsWith(`.${suffix}`))) return true;
-  if (own.some((name) => name.toLowerCase() === host)) return true;
+function isPrivateHost(host: string): boolean {
+  return !host.includes('.') || PRIVATE_SUFFIXES.some((suffix) => host.endsWith(`.${suffix}`));
+}
+
+function isNamedHost(host: string, { own, allowed }: HostNames): boolean {
+  if (host === '' || host === 'localhost') return true;
+  if (IPV4_ADDRESS.test(host) || IPV6_ADDRESS.test(host)) return true;
+  if (own.some((name) => hostOf(name) === host)) return true;
   return allowed.some((name) => {
     const lower = name.toLowerCase();
     return lower === '*' || lower === host || (lower.startsWith('.') && host.endsWith(lower));

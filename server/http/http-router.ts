@@ -26,6 +26,7 @@ import {
   type HostNames,
   mayBeOfBrowser,
   unknownHostOf,
+  unnamedHostOf,
   whyForeign,
   whyForeignToApi,
   whyForeignToPage,
@@ -75,7 +76,7 @@ const INDEX = `Okapi, a server for ZooKeeper clients
 /top       the busiest clients and znodes
 /explain   what a session may do with a znode: /explain?path=/app&session=0x1f00
 /log-level the level of the log; POST /log-level?level=debug changes it
-/api/v1/   znodes and their past, as JSON: /api/v1/history?path=/app
+/api/v1/   znodes and their past, as JSON: /api/v1/history?path=/app with the header Okapi-Request: 1
 `;
 
 /** Answers HTTP requests, as far as `access-table.ts` permits them. */
@@ -168,7 +169,13 @@ export class HttpRouter {
   /** Returns why the host name of a request is refused, and logs that; null if it is accepted. */
   #whyHostRefused(request: HttpRequest, listener: HttpListenerKind): string | null {
     const { hostNames, log } = this.#options;
-    const host = unknownHostOf(request, hostNames)?.slice(0, MAX_HOST_LENGTH);
+    const isChange = rowsOf(API_ROUTES, request.path, listener).some(
+      (row) => row.isChange && row.method === request.method,
+    );
+    const host = (isChange ? unnamedHostOf : unknownHostOf)(request, hostNames)?.slice(
+      0,
+      MAX_HOST_LENGTH,
+    );
     if (host === undefined || acceptsAnyHost(request, listener)) return null;
     const remedy = 'add the name to http.allowedHosts, or use an address';
     if (!this.#loggedHosts.has(host) && this.#loggedHosts.size < MAX_LOGGED_HOSTS) {
@@ -178,7 +185,8 @@ export class HttpRouter {
         `HTTP request refused: this server is not known by that host name; ${remedy}`,
       );
     }
-    return `this server is not known as ${JSON.stringify(host)}; ${remedy}`;
+    const problem = isChange ? 'accepts no changes under the name' : 'is not known as';
+    return `this server ${problem} ${JSON.stringify(host)}; ${remedy}`;
   }
 
   /** Answers a request for one of `PATH_ROUTES`; null if the port has no such path. */

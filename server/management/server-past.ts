@@ -33,11 +33,6 @@ export class ServerPast implements ApiBackend {
     this.#parts = parts;
   }
 
-  isServing(): boolean {
-    const { serving, mode, isReserved } = this.#parts.clients;
-    return serving && mode !== 'read-only' && !isReserved;
-  }
-
   idsOfTicket(ticket: string): readonly Id[] | null {
     const { clients, tickets } = this.#parts;
     const sessions = clients.current?.sessions;
@@ -72,8 +67,8 @@ export class ServerPast implements ApiBackend {
   }
 
   #service(): Service {
-    const { current } = this.#parts.clients;
-    if (current !== null && this.isServing()) return current;
+    const { current, serving, mode, isReserved } = this.#parts.clients;
+    if (current !== null && serving && mode !== 'read-only' && !isReserved) return current;
     const problem = 'the server has no quorum, or accepts no clients at present';
     throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
   }

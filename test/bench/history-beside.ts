@@ -35,10 +35,14 @@ async function fill(): Promise<void> {
 
 function query(target: string): Promise<void> {
   return new Promise((resolve, reject) => {
-    get(`http://127.0.0.1:${server.port}/api/v1/${target}`, (reply) => {
-      if (reply.statusCode !== 200) reject(new Error(`${target}: status ${reply.statusCode}`));
-      finished(reply.resume()).then(resolve, reject);
-    }).on('error', reject);
+    get(
+      `http://127.0.0.1:${server.port}/api/v1/${target}`,
+      { headers: { 'okapi-request': '1' } },
+      (reply) => {
+        if (reply.statusCode !== 200) reject(new Error(`${target}: status ${reply.statusCode}`));
+        finished(reply.resume()).then(resolve, reject);
+      },
+    ).on('error', reject);
   });
 }
 

@@ -29,7 +29,11 @@ async function call<T = { kind: string; code: string; message: string; remedy: s
   // The clients write through other members.
   await servers.sync(sid);
   const reply = await fetch(new URL(`../api/v1/${route}`, servers.url('', sid)), {
-    headers: { 'content-type': 'application/json', ...(as && { authorization: as }) },
+    headers: {
+      'content-type': 'application/json',
+      'okapi-request': '1',
+      ...(as && { authorization: as }),
+    },
     ...(body !== undefined && { method: 'POST', body: JSON.stringify(body) }),
   });
   const texts = (await reply.text()).split('\n').filter((line) => line !== '');

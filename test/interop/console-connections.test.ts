@@ -12,7 +12,7 @@ test('ten consoles at one address keep their streams, and leave room for its cli
   t.after(() => agent.destroy());
   const open = async (path: string): Promise<IncomingMessage> => {
     const [reply] = await once(
-      get({ host: server.host, port: server.port, path, agent }),
+      get({ host: server.host, port: server.port, path, agent, headers: { 'okapi-request': '1' } }),
       'response',
     );
     assert.equal(reply.statusCode, 200, path);

@@ -47,6 +47,7 @@ async function call<T = ApiProblem>(
 ): Promise<T> {
   const headers = {
     'content-type': 'application/json',
+    'okapi-request': '1',
     ...(as === undefined ? {} : { authorization: as }),
     ...(ticket === undefined ? {} : { 'okapi-ticket': ticket }),
   };
@@ -171,7 +172,9 @@ describe('three members without client ports in their server lines', () => {
   });
 
   it('the stream of events has the ensemble on request', async () => {
-    const { body } = await fetch(`http://${own}/api/v1/events?ensemble=true`);
+    const { body } = await fetch(`http://${own}/api/v1/events?ensemble=true`, {
+      headers: { 'okapi-request': '1' },
+    });
     let text = '';
     for await (const chunk of body!) {
       text += Buffer.from(chunk).toString();

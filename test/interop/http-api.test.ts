@@ -59,7 +59,7 @@ function refused(answer: Promise<unknown>, code: ApiErrorCode): Promise<void> {
 async function ask(
   port: number,
   target: string,
-  headers: Record<string, string> = {},
+  headers: Record<string, string> = { 'okapi-request': '1' },
 ): Promise<string> {
   const reply = await fetch(`http://127.0.0.1:${port}/api/v1/${target}`, { headers });
   const { code = '' } = (await reply.json()) as { code?: string };
@@ -238,7 +238,7 @@ describe('a standalone server', () => {
     await ann.client.setACL('/', [...ANN_ONLY, WORLD_READS]);
     const me = await ann.api.me();
     await ann.client.setACL('/', OPEN_ACL_UNSAFE);
-    assert.deepEqual([me.users, me.isAdministrator], [['digest:ann'], true]);
+    assert.deepEqual([me.users, me.isAdministrator], [['digest:ann'], false]);
   });
 
   test('streams more than its buffers hold, and serves on after readers that leave', async (t) => {

@@ -66,7 +66,7 @@ describe('a standalone server', () => {
       ...timeouts,
       'audit.enable': 'true',
     };
-    server = await startOkapi({ config });
+    server = await startOkapi({ config: { ...config, 'http.ipAcls': 'true' } });
     visitor = new ApiVisitor(server.port, ANN);
   });
   after(() => server.stop());

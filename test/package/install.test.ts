@@ -116,7 +116,9 @@ describe('the packed package', () => {
       }
       await rename(modules, `${modules}-removed`);
       const get = async (target: string): Promise<string> =>
-        (await fetch(`http://127.0.0.1:${port}${target}`)).text();
+        (
+          await fetch(`http://127.0.0.1:${port}${target}`, { headers: { 'okapi-request': '1' } })
+        ).text();
       const [metrics, search] = await Promise.all([
         get('/metrics'),
         get('/api/v1/search?path=/&name=x'),

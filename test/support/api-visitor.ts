@@ -23,7 +23,8 @@ export class ApiVisitor {
   /** @param login as in `ann:secret`; null for none */
   constructor(port: number, login: string | null = null) {
     this.#base = `http://127.0.0.1:${port}/api/v1/`;
-    this.#headers = login === null ? {} : { authorization: `digest ${login}` };
+    this.#headers =
+      login === null ? { 'okapi-request': '1' } : { authorization: `digest ${login}` };
   }
 
   async get<Reply>(route: string, query: Query): Promise<Reply> {

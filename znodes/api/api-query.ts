@@ -31,6 +31,8 @@ export type PastCall =
 export const API_PREFIX = '/api/v1/';
 /** Header for the ticket of a ZooKeeper connection. */
 export const TICKET_HEADER = 'okapi-ticket';
+/** With any value, shows that the sender of a request has chosen more than its URL. */
+export const REQUEST_HEADER = 'okapi-request';
 export const KINDS: readonly ApiOp[] = ['delete', 'acl', 'create', 'set'];
 export const MAX_ROWS = 1000;
 export const DEFAULT_CHILDREN = 1000;

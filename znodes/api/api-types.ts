@@ -328,7 +328,9 @@ export type ApiMe = {
   readonly address: string;
   /** As in `digest:bob`, without hashes. */
   readonly users: readonly string[];
-  /** Whether the visitor may ask for authors. */
+  /** Whether ACL entries of the scheme `ip` give the visitor nothing. */
+  readonly ignoresAddress?: boolean;
+  /** Whether the visitor may ask for authors, and for all the past that the files have. */
   readonly isAdministrator: boolean;
   /** How to become an administrator, in one line; null for an administrator. */
   readonly remedy: string | null;

@@ -98,6 +98,8 @@ async function ask(
   const { authors } = await api.authors(txns);
   for (const [i, row] of rows.entries()) {
     const author = authors[i] ?? null;
-    if (author !== null && (author.port !== null || !found.has(row))) found.set(row, author);
+    // A leader lacks the address of a change that another member has received over HTTP.
+    if (author !== null && (author.port !== null || !found.get(row)?.address))
+      found.set(row, author);
   }
 }

@@ -8,7 +8,7 @@ import type {
 } from '../../../server/http/api/ensemble/ensemble-port.ts';
 import type { Clock } from '../../../server/ports.ts';
 import { toHex } from '../../../znodes/api/api-json.ts';
-import { TICKET_HEADER } from '../../../znodes/api/api-query.ts';
+import { REQUEST_HEADER, TICKET_HEADER } from '../../../znodes/api/api-query.ts';
 import type { ApiMe } from '../../../znodes/api/api-types.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Context, DEFAULT_SERVER } from '../../command/context.ts';
@@ -74,7 +74,7 @@ export async function openRoutes(
       askOverHttp(addressText(address), {
         ...request,
         ...timeoutOf(request.method),
-        headers: ticket === null ? {} : { [TICKET_HEADER]: ticket },
+        headers: ticket === null ? { [REQUEST_HEADER]: '1' } : { [TICKET_HEADER]: ticket },
         login: httpLogin,
         access,
       }),

@@ -44,6 +44,11 @@ export const OPERATION_KEYS: readonly ConfigKey[] = [
     'further host names of this server, separated by commas; .example.org: all below it; *: all',
   ),
   own(
+    'http.ipAcls',
+    boolean(false),
+    'true: ACL entries of the scheme ip apply to the address of an HTTP request, also if that is a proxy',
+  ),
+  own(
     'http.history',
     boolean(true),
     'false: clients cannot read earlier values and changes of znodes, as okapi history, undo and --at do',

@@ -4,8 +4,6 @@ import type { PastCall } from '../../../znodes/api/api-query.ts';
 
 /** What the API needs from a server whose data is loaded. Methods fail with ApiError. */
 export interface ApiBackend {
-  /** Whether the server has a quorum and accepts sessions, so that its ACLs are those of today. */
-  isServing(): boolean;
   /** Returns the identities of the connection that has this ticket; null if there is none. */
   idsOfTicket(ticket: string): readonly Id[] | null;
   /** Resolves with a zxid that is committed, is in the log, and includes all completed writes. */

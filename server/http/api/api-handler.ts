@@ -8,14 +8,13 @@ export type Visitor = {
   readonly certificate: Uint8Array | null;
   /** Whether the request or its login has come over TLS. If it is absent, TLS must be assumed. */
   readonly isSecure?: boolean;
-  /** The identities that a ZooKeeper client with the same address and credentials would have. */
+  /** The identities of its credentials. The address is one only by a ticket, or `http.ipAcls`. */
   readonly ids: readonly Id[];
   readonly users: readonly string[];
   /** Whether the request has credentials in a header. */
   readonly isLoggedIn: boolean;
-  /** Whether the visitor has shown the token, or is the super user. */
+  /** Whether the visitor is an administrator: has shown the token, or is the super user. */
   readonly hasProof: boolean;
-  readonly isAdministrator: boolean;
   /**
    * The visitor's own token or password as an `Authorization` header, for asking another member in
    * its name; null if there is none. A secret: it must reach no log and no reply.

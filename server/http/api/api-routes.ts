@@ -7,6 +7,7 @@ import { allowsWord } from '../../config/four-letter-words.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import { type Authorizer, LOADING_DATA } from '../authorization.ts';
+import { mayBeUrlAlone } from '../foreign-request.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { ApiBackend, PastRunner } from './api-backend.ts';
 import { ApiDispatch } from './api-dispatch.ts';
@@ -69,7 +70,9 @@ export class ApiRoutes {
   /** While the data is loaded, nobody has an identity, and only what is open to everybody works. */
   #admit(route: ApiRoute, request: HttpRequest): Visitor {
     const { authorizer, backend, config } = this.#parts;
-    if (backend() !== null || route.word !== 'memb' || !allowsWord(route.word, config)) {
+    if (route.topic === 'past') checkHasHistory(config);
+    const isOpen = route.word === 'memb' && allowsWord(route.word, config);
+    if (backend() !== null || !isOpen || (route.hasZnodes && mayBeUrlAlone(request))) {
       return authorizer.admit(route, request, this.#backend());
     }
     return {
@@ -79,7 +82,6 @@ export class ApiRoutes {
       users: [],
       isLoggedIn: false,
       hasProof: false,
-      isAdministrator: false,
       authorization: null,
     };
   }
@@ -129,14 +131,15 @@ export class ApiRoutes {
     return { ticket, expiresInMs: LOGIN_MS, me: this.#me(visitor) };
   }
 
-  #me({ address, users, isAdministrator, isLoggedIn, hasProof }: Visitor): ApiMe {
+  #me({ address, users, ids, isLoggedIn, hasProof }: Visitor): ApiMe {
     const { config, authorizer } = this.#parts;
     return {
       serverId: config.ensemble === null ? null : config.serverId,
       address,
       users,
-      isAdministrator,
-      remedy: isAdministrator ? null : authorizer.adminRemedy(),
+      ignoresAddress: ids.every(({ scheme }) => scheme !== 'ip'),
+      isAdministrator: hasProof,
+      remedy: hasProof ? null : authorizer.adminRemedy(),
       isLoggedIn,
       hasProof,
       console: {

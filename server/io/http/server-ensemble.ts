@@ -145,10 +145,6 @@ export class ServerEnsemble implements EnsembleSource {
             send: (method, path, address) => this.#send(visitor, { method, path }, address),
           }
         : null,
-      ...(visitor.isAdministrator && {
-        sendAsAdministrator: (method, path, address) =>
-          this.#send(visitor, { method, path }, address),
-      }),
       proofRemedy,
       allowsWord: (word) => allowsWord(word, config),
       openTree: () => {

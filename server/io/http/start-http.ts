@@ -61,6 +61,7 @@ export async function startHttp(
     hostNames: {
       own: [
         hostname(),
+        ...[config.clientPortAddress, config.secureClient?.address].flatMap((it) => it ?? []),
         ...config.servers.flatMap(({ addresses }) => addresses.map(({ host }) => host)),
       ],
       allowed: http.allowedHosts,

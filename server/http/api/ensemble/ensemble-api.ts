@@ -97,7 +97,7 @@ export class EnsembleApi {
 
   /** Returns the other members for an administrator; none for any other visitor. */
   async others(request: ApiRequest): Promise<AskedMembers> {
-    const send = this.#visitorOf(request).sendAsAdministrator;
+    const send = this.#visitorOf(request).proof?.send;
     if (send === undefined) return { members: [], unreachable: [] };
     const { members, witnesses } = (await this.#watch.round()).ensemble;
     const ownId = this.#source.hints().own?.id;

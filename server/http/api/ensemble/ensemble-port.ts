@@ -36,8 +36,6 @@ export type MemberReply =
 export interface EnsembleVisitor {
   /** Null without a token or the super user's credentials. */
   readonly proof: MemberProof | null;
-  /** Sends with the credentials of an administrator, who need not have a proof. */
-  readonly sendAsAdministrator?: MemberProof['send'];
   /** Says how to get a proof, as in `log in with the token of http.tokenFile`. */
   readonly proofRemedy: string;
   /** Returns whether the visitor may see the reply to a word; equal for equal proofs. */

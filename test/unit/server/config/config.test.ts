@@ -172,6 +172,8 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
       allowedHosts: [],
       tokenFile: null,
       hasHistory: true,
+      pastHours: 24,
+      hasIpAcls: false,
       console: 'on',
       admin: null,
       adminTls: null,

@@ -71,7 +71,7 @@ const PATHS = [
  * 'members': a proof if the server hides its members. 'action': a proof, and a header.
  */
 const API_NEEDS: Readonly<
-  Record<string, 'nothing' | 'client' | 'login' | 'administrator' | 'proof' | 'members' | 'action'>
+  Record<string, 'nothing' | 'client' | 'login' | 'proof' | 'members' | 'action'>
 > = {
   'GET history': 'client',
   'GET changes': 'client',
@@ -79,7 +79,7 @@ const API_NEEDS: Readonly<
   'GET children': 'client',
   'GET export': 'client',
   'GET me': 'client',
-  'GET authors': 'administrator',
+  'GET authors': 'proof',
   'POST login': 'nothing',
   'POST logout': 'nothing',
 
@@ -252,16 +252,13 @@ function usesApi(key: string, { is, header, certificate }: Caller, server: Serve
   if (need === 'client' || need === 'login') return server.lines !== REQUIRE_SASL;
   if (need === 'members' && server.lines !== REQUIRE_SASL) return true;
   // As on a ZooKeeper connection, a certificate counts without a header.
-  if (certificate === SUPER_CERTIFICATE) return true;
-  if (need !== 'administrator') return is === 'proof';
-  // Every caller has the address that OWNED_ROOT names.
-  return is === 'proof' || (server.rootAcl === OWNED_ROOT && !server.lines.includes('skipACL=yes'));
+  return is === 'proof' || certificate === SUPER_CERTIFICATE;
 }
 
 function requestOf({ method, route, caller }: Call): HttpRequest {
   return request(route.startsWith('/') ? route : `/commands/${route}`, {
     method,
-    headers: { host: 'localhost', authorization: caller.header },
+    headers: { host: 'localhost', 'okapi-request': '1', authorization: caller.header },
     certificate: caller.certificate ?? null,
   });
 }
@@ -326,6 +323,47 @@ for (const [title, server] of Object.entries(SERVERS)) {
     }
   });
 }
+
+test('a URL alone, also with a password in it, gets no route that can name a znode', async () => {
+  const router = simRouter({ lines: linesOf(OPEN) });
+  const targets = [...API, '/commands/dump', '/commands/wchc', '/commands/watches_by_path'];
+  const answered = async (headers: HttpRequest['headers']): Promise<string[]> => {
+    const found: string[] = [];
+    for (const target of targets) {
+      const sent = request(target, { headers, certificate: USER_CERTIFICATE });
+      if (!REFUSED.includes((await router.answer(sent, 'secureClient')).status)) found.push(target);
+    }
+    return found;
+  };
+  const ofStatus = ['me', 'ensemble', 'series', 'advice'].map((it) => `/api/v1/${it}`);
+  assert.deepEqual(await answered({}), ofStatus);
+  assert.deepEqual(await answered({ authorization: `Basic ${btoa('ann:secret')}` }), ofStatus);
+  for (const headers of [
+    { 'okapi-request': '1' },
+    { 'okapi-origin': 'http://localhost' },
+    { authorization: 'digest ann:secret' },
+    { authorization: `Bearer ${TOKEN}` },
+    { authorization: `Basic ${btoa('super:secret')}` },
+  ]) {
+    const found = await answered(headers);
+    assert(found.includes('/api/v1/export') && found.includes('/commands/dump'), `${found}`);
+  }
+  assert.equal((await router.answer(request('/commands/dump'), 'admin')).status, 200);
+});
+
+test('a change needs an address in Host, or a name that the operator has given', async () => {
+  const router = simRouter({ lines: [...COMMON_LINES, 'http.allowedHosts=zk,.zk.svc'] });
+  const named = ['127.0.0.1:2181', '[::1]', 'localhost:1', 'ZK:2181', 'a.zk.svc.'];
+  for (const host of [...named, 'wpad', 'printer.local', 'a.localhost', 'b.svc', 'x.internal']) {
+    for (const [key, need] of Object.entries(API_NEEDS)) {
+      const [method = '', name] = key.split(' ');
+      const headers = { host, authorization: `Bearer ${TOKEN}` };
+      const reply = await router.answer(request(`/api/v1/${name}`, { method, headers }), 'client');
+      const isRefused = !named.includes(host) && (need === 'login' || need === 'action');
+      assert.equal(/http\.allowedHosts/.test(String(reply.body)), isRefused, `${key} ${host}`);
+    }
+  }
+});
 
 test('an alias of a command has the row of the command', async () => {
   const router = simRouter({ lines: ['4lw.commands.whitelist=srvr,conf,srst'] });

@@ -161,7 +161,7 @@ test('admin.commandURL moves all commands, and those of Okapi also stay below /c
 
 test('the API refuses malformed credentials, instead of taking them for none', async () => {
   const ask = async (headers: Readonly<Record<string, string>>): Promise<number> =>
-    (await simRouter().answer(request('/api/v1/history?path=/', { headers }), 'client')).status;
+    (await simRouter().answer(request('/api/v1/me', { headers }), 'client')).status;
   assert.deepEqual([await ask({}), await ask({ authorization: 'guess' })], [200, 401]);
 });
 

@@ -33,7 +33,6 @@ export type SimRouterOptions = {
 
 /** A server that serves, and has given no tickets. */
 export const SIM_API: ApiBackend = {
-  isServing: () => true,
   idsOfTicket: () => null,
   authorsWritten: async () => {},
   committed: async () => INT64_ZERO,
@@ -90,7 +89,7 @@ export function simRouter(options: SimRouterOptions = {}): HttpRouter {
   let level: LogLevel = 'info';
   return new HttpRouter({
     config,
-    hostNames: { own: [], allowed: [] },
+    hostNames: { own: [], allowed: config.http?.allowedHosts ?? [] },
     token: () => (config.http?.tokenFile === null ? null : TOKEN),
     backend: () => backend,
     ...consolePorts(options.routes, options.clock),

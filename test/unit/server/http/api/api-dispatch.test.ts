@@ -38,7 +38,10 @@ function server(...lines: readonly string[]) {
     headers: HttpRequest['headers'] = {},
     options: Partial<HttpRequest> = {},
   ): Promise<HttpReply> =>
-    router.answer(request(`/api/v1/${name}`, { headers, ...options }), 'client');
+    router.answer(
+      request(`/api/v1/${name}`, { headers: { 'okapi-request': '1', ...headers }, ...options }),
+      'client',
+    );
   const call = async (
     name: string,
     headers: HttpRequest['headers'] = {},

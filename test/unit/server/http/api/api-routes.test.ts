@@ -3,6 +3,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { digestId } from '../../../../../client/index.ts';
 import { Permission } from '../../../../../protocol/permission.ts';
+import type { ApiHandlers } from '../../../../../server/http/api/api-handler.ts';
 import { ApiError } from '../../../../../znodes/api/api-error.ts';
 import { request } from '../http-request.ts';
 import { SIM_API, type SimRouterOptions, simRouter, TOKEN } from '../sim-router.ts';
@@ -36,22 +37,34 @@ test('a foreign page gets nothing', async () => {
   }
 });
 
-test('the ACL of / makes an administrator only with a quorum, and by the true address', async () => {
-  const ids = [
-    { scheme: 'digest', id: digestId('ann', 'pw') },
-    { scheme: 'ip', id: '10.0.0.1' },
-  ];
-  const rootAcl = ids.map((id) => ({ perms: Permission.ALL, id }));
+test('the ACL of /, which any client may have set, makes no administrator', async () => {
+  const rootAcl = [{ perms: Permission.ALL, id: { scheme: 'digest', id: digestId('ann', 'pw') } }];
   const ann = { authorization: 'digest ann:pw' };
-  assert.equal(await ask({ rootAcl }, AUTHORS, ann), '200');
-  const lines = ['IPAuthenticationProvider.usexforwardedfor=true'];
-  const api = { ...SIM_API, idsOfTicket: () => [ids[1]!] };
-  const refusals = [
-    await ask({ rootAcl, backend: { api: { ...SIM_API, isServing: () => false } } }, AUTHORS, ann),
-    await ask({ rootAcl, lines }, AUTHORS, { authorization: 'ip', 'x-forwarded-for': '10.0.0.1' }),
-    await ask({ rootAcl, backend: { api } }, AUTHORS, { 'okapi-ticket': 'of 10.0.0.1' }),
-  ];
-  assert.deepEqual(refusals, Array(3).fill('403 NOT_ADMINISTRATOR'));
+  assert.equal(await ask({ rootAcl }, AUTHORS, ann), '403 NOT_ADMINISTRATOR');
+});
+
+test('an address is an identity only by http.ipAcls, or by the ticket of a client there', async () => {
+  const idsOf = async (headers: object, ...lines: string[]): Promise<string> => {
+    const api = { ...SIM_API, idsOfTicket: (id: string) => [{ scheme: 'ip', id }] };
+    const routes: ApiHandlers = {
+      'GET table': ({ visitor }) => ({ kind: 'json', value: visitor.ids.map(({ id }) => id) }),
+    };
+    const sent = request('/api/v1/table', { headers: { 'okapi-request': '1', ...headers } });
+    const { body } = await simRouter({ lines, routes, backend: { api } }).answer(sent, 'client');
+    return JSON.parse(String(body)).join();
+  };
+  const forwarded = { authorization: 'ip', 'x-forwarded-for': '10.0.0.1' };
+  const trusts = 'IPAuthenticationProvider.usexforwardedfor=true';
+  assert.equal(await idsOf({}), '');
+  assert.equal(await idsOf(forwarded, trusts), '');
+  assert.equal(await idsOf({ 'okapi-ticket': '10.0.0.1' }), '');
+  assert.equal(await idsOf({ 'okapi-ticket': '127.0.0.1' }), '127.0.0.1');
+  assert.equal(await idsOf(forwarded, trusts, 'http.ipAcls=true'), '127.0.0.1');
+});
+
+test('the probe of okapi rm, a URL alone, learns whether there is a history', async () => {
+  assert.equal(await ask({}, '/api/v1/history'), '401 UNAUTHENTICATED');
+  assert.equal(await ask({ lines: ['http.history=false'] }, '/api/v1/history'), '403 DISABLED');
 });
 
 test('an error after the first line is the last line', async () => {
@@ -61,7 +74,10 @@ test('an error after the first line is the last line', async () => {
       throw new ApiError('TIMEOUT', 'late');
     },
   };
-  const { body } = await simRouter({ past }).answer(request('/api/v1/export?path=/'), 'client');
+  const { body } = await simRouter({ past }).answer(
+    request('/api/v1/export?path=/', { headers: { 'okapi-request': '1' } }),
+    'client',
+  );
   assert.equal(
     await text(body as AsyncIterable<Uint8Array>),
     '{}\n{"kind":"error","code":"TIMEOUT","message":"late","remedy":null}\n',

@@ -1,5 +1,6 @@
+import type { Config } from '../../server/config/config-type.ts';
 import { retentionOf } from '../../server/history/keep-storage.ts';
-import { bytesOf, surveyFiles } from '../../storage/retention/file-survey.ts';
+import { bytesOf, type FileSurvey, surveyFiles } from '../../storage/retention/file-survey.ts';
 import {
   historyLimitBytes,
   historyReachMs,
@@ -33,13 +34,26 @@ export async function historyText(source: DataSource, ports: DiskPorts): Promise
   if (reachMs === null) return null;
   const reach = `back to ${ports.time.format(reachMs)}`;
   if (config === null) return reach;
-  if (config.purgeIntervalHours === null) return `${reach}; nothing is purged`;
+  const kept = await keptText(config, survey, () => spacesOf(directories, ports.disk));
+  const shown =
+    config.http?.hasHistory === true
+      ? `clients see at most the last ${toPlural(config.http.pastHours, 'hour')}, administrators all`
+      : 'clients see none of it';
+  return `${reach}; ${kept}; ${shown}`;
+}
+
+async function keptText(
+  config: Config,
+  survey: FileSurvey,
+  readSpaces: () => ReturnType<typeof spacesOf>,
+): Promise<string> {
+  if (config.purgeIntervalHours === null) return 'nothing is purged';
   const { history } = retentionOf(config);
-  if (history == null) return `${reach}; to keep it by time, set history.retainHours=24`;
-  const spaces = await spacesOf(directories, ports.disk);
-  if (isShortOfSpace(spaces, survey, history)) return `${reach}; shortened for lack of disk space`;
+  if (history == null) return 'to keep it by time, set history.retainHours=24';
+  const spaces = await readSpaces();
+  if (isShortOfSpace(spaces, survey, history)) return 'shortened for lack of disk space';
   const hours = toPlural(history.retainMs / HOUR_MS, 'hour');
-  return `${reach}; kept for ${hours}, in up to ${toBytesText(historyLimitBytes(spaces, history))}`;
+  return `kept for at least ${hours}, in up to ${toBytesText(historyLimitBytes(spaces, history))}`;
 }
 
 /**

@@ -292,7 +292,7 @@ function OlderElsewhere({ reach }: { readonly reach: ApiReach }): VNode {
   return (
     <li class="history-gap">
       <Status tone="warn">
-        This member has no logs of the time before{' '}
+        This member {reach.limitedBy ? 'shows you' : 'has'} no logs of the time before{' '}
         {startMs === null ? 'now' : <Time ms={startMs} />}. Other members may have older changes and
         values.
         <OtherConsoles />
@@ -334,7 +334,11 @@ function NoRows({ filter }: { readonly filter: Filter }): VNode {
   );
 }
 
-function Reach({ reach: { from, changesFrom, gaps } }: { readonly reach: ApiReach }): VNode {
+function Reach({
+  reach: { from, changesFrom, gaps, limitedBy },
+}: {
+  readonly reach: ApiReach;
+}): VNode {
   const startMs = (changesFrom ?? from)?.wallMs ?? null;
   if (startMs === null) return <>The logs have no transactions.</>;
   const statesMs = from?.wallMs ?? startMs;
@@ -349,6 +353,7 @@ function Reach({ reach: { from, changesFrom, gaps } }: { readonly reach: ApiReac
         </>
       )}
       {gaps.length > 0 && `, with ${formatCount(gaps.length, 'gap')}`}.
+      {limitedBy && ' Only administrators see further back.'}
     </>
   );
 }

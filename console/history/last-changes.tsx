@@ -80,7 +80,8 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
           logs
           {start !== null && (
             <>
-              , which reach back to <Time ms={start} />
+              , which {query.data.reach.limitedBy ? 'you may read' : 'reach'} back to{' '}
+              <Time ms={start} />
             </>
           )}
           .{query.data.unread.length > 0 && <OtherConsoles />}

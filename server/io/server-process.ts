@@ -3,10 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
-import { checkpointDirectory } from '../../storage/files/data-directories.ts';
+import { checkpointDirectory, dataDirectories } from '../../storage/files/data-directories.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../storage/io/snapshot-gzip.ts';
+import { type FirstRun, recordFirstRun } from '../../storage/timeline/first-run.ts';
 import { LimitedLog } from '../admin/limited-log.ts';
 import type { Environment } from '../admin/server-status.ts';
 import type { AuditEvent } from '../audit/audit-event.ts';
@@ -116,6 +117,13 @@ export async function startServer(
   let backend = loading.http;
   let threads: SocketOwner | null = null;
   const whenReported = (): Promise<void> | null => threads?.whenRead() ?? null;
+  const startMs = Date.now();
+  let recorded: Promise<FirstRun> | null = null;
+  const firstRun = (): Promise<FirstRun> => {
+    const present = { zxid: peer.history.database.lastProcessedZxid, wallMs: startMs };
+    recorded ??= recordFirstRun(dataDirectories(config).snapDir, present, { disk, log });
+    return recorded;
+  };
   const http =
     config.http === null
       ? null
@@ -126,6 +134,7 @@ export async function startServer(
           () => backend,
           {
             parts: (): ConsoleParts => peer.consoleParts,
+            firstRun,
             warnings,
             clientPort: () => (facts.port === NO_PORT ? (facts.securePort ?? NO_PORT) : facts.port),
           },
@@ -219,6 +228,7 @@ export async function startServer(
         );
       },
       onMode: (mode) => {
+        if (mode !== null && mode !== 'read-only' && peer.history.isLogging) void firstRun();
         if (!isStopping) onState(mode === null ? { kind: 'looking' } : { kind: 'serving', mode });
       },
     },
@@ -274,7 +284,7 @@ export async function startServer(
       isStopping = true;
       peer.announceStop();
       limit.waitingFor = 'stopDelayMs';
-      await Promise.all([delay(config.stopDelayMs), peer.prepareStop()]);
+      await Promise.all([delay(config.stopDelayMs), peer.prepareStop(), recorded]);
       ports.close();
       await peer.stop(limit);
       http?.close();

@@ -45,7 +45,7 @@ export class ServerPast implements ApiBackend {
     return settledInTime(history.authors.flush(), 1000, clock).then(() => {});
   }
 
-  async committed(): Promise<Zxid> {
+  async committed(ids: readonly Id[], top: string): Promise<Zxid> {
     const { history, memory } = this.#parts;
     if (!history.isLogging) {
       const why = 'it is a witness, or an observer with syncEnabled=false';
@@ -56,14 +56,24 @@ export class ServerPast implements ApiBackend {
     }
     await this.#inTime(this.#service().pipeline.sync(), 'the leader does not reply');
     const { lastProcessedZxid } = this.#service().database;
+    // Not later: the logs of the query would lack a change that the visitor has made meanwhile.
+    if (this.presentRights(ids, [top], lastProcessedZxid)[0] === 0) {
+      throw new ApiError(
+        'NO_AUTH',
+        `cannot read the past of ${top}: today's ACL of it, or of its nearest ancestor, denies READ`,
+        'log in as a user that the ACL names',
+      );
+    }
     // The other members can commit a transaction before this one has written it.
     await this.#inTime(history.settled(), 'the server cannot write its log');
     return lastProcessedZxid;
   }
 
-  presentRights(ids: readonly Id[], paths: readonly string[]): Uint8Array {
+  presentRights(ids: readonly Id[], paths: readonly string[], since: Zxid): Uint8Array {
     const { tree } = this.#service().database;
-    return Uint8Array.from(paths, (path) => presentRights(tree, this.#parts.access, ids, path));
+    return Uint8Array.from(paths, (path) =>
+      presentRights(tree, this.#parts.access, ids, path, since),
+    );
   }
 
   #service(): Service {

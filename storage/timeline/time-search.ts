@@ -2,6 +2,7 @@ import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { BlockReader } from './block-reader.ts';
 import type { LogBlock } from './log-index.ts';
+import { previousZxid } from './old-values.ts';
 import type { Piece } from './pieces.ts';
 import type { Gap, Point } from './timeline-types.ts';
 
@@ -45,6 +46,31 @@ export async function searchTime(
     }
   }
   return { before, later: null, gap };
+}
+
+/**
+ * Returns the state before the last transactions that are all newer than `limit`, in zxid and time.
+ * Searches from the end, so that an old transaction with a wrong time makes no others new.
+ */
+export async function stateBeforeNewer(
+  pieces: readonly Piece[],
+  limit: LoggedPoint,
+  reader: BlockReader,
+): Promise<Point> {
+  const isOld = ({ zxid, wallMs }: LoggedPoint): boolean =>
+    compareInt64(zxid, limit.zxid) <= 0 || wallMs <= limit.wallMs;
+  const parts = pieces.flatMap((piece) => piece.blocks.map((block) => ({ piece, block })));
+  const index = parts.findLastIndex(({ block }) =>
+    isOld({ zxid: block.first, wallMs: Math.min(block.firstMs, block.lastMs) }),
+  );
+  if (index >= 0) {
+    const positions = await loadAll(parts[index]!.block, reader);
+    const last = positions.findLast((at) => isOld(pointAt(reader, at)))!;
+    if (last !== positions.at(-1)) return pointAt(reader, last);
+  }
+  const next = parts[index + 1];
+  if (next === undefined) return pieces.at(-1)!.end;
+  return pointOf(next.piece, previousZxid(next.block.first), reader);
 }
 
 /** Counts the transactions above a zxid that are not later than a time. */

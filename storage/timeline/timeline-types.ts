@@ -30,7 +30,37 @@ export interface Timeline {
   changes(query: ChangesQuery): AsyncGenerator<Change | Gap>;
   /** Returns the transactions that no gap divides from this one; null if it is not logged. */
   stepsAround(zxid: Zxid): StepLog | null;
+  /** Returns the logs, newest first, as far as they decide who may read a subtree. */
+  aclLog(query: Pick<NodesQuery, 'path' | 'depth'>): Iterable<AclPart>;
 }
+
+/** A part of a log. Among the parts and steps of one query, one call at a time. */
+export type AclPart = {
+  /** Is the same in all timelines that share a cache. */
+  readonly key: object;
+  readonly last: Zxid;
+  /** Oldest first. */
+  read(): Promise<AclStep[]>;
+};
+
+export type AclStep = { readonly zxid: Zxid } & (
+  | {
+      /** A znode of the subtree gets an ACL. */
+      readonly kind: 'within';
+      readonly op: 'create' | 'acl';
+      readonly path: string;
+      readonly acl: readonly ACL[];
+      /** Whether this is a create whose name ends with the counter of its parent. */
+      readonly isSequential: boolean;
+    }
+  | {
+      /** An operation on an ancestor of the subtree, or the create of its top. */
+      readonly kind: 'above';
+      readonly op: 'create' | 'acl' | 'delete';
+      /** Returns the ACL before it; for a create, that of the parent. Ask newer steps first. */
+      oldAcl(): Promise<readonly ACL[] | 'unknown'>;
+    }
+);
 
 export type Moment =
   | { readonly kind: 'zxid'; readonly zxid: Zxid }
@@ -55,6 +85,8 @@ export type Reach = {
   readonly to: Point;
   /** Oldest first. */
   readonly gaps: readonly Gap[];
+  /** Why a visitor sees less than the files have; absent if it sees all. */
+  readonly limitedBy?: 'retention' | 'firstRun';
 };
 
 /** Transactions that the files lack, or may lack. */

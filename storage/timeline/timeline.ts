@@ -3,6 +3,7 @@ import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { type DataDirectories, findDataFiles } from '../files/data-directories.ts';
 import { SILENT_PROGRESS } from '../ports.ts';
+import { aclParts } from './acl-log.ts';
 import { BaseReader, type SnapshotCache } from './base-reader.ts';
 import { BlockReader, blocksWithin } from './block-reader.ts';
 import { changesInPiece } from './changes-in-piece.ts';
@@ -25,11 +26,13 @@ import {
   type LoggedPoint,
   pointOf,
   searchTime,
+  stateBeforeNewer,
   type TimePlace,
 } from './time-search.ts';
 import { TimelineError } from './timeline-error.ts';
 import { type FileSource, isMissingFile, type TimelinePorts } from './timeline-files.ts';
 import type {
+  AclPart,
   Change,
   ChangesQuery,
   Gap,
@@ -232,6 +235,16 @@ export class FileTimeline implements Timeline {
       this.#steps = { piece, log: new PieceSteps(piece.blocks, this.#source, keys) };
     }
     return this.#steps.log;
+  }
+
+  *aclLog(query: Pick<NodesQuery, 'path' | 'depth'>): Generator<AclPart> {
+    const source = { bases: this.#bases, reader: this.#newReader(), maxBytes: 0, aclsUpTo: null };
+    for (const piece of this.#pieces.toReversed()) yield* aclParts(query, { ...source, piece });
+  }
+
+  /** Returns the oldest state that only transactions above a zxid and after a time have changed. */
+  stateBeforeNewer(limit: LoggedPoint): Promise<Point> {
+    return stateBeforeNewer(this.#pieces, limit, this.#newReader());
   }
 
   /** Finds the place of a time among the transactions, whether or not the state there is known. */

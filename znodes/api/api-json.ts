@@ -132,11 +132,12 @@ export function toApiGap({ after, before, reason, file }: Gap): ApiGap {
   return { kind: 'gap', after: toApiPoint(after), before: toApiPoint(before), reason, file };
 }
 
-export function toApiReach({ from, changesFrom, to, gaps }: Reach): ApiReach {
+export function toApiReach({ from, changesFrom, to, gaps, limitedBy }: Reach): ApiReach {
   return {
     from: from === null ? null : toApiPoint(from),
     changesFrom: changesFrom === null ? null : toApiPoint(changesFrom),
     to: toApiPoint(to),
     gaps: gaps.map(toApiGap),
+    ...(limitedBy && { limitedBy }),
   };
 }

@@ -157,6 +157,11 @@ export type ApiReach = {
   readonly to: ApiPoint;
   /** Oldest first. */
   readonly gaps: readonly ApiGap[];
+  /**
+   * Present if the files have more, which only administrators see: what is older than
+   * `history.retainHours`, or than the first run of Okapi on this member's data.
+   */
+  readonly limitedBy?: 'retention' | 'firstRun';
 };
 
 // -- changes --------------------------------------------------------------------------------------

@@ -128,7 +128,9 @@ async function bestOf(past: Past, query: HistoryQuery, start: Start): Promise<St
   const { rows, next, reach } = start.page;
   const from = reach.gaps.at(-1)?.before ?? reach.from;
   if (from?.zxid === '0x0') return start;
-  const isCovered = from !== null && isFrom(query.since, from);
+  // No member shows more than `history.retainHours`.
+  const isAllowedAll = reach.limitedBy === 'retention' && reach.gaps.length === 0;
+  const isCovered = isAllowedAll || (from !== null && isFrom(query.since, from));
   const isAtEnd = next === null && !isCovered;
   if (!isAtEnd && !rows.some((it) => it.kind === 'row' && mayLack(it))) return start;
   const { sources, unreachable } = await past.others();

@@ -69,7 +69,7 @@ export class PastReader implements Api.PastApi {
 
   async activity(query: Api.ActivityQuery): Promise<Api.ApiActivity> {
     try {
-      const timeline = await this.#open(query.path);
+      const timeline = await this.#open();
       const reach = toApiReach(await timeline.reach());
       const counted = await countActivity(this.#rights.changes(timeline, changesOf(query)), query);
       return { ...counted, elections: timeline.epochStarts().map(toApiPoint), reach };
@@ -83,7 +83,7 @@ export class PastReader implements Api.PastApi {
     const session = query.session === undefined ? null : fromHex(query.session);
     const after = firstZxid === undefined ? null : previousZxid(fromHex(firstZxid));
     try {
-      const timeline = await this.#open(path);
+      const timeline = await this.#open();
       const action = await actionOf(query, timeline);
       const changes = this.#rights.changes(timeline, {
         path,
@@ -142,7 +142,7 @@ export class PastReader implements Api.PastApi {
     const { path, before, limit = DEFAULT_ROWS } = query;
     const cursor = before === undefined ? undefined : parseCursor(before);
     const session = query.session === undefined ? null : fromHex(query.session);
-    const timeline = await this.#open(path);
+    const timeline = await this.#open();
     const reach = toApiReach(await timeline.reach());
     const source = {
       changes: (below: Zxid | undefined) =>
@@ -239,10 +239,10 @@ export class PastReader implements Api.PastApi {
     { path, at: moment }: Api.NodeQuery,
     options: { depth?: number },
   ): Promise<Subtree> {
-    const timeline = await this.#open(path);
+    const timeline = await this.#open();
     const reach = await timeline.reach();
     const point = moment === undefined ? reach.to : await timeline.resolve(parseMoment(moment));
-    const below = this.#rights.nodes(timeline.nodesAt({ path, zxid: point.zxid, ...options }));
+    const below = this.#rights.nodes(timeline, { path, zxid: point.zxid, ...options });
     const first = await below.next();
     const failure = `cannot read ${path} at ${moment ?? toHex(point.zxid)}`;
     if (first.done === true) {
@@ -252,14 +252,17 @@ export class PastReader implements Api.PastApi {
     const { node, view } = first.value;
     if (view === 'denied') {
       const remedy = 'log in as a user that the ACL named';
-      throw new ApiError('NO_AUTH', `${failure}: its ACL of that time denies READ`, remedy);
+      throw new ApiError(
+        'NO_AUTH',
+        `${failure}: its ACL of that time, or a later one, denies READ`,
+        remedy,
+      );
     }
     const top = toApiNode(node, view);
     return { at: toApiPoint(point), reach: toApiReach(reach), top, below };
   }
 
-  async #open(path: string): Promise<Timeline> {
-    await this.#rights.checkTop(path);
+  #open(): Promise<Timeline> {
     this.#timeline ??= this.#parts.openTimeline();
     return this.#timeline;
   }

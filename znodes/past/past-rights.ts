@@ -1,23 +1,29 @@
 import type { ACL } from '../../protocol/generated/data.ts';
+import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import type {
   Change,
   ChangesQuery,
   Gap,
+  NodesQuery,
   NodeValue,
   PastNode,
   Timeline,
 } from '../../storage/timeline/timeline-types.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { AclView } from '../api/api-json.ts';
+import { type IdleParts, LaterAcls } from './later-acls.ts';
 
 /** Bits of what the ACLs of today give to a visitor for the past of a path. */
 export const PresentRight = {
   /** READ on the znode or, if it is gone, on its nearest ancestor. */
   READ: 1,
-  /** ADMIN on the znode. Also set if it is gone: then the old ACL alone decides about hashes. */
+  /** ADMIN on the znode. Also set if it is gone: then the old ACLs decide about hashes. */
   ADMIN: 2,
+  /** The znode has existed since the zxid of the question. */
+  LASTED: 4,
 } as const;
 
 /** What a visitor sees of an old value. */
@@ -31,18 +37,15 @@ export type ViewedNode = { readonly node: PastNode; readonly view: View };
 
 /** Removes from the past what a visitor may not see. */
 export interface PastRights {
-  /** Rejects with ApiError NO_AUTH unless the ACLs of today let the visitor read `top`. */
-  checkTop(top: string): Promise<void>;
-  /** Leaves out the subtrees of denied nodes. The nodes must come depth first. */
-  nodes(nodes: AsyncGenerator<PastNode>): AsyncGenerator<ViewedNode>;
+  /** Leaves out the subtrees of denied nodes. */
+  nodes(timeline: Timeline, query: NodesQuery): AsyncGenerator<ViewedNode>;
   changes(timeline: Timeline, query: ChangesQuery): AsyncGenerator<ViewedChange | Gap>;
 }
 
 /** The rights of a user who can read the files. */
 export const ALL_RIGHTS: PastRights = {
-  checkTop: async () => {},
-  async *nodes(nodes) {
-    for await (const node of nodes) yield { node, view: 'whole' };
+  async *nodes(timeline, query) {
+    for await (const node of timeline.nodesAt(query)) yield { node, view: 'whole' };
   },
   async *changes(timeline, query) {
     const whole = (value: NodeValue | null): ViewedValue | null =>
@@ -57,9 +60,20 @@ export type VisitorPorts = {
   /** Returns whether an ACL gives a permission to the visitor. */
   permits(acl: readonly ACL[], permission: number): boolean;
   /** Resolves with the bits of `PresentRight` for each path. One call at a time. */
-  presentRights(paths: readonly string[]): Promise<Uint8Array>;
+  presentRights(paths: readonly string[], since: Zxid): Promise<Uint8Array>;
+  /** Returns what the visitor's earlier queries about a subtree have left. */
+  idlePartsOf(subtree: string): IdleParts;
+  /** As in `LaterAclsOptions`. */
+  readonly maxBytes: number;
   /** Resolves after the events that are ready were handled. */
   nextTurn(): Promise<void>;
+};
+
+type Rights = {
+  /** The bits of `PresentRight` by path. */
+  readonly today: ReadonlyMap<string, number>;
+  readonly later: LaterAcls;
+  readonly gaps: readonly Gap[];
 };
 
 /** Limits of one question, which the main thread of the server answers in one step. */
@@ -75,7 +89,9 @@ const NOTHING_KNOWN = {
 
 /**
  * The rights of a visitor. A value needs READ on its znode, and a name needs READ on each znode
- * from the top of the query to its parent: by the ACLs of that time, and by those of today.
+ * from the top of the query to its parent: by the ACLs of that time, by those of today, and by
+ * those in between (`LaterAcls`). The caller has checked today's ACL for the top, at the very
+ * transaction with which the timeline ends.
  */
 export class VisitorRights implements PastRights {
   readonly #ports: VisitorPorts;
@@ -84,24 +100,33 @@ export class VisitorRights implements PastRights {
     this.#ports = ports;
   }
 
-  async checkTop(top: string): Promise<void> {
-    if (canRead((await this.#ask([top])).get(top))) return;
-    throw new ApiError(
-      'NO_AUTH',
-      `cannot read the past of ${top}: today's ACL of it, or of its nearest ancestor, denies READ`,
-      'log in as a user that the ACL names',
-    );
-  }
-
-  async *nodes(nodes: AsyncIterator<PastNode>): AsyncGenerator<ViewedNode> {
+  async *nodes(timeline: Timeline, query: NodesQuery): AsyncGenerator<ViewedNode> {
+    const { later, gaps } = await this.#since(timeline, query);
+    await later.goBackTo(query.zxid, 'state');
+    if (later.hidesAll) {
+      throw new ApiError(
+        'NO_AUTH',
+        `cannot read ${query.path} at that time: an ACL that an ancestor has had since denies READ`,
+        'log in as a user that the ACL named',
+      );
+    }
     let hidden: string | null = null;
     const isHidden = (path: string): boolean => hidden !== null && path.startsWith(hidden);
-    for await (const burst of this.#bursts(nodes)) {
-      const today = await this.#ask(burst.map(({ path }) => path).filter((it) => !isHidden(it)));
+    for await (const burst of this.#bursts(timeline.nodesAt(query))) {
+      const paths = burst.map(({ path }) => path).filter((it) => !isHidden(it));
+      const rights = { later, gaps, today: await this.#ask(paths, gaps) };
       for (const node of burst) {
         if (isHidden(node.path)) continue;
-        const view = this.#viewOf(node.acl, today.get(node.path));
+        const bits = bitsOf(node.path, rights);
+        const view = this.#viewOf(node.acl, bits);
         if (view === 'denied') hidden = node.path === '/' ? '/' : `${node.path}/`;
+        else if (mayLackAcl(query.zxid, bits, gaps)) {
+          throw new ApiError(
+            'IN_GAP',
+            `cannot read ${node.path} at that time: it was deleted since, and its last ACL may be in a gap of the logs`,
+            'ask another member, or read the files with --from',
+          );
+        }
         yield { node, view };
       }
     }
@@ -109,6 +134,8 @@ export class VisitorRights implements PastRights {
 
   async *changes(timeline: Timeline, query: ChangesQuery): AsyncGenerator<ViewedChange | Gap> {
     const top = query.path;
+    const subtree = { path: top, ...(!query.isRecursive && { depth: 0 }) };
+    const { later, gaps } = await this.#since(timeline, subtree);
     const changes = timeline.changes({ ...query, hasAncestorAcls: true });
     for await (const burst of this.#bursts(changes)) {
       const paths = new Set<string>();
@@ -119,50 +146,75 @@ export class VisitorRights implements PastRights {
           if (path === top) break;
         }
       }
-      const today = await this.#ask([...paths]);
+      const rights = { later, gaps, today: await this.#ask([...paths], gaps) };
       for (const it of burst) {
-        const viewed = it.kind === 'gap' ? it : this.#viewChange(top, it, today);
+        if (it.kind === 'change' && later.hasStepsFrom(it.zxid)) {
+          await later.goBackTo(it.zxid, 'changes');
+        }
+        if (later.hidesAll) return;
+        const viewed = it.kind === 'gap' ? it : this.#viewChange(top, it, rights);
         if (viewed !== null) yield viewed;
       }
     }
   }
 
-  #viewChange(top: string, change: Change, today: Map<string, number>): ViewedChange | null {
+  async #since(
+    timeline: Timeline,
+    subtree: Pick<NodesQuery, 'path' | 'depth'>,
+  ): Promise<Omit<Rights, 'today'>> {
+    const { permits, idlePartsOf, maxBytes } = this.#ports;
+    const idleParts = idlePartsOf(`${subtree.depth}${subtree.path}`);
+    const passesAll = permits(UNKNOWN_ACL, Permission.READ);
+    const parts = passesAll ? [] : timeline.aclLog(subtree);
+    return {
+      later: new LaterAcls(parts, { permits, idleParts, maxBytes }),
+      gaps: passesAll ? [] : (await timeline.reach()).gaps,
+    };
+  }
+
+  #viewChange(top: string, change: Change, rights: Rights): ViewedChange | null {
     const { path, op, ancestorAcls } = change;
     for (let level = 0, above = path; above !== top; level++) {
       above = parentPath(above);
       const acl = ancestorAcls?.[level] ?? 'unknown';
-      if (this.#viewOf(acl, today.get(above)) === 'denied') return null;
+      if (this.#viewOf(acl, bitsOf(above, rights)) === 'denied') return null;
     }
-    const bits = today.get(path);
+    const bits = bitsOf(path, rights);
     // The list of children shows a create or delete, but no other change (CVE-2026-59739).
     if (!canRead(bits) && (op === 'set' || op === 'acl')) return null;
+    const acl = change.after?.acl ?? 'unknown';
+    const isDenied = op === 'set' && acl !== 'unknown' && this.#viewOf(acl, bits) === 'denied';
+    if (isDenied && !rights.later.lifts(path, acl)) return null;
     const viewed = (value: NodeValue | null): ViewedValue | null => {
       if (value === null) return null;
       const view = this.#viewOf(value.acl, bits);
-      if (view !== 'denied') return withView(value, view);
       // The visitor may have had the right, but the files do not show it.
-      const isUnknown = value.acl === 'unknown' && canRead(bits);
-      return withView(NOTHING_KNOWN, isUnknown ? 'masked' : 'denied');
+      const isUnknown =
+        view === 'denied'
+          ? value.acl === 'unknown' && canRead(bits)
+          : mayLackAcl(change.zxid, bits, rights.gaps);
+      if (isUnknown) return withView(NOTHING_KNOWN, 'masked');
+      return withView(view === 'denied' ? NOTHING_KNOWN : value, view);
     };
     return withValues(change, viewed(change.before), viewed(change.after));
   }
 
-  #viewOf(known: readonly ACL[] | 'unknown', today: number | undefined): View {
+  #viewOf(known: readonly ACL[] | 'unknown', bits: number): View {
     const acl = known === 'unknown' ? UNKNOWN_ACL : known;
-    if (!canRead(today) || !this.#ports.permits(acl, Permission.READ)) return 'denied';
-    const isAdmin = (today & PresentRight.ADMIN) !== 0;
+    if (!canRead(bits) || !this.#ports.permits(acl, Permission.READ)) return 'denied';
+    const isAdmin = (bits & PresentRight.ADMIN) !== 0;
     return isAdmin && this.#ports.permits(acl, Permission.ADMIN) ? 'whole' : 'masked';
   }
 
-  async #ask(paths: readonly string[]): Promise<Map<string, number>> {
+  async #ask(paths: readonly string[], gaps: readonly Gap[]): Promise<Map<string, number>> {
+    const since = gaps[0]?.after.zxid ?? INT64_ZERO;
     const answers = new Map<string, number>();
     for (let start = 0, end = 0; start < paths.length; start = end) {
       const limit = Math.min(paths.length, start + QUESTION.paths);
       for (let length = 0; end < limit && length < QUESTION.characters; end++) {
         length += paths[end]!.length;
       }
-      const bits = await this.#ports.presentRights(paths.slice(start, end));
+      const bits = await this.#ports.presentRights(paths.slice(start, end), since);
       for (let at = start; at < end; at++) answers.set(paths[at]!, bits[at - start]!);
     }
     return answers;
@@ -203,6 +255,18 @@ function withValues(
   return { kind, zxid, wallMs, session, op, cause, path, before, after, parentAcl };
 }
 
-function canRead(bits: number | undefined): bits is number {
-  return ((bits ?? 0) & PresentRight.READ) !== 0;
+/** Returns the bits of `PresentRight` that the later ACLs leave. */
+function bitsOf(path: string, { today, later }: Rights): number {
+  const bits = later.hides(path) ? 0 : (today.get(path) ?? 0);
+  return later.masks(path) ? bits & ~PresentRight.ADMIN : bits;
+}
+
+/** Returns whether a gap after `zxid` may have the last ACL of a znode. */
+function mayLackAcl(zxid: Zxid, bits: number, gaps: readonly Gap[]): boolean {
+  if (gaps.length === 0 || (bits & PresentRight.LASTED) !== 0) return false;
+  return compareInt64(zxid, gaps.at(-1)!.after.zxid) <= 0;
+}
+
+function canRead(bits: number): boolean {
+  return (bits & PresentRight.READ) !== 0;
 }

@@ -12,7 +12,7 @@ export interface PastClock {
 
 /** Returns how far back the files reach; for files that the command reads, also where they end. */
 export function reachText(
-  { from, changesFrom, to, gaps }: ApiReach,
+  { from, changesFrom, to, gaps, limitedBy }: ApiReach,
   { past, time }: { readonly past: { readonly isFiles: boolean }; readonly time: PastClock },
 ): string {
   const start = changesFrom ?? from;
@@ -29,7 +29,14 @@ export function reachText(
   }
   if (gaps.length > 0) parts.push(`with ${gaps.length} gap${gaps.length === 1 ? '' : 's'}`);
   if (past.isFiles) parts.push(`and ends at ${pointText(to, time)}`);
-  return `${parts.join(', ')}.`;
+  const limit = limitedBy === undefined ? '' : ` Only administrators see ${limitText(limitedBy)}.`;
+  return `${parts.join(', ')}.${limit}`;
+}
+
+export function limitText(limitedBy: NonNullable<ApiReach['limitedBy']>): string {
+  return limitedBy === 'retention'
+    ? 'further back than history.retainHours'
+    : 'the time before Okapi first ran on this server';
 }
 
 /** Describes a gap, without a full stop. */

@@ -72,7 +72,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   own(
     'history.retainHours',
     integer(24, { min: 0 }),
-    'hours for which purging keeps logs and snapshots for okapi history; 0, the default if an autopurge key is set: not by time',
+    'hours that clients see back with okapi history; administrators see all that the files have. Purging keeps the files for this time, but if an autopurge key is set, only if this key is set too',
   ),
   own(
     'history.retainSizeInKb',

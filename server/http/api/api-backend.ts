@@ -6,12 +6,15 @@ import type { PastCall } from '../../../znodes/api/api-query.ts';
 export interface ApiBackend {
   /** Returns the identities of the connection that has this ticket; null if there is none. */
   idsOfTicket(ticket: string): readonly Id[] | null;
-  /** Resolves with a zxid that is committed, is in the log, and includes all completed writes. */
-  committed(): Promise<Zxid>;
+  /**
+   * Resolves with a zxid that is committed, is in the log, and includes all completed writes. Fails
+   * with NO_AUTH unless the ACLs at that zxid let `ids` read `top`, or its nearest ancestor.
+   */
+  committed(ids: readonly Id[], top: string): Promise<Zxid>;
   /** Resolves when the authors of all applied transactions are in their files, or after 1 s. */
   authorsWritten(): Promise<void>;
   /** Returns the bits of `PresentRight` for each path. */
-  presentRights(ids: readonly Id[], paths: readonly string[]): Uint8Array;
+  presentRights(ids: readonly Id[], paths: readonly string[], since: Zxid): Uint8Array;
 }
 
 export type PastJob = {
@@ -19,9 +22,11 @@ export type PastJob = {
   /** Identities of the visitor. */
   readonly ids: readonly Id[];
   readonly address: string;
+  /** Whether the visitor is an administrator, who sees as far back as the files reach. */
+  readonly hasProof: boolean;
   /** Later transactions are ignored. */
   readonly upTo: Zxid;
-  readonly presentRights: (paths: readonly string[]) => Uint8Array;
+  readonly presentRights: (paths: readonly string[], since: Zxid) => Uint8Array;
   /** Ends the job. */
   readonly signal: AbortSignal;
 };

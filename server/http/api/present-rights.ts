@@ -1,5 +1,7 @@
 import type { Id } from '../../../protocol/generated/data.ts';
+import { compareInt64 } from '../../../protocol/int64.ts';
 import { Permission } from '../../../protocol/permission.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../../../storage/tree/memory/znode-store.ts';
 import { PresentRight } from '../../../znodes/past/past-rights.ts';
@@ -7,16 +9,20 @@ import type { AccessControl } from '../../auth/access-control.ts';
 
 /** Returns the bits of {@link PresentRight} for a valid path. */
 export function presentRights(
-  tree: Pick<DataTree, 'find' | 'acl'>,
+  tree: Pick<DataTree, 'find' | 'acl' | 'statPersisted'>,
   access: AccessControl,
   ids: readonly Id[],
   path: string,
+  since: Zxid,
 ): number {
   const node = tree.find(path);
   const acl = tree.acl(node >= 0 ? node : nearestAncestor(tree, path));
   if (!access.permits(acl, Permission.READ, ids)) return 0;
   const isAdmin = node < 0 || access.permits(acl, Permission.ADMIN, ids);
-  return PresentRight.READ | (isAdmin ? PresentRight.ADMIN : 0);
+  const hasLasted = node >= 0 && compareInt64(tree.statPersisted(node).czxid, since) <= 0;
+  return (
+    PresentRight.READ | (isAdmin ? PresentRight.ADMIN : 0) | (hasLasted ? PresentRight.LASTED : 0)
+  );
 }
 
 /** Searches by bisection, because a path can have thousands of levels. */

@@ -1,7 +1,9 @@
 /** What the main thread and the thread that reads the past send to each other. */
 import type { MessagePort } from 'node:worker_threads';
+import type { Zxid } from '../../../protocol/zxid.ts';
 import type { DataDirectories } from '../../../storage/files/data-directories.ts';
 import type { ApiProblem } from '../../../znodes/api/api-types.ts';
+import type { Horizon } from '../../../znodes/past/recent-timeline.ts';
 import type { AccessControlOptions } from '../../auth/access-control.ts';
 import type { SchemesConfig } from '../../auth/providers.ts';
 import type { PastJob } from '../../http/api/api-backend.ts';
@@ -13,7 +15,11 @@ export type PastWorkerData = AccessControlOptions & {
 };
 
 /** Starts a job. Its further messages use `port`, which the worker closes when it has finished. */
-export type JobStart = Pick<PastJob, 'call' | 'ids' | 'upTo'> & { readonly port: MessagePort };
+export type JobStart = Pick<PastJob, 'call' | 'ids' | 'upTo'> & {
+  /** Null for an administrator. */
+  readonly horizon: Horizon | null;
+  readonly port: MessagePort;
+};
 
 /** The worker waits for 'more' after each chunk, and for 'rights' after each question. */
 export type ToWorker =
@@ -22,7 +28,7 @@ export type ToWorker =
 
 export type FromWorker =
   | { readonly kind: 'chunk'; readonly bytes: Uint8Array }
-  | { readonly kind: 'question'; readonly paths: readonly string[] }
+  | { readonly kind: 'question'; readonly paths: readonly string[]; readonly since: Zxid }
   | { readonly kind: 'end' }
   | { readonly kind: 'refused'; readonly problem: ApiProblem }
   /** `error` is for the log only, because it can name znodes. */

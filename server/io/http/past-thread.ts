@@ -1,6 +1,7 @@
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import type { Log } from '../../../lib/log.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
+import type { Horizon } from '../../../znodes/past/recent-timeline.ts';
 import type { PastJob, PastRunner } from '../../http/api/api-backend.ts';
 import { QuerySlots } from '../../http/api/query-slots.ts';
 import type { FromWorker, JobStart, PastWorkerData, ToWorker } from './past-messages.ts';
@@ -8,6 +9,8 @@ import type { FromWorker, JobStart, PastWorkerData, ToWorker } from './past-mess
 export type PastThreadOptions = {
   readonly entry: URL;
   readonly workerData: PastWorkerData;
+  /** Is called only after the server has begun to serve. */
+  readonly horizon: () => Promise<Horizon>;
   /** Limit of the heap. Beyond it, the thread ends and its jobs fail. */
   readonly heapMegabytes: number;
   /** Limit for a job, including its time in the queue and the time in which the client reads. */
@@ -59,8 +62,9 @@ export class PastThread implements PastRunner {
     job.signal.addEventListener('abort', onClosed, { signal });
     if (job.signal.aborted) onClosed();
     try {
+      const horizon = job.hasProof ? null : await this.#options.horizon();
       const release = await this.#slots.take(job.address, signal);
-      const port = this.#start(job, signal, release);
+      const port = this.#start({ ...job, horizon }, signal, release);
       const messages = new Inbox(port, signal);
       for (let isFirst = true, sentBytes = 0; ; ) {
         const message = await messages.next(isFirst ? null : KEEP_ALIVE_MS);
@@ -69,7 +73,7 @@ export class PastThread implements PastRunner {
         else if (message.kind === 'refused') throw ApiError.of(message.problem);
         else if (message.kind === 'failed') throw this.#failure(message.error);
         else if (message.kind === 'question') {
-          send(port, { kind: 'rights', bits: job.presentRights(message.paths) });
+          send(port, { kind: 'rights', bits: job.presentRights(message.paths, message.since) });
         } else {
           isFirst = false;
           sentBytes += message.bytes.length;
@@ -85,7 +89,11 @@ export class PastThread implements PastRunner {
   }
 
   /** Starts a job, and calls `release` when the worker has ended it. */
-  #start({ call, ids, upTo }: PastJob, signal: AbortSignal, release: () => void): MessagePort {
+  #start(
+    { call, ids, upTo, horizon }: Omit<JobStart, 'port'>,
+    signal: AbortSignal,
+    release: () => void,
+  ): MessagePort {
     let worker: Worker;
     try {
       signal.throwIfAborted();
@@ -95,7 +103,7 @@ export class PastThread implements PastRunner {
       throw error instanceof ApiError ? error : this.#failure(String(error));
     }
     const { port1: port, port2 } = new MessageChannel();
-    worker.postMessage({ call, ids, upTo, port: port2 } satisfies JobStart, [port2]);
+    worker.postMessage({ call, ids, upTo, horizon, port: port2 } satisfies JobStart, [port2]);
     clearTimeout(this.#idleTimer);
     this.#jobCount += 1;
     let killTimer: NodeJS.Timeout | undefined;

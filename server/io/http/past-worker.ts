@@ -1,4 +1,5 @@
 /** Entry of the thread that reads the past for the API; see `PastThread`. */
+import { createHash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parentPort, resourceLimits, workerData } from 'node:worker_threads';
 import { NodeGzip } from '../../../storage/io/snapshot-gzip.ts';
@@ -7,8 +8,10 @@ import { openTimeline, TimelineCache } from '../../../storage/timeline/timeline.
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { PastCall } from '../../../znodes/api/api-query.ts';
 import type { PastApi } from '../../../znodes/api/api-types.ts';
+import type { IdleParts } from '../../../znodes/past/later-acls.ts';
 import { PastReader } from '../../../znodes/past/past-reader.ts';
 import { VisitorRights } from '../../../znodes/past/past-rights.ts';
+import { recentTimeline } from '../../../znodes/past/recent-timeline.ts';
 import { AccessControl } from '../../auth/access-control.ts';
 import { aclProviders } from '../../auth/providers.ts';
 import { JobScratch } from './job-scratch.ts';
@@ -17,17 +20,21 @@ import { PinningDisk } from './pinning-disk.ts';
 
 /** Length of the lines that are sent together. */
 const CHUNK_CHARACTERS = 64 << 10;
+/** Pairs of visitor and subtree whose further pages need not read the newer logs again. */
+const MAX_IDLE_PARTS = 32;
 
 const data = workerData as PastWorkerData;
 const access = new AccessControl(data, aclProviders(data.schemes));
 const cache = new TimelineCache();
+/** The last used comes last. */
+const idleParts = new Map<string, IdleParts>();
 const heapBytes = resourceLimits.maxOldGenerationSizeMb! * 2 ** 20;
 /** Three jobs share the heap. */
 const limits = { pageBytes: heapBytes / 8, batchBytes: heapBytes / 32 };
 
 parentPort!.on('message', (start: JobStart) => void runJob(start));
 
-async function runJob({ call, ids, upTo, port }: JobStart): Promise<void> {
+async function runJob({ call, ids, upTo, horizon, port }: JobStart): Promise<void> {
   const stop = new AbortController();
   const { signal } = stop;
   let onReply: (reply: ToWorker) => void = () => {};
@@ -59,15 +66,18 @@ async function runJob({ call, ids, upTo, port }: JobStart): Promise<void> {
       await disk.pin(directories);
       const options = { directories, committedZxid: upTo, nowMs: Date.now(), cache, limits };
       const ports = { disk, gzip: new NodeGzip(), openScratch: () => scratch.open() };
-      return openTimeline({ ...options, signal }, ports);
+      const whole = await openTimeline({ ...options, signal }, ports);
+      return horizon === null ? whole : recentTimeline(whole, horizon);
     },
     authors: new AuthorReader(directories.snapDir, disk),
     rights: new VisitorRights({
       permits: (acl, permission) => access.permits(acl, permission, ids),
-      presentRights: async (paths) => {
-        const reply = await ask({ kind: 'question', paths });
+      presentRights: async (paths, since) => {
+        const reply = await ask({ kind: 'question', paths, since });
         return (reply as ToWorker & { kind: 'rights' }).bits;
       },
+      idlePartsOf: (subtree) => idlePartsOf(JSON.stringify([ids, subtree])),
+      maxBytes: heapBytes / 16,
       nextTurn,
     }),
   });
@@ -84,6 +94,15 @@ async function runJob({ call, ids, upTo, port }: JobStart): Promise<void> {
     await scratch.close();
     port.close();
   }
+}
+
+function idlePartsOf(text: string): IdleParts {
+  const key = createHash('sha256').update(text).digest('base64');
+  const parts = idleParts.get(key) ?? new WeakMap();
+  idleParts.delete(key);
+  if (idleParts.size === MAX_IDLE_PARTS) idleParts.delete(idleParts.keys().next().value!);
+  idleParts.set(key, parts);
+  return parts;
 }
 
 async function* valuesOf(call: PastCall, api: PastApi): AsyncGenerator<object> {

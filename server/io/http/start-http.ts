@@ -3,7 +3,9 @@ import { hostname } from 'node:os';
 import type { Log } from '../../../lib/log.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { memoryBytes } from '../../../storage/io/memory-size.ts';
+import type { FirstRun } from '../../../storage/timeline/first-run.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
+import type { Horizon } from '../../../znodes/past/recent-timeline.ts';
 import { LimitedLog } from '../../admin/limited-log.ts';
 import type { LogLevelControl } from '../../admin/log-level.ts';
 import { schemesOf } from '../../auth/providers.ts';
@@ -27,6 +29,7 @@ import { readTokenFile } from './token-file.ts';
 /** Heap of the thread that reads the past: an eighth of the memory, within these limits. */
 const PAST_HEAP_MEGABYTES = { min: 64, max: 512 } as const;
 const SECRET_BYTES = 24;
+const HOUR_MS = 3_600_000;
 
 /**
  * Starts to answer HTTP requests: on connections that the client port hands over, and on the ports
@@ -48,12 +51,17 @@ export async function startHttp(
   forConsole: Pick<ServerEnsembleParts, 'warnings' | 'clientPort'> & {
     /** Needs the loaded data. */
     readonly parts: () => ConsoleParts;
+    /** Needs a server that has begun to serve. */
+    readonly firstRun: () => Promise<FirstRun>;
   },
 ): Promise<HttpPort> {
   const clock = new SystemClock();
   // Log for what clients can cause.
   const clientLog = new LimitedLog(log, clock);
-  const past = pastThread(config, clientLog);
+  const past = pastThread(config, clientLog, async () => ({
+    sinceMs: clock.wallMs() - http.pastHours * HOUR_MS,
+    firstRun: await forConsole.firstRun(),
+  }));
   let ensemble: EnsembleApi | null = null;
   let consoleRoutes: ApiHandlers | null = null;
   const router = new HttpRouter({
@@ -113,10 +121,11 @@ export async function startHttp(
   return port;
 }
 
-function pastThread(config: Config, log: Log): PastThread {
+function pastThread(config: Config, log: Log, horizon: () => Promise<Horizon>): PastThread {
   const { min, max } = PAST_HEAP_MEGABYTES;
   const options = {
     ...PAST_THREAD_TIMES,
+    horizon,
     entry: new URL('./past-worker.js', import.meta.url),
     heapMegabytes: Math.min(max, Math.max(min, Math.floor(memoryBytes() / 8 / 2 ** 20))),
     workerData: {

@@ -17,14 +17,14 @@ function pastOf(clock: SimClock, memory: { readonly isLow: boolean }): ServerPas
 
 test('a server that is low on memory starts no query about the past', async () => {
   await assert.rejects(
-    pastOf(new SimClock(), { isLow: true }).committed(),
+    pastOf(new SimClock(), { isLow: true }).committed([], '/'),
     /memory .* almost full; ask another member/,
   );
 });
 
 test('a query about the past fails if the leader does not confirm what is committed', async () => {
   const clock = new SimClock();
-  const committed = pastOf(clock, { isLow: false }).committed();
+  const committed = pastOf(clock, { isLow: false }).committed([], '/');
   clock.pass(10_000);
   clock.fireTimers();
   await assert.rejects(committed, /the leader does not reply; ask another member/);

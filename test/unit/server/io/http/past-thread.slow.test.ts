@@ -32,6 +32,7 @@ function thread(options: Partial<PastThreadOptions> = {}): Run {
         schemes,
         skipAcl: false,
       },
+      horizon: () => assert.fail('the visitor has a proof'),
       heapMegabytes: 16,
       ...options,
     },
@@ -41,6 +42,7 @@ function thread(options: Partial<PastThreadOptions> = {}): Run {
     past.run({
       call: { route: 'node', query: { path } },
       ids: [],
+      hasProof: true,
       address: '127.0.0.1',
       upTo: INT64_ZERO,
       presentRights: () => new Uint8Array(),

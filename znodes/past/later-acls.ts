@@ -1,0 +1,181 @@
+import type { ACL } from '../../protocol/generated/data.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { Permission } from '../../protocol/permission.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import type { AclPart, AclStep } from '../../storage/timeline/timeline-types.ts';
+import { ApiError } from '../api/api-error.ts';
+
+/**
+ * The parts of the logs that an earlier query of the same visitor and subtree has read without
+ * effect, each with the newest setACL after it: another one can give the part an effect.
+ */
+export type IdleParts = WeakMap<object, Zxid>;
+
+export type LaterAclsOptions = {
+  /** Returns whether an ACL gives a permission to the visitor. */
+  readonly permits: (acl: readonly ACL[], permission: number) => boolean;
+  readonly idleParts: IdleParts;
+  /** Memory for each of three sets of paths. */
+  readonly maxBytes: number;
+};
+
+/** Estimate of the memory of a path in a set, without its characters. */
+const ENTRY_BYTES = 64;
+
+/**
+ * Tells what the ACLs that came after a moment hide from a visitor. The moment moves backwards.
+ *
+ * An ACL that denies READ hides the past of its path, and that of the deleted znodes below it. A
+ * delete never ends that. A setACL, or a create below it, ends it only if the ACL gave READ to
+ * everybody whom it allowed that change. So nobody gains a view by a change of their own.
+ */
+export class LaterAcls {
+  /** Whether an ancestor hides the whole subtree. */
+  hidesAll = false;
+  readonly #options: LaterAclsOptions;
+  readonly #parts: Iterator<AclPart, undefined>;
+  #nextPart: AclPart | undefined;
+  /** The rest of the part that was read last, oldest first. */
+  #steps: AclStep[] = [];
+  /** That part, as long as it has had no effect. */
+  #idlePart: AclPart | null = null;
+  #newestSetAcl: Zxid | null = null;
+  readonly #hidden: PathSet;
+  readonly #masked: PathSet;
+  /** The znodes whose ACL of the moment a later setACL replaces. */
+  readonly #replaced: PathSet;
+
+  constructor(parts: Iterable<AclPart>, options: LaterAclsOptions) {
+    this.#options = options;
+    this.#parts = parts[Symbol.iterator]();
+    this.#nextPart = this.#parts.next().value;
+    this.#hidden = new PathSet(options.maxBytes);
+    this.#masked = new PathSet(options.maxBytes);
+    this.#replaced = new PathSet(options.maxBytes);
+  }
+
+  hides(path: string): boolean {
+    return this.hidesAll || this.#hidden.has(path);
+  }
+
+  /** Returns whether the hashes in the ACL of a znode are hidden. */
+  masks(path: string): boolean {
+    return this.#masked.isFull || this.#masked.has(path);
+  }
+
+  /** Returns whether a later setACL has ended the effect of the ACL that a znode has. */
+  lifts(path: string, acl: readonly ACL[]): boolean {
+    return this.#replaced.has(path) && isOnlyForReaders(acl, Permission.ADMIN);
+  }
+
+  /** Returns whether `goBackTo` can have an effect. */
+  hasStepsFrom(zxid: Zxid): boolean {
+    const next = this.#steps.at(-1)?.zxid ?? this.#nextPart?.last;
+    return !this.hidesAll && next !== undefined && compareInt64(next, zxid) >= 0;
+  }
+
+  /**
+   * Moves to the changes of a transaction, or to the state after it.
+   *
+   * @throws ApiError TOO_LARGE; what the timeline throws
+   */
+  async goBackTo(zxid: Zxid, place: 'changes' | 'state'): Promise<void> {
+    while (this.hasStepsFrom(zxid)) {
+      const step = this.#steps.at(-1);
+      if (step === undefined) {
+        await this.#readPart();
+        continue;
+      }
+      if (equalInt64(step.zxid, zxid) && (place === 'state' || endsAbsence(step))) return;
+      this.#steps.pop();
+      if (step.kind === 'within') this.#onWithin(step);
+      else this.#onAbove(step.op, await step.oldAcl());
+    }
+  }
+
+  async #readPart(): Promise<void> {
+    const { idleParts } = this.#options;
+    const newest = this.#newestSetAcl ?? INT64_ZERO;
+    if (this.#idlePart !== null) idleParts.set(this.#idlePart.key, newest);
+    const part = this.#nextPart!;
+    this.#nextPart = this.#parts.next().value;
+    this.#idlePart = part;
+    const known = idleParts.get(part.key);
+    if (known !== undefined && equalInt64(known, newest)) return;
+    this.#steps = (await part.read()).sort(
+      (a, b) => compareInt64(a.zxid, b.zxid) || Number(endsAbsence(b)) - Number(endsAbsence(a)),
+    );
+  }
+
+  #onWithin({ op, path, acl, zxid, isSequential }: AclStep & { kind: 'within' }): void {
+    const { permits } = this.#options;
+    // A new sequential znode has no past, and a queue makes millions of them.
+    const hides = !isSequential && !permits(acl, Permission.READ) && !this.lifts(path, acl);
+    const isReplaced = this.#replaced.delete(path);
+    const masks = !isSequential && !isReplaced && !permits(acl, Permission.ADMIN);
+    if (hides) this.#hidden.add(path);
+    else if (masks) this.#masked.add(path);
+    if (op === 'acl') {
+      this.#replaced.add(path);
+      this.#newestSetAcl ??= zxid;
+    }
+    if (hides || masks || isReplaced || op === 'acl') this.#idlePart = null;
+    if (!hides || !(this.#hidden.isFull || this.#replaced.isFull)) return;
+    throw new ApiError(
+      'TOO_LARGE',
+      'cannot read so far back: too many znodes have got an ACL since then that denies you READ',
+      'name a smaller subtree or a later moment, or log in as a user that the ACLs name',
+    );
+  }
+
+  #onAbove(op: AclStep['op'], old: readonly ACL[] | 'unknown'): void {
+    const needed = op === 'create' ? Permission.CREATE : Permission.ADMIN;
+    this.hidesAll =
+      old === 'unknown' ||
+      (!this.#options.permits(old, Permission.READ) &&
+        (op === 'delete' || !isOnlyForReaders(old, needed)));
+  }
+}
+
+/** Such a step concerns the time before its transaction, but not the changes within it. */
+function endsAbsence({ kind, op }: AclStep): boolean {
+  return kind === 'above' && op === 'create';
+}
+
+/** Returns whether an ACL gives READ to each id to which it gives a permission. */
+function isOnlyForReaders(acl: readonly ACL[], permission: number): boolean {
+  const idsWith = (bit: number): string[] =>
+    acl.filter(({ perms }) => (perms & bit) !== 0).map(({ id }) => `${id.scheme}:${id.id}`);
+  const readers = new Set(idsWith(Permission.READ));
+  return idsWith(permission).every((id) => readers.has(id));
+}
+
+/** Paths within a limit of memory. */
+class PathSet {
+  /** Whether a path was left out. */
+  isFull = false;
+  readonly #paths = new Set<string>();
+  #bytesLeft: number;
+
+  constructor(maxBytes: number) {
+    this.#bytesLeft = maxBytes;
+  }
+
+  has(path: string): boolean {
+    return this.#paths.size > 0 && this.#paths.has(path);
+  }
+
+  add(path: string): void {
+    if (this.has(path)) return;
+    this.isFull ||= this.#bytesLeft < ENTRY_BYTES + path.length;
+    if (this.isFull) return;
+    this.#paths.add(path);
+    this.#bytesLeft -= ENTRY_BYTES + path.length;
+  }
+
+  delete(path: string): boolean {
+    if (!this.has(path)) return false;
+    this.#bytesLeft += ENTRY_BYTES + path.length;
+    return this.#paths.delete(path);
+  }
+}

@@ -1,0 +1,71 @@
+import { isoUtcTime } from '../../lib/utc-time.ts';
+import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
+import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import type { FirstRun } from '../../storage/timeline/first-run.ts';
+import type { FileTimeline } from '../../storage/timeline/timeline.ts';
+import type { Moment, Point, Reach, Timeline } from '../../storage/timeline/timeline-types.ts';
+import { ApiError } from '../api/api-error.ts';
+import { limitText } from './reach-text.ts';
+
+/** How far back a visitor sees who is no administrator. */
+export type Horizon = {
+  /** The present minus `history.retainHours`, in ms since 1970. */
+  readonly sinceMs: number;
+  readonly firstRun: FirstRun;
+};
+
+/** Returns a timeline without the values that were replaced or deleted before the horizon. */
+export async function recentTimeline(
+  whole: FileTimeline,
+  { sinceMs, firstRun }: Horizon,
+): Promise<Timeline> {
+  const limitMs = Math.max(sinceMs, firstRun.wallMs);
+  const oldest = await whole.stateBeforeNewer({ zxid: firstRun.zxid, wallMs: limitMs });
+  const { zxid } = oldest;
+  const isOlder = (other: Zxid): boolean => compareInt64(other, zxid) < 0;
+  const isNewer = (point: Point): boolean => compareInt64(point.zxid, zxid) > 0;
+  const { from, changesFrom, to, gaps } = await whole.reach();
+  const hasOlderState = from !== null && isOlder(from.zxid);
+  if (!hasOlderState && (changesFrom === null || isNewer(changesFrom))) return whole;
+
+  const wallMs = Math.max(limitMs, oldest.wallMs ?? 0);
+  const limitedBy = sinceMs >= firstRun.wallMs && isOlder(firstRun.zxid) ? 'retention' : 'firstRun';
+  const reach: Reach = {
+    from: from === null || isNewer(from) ? from : { zxid, wallMs },
+    changesFrom: { zxid: incrementInt64(zxid), wallMs },
+    to,
+    gaps: gaps.filter(({ after }) => !isOlder(after.zxid)),
+    limitedBy,
+  };
+  const isBefore = async (moment: Moment): Promise<boolean> => {
+    if (moment.kind === 'zxid') return isOlder(moment.zxid);
+    const { before } = await whole.searchTime(moment.wallMs);
+    return before === null || isOlder(before.zxid);
+  };
+  const refusal = (): ApiError =>
+    new ApiError(
+      'BEFORE_REACH',
+      `cannot read the past before ${zxidToString(zxid)} (${isoUtcTime(wallMs)}): only administrators see ${limitText(limitedBy)}`,
+      'name a later moment, log in as an administrator (--token-file), or read the files with --from',
+    );
+  return {
+    reach: async () => reach,
+    epochStarts: () => whole.epochStarts().filter(isNewer),
+    async resolve(moment) {
+      const mayBeBefore = moment.kind === 'zxid' || moment.wallMs < wallMs;
+      if (mayBeBefore && (await isBefore(moment))) throw refusal();
+      return whole.resolve(moment);
+    },
+    nodesAt(query) {
+      if (isOlder(query.zxid)) throw refusal();
+      return whole.nodesAt(query);
+    },
+    async *changes(query) {
+      const isCut = query.since === undefined || (await isBefore(query.since));
+      yield* whole.changes(isCut ? { ...query, since: { kind: 'zxid', zxid } } : query);
+    },
+    // An action that the horizon cuts must be recognized, or its undo would seem complete.
+    stepsAround: (at) => whole.stepsAround(at),
+    aclLog: (query) => whole.aclLog(query),
+  };
+}

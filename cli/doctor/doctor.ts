@@ -1,3 +1,4 @@
+import { additionText, beyondApache } from '../../server/startup/beyond-apache.ts';
 import type { Finding } from '../../server/startup/finding.ts';
 import { openAccessText } from '../../server/startup/open-access.ts';
 import { checkStart } from '../../server/startup/start-checks.ts';
@@ -30,7 +31,8 @@ export const doctor: Command = {
       'would load, skip, truncate or delete, and how much memory and disk space it needs. The data ' +
       'can be that of Okapi or of Apache ZooKeeper 3.4 to 3.9, and its server can be running. The ' +
       'command does not change the data. For a member of an ensemble, it also compares the settings ' +
-      'that must be equal with those of the members that run, and tries TLS with them. It lists what is open to everybody.\n\n' +
+      'that must be equal with those of the members that run, and tries TLS with them. It lists ' +
+      'what is open to everybody, and what is more open than with Apache ZooKeeper.\n\n' +
       'Run it as the user of the server. The exit code is 1 if the start would fail, or if there is ' +
       'an error to fix first.',
     operands: [
@@ -92,6 +94,9 @@ async function factRows(
   if (myid !== null) rows.push(['myid', myid]);
   const open = openText(source, state);
   if (open !== null) rows.push(['open', `to everybody: ${open}`]);
+  const additions = source.config === null ? [] : beyondApache(source.config);
+  if (additions.length > 0) rows.push(['more', 'open than Apache ZooKeeper with this file:']);
+  for (const it of additions) rows.push(['', `- ${additionText(it)}`]);
   const threads = threadsOf(source, ports);
   if (threads !== null) {
     rows.push(['threads', `${toPlural(threads.count, 'socket thread')} (${threads.reason})`]);
@@ -192,6 +197,7 @@ function totalJson(
     dataDir: config?.source.dataDir ?? null,
     dataLogDir: config?.source.dataLogDir ?? null,
     myid: config?.myid ?? null,
+    beyondApache: config?.source.config ? beyondApache(config.source.config) : null,
     openToEverybody: config === null ? null : openText(config.source, state),
     runningServer: loaded?.user ?? null,
     from: loaded === null ? null : originText(loaded),

@@ -270,6 +270,8 @@ export type HttpConfig = {
   readonly pastHours: number;
   /** Whether the address of a request to the API is an identity of the scheme `ip`. */
   readonly hasIpAcls: boolean;
+  /** Whether Apache's server would open the port of the metrics, too. */
+  readonly hasPrometheusProvider: boolean;
   /** Whether the client ports have the console, and whether it can change anything. */
   readonly console: 'on' | 'readOnly' | 'off';
   /** Where the AdminServer would listen; null unless the configuration asks for it. */

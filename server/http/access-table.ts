@@ -44,8 +44,8 @@ export type Route = {
   readonly hasZnodes: boolean;
 };
 
-/** What a route of the API is for. 'status' is about the members or the visitor, without znodes. */
-export type ApiTopic = 'znodes' | 'past' | 'sessions' | 'status';
+/** What a route of the API is for. */
+export type ApiTopic = 'znodes' | 'past' | 'sessions' | 'status' | 'login';
 
 /** A row of the JSON API. */
 export type ApiRoute = Route & {
@@ -100,10 +100,10 @@ export const API_ROUTES: readonly ApiRoute[] = [
   api('znodes', 'node', AS_CLIENT),
   api('znodes', 'children', AS_CLIENT),
   api('past', 'export', AS_CLIENT),
-  api('status', 'me', AS_CLIENT),
+  api('login', 'me', AS_CLIENT),
   api('past', 'authors', ADMINISTRATOR),
-  post('status', 'login', CONSOLE),
-  post('status', 'logout', CONSOLE),
+  post('login', 'login', CONSOLE),
+  post('login', 'logout', CONSOLE),
 
   ofConsole('znodes', 'table', AS_CLIENT),
   ofConsole('znodes', 'search', AS_CLIENT),
@@ -221,11 +221,11 @@ export function requirementOf(
 /** Returns whether `http.console` and `http.history` leave anything of a route. */
 export function isOffered(
   { topic, isConsole, isChange }: ApiRoute,
-  { console, hasHistory }: Pick<HttpConfig, 'console' | 'hasHistory'>,
+  { console: mode, hasHistory }: Pick<HttpConfig, 'console' | 'hasHistory'>,
 ): boolean {
-  if ((isConsole && console === 'off') || (isChange && console !== 'on')) return false;
+  if ((isConsole && mode === 'off') || (isChange && mode !== 'on')) return false;
   // Without the console, the present is read from the logs, too.
-  return hasHistory || !(topic === 'past' || (topic === 'znodes' && console === 'off'));
+  return hasHistory || !(topic === 'past' || (topic === 'znodes' && mode === 'off'));
 }
 
 function route(
@@ -239,7 +239,8 @@ function route(
 
 function api(topic: ApiTopic, name: string, access: Access): ApiRoute {
   const row = route('GET', `/api/v1/${name}`, access);
-  return { ...row, topic, hasZnodes: topic !== 'status', isConsole: false, isChange: false };
+  const hasZnodes = topic !== 'status' && topic !== 'login';
+  return { ...row, topic, hasZnodes, isConsole: false, isChange: false };
 }
 
 function ofConsole(

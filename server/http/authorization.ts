@@ -279,7 +279,7 @@ export class Authorizer {
     }
     // Not `permits`, which everybody passes with `skipACL`.
     if (ids.some((id) => id.scheme === 'super')) return null;
-    if (need === 'root ACL') return this.#checkRootAcl(ids, users);
+    if (need === 'root ACL') return this.#checkRootAcl(ids, users, request);
     const reason =
       'the credentials are not those of the super user, and no ACL authorizes this request';
     return { status: 403, reason };
@@ -297,9 +297,15 @@ export class Authorizer {
     return { status: 401, reason: `the token is invalid: ${why}` };
   }
 
-  #checkRootAcl(ids: readonly Id[], users: Users): Refusal | null {
+  #checkRootAcl(ids: readonly Id[], users: Users, { headers }: HttpRequest): Refusal | null {
     const permits = (some: readonly Id[]): boolean => ownsRootBy(some, users);
     if (!permits(ids)) return { status: 403, reason: 'the user lacks permissions on the znode /' };
+    // A URL can contain an invented password. Apache's server does not accept that header.
+    if (/^\s*basic/i.test(headers['authorization']!) && permits([])) {
+      const reason =
+        'Basic counts only for a user that the ACL of / needs, and not while it is open';
+      return { status: 403, reason };
+    }
     // deviates: Apache's server sends all data to a client that may not even open a session.
     const { enabled, schemes } = this.#config.enforceAuth;
     if (!enabled || !permits([]) || ids.some(({ scheme }) => schemes.includes(scheme ?? ''))) {

@@ -1,21 +1,30 @@
 import type { Config, HttpConfig } from '../config/config-type.ts';
 import {
+  API_ROUTES,
+  type ApiRoute,
+  type ApiTopic,
   COMMAND_LIST,
   COMMAND_ROUTES,
   type HttpListenerKind,
+  isOffered,
   PATH_ROUTES,
+  type Route,
   requirementOf,
 } from './access-table.ts';
 import { CONSOLE_PATH } from './static.ts';
 
-/** The routes of one port that need no secret. Paths are without aliases, in the table's order. */
+/** The routes of one port that need no proof. Paths are without aliases, in the table's order. */
 export type OpenRoutes = {
   readonly listener: HttpListenerKind;
   readonly port: number;
   /** Whether TLS admits only clients with a certificate; the routes are open to all of these. */
   readonly needsCertificate: boolean;
-  /** Paths that are answered without credentials, such as `/commands/dump`. */
-  readonly open: readonly string[];
+  /** Paths that are answered without credentials, such as `/metrics`. */
+  readonly paths: readonly string[];
+  /** The same for commands, such as `/commands/dump`. */
+  readonly commands: readonly string[];
+  /** The routes of the API that need at most what a session needs. */
+  readonly api: readonly ApiRoute[];
   /**
    * Paths that accept an invented password while the ACL of `/` gives everybody all permissions, as
    * on a new server, and always with `skipACL`.
@@ -29,31 +38,42 @@ type Listener = Pick<OpenRoutes, 'listener' | 'port' | 'needsCertificate'>;
 export function openRoutes(config: Config): readonly OpenRoutes[] {
   const { http, enforceAuth } = config;
   if (http === null) return [];
-  const routes = [
-    ...PATH_ROUTES.filter(
-      ({ name }) => ![CONSOLE_PATH, '/vitals'].includes(name) || http.console !== 'off',
-    ).map((route) => ({ route, path: route.name })),
-    ...COMMAND_ROUTES.filter(({ name }) => isEnabled(name, http)).map((route) => ({
-      route,
-      path: route.name === COMMAND_LIST ? http.commandUrl : `${http.commandUrl}/${route.name}`,
-    })),
-  ];
+  const paths = PATH_ROUTES.filter(
+    ({ name }) => ![CONSOLE_PATH, '/vitals'].includes(name) || http.console !== 'off',
+  );
+  const commands = COMMAND_ROUTES.filter(({ name }) => isEnabled(name, http)).map((route) => ({
+    ...route,
+    name: route.name === COMMAND_LIST ? http.commandUrl || '/' : `${http.commandUrl}/${route.name}`,
+  }));
+  const api = API_ROUTES.filter((route) => isOffered(route, http));
   // Neither of these schemes needs a secret.
   const admitsAnybody =
     !enforceAuth.enabled || enforceAuth.schemes.some((it) => it === 'digest' || it === 'ip');
   return listenersOf(config, http).map((it) => {
-    const needing = (kind: 'nothing' | 'root ACL'): readonly string[] => {
-      const found = routes.filter(
-        ({ route }) => requirementOf(route, it.listener, config).kind === kind,
-      );
-      return [...new Set(found.map(({ path }) => path || '/'))];
-    };
+    const needOf = (route: Route): string => requirementOf(route, it.listener, config).kind;
+    const needing = (kind: 'nothing' | 'root ACL', routes: readonly Route[]): readonly string[] => [
+      ...new Set(routes.filter((route) => needOf(route) === kind).map(({ name }) => name)),
+    ];
     return {
       ...it,
-      open: needing('nothing'),
-      openByRootAcl: admitsAnybody ? needing('root ACL') : [],
+      paths: needing('nothing', paths),
+      commands: needing('nothing', commands),
+      api: api.filter((route) => ['nothing', 'ACLs'].includes(needOf(route))),
+      openByRootAcl: admitsAnybody ? needing('root ACL', commands) : [],
     };
   });
+}
+
+/** Returns what a route of the API gives to a visitor without a proof, in a few words. */
+export function apiOfferOf({ topic, isChange }: ApiRoute, { pastHours }: HttpConfig): string {
+  const offers: Readonly<Record<ApiTopic, string>> = {
+    znodes: 'reading znodes',
+    past: `reading old and deleted values of the last ${pastHours} h`,
+    sessions: 'the list of clients',
+    status: 'the status of the members',
+    login: 'logins',
+  };
+  return isChange ? 'changing znodes' : offers[topic];
 }
 
 function isEnabled(command: string, http: HttpConfig): boolean {

@@ -20,6 +20,7 @@ import { ServerMetrics } from '../metrics/server-metrics.ts';
 import { TlsFamilies } from '../metrics/tls-families.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
 import type { StateListener } from '../server-state.ts';
+import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
 import { fipsNotice } from '../startup/fips-notice.ts';
 import { openAccessText } from '../startup/open-access.ts';
@@ -259,6 +260,9 @@ export async function startServer(
   log.info({ open }, 'open to everybody');
   const notice = fipsNotice(config);
   if (notice !== null) log.info({ notice }, 'fips-mode does not disable passwords');
+  for (const addition of beyondApache({ ...config, clientPort: facts.port })) {
+    log.info(addition, 'more open than Apache ZooKeeper');
+  }
   const url = consoleAddress(config, { port, securePort });
   if (url !== null) log.info({ url }, 'serving the console');
   log.info(

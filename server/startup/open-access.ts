@@ -7,8 +7,7 @@ import { IpProvider } from '../auth/ip-provider.ts';
 import type { Config } from '../config/config-type.ts';
 import { FOUR_LETTER_WORDS } from '../config/four-letter-words.ts';
 import type { HttpListenerKind } from '../http/access-table.ts';
-import { openRoutes } from '../http/open-routes.ts';
-import { CONSOLE_PATH } from '../http/static.ts';
+import { apiOfferOf, openRoutes } from '../http/open-routes.ts';
 import { listeningPlacesOf, ownLineOf } from './listening-place.ts';
 
 /** The znodes of a server. */
@@ -117,15 +116,15 @@ function httpOffers(config: Config, listener: HttpListenerKind, tree: AclSource 
   const routes = openRoutes(config).find((it) => it.listener === listener && !it.needsCertificate);
   if (routes === undefined) return [];
   const url = config.http?.commandUrl ?? '';
-  const isCommand = (path: string): boolean => path.startsWith(`${url}/`);
   const nameOf = (path: string): string => path.slice(url.length + 1);
-  // The two lists of routes, and the files of the console, say nothing about the server.
-  // The vitals repeat the four-letter words, which the line names already.
-  const open = routes.open.filter((path) => !['/', CONSOLE_PATH, '/vitals', url].includes(path));
-  const commands = open.filter(isCommand);
+  const commands = routes.commands.filter((path) => nameOf(path) !== '');
   const isShort = commands.length <= MAX_NAMED_COMMANDS;
-  const offers = [`HTTP ${open.filter((path) => isShort || !isCommand(path)).join(' ')}`];
+  const offers = [`HTTP ${[...routes.paths, ...(isShort ? commands : [])].join(' ')}`];
   if (!isShort) offers.push(`${commands.length} commands below ${url || '/'}`);
+  const hasSessions = sessionOffers(config, tree).length > 0;
+  const api = routes.api.filter(({ access }) => hasSessions || access[listener] !== 'ACLs');
+  const ofApi = new Set(api.map((route) => apiOfferOf(route, config.http!)));
+  if (ofApi.size > 0) offers.push(`/api/v1 [${[...ofApi].join(', ')}]`);
   const byAcl = routes.openByRootAcl.map(nameOf).join(' ');
   if (byAcl === '') return offers;
   if (openPermissions(config, tree, ROOT_PATH).length === PERMISSION_NAMES.length) {

@@ -40,6 +40,8 @@ export interface TestServer {
 export type ServerOptions = {
   /** Lines of zoo.cfg. They override the defaults of `writeConfig`. */
   readonly config?: Readonly<Record<string, string>>;
+  /** Omits the default of the tests, which allows all four-letter words. */
+  readonly hasDefaultWords?: boolean;
   /** Environment variables, in addition to those of the test. */
   readonly env?: Readonly<Record<string, string>>;
   /** An existing data directory, to restart a server. It is not removed. */
@@ -104,7 +106,10 @@ async function startOnce(command: ServerCommand, options: ServerOptions): Promis
   const dataDir = options.dataDir ?? path.join(temp.path, 'data');
   await mkdir(dataDir, { recursive: true });
   const configFile = path.join(temp.path, 'zoo.cfg');
-  await writeFile(configFile, configText({ dataDir, port, config: options.config ?? {} }));
+  await writeFile(
+    configFile,
+    configText({ ...options, dataDir, port, config: options.config ?? {} }),
+  );
 
   for (const [name, content] of Object.entries(command.files ?? {})) {
     await writeFile(path.join(temp.path, name), content);
@@ -144,6 +149,7 @@ function configText(facts: {
   readonly dataDir: string;
   readonly port: number;
   readonly config: Readonly<Record<string, string>>;
+  readonly hasDefaultWords?: boolean;
 }): string {
   const lines: Record<string, string> = {
     dataDir: facts.dataDir,
@@ -152,7 +158,7 @@ function configText(facts: {
     // Disables port 8080 and JMX, and enables all four-letter words, because tests observe servers
     // from outside.
     'admin.enableServer': 'false',
-    '4lw.commands.whitelist': '*',
+    ...(facts.hasDefaultWords !== true && { '4lw.commands.whitelist': '*' }),
     ...facts.config,
   };
   return Object.entries(lines)

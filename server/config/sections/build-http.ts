@@ -23,6 +23,7 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
     ...readAdmin(settings, findings),
     adminRestriction: readAdminRestriction(settings),
     trustsForwardedFor: settings.boolean('IPAuthenticationProvider.usexforwardedfor'),
+    hasPrometheusProvider: hasPrometheusProvider(settings),
     metrics: readMetrics(settings),
     commandUrl: (settings.text('admin.commandURL') ?? '/commands').replace(/\/+$/, ''),
     idleTimeoutMs: settings.number('admin.idleTimeout'),
@@ -50,10 +51,13 @@ function readAllowedHosts(settings: Settings, findings: Findings): readonly stri
   return names;
 }
 
+function hasPrometheusProvider(settings: Settings): boolean {
+  return (settings.text('metricsProvider.className') ?? '').endsWith('.PrometheusMetricsProvider');
+}
+
 function readMetrics(settings: Settings): HttpAddress | null {
-  const className = settings.text('metricsProvider.className') ?? '';
   const isWanted =
-    className.endsWith('.PrometheusMetricsProvider') ||
+    hasPrometheusProvider(settings) ||
     METRICS_KEYS.some((name) => settings.get(name) !== undefined);
   return isWanted
     ? addressOf(settings, 'metricsProvider.httpHost', 'metricsProvider.httpPort')

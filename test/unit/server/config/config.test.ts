@@ -174,6 +174,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
       hasHistory: true,
       pastHours: 24,
       hasIpAcls: false,
+      hasPrometheusProvider: false,
       console: 'on',
       admin: null,
       adminTls: null,

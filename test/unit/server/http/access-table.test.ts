@@ -236,7 +236,8 @@ function isPermitted({ method, route, listener, caller }: Call, server: Server):
   if (isClient && !server.commandsOn.includes(listener)) return false;
   if (route === '/commands') return method === 'GET' || method === 'POST';
   if (ALL_DATA.includes(`${method} ${route}`)) {
-    return hasProof || (!isClient && server.admits.includes(caller.is));
+    const mayBeInUrl = caller.header?.startsWith('Basic') === true;
+    return hasProof || (!isClient && !mayBeInUrl && server.admits.includes(caller.is));
   }
   if (method !== 'GET') return false;
   if (route === 'leader' && server.lines === REQUIRE_SASL) return allows('conf');
@@ -307,7 +308,8 @@ for (const [title, server] of Object.entries(SERVERS)) {
       (is) => CALLERS.find((it) => it.is === is)!,
     );
     for (const found of openRoutes(configWith([...linesOf(server), ...ports]))) {
-      const { listener, open, openByRootAcl } = found;
+      const { listener, openByRootAcl } = found;
+      const open = [...found.paths, ...found.commands];
       const admits = server.lines === REQUIRE_SASL ? [] : OPEN.admits;
       const permitted = (caller: Caller): string[] =>
         [...PATHS, '/commands', ...COMMANDS]

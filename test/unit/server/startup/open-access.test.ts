@@ -36,7 +36,7 @@ function textOf(lines: readonly string[], rootAcl: readonly ACL[] | null = OPEN_
 test('a server with default settings lists sessions, the ACL of /, words and HTTP routes', () => {
   assert.equal(
     textOf([...PLAIN, 'admin.enableServer=false']),
-    'client port 2181 without TLS (sessions without authentication, ACL of / grants read write create delete admin, four-letter words ruok srvr stat mntr conf isro cons wchs dirs, HTTP /livez /readyz /metrics /log-level)',
+    'client port 2181 without TLS (sessions without authentication, ACL of / grants read write create delete admin, four-letter words ruok srvr stat mntr conf isro cons wchs dirs, HTTP / /ui/ /livez /readyz /metrics /log-level /vitals, /api/v1 [reading old and deleted values of the last 24 h, reading znodes, logins, changing znodes, the status of the members, the list of clients])',
   );
 });
 
@@ -47,12 +47,14 @@ const CASES: readonly (readonly [when: string, lines: string[], has: RegExp, lac
     'SASL is required',
     [...PLAIN, ...required('sasl')],
     /words ruok .*, \d+ commands below/,
-    /sessions|ACL/,
+    /sessions|ACL|znodes|values/,
   ],
   ['digest is required', [...PLAIN, ...required('digest')], /with any digest password, ACL/],
   ['ip is required', [...PLAIN, ...required('ip')], /sessions without authentication/],
   ['ACLs are skipped', [...PLAIN, 'skipACL=yes'], /all znodes because of skipACL/],
   ['all words are allowed', [...PLAIN, '4lw.commands.whitelist=*'], /words \*, .*\/metrics/],
+  ['the history is off', [...PLAIN, 'http.history=false'], /changing znodes/, /deleted values/],
+  ['the console only reads', [...PLAIN, 'http.console=readOnly'], /reading znodes/, /changing/],
   ['HTTP is off', [...PLAIN, 'http.enabled=false'], /dirs\)$/],
   [
     'the client port is local',

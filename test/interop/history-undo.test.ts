@@ -365,6 +365,11 @@ describe('on a default installation', () => {
       }
       if (when === 'now') await other.setACL(top, unreadable);
       const undo = await run(`undo ${top}/q/item --to ${zxid} --yes`);
+      // The ACL with which it was deleted hides the past below it, too.
+      if (when !== 'now' && when !== 'stayed') {
+        assertRun(undo, 1, /an ACL that an ancestor has had since denies READ/);
+        continue;
+      }
       assertRun(undo, 0, /created 1 znode/);
       assert.equal(
         undo.out.includes(`${top}: the history lacks or hides`),

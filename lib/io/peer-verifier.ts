@@ -1,9 +1,11 @@
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import { contextTag, DerReader, Tag } from '../der.ts';
 import { type Certificate, Extension, readCertificate } from '../tls/certificate.ts';
 import { hasIssued, readTrusted } from '../tls/certificate-chain.ts';
 import {
   type CertificateUse,
   type Distrust,
+  whyOtherUse,
   whyOutOfTime,
   whyPathInvalid,
 } from '../tls/certificate-rules.ts';
@@ -24,6 +26,12 @@ export type Verdict =
 const CONSTRAINTS = [Extension.NAME_CONSTRAINTS, Extension.POLICY_CONSTRAINTS];
 /** Certificates of a peer that are examined: as Java's jdk.tls.maxCertificateChainLength. */
 const MAX_CHAIN_LENGTH = 10;
+const REJECTED_CHAIN = 'OpenSSL rejects the chain; see the reason with openssl verify';
+/**
+ * Whether `getPeerCertificate` survives the certificates of a stranger. In Node.js 20 and 22.12,
+ * one with a very long extended key usage ends the process by SIGSEGV.
+ */
+const READS_ANY_CERTIFICATE = Number.parseInt(process.versions.node, 10) >= 24;
 
 /**
  * Decides about the certificate of a peer after a handshake with `rejectUnauthorized: false`, which
@@ -64,11 +72,12 @@ export class PeerVerifier {
   /** @param side what the peer is */
   verify(socket: TLSSocket, side: CertificateUse['side']): Verdict {
     try {
-      // `getPeerX509Certificate` would remove the chain from the connection, and leak its memory.
-      const raw: Buffer | undefined = socket.getPeerCertificate()?.raw;
+      const raw = shownCertificate(socket);
       if (raw === undefined) return { kind: 'anonymous' };
-      const path = this.#pathOf(readCertificate(raw), socket);
-      const distrust = path === null ? unknownIssuer(socket) : this.#judge(path, socket, side);
+      const own = readCertificate(raw);
+      const path = this.#pathOf(own, socket);
+      const distrust =
+        path === null ? whyNoPath(own, socket, side) : this.#judge(path, socket, side);
       return distrust === null ? { kind: 'trusted', path: path! } : { kind: 'untrusted', distrust };
     } catch (error) {
       // Node.js throws errors of its own for some certificates, which anybody can send.
@@ -110,6 +119,7 @@ export class PeerVerifier {
       const last = path.at(-1)!;
       const authority = this.#trusted.find((each) => hasIssued(each, last));
       if (authority !== undefined) return [...path, authority];
+      if (!canReadChain(socket)) return null;
       shown ??= socket.getPeerCertificate(true);
       const next: DetailedPeerCertificate | undefined = shown.issuerCertificate;
       if (next === undefined || next === shown) return null;
@@ -127,8 +137,25 @@ export function notTrusted({ code, text }: Distrust): string {
   return `its certificate is not trusted: ${code}: ${text}`;
 }
 
-function unknownIssuer(socket: TLSSocket): Distrust {
+/** Returns the certificate of the peer in DER, if it has shown one. */
+function shownCertificate(socket: TLSSocket): Buffer | undefined {
+  // `getPeerX509Certificate` would remove the chain from the connection, and leak its memory.
+  if (READS_ANY_CERTIFICATE) return socket.getPeerCertificate()?.raw;
+  // The field `peer` of OpenSSL's SSL_SESSION_ASN1.
+  const fields = new DerReader(socket.getSession() ?? Buffer.alloc(0)).enter(Tag.SEQUENCE).rest();
+  return fields.find(({ tag }) => tag === contextTag(3))?.content;
+}
+
+function canReadChain(socket: TLSSocket): boolean {
+  return READS_ANY_CERTIFICATE || socket.authorized;
+}
+
+function whyNoPath(own: Certificate, socket: TLSSocket, side: CertificateUse['side']): Distrust {
   const code = socket.authorized ? 'CERT_UNTRUSTED' : String(socket.authorizationError);
+  if (!canReadChain(socket) && !own.isSelfIssued && !/UNABLE_TO|SELF_SIGNED|SIGNATURE/.test(code)) {
+    const fault = whyOutOfTime(own, Date.now()) ?? whyOtherUse(own, { side });
+    return fault ?? { code, text: REJECTED_CHAIN };
+  }
   const text =
     'no chain leads to a trusted authority; add its authority to the trust store, or the intermediate certificates to its key store';
   return { code, text, isForeign: true };
@@ -155,6 +182,6 @@ function explainLimit(code: string, path: readonly Certificate[], side: string):
   }
   const limiting = path.find(({ extensions }) => CONSTRAINTS.some((oid) => extensions.has(oid)));
   return limiting === undefined
-    ? 'OpenSSL rejects the chain; see the reason with openssl verify'
+    ? REJECTED_CHAIN
     : `it violates the constraints of ${limiting.name}, or they cannot be checked; see the reason with openssl verify`;
 }

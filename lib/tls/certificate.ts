@@ -1,6 +1,7 @@
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { type DerElement, DerError, DerReader, Tag, toCount, toOid } from '../der.ts';
 import { parseCompactUtcTime } from '../utc-time.ts';
+import { subjectOf } from './distinguished-name.ts';
 import { readSignatureAlgorithm, type SignatureAlgorithm } from './signature-algorithm.ts';
 
 /** A certificate with the fields that Node.js does not show. */
@@ -83,6 +84,9 @@ export function readCertificate(der: Buffer): Certificate {
   const validity = fields.enter(Tag.SEQUENCE);
   const subject = toNameKey(fields.next(Tag.SEQUENCE));
   const extensions = readExtensions(fields.rest().find(({ tag }) => tag === X509Tag.EXTENSIONS));
+  checkPurposes(extensions);
+  // The subject becomes the id of a client, where an error could no longer refuse it.
+  subjectOf(der);
   const { x509, key } = decode(der);
   return {
     x509,
@@ -100,6 +104,19 @@ export function readCertificate(der: Buffer): Certificate {
     maxPathLength: readPathLength(extensions),
     distributionPoints: readDistributionPoints(extensions),
   };
+}
+
+/** OpenSSL converts no longer object identifier to text. */
+const MAX_PURPOSE_BYTES = 586;
+
+/** Node.js 20 and 22.12 crash on a purpose without text, in `keyUsage` and `toLegacyObject`. */
+function checkPurposes(extensions: Extensions): void {
+  const value = extensions.get(Extension.EXTENDED_KEY_USAGE)?.value;
+  if (value === undefined || value.length <= MAX_PURPOSE_BYTES) return;
+  const purposes = new DerReader(value).enter(Tag.SEQUENCE).rest();
+  if (purposes.some(({ content }) => content.length > MAX_PURPOSE_BYTES)) {
+    throw new DerError('an extended key usage is too long');
+  }
 }
 
 function decode(der: Buffer): Pick<Certificate, 'x509' | 'key'> {

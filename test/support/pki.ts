@@ -25,6 +25,8 @@ type Days = readonly [from: number, to: number];
 
 export type IssueOptions = {
   readonly name: string;
+  /** Type of the name, as an encoded object identifier in hexadecimal digits. Default: CN. */
+  readonly nameType?: string;
   /** Default: the holder itself. */
   readonly by?: Holder;
   readonly isAuthority?: boolean;
@@ -57,6 +59,7 @@ export const extensions = {
     const id = { server: '2b06010505070301', client: '2b06010505070302', any: '551d2500' }[side];
     return extension('551d25', sequence(oid(id)));
   },
+  longPurpose: (bytes: number): Buffer => extension('551d25', sequence(oid('2a'.repeat(bytes)))),
   permittedHost: (host: string): Buffer =>
     extension('551d1e', sequence(der(0xa0, sequence(der(0x82, Buffer.from(host))))), true),
   /** @param last the last number of the identifier 1.2.3.x */
@@ -90,7 +93,7 @@ export function issue(options: IssueOptions): Holder {
     algorithm,
     nameOf(by?.name ?? name),
     sequence(...(options.days ?? [-1, 100]).map(timeOf)),
-    nameOf(name),
+    nameOf(name, options.nameType),
     createPublicKey(key).export({ type: 'spki', format: 'der' }),
     der(0xa3, sequence(...all)),
   ]);
@@ -154,8 +157,8 @@ function extension(id: string, value: Buffer, isCritical = false): Buffer {
   return sequence(oid(id), ...(isCritical ? [TRUE] : []), der(0x04, value));
 }
 
-function nameOf(name: string): Buffer {
-  return sequence(der(0x31, sequence(oid('550403'), der(0x0c, Buffer.from(name)))));
+function nameOf(name: string, type = '550403'): Buffer {
+  return sequence(der(0x31, sequence(oid(type), der(0x0c, Buffer.from(name)))));
 }
 
 function timeOf(days: number): Buffer {

@@ -19,6 +19,7 @@ import {
   skipWithoutCertificates,
 } from '../../../support/certificates.ts';
 import { EventQueue } from '../../../support/event-queue.ts';
+import { extensions, issue, keyStoreOf } from '../../../support/pki.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const skip = skipWithoutCertificates('pem');
@@ -312,4 +313,31 @@ test('TlsAcceptor closes the connections of clients that leave early', { skip },
   assert.equal(closed.length, leave.length * 6);
   await Promise.all(closed);
   assert.equal(Atomics.load(new Int32Array(handshakeCount), 0), 0);
+});
+
+test('TlsAcceptor survives certificates with very long object identifiers', async (t) => {
+  const root = issue({ name: 'root', isAuthority: true });
+  const own = keyStoreOf(issue({ name: 'server', by: root }));
+  const { port, events } = await startServer(t, {
+    context: { key: own, cert: own, ca: [root.pem], minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' },
+    clientAuth: 'need',
+    acceptsPlainText: false,
+    handshakeTimeoutMs: 10_000,
+  });
+  const long = [extensions.longPurpose(587)];
+  const foreign = issue({ name: 'foreign', isAuthority: true });
+  const middle = issue({ name: 'middle', by: foreign, isAuthority: true, extensions: long });
+  for (const [options, expected] of [
+    [{ extensions: long }, /an extended key usage is too long/],
+    [{ by: middle }, /is not trusted/],
+    [{ by: root, extensions: [extensions.longPurpose(586)] }, /lacks the extended key usage/],
+    [{ by: root, nameType: '2a'.repeat(5000) }, /an object identifier is too long/],
+  ] as const) {
+    const pem = keyStoreOf(issue({ name: 'client', ...options }));
+    for (const maxVersion of VERSIONS) {
+      const client = { ca: root.pem, cert: pem, key: pem, servername: 'localhost', maxVersion };
+      await ask(tls.connect({ port, host: '127.0.0.1', ...client }), 'hi');
+      assert.match(await events.next(), expected);
+    }
+  }
 });

@@ -1,3 +1,4 @@
+import { hasTooManyValues, MAX_JSON_VALUES } from '../../lib/json-values.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
@@ -122,6 +123,12 @@ class NodeOrder {
 }
 
 function parseFields(text: string, { isFirst }: { readonly isFirst: boolean }): Fields {
+  if (hasTooManyValues(text)) {
+    if (isFirst) return {};
+    throw new LineProblem(
+      `the line has more than ${MAX_JSON_VALUES} values; shorten its ACL, or remove it`,
+    );
+  }
   let value: unknown;
   try {
     value = JSON.parse(text);

@@ -1,3 +1,5 @@
+import { isUtf8 } from 'node:buffer';
+import { hasTooManyValues, MAX_JSON_VALUES } from '../../../lib/json-values.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
@@ -40,12 +42,19 @@ export class JsonBodies {
         .then(resolve, reject)
         .finally(() => timer.cancel());
     });
+    const invalid = (): ApiError =>
+      new ApiError('BAD_REQUEST', 'the body is not valid JSON in UTF-8');
+    if (!isUtf8(bytes)) throw invalid();
+    const text = new TextDecoder().decode(bytes);
+    if (hasTooManyValues(text)) {
+      const problem = `the body has more than ${MAX_JSON_VALUES} values`;
+      throw new ApiError('TOO_LARGE', problem, 'send it in parts');
+    }
     try {
-      const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
       return text === '' ? {} : JSON.parse(text);
     } catch {
       // The message of the parser quotes the body, which can have a password.
-      throw new ApiError('BAD_REQUEST', 'the body is not valid JSON in UTF-8');
+      throw invalid();
     }
   }
 

@@ -84,6 +84,7 @@ test('a damaged file is refused with line and cause', async () => {
     ['"ttlMs":5', '"ttlMs":"5"', /f:4: "ttlMs" is not a whole/],
     ['"later":1', '"container":true', /f:4: a container cannot have "ttlMs"/],
     ['world', 'digest', /f:2: entry 1 of "acl" needs user:hash/],
+    ['"later":1', `"later":[${'0,'.repeat(250_000)}0]`, /f:4: .* more than 250000 values/],
     ['cdrwa', 'all', /f:2: entry 1 of "acl" needs "permissions"/],
     [ACL, '"acl":[]', /f:2: "acl" is not a list/],
   ];

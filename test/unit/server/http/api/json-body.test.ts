@@ -17,3 +17,18 @@ test('the rest of a body that is too large is read, until its connection fails',
   await new Promise(setImmediate);
   assert.equal(count, 5);
 });
+
+test('a body with too many values is refused unparsed; text in strings does not count', async () => {
+  const read = (text: string): Promise<unknown> => {
+    const body = (async function* () {
+      yield Buffer.from(text);
+    })();
+    const asked = request('/', { headers: { 'content-type': 'application/json' }, body });
+    return new JsonBodies(1 << 20, new SimClock()).read(asked, { isChange: true } as ApiRoute);
+  };
+  for (const unit of ['[', '{"a":', '"\\\\",']) {
+    await assert.rejects(read(`[${unit.repeat(250_000)}`), /more than 250000 values/);
+  }
+  const text = '"[{,'.repeat(250_000);
+  assert.equal(await read(JSON.stringify(text)), text);
+});

@@ -31,7 +31,7 @@ const REJECTED_CHAIN = 'OpenSSL rejects the chain; see the reason with openssl v
  * Whether `getPeerCertificate` survives the certificates of a stranger. In Node.js 20 and 22.12,
  * one with a very long extended key usage ends the process by SIGSEGV.
  */
-const READS_ANY_CERTIFICATE = Number.parseInt(process.versions.node, 10) >= 24;
+export const READS_ANY_CERTIFICATE: boolean = Number.parseInt(process.versions.node, 10) >= 24;
 
 /**
  * Decides about the certificate of a peer after a handshake with `rejectUnauthorized: false`, which

@@ -1,0 +1,92 @@
+import { INT64_ZERO } from '../../../protocol/int64.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import { FOUR_LETTER_WORDS } from '../../../server/config/four-letter-words.ts';
+import { speaksHttp } from '../../../server/http/first-bytes.ts';
+import { handshakeFrame, requestFrame, type SentOperation } from '../../sim/network-client.ts';
+import * as requests from '../../vectors/requests.ts';
+import { inChunks, shared, type Target } from '../target.ts';
+import { assertUnharmed, startServer } from './sim-server.ts';
+
+const { auth, create, multi, onPath, read } = requests;
+const IDS = { world: 'anyone', ip: '10.0.0.0/8', digest: 'ann:aGFzaA==', sasl: 'ann/host@REALM' };
+const ACL = Object.entries(IDS).map(([scheme, id]) => ({ perms: 31, id: { scheme, id } }));
+
+/**
+ * The client port of a whole server, from the first byte to the requests of an anonymous session.
+ */
+export function clientPortTarget(): Target {
+  const withServer = shared(500, startServer);
+  const send = (input: Buffer, start: 'client' | 'session') =>
+    withServer((server) => {
+      const { connection } = server[start]();
+      for (const chunk of inChunks(input)) {
+        connection.send(chunk);
+        server.settle();
+      }
+      const isAnswered = connection.take().length > 0;
+      connection.reset();
+      server.settle();
+      assertUnharmed(server);
+      return isAnswered;
+    });
+  const framesOf = (...all: SentOperation[]) =>
+    Buffer.concat(all.map((it, at) => requestFrame(it, at + 1)));
+  const common = { format: 'frames', maxBytes: 2 ** 20 } as const;
+  const words = [...FOUR_LETTER_WORDS.filter((it) => it !== 'hash'), 'GET / HTTP/1.1\r\n'];
+  return {
+    sources:
+      /^(protocol\/(client-codec|framing|multi|path|write)|server\/(connection\/(auth|client-connection|request-)|auth\/.*-provider|admin\/four|http\/first|session\/handshake))/,
+    entries: [
+      {
+        ...common,
+        name: 'first bytes',
+        seeds: [...words.map((word) => Buffer.from(`${word}\0\0\0\0\0\0\0\x01`))],
+        run: (input) => speaksHttp(input) || send(input, 'client'),
+      },
+      {
+        ...common,
+        name: 'connect request',
+        seeds: [
+          Buffer.concat([handshakeFrame(), framesOf(auth('digest', 'a:b'), { op: OpCode.ping })]),
+          handshakeFrame({ readOnly: undefined }),
+          handshakeFrame({ sessionId: { hi: 1, lo: 1 }, readOnly: true }),
+        ],
+        run: (input) => send(input, 'client'),
+      },
+      {
+        ...common,
+        name: 'authentication',
+        seeds: [
+          ...Object.entries({ ...IDS, x509: '', ensemble: 'one' }).map((it) =>
+            framesOf(auth(...it), { op: OpCode.whoAmI }),
+          ),
+          framesOf(onPath(OpCode.sasl, ''), onPath(OpCode.sasl, 'username="ann",response=0')),
+        ],
+        run: (input) => send(input, 'session'),
+      },
+      {
+        ...common,
+        name: 'request',
+        seeds: [
+          ...Object.values(OpCode)
+            .filter((op) => op > 0 && op !== OpCode.auth)
+            .map((op) => read(op, '/a', true)),
+          create('/a/c', { acl: ACL }),
+          create('/a/d', { acl: [{ perms: 1, id: { scheme: 'ip', id: '1::2:3.4.5.6/64' } }] }),
+          requests.setAcl('/a/b', ACL),
+          requests.addWatch('/a', 1),
+          requests.onWatches(OpCode.removeWatches, '/a', 3),
+          requests.setWatches2(INT64_ZERO, { dataWatches: ['/a'], persistentWatches: ['/b'] }),
+          multi(OpCode.multi, [
+            create('/m'),
+            requests.setData('/m', 'x'),
+            requests.check('/m', 1),
+            requests.remove('/m'),
+          ]),
+          multi(OpCode.multiRead, [read(OpCode.getData, '/a'), read(OpCode.getChildren, '/')]),
+        ].map((it) => framesOf(it)),
+        run: (input) => send(input, 'session'),
+      },
+    ],
+  };
+}

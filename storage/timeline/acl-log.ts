@@ -51,7 +51,9 @@ export function* aclParts(
         }
         if (path.length < top.length || op === 'delete') continue;
         const isSequential =
-          op === 'create' && path.endsWith(`${value - 1}`.padStart(SEQUENCE_DIGITS, '0'));
+          op === 'create' &&
+          path !== top &&
+          path.endsWith(`${value - 1}`.padStart(SEQUENCE_DIGITS, '0'));
         steps.push({ kind: 'within', zxid, op, path, acl, isSequential });
       }
     }

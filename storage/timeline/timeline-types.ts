@@ -50,7 +50,7 @@ export type AclStep = { readonly zxid: Zxid } & (
       readonly op: 'create' | 'acl';
       readonly path: string;
       readonly acl: readonly ACL[];
-      /** Whether this is a create whose name ends with the counter of its parent. */
+      /** Whether this is a create below the top whose name ends with the counter of its parent. */
       readonly isSequential: boolean;
     }
   | {
@@ -141,6 +141,8 @@ export type ChangesQuery = {
   readonly before?: Zxid;
   /** Whether the changes get `ancestorAcls`. */
   readonly hasAncestorAcls?: boolean;
+  /** Whether to fail at the end if the rights of a visitor cut off the beginning of the range. */
+  readonly needsAll?: boolean;
 };
 
 /** A znode before or after a change. A field is 'unknown' if its origin is beyond a gap. */

@@ -196,7 +196,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await Promise.all(Array.from({ length: 1000 }, () => writer.setData('/', '')));
     await servers.ensemble.start(3);
     const page = await open(t, servers.url('#/history?path=/early', 3));
-    const note = page.locator('.history-gap', { hasText: 'This member has no logs' });
+    const note = page.locator('.history-gap', { hasText: 'no logs of the time before' });
     const link = await note.getByRole('link').first().getAttribute('href');
     assert.equal(link, servers.url('#/history?path=/early'));
     assert.equal(await page.getByText('No changes').count(), 0);

@@ -581,3 +581,25 @@ describe('on a default installation', () => {
     assert.notEqual(await client.exists('/kept'), null);
   });
 });
+
+test('beyond history.retainHours, the past and its counters need the token', async (t) => {
+  const temp = await makeTempDir('history');
+  const [token, backup] = [path.join(temp.path, 'token'), path.join(temp.path, 'backup')];
+  await writeFile(token, 'token-of-this-test\n', { mode: 0o600 });
+  const config = { 'history.retainHours': '0', 'http.tokenFile': token };
+  const server = await startOkapi({ config });
+  const client = await session(t, `127.0.0.1:${server.port}`);
+  t.after(() => Promise.all([server.stop(), temp.remove()]));
+  const run = (line: string): Promise<Run> =>
+    okapi([...line.split(' '), '--server', `127.0.0.1:${server.port}`]);
+  await client.create('/old', 'SECRET');
+  const zxid = hexText(client.lastZxidSeen);
+  await client.delete('/old');
+  assertRun(await okapi(['backup', server.dataDir, backup]), 0, /^/);
+  assertRun(await run(`get /old --at ${zxid}`), 1, /only administrators see .*retainHours/);
+  assertRun(await run(`get /old --at ${zxid} --token-file ${token}`), 0, /SECRET/);
+  const undo = `undo /old --from ${backup} --dry-run`;
+  assertRun(await run(undo), 0, /the history lacks or hides/);
+  const whole = await run(`${undo} --token-file ${token}`);
+  assert.deepEqual([whole.code, /lacks or hides/.test(whole.out)], [0, false]);
+});

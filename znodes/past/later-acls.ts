@@ -1,5 +1,6 @@
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { AclPart, AclStep } from '../../storage/timeline/timeline-types.ts';
@@ -7,7 +8,7 @@ import { ApiError } from '../api/api-error.ts';
 
 /**
  * The parts of the logs that an earlier query of the same visitor and subtree has read without
- * effect, each with the newest setACL after it: another one can give the part an effect.
+ * effect, each with the newest later step on which its effect can depend, such as a setACL.
  */
 export type IdleParts = WeakMap<object, Zxid>;
 
@@ -15,7 +16,9 @@ export type LaterAclsOptions = {
   /** Returns whether an ACL gives a permission to the visitor. */
   readonly permits: (acl: readonly ACL[], permission: number) => boolean;
   readonly idleParts: IdleParts;
-  /** Memory for each of three sets of paths. */
+  /** Whether the top of the subtree exists at the end of the logs. */
+  readonly hasTop: boolean;
+  /** Memory for paths. */
   readonly maxBytes: number;
 };
 
@@ -39,9 +42,16 @@ export class LaterAcls {
   #steps: AclStep[] = [];
   /** That part, as long as it has had no effect. */
   #idlePart: AclPart | null = null;
-  #newestSetAcl: Zxid | null = null;
+  /** The newest step that has added to `#replaced` or `#queues`. */
+  #newestMark: Zxid | null = null;
   readonly #hidden: PathSet;
   readonly #masked: PathSet;
+  /** The znodes that get hidden sequential children. A queue has too many to keep each. */
+  readonly #queues: PathSet;
+  /** Those that did not exist yet. Only the children of an earlier one can have the same names. */
+  readonly #laterQueues: PathSet;
+  /** Whether the top has existed ever since, so that the ACL of no ancestor has stood for it. */
+  #hasTopLasted: boolean;
   /** The znodes whose ACL of the moment a later setACL replaces. */
   readonly #replaced: PathSet;
 
@@ -49,13 +59,17 @@ export class LaterAcls {
     this.#options = options;
     this.#parts = parts[Symbol.iterator]();
     this.#nextPart = this.#parts.next().value;
-    this.#hidden = new PathSet(options.maxBytes);
-    this.#masked = new PathSet(options.maxBytes);
-    this.#replaced = new PathSet(options.maxBytes);
+    this.#hasTopLasted = options.hasTop;
+    this.#hidden = new PathSet(options.maxBytes / 2);
+    this.#replaced = new PathSet(options.maxBytes / 4);
+    this.#masked = new PathSet(options.maxBytes / 8);
+    this.#queues = new PathSet(options.maxBytes / 16);
+    this.#laterQueues = new PathSet(options.maxBytes / 16);
   }
 
   hides(path: string): boolean {
-    return this.hidesAll || this.#hidden.has(path);
+    if (this.hidesAll || this.#hidden.has(path)) return true;
+    return /\d{10}/.test(path.slice(-10)) && this.#laterQueues.has(parentPath(path));
   }
 
   /** Returns whether the hashes in the ACL of a znode are hidden. */
@@ -89,13 +103,13 @@ export class LaterAcls {
       if (equalInt64(step.zxid, zxid) && (place === 'state' || endsAbsence(step))) return;
       this.#steps.pop();
       if (step.kind === 'within') this.#onWithin(step);
-      else this.#onAbove(step.op, await step.oldAcl());
+      else await this.#onAbove(step);
     }
   }
 
   async #readPart(): Promise<void> {
     const { idleParts } = this.#options;
-    const newest = this.#newestSetAcl ?? INT64_ZERO;
+    const newest = this.#newestMark ?? INT64_ZERO;
     if (this.#idlePart !== null) idleParts.set(this.#idlePart.key, newest);
     const part = this.#nextPart!;
     this.#nextPart = this.#parts.next().value;
@@ -109,26 +123,32 @@ export class LaterAcls {
 
   #onWithin({ op, path, acl, zxid, isSequential }: AclStep & { kind: 'within' }): void {
     const { permits } = this.#options;
-    // A new sequential znode has no past, and a queue makes millions of them.
-    const hides = !isSequential && !permits(acl, Permission.READ) && !this.lifts(path, acl);
+    const hides = !permits(acl, Permission.READ) && !this.lifts(path, acl);
+    const isQueue = op === 'create' && this.#queues.delete(path);
     const isReplaced = this.#replaced.delete(path);
     const masks = !isSequential && !isReplaced && !permits(acl, Permission.ADMIN);
-    if (hides) this.#hidden.add(path);
+    if (isQueue) this.#laterQueues.add(path);
+    if (hides && isSequential) this.#queues.add(parentPath(path));
+    else if (hides) this.#hidden.add(path);
     else if (masks) this.#masked.add(path);
-    if (op === 'acl') {
-      this.#replaced.add(path);
-      this.#newestSetAcl ??= zxid;
-    }
-    if (hides || masks || isReplaced || op === 'acl') this.#idlePart = null;
-    if (!hides || !(this.#hidden.isFull || this.#replaced.isFull)) return;
+    if (op === 'acl') this.#replaced.add(path);
+    if (op === 'acl' || (hides && isSequential)) this.#newestMark ??= zxid;
+    if (hides || masks || isReplaced || isQueue || op === 'acl') this.#idlePart = null;
+    if (!hides && !isQueue) return;
+    if (![this.#hidden, this.#replaced, this.#queues, this.#laterQueues].some((it) => it.isFull))
+      return;
     throw new ApiError(
       'TOO_LARGE',
-      'cannot read so far back: too many znodes have got an ACL since then that denies you READ',
+      'cannot read so far back: too many znodes have got an ACL since then, and some deny you READ',
       'name a smaller subtree or a later moment, or log in as a user that the ACLs name',
     );
   }
 
-  #onAbove(op: AclStep['op'], old: readonly ACL[] | 'unknown'): void {
+  async #onAbove({ op, oldAcl }: AclStep & { kind: 'above' }): Promise<void> {
+    this.#idlePart = null;
+    this.#hasTopLasted &&= op === 'acl';
+    if (this.#hasTopLasted) return;
+    const old = await oldAcl();
     const needed = op === 'create' ? Permission.CREATE : Permission.ADMIN;
     this.hidesAll =
       old === 'unknown' ||

@@ -88,7 +88,7 @@ export class PastReader implements Api.PastApi {
       const changes = this.#rights.changes(timeline, {
         path,
         isRecursive: recursive,
-        ...(after === null ? {} : { since: { kind: 'zxid', zxid: after } }),
+        ...(after === null ? {} : { since: { kind: 'zxid', zxid: after }, needsAll: true }),
         ...(lastZxid === undefined ? {} : { before: incrementInt64(fromHex(lastZxid)) }),
       });
       for await (const it of changes) {

@@ -101,15 +101,10 @@ export class VisitorRights implements PastRights {
   }
 
   async *nodes(timeline: Timeline, query: NodesQuery): AsyncGenerator<ViewedNode> {
-    const { later, gaps } = await this.#since(timeline, query);
+    const { later, gaps: allGaps } = await this.#since(timeline, query);
+    const gaps = allGaps.filter(({ after }) => compareInt64(query.zxid, after.zxid) <= 0);
     await later.goBackTo(query.zxid, 'state');
-    if (later.hidesAll) {
-      throw new ApiError(
-        'NO_AUTH',
-        `cannot read ${query.path} at that time: an ACL that an ancestor has had since denies READ`,
-        'log in as a user that the ACL named',
-      );
-    }
+    if (later.hidesAll) throw hiddenByAncestor(query.path);
     let hidden: string | null = null;
     const isHidden = (path: string): boolean => hidden !== null && path.startsWith(hidden);
     for await (const burst of this.#bursts(timeline.nodesAt(query))) {
@@ -151,6 +146,7 @@ export class VisitorRights implements PastRights {
         if (it.kind === 'change' && later.hasStepsFrom(it.zxid)) {
           await later.goBackTo(it.zxid, 'changes');
         }
+        if (later.hidesAll && query.needsAll === true) throw hiddenByAncestor(top);
         if (later.hidesAll) return;
         const viewed = it.kind === 'gap' ? it : this.#viewChange(top, it, rights);
         if (viewed !== null) yield viewed;
@@ -166,9 +162,12 @@ export class VisitorRights implements PastRights {
     const idleParts = idlePartsOf(`${subtree.depth}${subtree.path}`);
     const passesAll = permits(UNKNOWN_ACL, Permission.READ);
     const parts = passesAll ? [] : timeline.aclLog(subtree);
+    const { gaps, to } = await timeline.reach();
+    const [bits = 0] = await this.#ports.presentRights([subtree.path], to.zxid);
+    const hasTop = (bits & PresentRight.LASTED) !== 0;
     return {
-      later: new LaterAcls(parts, { permits, idleParts, maxBytes }),
-      gaps: passesAll ? [] : (await timeline.reach()).gaps,
+      later: new LaterAcls(parts, { permits, idleParts, hasTop, maxBytes }),
+      gaps: passesAll ? [] : gaps,
     };
   }
 
@@ -253,6 +252,14 @@ function withValues(
   after: ViewedValue | null,
 ): ViewedChange {
   return { kind, zxid, wallMs, session, op, cause, path, before, after, parentAcl };
+}
+
+function hiddenByAncestor(path: string): ApiError {
+  return new ApiError(
+    'NO_AUTH',
+    `cannot read ${path} at that time: an ACL that an ancestor has had since denies READ`,
+    'log in as a user that the ACL named',
+  );
 }
 
 /** Returns the bits of `PresentRight` that the later ACLs leave. */

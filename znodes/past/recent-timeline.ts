@@ -30,12 +30,14 @@ export async function recentTimeline(
 
   const wallMs = Math.max(limitMs, oldest.wallMs ?? 0);
   const limitedBy = sinceMs >= firstRun.wallMs && isOlder(firstRun.zxid) ? 'retention' : 'firstRun';
+  // If a gap ends here, this member lacks a time that others may show.
+  const isAfterGap = gaps.some(({ after, before }) => isOlder(after.zxid) && !isOlder(before.zxid));
   const reach: Reach = {
     from: from === null || isNewer(from) ? from : { zxid, wallMs },
     changesFrom: { zxid: incrementInt64(zxid), wallMs },
     to,
     gaps: gaps.filter(({ after }) => !isOlder(after.zxid)),
-    limitedBy,
+    ...(!isAfterGap && { limitedBy }),
   };
   const isBefore = async (moment: Moment): Promise<boolean> => {
     if (moment.kind === 'zxid') return isOlder(moment.zxid);
@@ -63,6 +65,7 @@ export async function recentTimeline(
     async *changes(query) {
       const isCut = query.since === undefined || (await isBefore(query.since));
       yield* whole.changes(isCut ? { ...query, since: { kind: 'zxid', zxid } } : query);
+      if (isCut && query.needsAll === true) throw refusal();
     },
     // An action that the horizon cuts must be recognized, or its undo would seem complete.
     stepsAround: (at) => whole.stepsAround(at),

@@ -72,6 +72,8 @@ export type GoalPorts = Pick<SpoolOptions<Fact>, 'openFile'> & {
 };
 
 export class Goals {
+  /** Whether a part of the later history is unknown, in which any znode may have been deleted. */
+  lacksDeletes = false;
   readonly #facts: Spool<Fact>;
   readonly #weigh: GoalPorts['weigh'];
   /** The paths that are to exist, with their highest numbers; null if they are too many. */
@@ -153,7 +155,7 @@ export class Goals {
     /** Whether a znode below one that could not be read existed then is unknown, so it stays. */
     let denied: string | null = null;
     const join = (): void => {
-      const goal = facts.length === 0 ? null : toGoal(facts.splice(0));
+      const goal = facts.length === 0 ? null : toGoal(facts.splice(0), this);
       if (goal === null || (denied !== null && isBelow(goal.path, denied))) return;
       const start = goals.length;
       for (let path = goal.path; path !== ROOT_PATH; ) {
@@ -200,7 +202,7 @@ export function isAncestor({ hasData, hasAcl }: Goal): boolean {
 }
 
 /** Returns null if nothing is to happen to the znode of these facts. */
-function toGoal(facts: readonly Fact[]): Goal | null {
+function toGoal(facts: readonly Fact[], { lacksDeletes }: Goals): Goal | null {
   let wanted: Stored | null = null;
   let left: Stored | null | 'any' | undefined;
   let [hasData, hasAcl, knowsCounters, isDeletedAgain] = [false, false, false, false];
@@ -231,7 +233,7 @@ function toGoal(facts: readonly Fact[]): Goal | null {
       isDeletedAgain ||= fact[1] === 'again';
     }
   }
-  knowsCounters &&= facts.every(([, kind]) => kind !== 'hidden');
+  knowsCounters &&= !lacksDeletes && facts.every(([, kind]) => kind !== 'hidden');
   if (left === undefined && facts.some(([, kind]) => kind === 'above'))
     return { ...ANCESTOR, path: facts[0]![0], counters: highest, knowsCounters, mayBeRemade: true };
   if (left === undefined || (wanted === null && left === null)) return null;

@@ -321,7 +321,12 @@ async function addLaterCounters(
   const end = { path: scope.path, at: reach.to.zxid, ...(!scope.recursive && { depth: 0 }) };
   await unlessRefused(addCountersAt(goals, nodesAt(source, end), 'once'));
   const servers = (await openServers?.()) ?? null;
-  if (servers !== null) await unlessRefused(addDeletes(servers, reach.to.zxid));
+  if (servers === null) return;
+  const later = addDeletes(servers, reach.to.zxid).catch((error: unknown) => {
+    if (!isApiError(error, 'BEFORE_REACH', 'IN_GAP')) throw error;
+    goals.lacksDeletes = true;
+  });
+  await unlessRefused(later);
 }
 
 async function addCountersAt(

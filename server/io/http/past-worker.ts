@@ -77,7 +77,7 @@ async function runJob({ call, ids, upTo, horizon, port }: JobStart): Promise<voi
         return (reply as ToWorker & { kind: 'rights' }).bits;
       },
       idlePartsOf: (subtree) => idlePartsOf(JSON.stringify([ids, subtree])),
-      maxBytes: heapBytes / 16,
+      maxBytes: heapBytes / 8,
       nextTurn,
     }),
   });

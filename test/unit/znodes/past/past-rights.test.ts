@@ -75,7 +75,9 @@ class World {
       return make.remove(path);
     }
     this.nodes.set(path, sign === '+' ? { acl, version: 0, born: number } : { ...node, acl });
-    return sign === '+' ? make.create(path, { data, acl }) : make.setAcl(path, acl);
+    return sign === '+'
+      ? make.create(path, { data, acl, parentCVersion: 1 })
+      : make.setAcl(path, acl);
   }
 
   #acl(kind: string, number: number): readonly ACL[] {
@@ -147,6 +149,7 @@ for (const [title, script, values] of [
   ['so does the ACL of a later znode with the path', '+/a, -/a, +closed/a, -/a', ''],
   ['and that of a deleted ancestor', '+closed/a, +/a/b, -/a/b, -/a, +/a, +/a/b', 'v5 v6'],
   ['an ancestor hides no znode that exists', '+/a, +/a/b, =/a/b, closed/a', 'v2 v3'],
+  ['nor does one that was opened since', '+blind/a, +/a/b, =/a/b, open/a', 'v1 v2 v3'],
   ['an owner can lift a restriction', '+/a, closed/a, =/a, =/a, open/a', 'v1 v4'],
   ['also by making the znode again', '+closed/a, +/a/b, -/a/b, +/a/b', 'v2 v4'],
   ['ADMIN without READ lifts nothing', '+/a, blind/a, =/a, open/a', 'v3'],
@@ -170,9 +173,16 @@ test('before a gap, which can have a last ACL, only the znodes that have lasted 
   assert.equal(await world.write('+/a/b').values(), 'v1 v5');
 });
 
+test('a sequential znode hides the one that had its name below an earlier parent', async () => {
+  const item = '/a/k-0000000000';
+  const world = new World().write(`+/a, +${item}, -${item}, -/a, +/a`);
+  assert.equal(await world.values(), 'v1 v2 v5');
+  assert.equal(await world.write(`+closed${item}, -${item}`).values(), 'v1 v5');
+});
+
 test('more hidden paths than the memory holds end the query', async () => {
   const world = new World().write('+/a, -/a, +closed/a, -/a, +closed/x');
-  world.maxBytes = 100;
+  world.maxBytes = 200;
   await assert.rejects(world.values(), /too many znodes/);
 });
 
@@ -229,8 +239,17 @@ for (const [title, script, horizon, values, limitedBy] of [
     if (limitedBy === undefined) return;
     const early = world.api.node({ path: '/a', at: '1970-01-01T00:00:01Z' });
     await assert.rejects(early, /only administrators see/);
+    const range = collect(world.api.changes({ path: '/a', firstZxid: '0x1' }));
+    await assert.rejects(range, /only administrators see/);
   });
 }
+
+test('a gap across the horizon is not blamed on it, so that other members are asked', async () => {
+  const world = new World().write('+/a').write('=/a, =/a', { isLost: true }).write('=/a');
+  world.horizon = since(2);
+  const { reach } = await world.api.history({ path: '/a' });
+  assert.deepEqual([reach.changesFrom?.zxid, reach.limitedBy], ['0x4', undefined]);
+});
 
 test('the row of a delete that the horizon cuts names the whole action', async () => {
   const world = new World().write('+/a, +/a/b, +/a/b/c, -/a/b/c, -/a/b, -/a');

@@ -3,7 +3,7 @@ import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
 import type { Context, TargetOptions } from '../command/context.ts';
 import { MOMENT_FORM } from '../command/moment.ts';
-import { FROM_OPTIONS, momentOption } from '../timeline/past-options.ts';
+import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../timeline/past-options.ts';
 import { ClientTree } from './client-tree.ts';
 import { CLIENT_OPTIONS } from './node-arguments.ts';
 import type {} from './read-tree.ts';
@@ -12,6 +12,7 @@ import type {} from './read-tree.ts';
 export const TREE_OPTIONS: readonly CommandOption[] = [
   { name: 'at', value: 'time', describe: `read the past, ${MOMENT_FORM}` },
   ...FROM_OPTIONS,
+  TOKEN_OPTION,
   ...CLIENT_OPTIONS,
 ];
 

@@ -24,7 +24,8 @@ export const FROM_OPTIONS: readonly CommandOption[] = [
 export const TOKEN_OPTION: CommandOption = {
   name: 'token-file',
   value: 'file',
-  describe: 'file with the token of the servers, to see authors; default $OKAPI_TOKEN',
+  describe:
+    'file with the token of the servers, for authors and the older past; default $OKAPI_TOKEN',
 };
 
 /** Returns an option that names a moment; null if it is absent. @throws InvocationError */

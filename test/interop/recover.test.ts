@@ -135,7 +135,10 @@ for (const kind of ['okapi', 'apache'] as const) {
     skip: skip || skipWithoutCertificates(),
   }, async (t) => {
     const temp = await makeTempDir('recover');
-    const { server, ca } = await makeCertificates(temp.path, { formats: 'pem' });
+    const { server, ca } = await makeCertificates(temp.path, {
+      formats: 'pem',
+      hosts: ['localhost'],
+    });
     const jaas = `${temp.path}/jaas.conf`;
     const module = 'org.apache.zookeeper.server.auth.DigestLoginModule required';
     const users = (password: string): string =>
@@ -144,7 +147,8 @@ for (const kind of ['okapi', 'apache'] as const) {
     await writeFile(jaas, users('secret'));
     const config = {
       sslQuorum: 'true',
-      'fips-mode': 'false',
+      // By default, only Okapi accepts members whose certificates have no address.
+      'fips-mode': String(kind === 'okapi'),
       'ssl.quorum.keyStore.location': server.pem,
       'ssl.quorum.trustStore.location': ca.pem,
       'quorum.auth.enableSasl': 'true',
@@ -155,6 +159,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     const plans = { 1: { kind }, 2: { kind }, 3: { kind } };
     const ensemble = await Ensemble.make(plans, { config, properties });
     t.after(() => ensemble.remove().then(() => temp.remove()));
+    for (const sid of [1, 2, 3]) ensemble.member(sid).hosts = ['localhost'];
     await ensemble.startAll([2, 3]);
     const epochs = await epochsOf(ensemble.member(3));
     const file = await writePlainConfig(ensemble, ensemble.member(1));

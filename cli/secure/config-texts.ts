@@ -1,6 +1,7 @@
 import path from 'node:path';
 import { endpointToString } from '../../client/connect-string.ts';
-import { asAscii } from '../../server/config/properties.ts';
+import { isAboutMembers } from '../../server/config/dynamic-config.ts';
+import { asAscii, parseProperties } from '../../server/config/properties.ts';
 import { isLoopback } from '../../server/ensemble/same-ensemble.ts';
 import { ADMIN, type Client, clientFolder, type Member, memberFolder } from './authority.ts';
 import type { Roster } from './changes.ts';
@@ -125,6 +126,25 @@ export function zooCfg(member: Member, layout: Layout): string {
     ...layout.members.map((it) => `server.${it.id}=${serverLine(it)}`),
   ]);
   return `${start}\n${secureLines(member, layout)}`;
+}
+
+/**
+ * Returns the keys in which a zoo.cfg that its server has rewritten differs from the wanted one;
+ * null if no server has rewritten it. The members do not count, as the server keeps them itself.
+ */
+export function keysToReview({
+  present,
+  wanted,
+}: {
+  readonly present: string;
+  readonly wanted: string;
+}): readonly string[] | null {
+  const valuesOf = (text: string): ReadonlyMap<string, string> =>
+    new Map(parseProperties(text).properties.map(({ key, value }) => [key, value]));
+  const [has, wants] = [valuesOf(present), valuesOf(wanted)];
+  if (!has.has('dynamicConfigFile')) return null;
+  const keys = [...new Set([...wants.keys(), ...has.keys()])];
+  return keys.filter((key) => !isAboutMembers(key) && has.get(key) !== wants.get(key));
 }
 
 /** Returns the file for `--client-configuration`. */

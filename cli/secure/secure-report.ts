@@ -28,6 +28,8 @@ export type FileOutcome = {
   readonly file: string;
   /** A file is `retained` if another program has changed it. */
   readonly action: 'made' | 'replaced' | 'retained';
+  /** Of a zoo.cfg that its server has rewritten: the keys in which it differs from a new one. */
+  readonly keys?: readonly string[];
 };
 
 /** What a command of the group `okapi secure` has done. */
@@ -62,8 +64,13 @@ export function reportLines(outcome: Outcome): readonly string[] {
 function fileLines({ files, shown, before }: Outcome): readonly string[] {
   const titles = { made: 'made', replaced: 'replaced', retained: 'edited, so not replaced' };
   const rows = new Map<string, string[]>();
-  for (const { file, action } of files) {
+  for (const { file, action, keys } of files) {
     const key = `${path.dirname(file)}/`;
+    if (keys !== undefined) {
+      const what = `${path.basename(file)}; compare ${keys.join(', ')} with ${FILES.lines}`;
+      rows.set(file, [key, `rewritten by its server, so not replaced: ${what}`]);
+      continue;
+    }
     const row = rows.get(key + action) ?? [key, `${titles[action]}:`];
     rows.set(key + action, [row[0]!, `${row[1]} ${path.basename(file)}`]);
   }
@@ -99,6 +106,10 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
   const { name, authority, change, directory, shown, before } = outcome;
   const layout: Layout = { ...authority, directory };
   const admin = word(path.join(shown, ADMIN, FILES.clientCfg));
+  const hasNewLines = outcome.files.some(
+    ({ file, action }) => action === 'replaced' && file.endsWith(FILES.lines),
+  );
+  const newLines = `${FILES.lines} has changed: make the same change in the zoo.cfg in use, and restart each server.`;
   if (change.member !== undefined) {
     const { member } = change;
     const line = word(`server.${member.id}=${serverLine(member)}`);
@@ -106,6 +117,7 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
     const hint = `${member.host} has the files of server-${member.id} already. For a further member of that machine, write another port: HOST:PORT.`;
     return [
       isPresent ? [hint] : [],
+      hasNewLines ? [newLines] : [],
       startSteps([member], outcome),
       [
         'Then make it a member of the running ensemble:',
@@ -113,8 +125,10 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
       ],
     ];
   }
-  if (change.client !== undefined) return [clientSteps(change.client, shown)];
-  if (name !== 'secure') return [...copySteps(outcome), removalSteps(outcome)];
+  if (change.client !== undefined)
+    return [clientSteps(change.client, shown), hasNewLines ? [newLines] : []];
+  if (name !== 'secure')
+    return [...copySteps(outcome), removalSteps(outcome), hasNewLines ? [newLines] : []];
   const { plainPort } = layout.settings;
   return [
     ...(before === null ? [] : copySteps(outcome)),
@@ -127,8 +141,8 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
     ],
     plainPort === null ? [] : [`Port ${plainPort} accepts clients without TLS or a certificate.`],
     [
-      outcome.files.some(({ file, action }) => action === 'replaced' && file.endsWith(FILES.lines))
-        ? `${FILES.lines} has changed: make the same change in the zoo.cfg in use, and restart each server.`
+      hasNewLines
+        ? newLines
         : `For servers that have a zoo.cfg, ${FILES.lines} has the lines to add: see docs/security.md.`,
     ],
   ];

@@ -51,9 +51,14 @@ export function withDynamicFile(
   const rest = withoutProperties(
     text,
     (key) =>
-      /^(server\.|group|weight|dynamicConfigFile|peerType)/.test(key) ||
+      isAboutMembers(key) ||
       (hasClientAddress && (key === 'clientPort' || key === 'clientPortAddress')),
   );
   const separator = rest === '' || /[\r\n]$/.test(rest) ? '' : '\n';
   return `${rest}${separator}dynamicConfigFile=${asAscii(dynamicFile)}\n`;
+}
+
+/** Returns whether a server removes or writes this key when it rewrites its zoo.cfg. */
+export function isAboutMembers(key: string): boolean {
+  return /^(server\.|group|weight|dynamicConfigFile|peerType)/.test(key);
 }

@@ -21,6 +21,7 @@ import {
   FILES,
   hostsOf,
   isInPlace,
+  keysToReview,
   type Layout,
   secureLines,
   subjectOf,
@@ -85,7 +86,11 @@ export async function updateFolder(
       throw new CommandError(
         `cannot make a new authority: ${path.join(directory, file)} exists without ${AUTHORITY_FILE}; put that file back, or use another --dir`,
       );
-    } else if (written[file]?.at(-1) !== hashOf(text)) files.push({ file, action: 'retained' });
+    } else if (written[file]?.at(-1) !== hashOf(text)) {
+      const present = await readFile(path.join(directory, file), 'utf8');
+      const keys = file.endsWith(FILES.zooCfg) ? keysToReview({ present, wanted: text }) : null;
+      if (keys?.length !== 0) files.push({ file, action: 'retained', ...(keys && { keys }) });
+    }
   }
   const authority: Authority = { ...planned, issued, written };
   if (!isDeepStrictEqual(authority, before)) {

@@ -14,6 +14,7 @@ import { Arguments } from '../../../../cli/command/arguments.ts';
 import * as changes from '../../../../cli/secure/changes.ts';
 import { readAuthority, updateFolder } from '../../../../cli/secure/io/secure-folder.ts';
 import { blockedFiles } from '../../../../cli/secure/secure-report.ts';
+import { withDynamicFile } from '../../../../server/config/dynamic-config.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const NOW_MS = Date.UTC(2040, 0, 1);
@@ -118,4 +119,18 @@ test('a revocation covers earlier certificates, and the id is not used again', a
   assert.equal((await run(changes.addMember, 'zk3')).authority.members.at(-1)?.id, 3);
   await assert.rejects(run(changes.revoke, 'server-1 server-3'), /no member would remain/);
   await assert.rejects(run(changes.renew, 'app'), /app has no certificate/);
+});
+
+test('a zoo.cfg that its server has rewritten is named only for settings that differ', async (t) => {
+  const { at, run, read, setUp } = await folderOf(t);
+  const file = 'server-1/zoo.cfg';
+  const rewritten = withDynamicFile(read(file), '/zoo.cfg.dynamic.1', { hasClientAddress: false });
+  writeFileSync(at(file), rewritten);
+  assert(!(await run(changes.addMember, 'zk3')).files.some((it) => it.file === file));
+  const { files } = await setUp({ 'plain-port': '2181' });
+  assert.deepEqual(
+    files.find((it) => it.file === file),
+    { file, action: 'retained', keys: ['clientPort'] },
+  );
+  assert.equal(read(file), rewritten);
 });

@@ -62,6 +62,6 @@ const EXPLANATIONS: readonly (readonly [pattern: RegExp, text: string])[] = [
   ],
   [
     /^ECONNRESET$/,
-    'closed by the server in the TLS handshake; it does not use TLS on this port, or rejects this client',
+    'closed by the server in the TLS handshake; it does not use TLS on this port, or rejects this client or its certificate',
   ],
 ];

@@ -61,7 +61,7 @@ class SocketConnection implements Connection {
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // A server that has not read everything closes with a reset.
-      const isEarly = isOpen && !hasData && error.code === 'ECONNRESET';
+      const isEarly = isOpen && !hasData && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
       reason = isEarly ? closedEarly : sockets.explain(error, endpoint);
     });
     socket.on('close', () => {

@@ -7,6 +7,8 @@ export interface Sockets {
   readonly openEvent: 'connect' | 'trusted';
   /** Why a server can close a new connection without a reply; completes a sentence about it. */
   readonly silentReasons: string;
+  /** With TLS: the same if it has not even answered `srvr`, which needs no leader. */
+  readonly refusal?: string;
   /**
    * Starts to connect.
    *

@@ -22,6 +22,7 @@ export function socketsOf(tls: TlsOptions | boolean | undefined): Sockets {
 class TlsSockets implements Sockets {
   readonly openEvent = 'trusted';
   readonly silentReasons: string;
+  readonly refusal: string;
   // Only who uses TLS waits for the 6 ms in which this module is loaded.
   readonly #tls = process.getBuiltinModule('node:tls');
   readonly #options: ConnectionOptions;
@@ -39,9 +40,12 @@ class TlsSockets implements Sockets {
     };
     this.#verifier = rejectUnauthorized ? verifierOf(options) : null;
     this.#hasCertificate = options.cert !== undefined || options.pfx !== undefined;
-    this.silentReasons = this.#hasCertificate
-      ? 'it has no leader yet, or rejects this client or its certificate'
-      : 'it has no leader yet, requires a certificate of the client, or rejects this client';
+    const cause = this.#hasCertificate
+      ? 'it refuses the certificate of this client as revoked, expired or not trusted'
+      : 'it requires a certificate of the client';
+    const remedy = 'see "TLS handshake failed" in its log';
+    this.silentReasons = `${cause}, or accepts no sessions now; ${remedy}`;
+    this.refusal = `${cause}, unless it has too many connections; ${remedy}`;
   }
 
   open({ host, port }: Endpoint, onread?: OnReadOpts, localAddress?: string): Socket {

@@ -1,7 +1,7 @@
 import { connect } from '../../../client/io/connect.ts';
 import { type Address, addressText } from '../../../server/ensemble/address.ts';
 import type { EnsemblePorts, SessionFacts } from '../../../server/ensemble/ensemble-ports.ts';
-import { ask } from '../../status/io/status-client.ts';
+import { ask, whyRefused } from '../../status/io/status-client.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
 /** Limit for one question to a server. */
@@ -12,7 +12,12 @@ export function systemEnsemblePorts(access: ServerAccess): EnsemblePorts {
   const { sockets, tls } = access;
   return {
     usesTls: tls !== false,
-    askWord: (address, word) => ask(address, word, { timeoutMs: TIMEOUT_MS, sockets }),
+    askWord: async (address, word) => {
+      const options = { timeoutMs: TIMEOUT_MS, sockets };
+      const reply = await ask(address, word, options);
+      const reason = reply === '' && word === 'srvr' ? await whyRefused(address, options) : null;
+      return reason === null ? reply : { kind: 'failed', reason };
+    },
     askSession: (address) => askSession(address, access),
     askHttp: (address, path) => askHttp(address, path, access),
   };

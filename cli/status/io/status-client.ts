@@ -54,18 +54,27 @@ export async function printMode(
 export function reportOn(
   answer: SrvrAnswer,
   address: string,
-  { openEvent, silentReasons }: Sockets,
+  { openEvent, silentReasons, refusal = silentReasons }: Sockets,
 ): ReturnType<typeof statusReport> {
   const report = statusReport(answer, address);
   const isSilent = answer.kind === 'notServing' && answer.text === '';
   if (openEvent === 'trusted') {
     if (!isSilent) return report;
-    return { ...report, text: `${address} closed the connection: ${silentReasons}.` };
+    return { ...report, text: `${address} closed the connection: ${refusal}.` };
   }
   // A server with TLS waits for more bytes than a four-letter word has, or closes the connection.
   if (!isSilent && answer.kind !== 'timeout') return report;
   const hint = 'If this is its secureClientPort, add --client-configuration <file>.';
   return { ...report, text: `${report.text} ${hint}` };
+}
+
+/**
+ * Resolves with why a server closes each connection after the TLS handshake; null if it answers, or
+ * fails in another way. Node.js cannot send an alert for a certificate that is refused then.
+ */
+export async function whyRefused(address: Address, options: AskOptions): Promise<string | null> {
+  const refusal = options.sockets?.refusal;
+  return refusal !== undefined && (await ask(address, 'srvr', options)) === '' ? refusal : null;
 }
 
 /** Resolves with the reply to a command, or with the reason if there is none. */
@@ -100,7 +109,8 @@ export function ask(
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // A server that has not read everything closes with a reset.
-      const isClosed = isOpen && chunks.length === 0 && error.code === 'ECONNRESET';
+      const isClosed =
+        isOpen && chunks.length === 0 && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
       finish(isClosed ? '' : failure(error));
     });
     socket.on('end', () => {

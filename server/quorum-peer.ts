@@ -58,6 +58,7 @@ import { StandAlone } from './role/leader/stand-alone.ts';
 import { Member } from './role/member.ts';
 import { MemberDirectory } from './role/member-directory.ts';
 import type { ClientAddress } from './role/member-host.ts';
+import type { Revocations } from './role/revocations.ts';
 import type { ServerMode } from './server-mode.ts';
 import { ConnectionThrottle } from './session/connection-throttle.ts';
 import { SessionIds } from './session/session-tracker.ts';
@@ -77,6 +78,8 @@ export type QuorumPeerPorts = Omit<HistoryPorts, 'memory' | 'stats' | 'metrics' 
   readonly system: SystemFacts;
   /** Returns the metrics of certificates and revocation lists; absent if there are none. */
   readonly tlsFamilies?: () => readonly MetricFamily[];
+  /** The revocation lists in use; absent if there are no files. */
+  readonly revocations?: Pick<Revocations, 'values' | 'onChange'>;
   /** Threads that answer reads; absent if only the main thread does. */
   readonly readers?: TreeReaders;
   /** Metrics of the process; absent in tests and simulations. */
@@ -341,6 +344,7 @@ export class QuorumPeer {
     this.#memory?.start();
     this.#longNodes.start();
     this.#ports.peerKerberos?.onTicketsBack(() => this.member?.reconnect());
+    this.#ports.revocations?.onChange(() => this.member?.role?.onSettingsChanged());
     this.#announceMembers();
     this.member?.start();
   }
@@ -508,6 +512,7 @@ export class QuorumPeer {
       config,
       newNonce,
       log,
+      revocations: () => this.#ports.revocations?.values ?? {},
       ownPorts: () => ({
         plain: listeningPort(config.clientPortAddress, system.clientPort()),
         secure: listeningPort(config.secureClient?.address ?? null, system.secureClientPort()),

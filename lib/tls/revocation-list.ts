@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+import { asBuffer } from '../as-buffer.ts';
 import { decodeText } from '../decode-text.ts';
 import { type DerElement, DerError, DerReader, Tag } from '../der.ts';
 import { isoUtcTime } from '../utc-time.ts';
@@ -65,6 +67,11 @@ export class RevocationList {
       this.#serials.add(toSerial(entries.enter(Tag.SEQUENCE).next(Tag.INTEGER)));
     }
     this.#scope = readScope(fields.nextIf(Tag.CONTEXT_0));
+  }
+
+  /** Serial numbers of the revoked certificates. */
+  get serials(): ReadonlySet<string> {
+    return this.#serials;
   }
 
   /** Returns whether an authority may sign lists, and has signed this one. */
@@ -135,4 +142,22 @@ export function splitLists(bytes: Buffer): Buffer[] {
     if (end === -1) throw new DerError('a block in PEM has no end');
     return Buffer.from(block.slice(0, end), 'base64');
   });
+}
+
+/**
+ * Returns a short text that is equal for lists of the same issuers that revoke the same
+ * certificates, whatever their order, dates and signatures are.
+ *
+ * @throws DerError if a list is invalid
+ */
+export function summarizeLists(lists: readonly Uint8Array[]): string {
+  const revoked = new Map<string, ReadonlySet<string>>();
+  for (const { issuer, serials } of lists.map((der) => new RevocationList(asBuffer(der)))) {
+    const others = revoked.get(issuer);
+    revoked.set(issuer, others === undefined ? serials : new Set([...others, ...serials]));
+  }
+  const lines = [...revoked].map(([issuer, serials]) => issuer + [...serials].sort().join());
+  const hash = createHash('sha256').update(lines.sort().join('\n')).digest('hex').slice(0, 8);
+  const count = [...revoked.values()].reduce((sum, { size }) => sum + size, 0);
+  return `a file that revokes ${count} certificate${count === 1 ? '' : 's'} (hash ${hash})`;
 }

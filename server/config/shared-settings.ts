@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { Config } from './config-type.ts';
+import { isWildcard } from '../../protocol/election-handshake.ts';
+import type { Config, HttpAddress, HttpConfig, TlsConfig } from './config-type.ts';
 import { HIDDEN } from './given-settings.ts';
 import { DIGEST_ALGORITHMS } from './keys/keys-security.ts';
 
@@ -8,19 +9,19 @@ export type SharedSetting = {
   /** Key in zoo.cfg. */
   readonly key: string;
   /**
-   * Whether a difference changes what happens to data, to sessions or to access. Other differences
+   * Whether a difference changes what happens to data, to sessions or to rights. Other differences
    * are only reported.
    */
   readonly isCritical: boolean;
   /**
-   * `plain`: the value can be written to a zoo.cfg. `secret`: neither it nor its hash leaves the
+   * `plain`: the value can be written to a zoo.cfg. `secret`: only whether it is set leaves the
    * server. `summary`: it stands for several lines, or for a file.
    */
   readonly form: 'plain' | 'secret' | 'summary';
   /** Value that needs no line in zoo.cfg; null if the line is always written. */
   readonly omitted: string | null;
-  /** Returns the effective value; empty if the key is not set. */
-  readonly read: (config: Config) => string;
+  /** Returns the effective value; empty if the key is not set, null if it does not apply. */
+  readonly read: (config: Config) => string | null;
 };
 
 /** Values of shared settings by key. Servers of other releases can know more or fewer keys. */
@@ -113,28 +114,89 @@ const NAME_RULES: Row = [
   },
 ];
 
+/*
+ * The following rows decide what is open to whom. One that returns undefined does not apply to a
+ * server, so that a feature that is switched off is one difference and not many.
+ */
+const OPEN_TO_CLIENTS: readonly Row[] = [
+  ['4lw.commands.whitelist', '', (it) => (it.hasWordWhitelist ? listOf(it.fourLetterWords) : '')],
+  ['allowSaslFailedClients', 'false', (it) => it.sasl.keepsFailedClients],
+  ['http.enabled', 'true', (it) => it.http !== null],
+  ['http.history', 'true', (it) => it.http?.hasHistory],
+  ['http.console', 'true', ({ http }) => (http ? CONSOLE_VALUES[http.console] : undefined)],
+  ['http.ipAcls', 'false', (it) => it.http?.hasIpAcls],
+  ['history.retainHours', '24', (it) => it.http?.pastHours],
+  ['history.authors', 'true', (it) => it.recordsAuthors],
+  ['IPAuthenticationProvider.usexforwardedfor', 'false', (it) => it.http?.trustsForwardedFor],
+  [
+    'admin.enableServer',
+    'true',
+    ({ http }) =>
+      http ? http.adminRestriction?.setting !== 'admin.enableServer=false' : undefined,
+  ],
+  ['admin.snapshot.enabled', 'true', (it) => it.http?.snapshotEnabled],
+  ['admin.restore.enabled', 'true', (it) => it.http?.restoreEnabled],
+];
+
+const CONSOLE_VALUES = { on: 'true', readOnly: 'readOnly', off: 'false' } as const;
+
+/** Names, addresses, ports and paths can differ between machines, so only their effect counts. */
+const PORTS_FOR_CLIENTS: readonly Row[] = [
+  ['clientPort', 'open', (it) => (it.clientPort < 0 ? 'closed' : 'open')],
+  ['ssl.clientAuth', 'need', (it) => it.clientTls?.clientAuth],
+  ['ssl.clientHostnameVerification', 'false', (it) => it.clientTls?.checksAddresses],
+  ...trustRows('ssl.', (it) => it.clientTls, 'false'),
+  [
+    'http.allowedHosts',
+    'limited',
+    ofHttp((it) => (it.allowedHosts.includes('*') ? '*' : 'limited')),
+  ],
+  ['http.tokenFile', '', ofHttp((it) => (it.tokenFile === null ? '' : HIDDEN))],
+  ['admin.serverAddress', '', ofHttp((it) => reachOf(it.admin))],
+  ['admin.forceHttps', 'false', ofHttp((it) => it.adminTls?.acceptsPlainText === false)],
+  ['admin.needClientAuth', 'false', ofHttp((it) => it.adminTls?.clientAuth === 'need')],
+  ['metricsProvider.httpHost', '', ofHttp((it) => reachOf(it.metrics))],
+  ['readonlymode.enabled', 'false', (it) => it.readOnlyModeEnabled],
+];
+
+const PORTS_FOR_MEMBERS: readonly Row[] = [
+  ['sslQuorum', 'false', (it) => it.ensemble?.tls?.dialsTls === true],
+  ['portUnification', 'false', (it) => it.ensemble?.tls?.acceptsPlainText],
+  ['ssl.quorum.clientAuth', 'need', (it) => it.ensemble?.tls?.clientAuth],
+  ['ssl.quorum.hostnameVerification', 'true', (it) => it.ensemble?.tls?.checksNames],
+  ['ssl.quorum.clientHostnameVerification', 'true', (it) => it.ensemble?.tls?.checksAddresses],
+  ['ssl.quorum.allowAnyMemberAddress', 'false', (it) => it.ensemble?.tls?.acceptsAnyMember],
+  ['fips-mode', 'true', (it) => it.ensemble?.tls?.followsHttps],
+  ...trustRows('ssl.quorum.', (it) => it.ensemble?.tls, 'true'),
+  ['quorum.auth.serverRequireSasl', 'false', (it) => it.ensemble?.sasl?.isRequired === true],
+];
+
+/** Keys whose files are compared by what they revoke. Only a running server has their values. */
+export const REVOCATION_KEYS = {
+  client: 'ssl.crl.location',
+  quorum: 'ssl.quorum.crl.location',
+} as const;
+
 /** The settings that the members of an ensemble compare, and that a new member receives. */
 export const SHARED_SETTINGS: readonly SharedSetting[] = [
   ...CRITICAL.map((row) => settingOf(row, { isCritical: true, form: 'plain' })),
   ...SECRET.map((row) => settingOf(row, { isCritical: true, form: 'secret' })),
   ...[SCHEMES, NAME_RULES].map((row) => settingOf(row, { isCritical: true, form: 'summary' })),
   ...MINOR.map((row) => settingOf(row, { isCritical: false, form: 'plain' })),
+  ...OPEN_TO_CLIENTS.map((row) => accessSettingOf(unlessWitness(row), 'plain')),
+  ...PORTS_FOR_CLIENTS.map((row) => accessSettingOf(unlessWitness(row), 'summary')),
+  ...PORTS_FOR_MEMBERS.map((row) => accessSettingOf(row, 'summary')),
+  ...Object.values(REVOCATION_KEYS).map((key) =>
+    accessSettingOf([key, '', () => undefined], 'summary'),
+  ),
 ];
 
-/**
- * Returns the shared settings of a server.
- *
- * @param conceal returns what stands for a secret that is set, or null to omit its key; by default
- *   `HIDDEN`
- */
-export function sharedSettingsOf(
-  config: Config,
-  conceal: (secret: string, key: string) => string | null = () => HIDDEN,
-): SettingValues {
+/** Returns the shared settings of a server. A secret that is set is `HIDDEN`. */
+export function sharedSettingsOf(config: Config): SettingValues {
   return Object.fromEntries(
     SHARED_SETTINGS.flatMap(({ key, form, read }) => {
       const value = read(config);
-      const shown = form === 'secret' && value !== '' ? conceal(value, key) : value;
+      const shown = form === 'secret' && value !== '' ? HIDDEN : value;
       return shown === null ? [] : [[key, shown]];
     }),
   );
@@ -146,10 +208,12 @@ export function compareSettings(
   expectedValues: SettingValues,
 ): readonly SettingDifference[] {
   return SHARED_SETTINGS.flatMap(({ key, form }) => {
-    const [value, expected] = [values[key], expectedValues[key]];
+    // Earlier releases send a hash for a secret.
+    const [value, expected] = [values[key], expectedValues[key]].map((text) =>
+      form === 'secret' && text ? HIDDEN : text,
+    );
     if (value === undefined || expected === undefined || value === expected) return [];
-    const shown = (text: string): string => (form === 'secret' && text !== '' ? HIDDEN : text);
-    return [{ key, value: shown(value), expected: shown(expected) }];
+    return [{ key, value, expected }];
   });
 }
 
@@ -163,6 +227,43 @@ function settingOf(
   facts: Pick<SharedSetting, 'isCritical' | 'form'>,
 ): SharedSetting {
   return { key, omitted, ...facts, read: (config) => String(read(config) ?? '') };
+}
+
+function accessSettingOf([key, omitted, read]: Row, form: SharedSetting['form']): SharedSetting {
+  return { key, omitted, isCritical: false, form, read: (it) => read(it)?.toString() ?? null };
+}
+
+/** A witness has neither data nor clients. */
+function unlessWitness([key, omitted, read]: Row): Row {
+  const isWitness = ({ ensemble, serverId }: Config): boolean =>
+    [...(ensemble?.witnesses ?? [])].some((id) => id === serverId);
+  return [key, omitted, (it) => (isWitness(it) ? undefined : read(it))];
+}
+
+/** @param lookUpDefault default of `allowReverseDnsLookup` */
+function trustRows(
+  prefix: string,
+  tlsOf: (config: Config) => TlsConfig | null | undefined,
+  lookUpDefault: string,
+): readonly Row[] {
+  const of = (read: (tls: TlsConfig) => boolean) => (config: Config) => {
+    const tls = tlsOf(config);
+    return tls ? read(tls) : undefined;
+  };
+  return [
+    [`${prefix}allowReverseDnsLookup`, lookUpDefault, of((it) => it.looksUpNames)],
+    [`${prefix}allowSha1`, 'false', of((it) => it.settings.allowSha1 === true)],
+    [`${prefix}crl`, 'false', of((it) => it.settings.revocation?.fetches === true)],
+  ];
+}
+
+function ofHttp(read: (http: HttpConfig) => unknown): Row[2] {
+  return ({ http }) => (http === null ? undefined : read(http));
+}
+
+function reachOf(address: HttpAddress | null): string {
+  if (address === null) return '';
+  return address.host === null || isWildcard(address.host) ? 'every address' : 'one address';
 }
 
 function listOf(items: Iterable<string | number>): string {

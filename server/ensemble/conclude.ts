@@ -192,7 +192,7 @@ function witnessesOf(
   return new Set(witnesses.map(({ id }) => id));
 }
 
-/** Only a leader can compare secrets. Where it has compared nothing, the answers are compared. */
+/** Where the leader has compared nothing, the answers of the servers are compared. */
 function differencesOf(
   servers: readonly KnownServer[],
   evidence: Evidence,

@@ -19,6 +19,7 @@ import type { ConsoleParts } from '../management/console-parts.ts';
 import { ServerMetrics } from '../metrics/server-metrics.ts';
 import { TlsFamilies } from '../metrics/tls-families.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
+import { Revocations } from '../role/revocations.ts';
 import type { StateListener } from '../server-state.ts';
 import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
@@ -109,7 +110,8 @@ export async function startServer(
   const disk = new FileDisk();
   const checkpoints = new LmdbCheckpointStore(checkpointDirectory(config.dataDir));
   const facts = new ProcessFacts(version);
-  const tls = new TlsFamilies();
+  const revocations = new Revocations();
+  const tls = new TlsFamilies((use, context) => revocations.set(use, context));
   const environment = (): Environment => facts.environment();
   const processMetrics = new NodeProcessMetrics(facts);
   processMetrics.start();
@@ -203,6 +205,7 @@ export async function startServer(
       ),
       memory: new ProcessMemory(threadCount),
       system: facts,
+      revocations,
       tlsFamilies: () => tls.read(Date.now()),
       ...(threadCount > 0 ? { readers } : {}),
       processMetrics,

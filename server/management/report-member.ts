@@ -2,7 +2,6 @@ import { formatEpochIds } from '../../election/history-origin.ts';
 import type { LearnerReport, MemberReport } from '../admin/member-report.ts';
 import type { Config } from '../config/config-type.ts';
 import { HIDDEN } from '../config/given-settings.ts';
-import { sharedSettingsOf } from '../config/shared-settings.ts';
 import type { Epochs } from '../history/epochs.ts';
 import { LeadingRole } from '../role/leader/leading-role.ts';
 import type { Member } from '../role/member.ts';
@@ -33,7 +32,7 @@ export function reportMember(parts: ReportedMember, mode: ServerMode | null): Me
     witnesses: [...(config.ensemble?.witnesses ?? [])],
     addresses: directory.addresses,
     learners: showsSettings ? learners : learners.map(withoutValues),
-    settings: showsSettings ? sharedSettingsOf(config) : null,
+    settings: showsSettings ? directory.settings : null,
   };
 }
 

@@ -11,10 +11,17 @@ type InUse = Deadlines & { readonly nextUpdates: SharedArrayBuffer | undefined }
 /** Metrics of the time that is left for the certificates and revocation lists in use. */
 export class TlsFamilies {
   readonly #uses = new Map<TlsUse, InUse>();
+  readonly #onSet: TlsFamilies['set'] | undefined;
+
+  /** @param onSet is told of each context, too */
+  constructor(onSet?: TlsFamilies['set']) {
+    this.#onSet = onSet;
+  }
 
   /** Notes the context with which new connections are secured. */
   set(use: TlsUse, context: TlsContext): void {
     this.#uses.set(use, { ...deadlinesOf(context), nextUpdates: context.revocation?.nextUpdates });
+    this.#onSet?.(use, context);
   }
 
   /** @param nowMs time in ms since 1970 */

@@ -1,9 +1,8 @@
-import { createHash, createHmac } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import type { LearnerHandler } from '../../election/zab/learner-handler.ts';
 import { listOf, nullable, objectOf, parseShaped, recordOf, TEXT } from '../../lib/json-shape.ts';
 import type { Log } from '../../lib/log.ts';
-import { SecretComparison } from '../../lib/secret-comparison.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { encodePacket } from '../../protocol/quorum-packet.ts';
@@ -16,11 +15,12 @@ import {
   SETTING_DIFFERENCE,
 } from '../admin/member-report.ts';
 import type { Config } from '../config/config-type.ts';
-import { HIDDEN } from '../config/given-settings.ts';
 import {
   compareSettings,
+  REVOCATION_KEYS,
   type SettingDifference,
   type SettingValues,
+  SHARED_SETTINGS,
   sharedSettingsOf,
 } from '../config/shared-settings.ts';
 
@@ -29,6 +29,8 @@ export type MemberDirectoryParts = {
   readonly config: Config;
   /** Returns where this server accepts clients now. */
   readonly ownPorts: () => Omit<MemberAddress, 'id'>;
+  /** Returns what the revocation lists in use revoke, by their keys; absent without files. */
+  readonly revocations?: () => SettingValues;
   readonly newNonce: () => string;
   readonly log: Pick<Log, 'warn'>;
 };
@@ -40,7 +42,10 @@ type LeaderNote = {
    * of each secret under this key.
    */
   readonly challenge: string | null;
-  /** With a challenge: the offer of a `SecretComparison` for each secret that the leader has. */
+  /**
+   * With a challenge: the secrets whose values a leader of an earlier release wants to compare.
+   * It is sent empty, so that learners of such a release tell only whether each secret is set.
+   */
   readonly offers?: SettingValues;
   readonly addresses: readonly MemberAddress[];
   /** Settings of the receiver that differ from those of the leader. */
@@ -73,7 +78,7 @@ const PROFILE = objectOf<Profile>({
 
 /** Largest number of addresses that are kept: one for each learner that a leader accepts. */
 const MAX_ADDRESSES = 1000;
-/** A profile has about 1 KB. A longer one than this is ignored. */
+/** A profile has about 2 KB. A longer one than this is ignored. */
 const MAX_PROFILE_BYTES = 16 * 1024;
 const NOT_EXAMINED: Examined = { instance: null, differences: [] };
 
@@ -88,8 +93,9 @@ export class MemberDirectory {
   /** Addresses of the other members by id, least recently told first. They outlast a role. */
   readonly #addresses = new Map<number, MemberAddress>();
   readonly #examined = new WeakMap<LearnerHandler, Examined>();
-  /** This server's side of the comparison of each secret, by key. */
-  readonly #comparisons = new Map<string, SecretComparison>();
+  readonly #profiles = new WeakMap<LearnerHandler, Profile>();
+  /** The last request of a leader for the profile of this server. */
+  #request: LeaderNote | null = null;
   #instance: string | null = null;
 
   constructor(parts: MemberDirectoryParts) {
@@ -112,6 +118,11 @@ export class MemberDirectory {
     return [{ id: serverId, ...ownPorts() }, ...this.#addresses.values()];
   }
 
+  /** The shared settings of this server, with its current revocation lists. */
+  get settings(): SettingValues {
+    return { ...sharedSettingsOf(this.#parts.config), ...this.#parts.revocations?.() };
+  }
+
   /** Returns what the profile of a learner of this leader has shown. */
   examined(learner: LearnerHandler): Examined {
     return this.#examined.get(learner) ?? NOT_EXAMINED;
@@ -120,13 +131,8 @@ export class MemberDirectory {
   /** Asks a learner that begins to serve for its profile. */
   onLearnerActive(learner: LearnerHandler): void {
     if (learner.knowsProfiles) {
-      const offers: Record<string, string> = {};
-      sharedSettingsOf(this.#parts.config, (secret, key) => {
-        offers[key] = this.#comparisonOf(secret, key).offer;
-        return null;
-      });
       const { instance: challenge, addresses } = this;
-      send(learner, { challenge, offers, addresses, differences: [] });
+      send(learner, { challenge, offers: {}, addresses, differences: [] });
     } else if (learner.sid !== null) {
       // Another program has this id now, and may have another port.
       this.#addresses.delete(learner.sid);
@@ -141,21 +147,10 @@ export class MemberDirectory {
   ): void {
     const { sid: id } = learner;
     if (id === null || data === null || data.length > MAX_PROFILE_BYTES) return;
-    const profile = this.#examined.has(learner) ? null : parseShaped(data.toString(), PROFILE);
+    const profile = parseShaped(data.toString(), PROFILE);
     if (profile === null) return;
-    const expected = sharedSettingsOf(this.#parts.config, (secret, key) => {
-      const answer = profile.settings[key] ?? '';
-      const isEqual =
-        this.#comparisonOf(secret, key).matches(answer) ||
-        answer === createHmac('sha256', this.instance).update(secret).digest('base64');
-      return isEqual ? answer : `not ${answer}`;
-    });
-    const differences = compareSettings(profile.settings, expected);
-    this.#examined.set(learner, { instance: profile.instance, differences });
-    if (differences.length > 0) {
-      this.#warn(id, differences);
-      send(learner, { challenge: null, addresses: [], differences });
-    }
+    this.#profiles.set(learner, profile);
+    this.compare(learner);
     const address = {
       id,
       plain: knownFieldsOf(profile.plain),
@@ -169,31 +164,42 @@ export class MemberDirectory {
     }
   }
 
+  /** Compares the last profile of a learner with this leader, and reports new differences. */
+  compare(learner: LearnerHandler): void {
+    const profile = this.#profiles.get(learner);
+    if (profile === undefined || learner.sid === null) return;
+    const known = this.examined(learner).differences;
+    const differences = compareSettings(profile.settings, this.settings);
+    this.#examined.set(learner, { instance: profile.instance, differences });
+    const added = differences.filter((it) => !known.some((old) => isDeepStrictEqual(old, it)));
+    if (added.length === 0) return;
+    this.#warn(learner.sid, added);
+    send(learner, { challenge: null, addresses: [], differences: added });
+  }
+
   /** Handles a PROFILE packet of the leader. Returns the data of the reply; null if none is due. */
   onLeaderNote(data: Buffer | null): Buffer | null {
     const note = parseShaped(data?.toString() ?? '', LEADER_NOTE);
     if (note === null) return null;
-    const { serverId, ownPorts } = this.#parts;
+    const { serverId } = this.#parts;
     for (const address of note.addresses) this.#remember(address);
     if (note.differences.length > 0) this.#warn(serverId, note.differences);
     if (note.challenge === null) return null;
-    const { offers } = note;
-    const settings = sharedSettingsOf(this.#parts.config, (secret, key) => {
-      // A leader of an earlier release wants a hash, from which the secret could be guessed.
-      if (offers === undefined) return null;
-      const offer = offers[key];
-      return offer === undefined ? HIDDEN : this.#comparisonOf(secret, key).answer(offer);
-    });
-    const profile: Profile = { instance: this.instance, ...ownPorts(), settings };
-    return Buffer.from(JSON.stringify(profile));
+    this.#request = note;
+    return this.profile();
   }
 
-  #comparisonOf(secret: string, key: string): SecretComparison {
-    const comparison =
-      this.#comparisons.get(key) ??
-      new SecretComparison(`${key}=${secret}`, this.#parts.newNonce());
-    this.#comparisons.set(key, comparison);
-    return comparison;
+  /** Returns the data of a PROFILE packet for the leader that has asked last. */
+  profile(): Buffer {
+    const offers = this.#request?.offers;
+    const settings: Record<string, string> = { ...this.settings };
+    for (const { key, form } of SHARED_SETTINGS) {
+      // A leader that compares the value would take `HIDDEN` for another one.
+      const wantsValue = offers === undefined || offers[key] !== undefined;
+      if (form === 'secret' && settings[key] !== '' && wantsValue) delete settings[key];
+    }
+    const profile: Profile = { instance: this.instance, ...this.#parts.ownPorts(), settings };
+    return Buffer.from(JSON.stringify(profile));
   }
 
   #remember({ id, plain, secure }: MemberAddress): void {
@@ -208,7 +214,9 @@ export class MemberDirectory {
     for (const { key, value, expected } of differences) {
       this.#parts.log.warn(
         { server, key, value, valueOfLeader: expected },
-        'a setting that must be equal on all members differs from that of the leader; unless a rolling change is in progress, correct it and restart that server',
+        Object.values<string>(REVOCATION_KEYS).includes(key)
+          ? 'the revocation lists differ from those of the leader; unless that is in progress, copy the newest file to all members'
+          : 'a setting that must be equal on all members differs from that of the leader; unless a rolling change is in progress, correct it and restart that server',
       );
     }
   }

@@ -33,6 +33,8 @@ export interface Role {
   readonly masterId: ServerId | null;
   /** Observers that receive transactions from this server. */
   readonly observers: readonly ObserverStatus[];
+  /** Has the shared settings compared again, after one of this server has changed. */
+  onSettingsChanged(): void;
   /** Resets the counts of `observers`. */
   resetObserverStats(): void;
   /**

@@ -97,17 +97,17 @@ test('one address shows dead, foreign, emptied and differing members as what the
   await three.end('SIGKILL');
   await rm(data, { recursive: true });
   await ensemble.start(3, {
-    config: { extendedTypesEnabled: 'true', [SUPER_DIGEST]: digestId('super', 'two') },
+    config: { extendedTypesEnabled: 'true', superUser: 'super:two' },
   });
   const differing = await untilShown(
-    /^warning: .*superDigest differs between server 3 and/m,
+    /^warning: superUser is set on server 3, but not set on/m,
     ...status,
   );
   assert.match(differing.stdout, /^warning: extendedTypesEnabled /m);
   assert.equal(differing.exitCode, 0);
   await three.untilLogged(/"key":"extendedTypesEnabled".*must be equal on all members/);
   await until(
-    () => /superDigest.*must be equal/.test(one.server.log() + two.server.log()),
+    () => /superUser.*must be equal/.test(one.server.log() + two.server.log()),
     () => 'the leader has not logged the difference',
   );
   assert.doesNotMatch(one.server.log() + two.server.log() + three.server.log(), /super:/);

@@ -132,6 +132,7 @@ k.start(60); print(k.get('/secret')[0]); k.stop()`;
     assert(apache.kind === 'found');
     const java = `"${apache.java}" -Xmx128m ${QUICK_JVM.join(' ')} -cp '${apache.classpath}'`;
     const printed = await succeed(`okapi secure add-member ${operandOf(ports[3]!)}`);
+    assert.doesNotMatch(printed, /not replaced/);
     const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
     const pid = await succeed(`${java} ${main} okapi-secure/server-4/zoo.cfg >log 2>&1 & echo $!`);
     t.after(() => process.kill(Number(pid), 'SIGKILL'));
@@ -149,12 +150,18 @@ k.start(60); print(k.get('/secret')[0]); k.stop()`;
     const [admin, guest] = [await read('admin/client.pem'), await read('client-guest/client.pem')];
     const first = await ask(secure, guest);
     assert.equal(first.reply, 'imok');
-    await succeed('okapi secure renew; okapi secure revoke guest');
+    // Server 3 does not receive the new list.
+    const list = 'okapi-secure/server-3/revoked.pem';
+    await succeed(`okapi secure renew; cp ${list} old; okapi secure revoke guest; cp old ${list}`);
     await until('renewed', async () => (await ask(secure, admin)).serial !== first.serial);
     await until('revoked', async () => (await ask(secure, guest)).reply === '');
     assert.equal((await ask(secure, await read('client-guest/client.pem'))).reply, '');
     assert.equal((await ask(secure, admin)).reply, 'imok');
     await succeed(`okapi set /secret new ${ADMIN}`);
+    const refused = await succeed(`okapi status localhost:${secure} ${GUEST} 2>&1 || true`);
+    assert.match(refused, /refuses the certificate of this client as revoked/);
+    const difference = /^warning: ssl\.crl\.location is a file that revokes .* on server 3/m;
+    await until('reported', async () => difference.test(await succeed(`okapi status ${ADMIN}`)));
   });
 
   it('answers probes without a certificate on the port for metrics', async () => {

@@ -163,6 +163,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
     return this.#connections.observers;
   }
 
+  onSettingsChanged(): void {
+    for (const learner of this.#leader.learners) this.#parts.directory.compare(learner);
+  }
+
   resetObserverStats(): void {
     this.#connections.resetObserverStats();
   }

@@ -39,6 +39,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #observers: ObserverMasterPort | null = null;
   #isOver = false;
   #hasWarnedOfLimits = false;
+  #isProfileWanted = false;
   readonly #times = new TxnTimes();
   readonly #members: LearnedMembers;
 
@@ -94,6 +95,10 @@ export class LearningRole implements Role, LogListener, CommitListener {
 
   get observers(): readonly ObserverStatus[] {
     return this.#observers?.connections.observers ?? [];
+  }
+
+  onSettingsChanged(): void {
+    if (this.#isProfileWanted) this.#learner.tell('PROFILE', this.#parts.directory.profile());
   }
 
   resetObserverStats(): void {
@@ -212,7 +217,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
       onHandOver: (next) => this.#onHandOver(next),
       onProfile: (data) => {
         const reply = this.#parts.directory.onLeaderNote(data);
-        if (reply !== null) this.#learner.tell('PROFILE', reply);
+        if (reply === null) return;
+        this.#isProfileWanted = true;
+        this.#learner.tell('PROFILE', reply);
       },
       onClientBalance: (target) => {
         if (target !== null) clients.moves.balance(target);

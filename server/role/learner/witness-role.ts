@@ -26,6 +26,7 @@ export class WitnessRole implements Role {
   readonly proposalSizes: null = null;
   readonly observers: readonly ObserverStatus[] = [];
   #isOver = false;
+  #isProfileWanted = false;
 
   /** @param masters addresses of the leader, tried in this order */
   constructor(
@@ -64,6 +65,10 @@ export class WitnessRole implements Role {
 
   get masterId(): ServerId | null {
     return this.#connection.masterId;
+  }
+
+  onSettingsChanged(): void {
+    if (this.#isProfileWanted) this.learner.tell('PROFILE', this.#parts.directory.profile());
   }
 
   resetObserverStats(): void {
@@ -112,7 +117,9 @@ export class WitnessRole implements Role {
       rejected: (why) => host.rejected(why),
       onProfile: (data) => {
         const reply = this.#parts.directory.onLeaderNote(data);
-        if (reply !== null) this.learner.tell('PROFILE', reply);
+        if (reply === null) return;
+        this.#isProfileWanted = true;
+        this.learner.tell('PROFILE', reply);
       },
       onClientBalance: (target) => {
         if (target === null) this.learner.tell('CLIENTS', encodeInt(-1));

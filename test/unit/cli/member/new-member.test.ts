@@ -93,7 +93,10 @@ test('newServerFiles has the shared settings, names the secrets, and has all ser
 
 test('a server with the written file has the value of its members for each shared setting', () => {
   const read = (text: string): SettingValues =>
-    sharedSettingsOf(parseConfig(text, { file: 'zoo.cfg', systemProperties: new Map() }).config);
+    sharedSettingsOf(
+      parseConfig(`clientPort=2181\n${text}`, { file: 'zoo.cfg', systemProperties: new Map() })
+        .config,
+    );
   const settings = read(
     `dataDir=/d tickTime=700 initLimit=7 syncLimit=3 reconfigEnabled=true extendedTypesEnabled=true emulate353TTLNodes=true
     znode.container.maxNeverUsedIntervalMs=9 enforceQuota=true jute.maxbuffer=5000000 jute.maxbuffer.extrasize=2000
@@ -101,6 +104,9 @@ test('a server with the written file has the value of its members for each share
     DigestAuthenticationProvider.digestAlg=SHA-256 enforce.auth.enabled=true enforce.auth.schemes=ip letAnySaslUserDoX=Zo\\u00eb
     kerberos.removeHostFromPrincipal=true kerberos.removeRealmFromPrincipal=true
     ensembleAuthName=b,a minSessionTimeout=3000 maxSessionTimeout=9000 standaloneEnabled=false witness=3 observerMasterPort=2191
+    4lw.commands.whitelist=conf,ruok allowSaslFailedClients=true http.history=false http.console=readOnly http.ipAcls=true
+    history.retainHours=2 history.authors=false IPAuthenticationProvider.usexforwardedfor=true
+    admin.enableServer=false admin.snapshot.enabled=false admin.restore.enabled=false
     digest.enabled=false closeSessionTxn.enabled=false maxChildrenReplyBytes=100000 ${CONFIG.text.replace(/version.*/, '')}`.replace(
       /\s+/g,
       '\n',
@@ -109,14 +115,18 @@ test('a server with the written file has the value of its members for each share
   const unset = SHARED_SETTINGS.filter(
     ({ key, form, omitted }) => form === 'plain' && settings[key] === omitted,
   );
-  assert.deepEqual(unset, []);
+  // It would switch off the other keys of HTTP.
+  assert.deepEqual(
+    unset.map(({ key }) => key),
+    ['http.enabled'],
+  );
   assert.deepEqual(
     read(filesFor('zk4', { settings, witnesses: [toServerId(3)] }).zooCfg),
     settings,
   );
   const usual = read(filesFor('zk4', { settings: {} }).zooCfg);
   const others = SHARED_SETTINGS.filter(
-    ({ key, omitted }) => omitted !== null && usual[key] !== omitted,
+    ({ key, omitted }) => omitted !== null && (usual[key] ?? omitted) !== omitted,
   );
   assert.deepEqual(
     others.map(({ key }) => key),

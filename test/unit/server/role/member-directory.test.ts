@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
 import { type MemberReport, parseMemberReport } from '../../../../server/admin/member-report.ts';
 import { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
 import { MemberDirectory } from '../../../../server/role/member-directory.ts';
+import { Revocations } from '../../../../server/role/revocations.ts';
+import { issue, listOf } from '../../../support/pki.ts';
 import { Random } from '../../../support/random.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 
@@ -43,14 +44,16 @@ test('the leader reports different settings without secrets, and the server foll
   const script = await EnsembleScript.start({
     observerCount: 1,
     config: { superDigest: 'super:one' },
-    configOf: { 4: { extendedTypesEnabled: true, superDigest: 'super:two' } },
+    configOf: {
+      4: { extendedTypesEnabled: true, superDigest: 'super:two', superCertificate: 'CN=super:' },
+    },
   });
   const { learners } = await reportOf(script, script.inMode('leader'));
   assert.deepEqual(
     learners.flatMap(({ id, differences }) => differences.map((it) => ({ id, ...it }))),
     [
       { id: 4, key: 'extendedTypesEnabled', value: 'true', expected: 'false' },
-      { id: 4, key: 'DigestAuthenticationProvider.superDigest', value: '***', expected: '***' },
+      { id: 4, key: 'X509AuthenticationProvider.superUser', value: '***', expected: '' },
     ],
   );
 });
@@ -124,7 +127,7 @@ test('further fields of an address are not passed on, however deeply they are ne
   assert.deepEqual(directory.addresses.at(-1)?.plain, { host: null, port: 2181 });
 });
 
-test('a member sends no hash of a secret, and still compares that of an earlier release', async () => {
+test('members of earlier releases and this one compare only whether a secret is set', async () => {
   const key = 'DigestAuthenticationProvider.superDigest';
   const script = await EnsembleScript.start({ config: { superDigest: 'super:one' } });
   const { role } = script.ensemble.member(script.inMode('leader')).peer!.member!;
@@ -136,21 +139,61 @@ test('a member sends no hash of a secret, and still compares that of an earlier 
     newNonce: () => 'nonce',
     log: { warn: () => {} },
   });
-  const note = JSON.stringify({ challenge: 'a', addresses: [], differences: [] });
-  const { settings } = JSON.parse(`${directory.onLeaderNote(Buffer.from(note))}`);
-  assert.deepEqual([settings[key], settings.superUser], [undefined, '']);
-  const counts = [...role.leader.learners].map((learner, at) => {
-    const hash = createHmac('sha256', directory.instance).update(
-      at === 0 ? 'super:one' : 'super:two',
-    );
-    const profile = {
-      instance: 'i',
-      plain: null,
-      secure: null,
-      settings: { [key]: hash.digest('base64') },
-    };
-    directory.onProfile(learner, Buffer.from(JSON.stringify(profile)), []);
-    return directory.examined(learner).differences.length;
+  const told = [undefined, { [key]: 'an offer' }, {}].map((offers) => {
+    const note = JSON.stringify({ challenge: 'a', offers, addresses: [], differences: [] });
+    const { settings } = JSON.parse(`${directory.onLeaderNote(Buffer.from(note))}`);
+    assert.equal(settings.superUser, '');
+    return settings[key];
   });
-  assert.deepEqual(counts, [0, 1]);
+  assert.deepEqual(told, [undefined, undefined, '***']);
+  const [learner] = role.leader.learners;
+  const counts = ['a hash', '***', ''].map((value) => {
+    const profile = { instance: 'i', plain: null, secure: null, settings: { [key]: value } };
+    directory.onProfile(learner!, Buffer.from(JSON.stringify(profile)), []);
+    return directory.examined(learner!).differences.length;
+  });
+  assert.deepEqual(counts, [0, 0, 1]);
+});
+
+test('revocation lists are compared by what they revoke, and each difference is logged once', async () => {
+  const script = await EnsembleScript.start();
+  const { role } = script.ensemble.member(script.inMode('leader')).peer!.member!;
+  assert.ok(role instanceof LeadingRole);
+  const learner = [...role.leader.learners][0]!;
+  const warnings: string[] = [];
+  const directoryOf = (revocations: Revocations) =>
+    new MemberDirectory({
+      serverId: 9,
+      config: script.ensemble.member(1).config,
+      revocations: () => revocations.values,
+      ownPorts: () => ({ plain: null, secure: null }),
+      newNonce: () => 'nonce',
+      log: { warn: (_, message) => warnings.push(message) },
+    });
+  const [ofLeader, ofLearner] = [new Revocations(), new Revocations()];
+  const leader = directoryOf(ofLeader);
+  ofLeader.onChange(() => leader.compare(learner));
+  ofLearner.onChange(() => leader.onProfile(learner, directoryOf(ofLearner).profile(), []));
+  const root = issue({ name: 'root', isAuthority: true });
+  const [a, b] = [issue({ name: 'a', by: root }), issue({ name: 'b', by: root })];
+  const steps = [
+    [ofLeader, [a]],
+    [ofLearner, [a]],
+    [ofLearner, [b]],
+    [ofLeader, [a, b]],
+    [ofLearner, [b, a]],
+  ] as const;
+  const found = steps.map(([member, revoked]) => {
+    member.set('client', { revocation: { lists: [listOf(root, { revoked })], fetches: false } });
+    leader.compare(learner);
+    return leader
+      .examined(learner)
+      .differences.map(({ key }) => key)
+      .join();
+  });
+  assert.deepEqual(found, ['', '', 'ssl.crl.location', 'ssl.crl.location', '']);
+  assert.deepEqual(
+    warnings.map((it) => /copy the newest file/.test(it)),
+    [true, true],
+  );
 });

@@ -49,6 +49,11 @@ export async function checkTls(
     if (settings === peers) found.push(...(await checkAsPeer(config!, facts, machine)));
     else found.push(...checkAsServer(settings, facts));
   }
+  if (config?.clientTls?.checksAddresses === true && config.clientTls.clientAuth !== 'none') {
+    const what =
+      'ssl.clientHostnameVerification=true admits clients whose certificates have their address; Apache ZooKeeper refuses all certificates with it, or without fips-mode all that are not for localhost';
+    found.push(finding('note', TOPIC, what, null));
+  }
   return found;
 }
 

@@ -456,7 +456,7 @@ async function memberWith(
 ssl.quorum.keyStore.location=${file}
 ssl.quorum.trustStore.location=${file}.ca
 ssl.quorum.crl.location=${file}.crl
-${lines.replace('FILE', file)}`;
+${lines.replaceAll('FILE', file)}`;
   const network = { ...HERE, names: { zk1: ['10.0.0.1'] }, ...options.network };
   return { name: `a member with the certificate ${name}`, text, myid: '1', network, says };
 }
@@ -464,6 +464,14 @@ ${lines.replace('FILE', file)}`;
 const TWO_ADDRESSES = { network: { addresses: ['10.9.9.9', '10.0.0.1'] } };
 const CERTIFICATES: readonly Case[] = await Promise.all([
   memberWith('own', {}),
+  memberWith(
+    'checks-clients',
+    {
+      lines:
+        'secureClientPort=2281\nssl.clientHostnameVerification=true\nssl.keyStore.location=FILE\nssl.trustStore.location=FILE.ca',
+    },
+    /^note TLS: ssl.clientHostnameVerification=true admits .*; Apache/,
+  ),
   memberWith('self-signed', {}),
   memberWith(
     'of-zk2',

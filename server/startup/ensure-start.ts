@@ -43,6 +43,8 @@ function logFindings(found: readonly Finding[], log: Log): void {
   for (const it of found) {
     if (it.severity === 'error') log.error({}, textOf(it));
     else if (it.severity === 'warning') log.warn({}, textOf(it));
+    // These say which certificate is shown, and which ones only Okapi accepts.
+    else if (it.topic === 'TLS') log.info({}, textOf(it));
   }
 }
 

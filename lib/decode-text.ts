@@ -62,7 +62,8 @@ function swapped(bytes: Buffer): Buffer {
 function narrow(bytes: Buffer): DecodedText {
   const asLatin1 = bytes.toString('latin1');
   if (isUtf8(bytes)) return { text: bytes.toString('utf8'), asLatin1 };
-  const text = asLatin1.replace(/[^\r\n]*[\x80-\xff][^\r\n]*/g, (line) => {
+  // Without the anchor, a long line of ASCII would take quadratic time.
+  const text = asLatin1.replace(/^[^\r\n\x80-\xff]*[\x80-\xff][^\r\n]*/gm, (line) => {
     const lineBytes = Buffer.from(line, 'latin1');
     return isUtf8(lineBytes) ? lineBytes.toString('utf8') : fromWindows1252(line);
   });

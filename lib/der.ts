@@ -44,6 +44,8 @@ const CONSTRUCTED = 0x20;
 const INDEFINITE_LENGTH = 0x80;
 /** Structures in certificates and key stores are less deep; limits the recursion. */
 const MAX_DEPTH = 20;
+/** An element of two bytes needs over 200 in memory. Longer lists are read one by one. */
+const MAX_LISTED_ELEMENTS = 50_000;
 
 /** Reads the elements of `bytes` one after the other. */
 export class DerReader {
@@ -94,7 +96,10 @@ export class DerReader {
   /** Reads all remaining elements. */
   rest(): DerElement[] {
     const elements: DerElement[] = [];
-    while (!this.isAtEnd) elements.push(this.next());
+    while (!this.isAtEnd) {
+      if (elements.length === MAX_LISTED_ELEMENTS) throw new DerError('a list is too long');
+      elements.push(this.next());
+    }
     return elements;
   }
 }

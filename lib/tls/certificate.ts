@@ -130,6 +130,9 @@ function decode(der: Buffer): Pick<Certificate, 'x509' | 'key'> {
 
 /** Reads the tagged element around the extensions of a certificate or list, if there is one. */
 export function readExtensions(element: DerElement | null | undefined): Extensions {
+  if (element && element.content.length > MAX_CERTIFICATE_BYTES) {
+    throw new DerError('the extensions are too long');
+  }
   const all = element ? new DerReader(element.content).enter(Tag.SEQUENCE).rest() : [];
   const extensions: Extensions = new Map(
     all.map(({ content }) => {
@@ -182,6 +185,7 @@ export function toSerial({ content }: DerElement): string {
 
 /** Returns a text that is equal for names that differ in case, spaces or types of strings only. */
 export function toNameKey({ content }: DerElement): string {
+  if (content.length > MAX_CERTIFICATE_BYTES) throw new DerError('a name is too long');
   const parts = new DerReader(content).rest().map((part) =>
     new DerReader(part.content).rest().map((attribute) => {
       const reader = new DerReader(attribute.content);

@@ -111,7 +111,8 @@ function split(
   let from = 0;
   let quoteCount = 0;
   for (const { index } of text.matchAll(separator)) {
-    quoteCount += text.slice(from, index).match(/(?<!\\)"/g)?.length ?? 0;
+    // More than two make no difference.
+    quoteCount += text.slice(from, index).split(/(?<!\\)"/, 3).length - 1;
     if (quoteCount !== 1 && !isPartOfValue(text, index, from)) {
       parts.push(text.slice(partStart, index));
       partStart = index + 1;

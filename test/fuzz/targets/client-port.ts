@@ -19,7 +19,7 @@ export function clientPortTarget(): Target {
   const send = (input: Buffer, start: 'client' | 'session') =>
     withServer((server) => {
       const { connection } = server[start]();
-      for (const chunk of inChunks(input)) {
+      for (const chunk of inChunks(firstFrames(input))) {
         connection.send(chunk);
         server.settle();
       }
@@ -89,4 +89,11 @@ export function clientPortTarget(): Target {
       },
     ],
   };
+}
+
+/** The limit of time is meant for a few large requests, not for thousands of small ones. */
+function firstFrames(input: Buffer): Buffer {
+  let end = 0;
+  for (let n = 0; n < 100; n++) end += 4 + (end + 4 <= input.length ? input.readUInt32BE(end) : 0);
+  return input.subarray(0, end);
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeText } from '../../../lib/decode-text.ts';
+import { assertLinear } from '../../support/linear-work.ts';
 
 const TEXT = '# Größe\ndataDir=/daten/zürich\n';
 
@@ -35,3 +36,9 @@ test('decodeText also returns a character for each byte, unless the file is in U
   assert.equal(decodeText(Buffer.from('zürich', 'latin1')).asLatin1, 'zürich');
   assert.equal(decodeText(Buffer.from('zurich', 'utf16le')).asLatin1, null);
 });
+
+test('the work is linear for a long line in a text that is not UTF-8', () =>
+  assertLinear(
+    60_000,
+    (size) => () => decodeText(Buffer.from(`${'a'.repeat(size)}\n\xff`, 'latin1')),
+  ));

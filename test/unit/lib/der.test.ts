@@ -106,3 +106,9 @@ test('an overlong identifier, and an octet string with a part of another type, a
   assert.throws(() => oidOf(4097), /too long/);
   assert.throws(() => toOctets(read('24 06 0401aa 020101').next()), /an octet string is expected/);
 });
+
+test('a list of very many elements is refused before it fills the memory', () => {
+  const listOf = (count: number) => new DerReader(Buffer.alloc(2 * count, der(Tag.NULL))).rest();
+  assert.equal(listOf(50_000).length, 50_000);
+  assert.throws(() => listOf(50_001), /a list is too long/);
+});

@@ -69,6 +69,10 @@ test('a changed revocation list is malformed, has a wrong signature, or says the
 });
 
 test('certificates and lists have a limit of size', () => {
+  const long = 'a'.repeat(MAX_CERTIFICATE_BYTES);
+  assert.throws(() => new RevocationList(listOf({ ...root, name: long })), /a name is too long/);
+  const scoped = listOf(root, { extensions: [extensions.listScope(long)] });
+  assert.throws(() => new RevocationList(scoped), /the extensions are too long/);
   assert.throws(() => readCertificate(Buffer.alloc(MAX_CERTIFICATE_BYTES + 1)), /more than/);
   assert.throws(() => new RevocationList(Buffer.alloc(MAX_LIST_BYTES + 1)), /more than/);
 });

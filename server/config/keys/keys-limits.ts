@@ -142,7 +142,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used('multiRead.maxOps', integer(1000), 'maximum number of reads in a multiRead; 0: no limit'),
   used(
     'multiRead.maxResponseBytes',
-    integer(67_108_864, { max: Number.MAX_SAFE_INTEGER }),
+    integer(67_108_864, { max: 2 ** 63 }),
     'maximum bytes of data and names that a multiRead returns; 0: only the fixed limit of 512 MiB',
   ),
   own(

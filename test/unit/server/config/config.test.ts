@@ -243,8 +243,8 @@ test('parseConfig converts each key to the unit of its field', () => {
     ['multiRead.maxOps=0', { multiRead: { maxOps: null, maxResponseBytes: 64 << 20 } }],
     ['multiRead.maxResponseBytes=-1', { multiRead: { maxOps: 1000, maxResponseBytes: null } }],
     [
-      'multiRead.maxResponseBytes=5000000000',
-      { multiRead: { maxOps: 1000, maxResponseBytes: 5e9 } },
+      'multiRead.maxResponseBytes=9223372036854775807',
+      { multiRead: { maxOps: 1000, maxResponseBytes: 2 ** 63 } },
     ],
     ['maxChildrenReplyBytes=1000', { maxChildrenReplyBytes: 1000 }],
     ['replacedRetainDays=30', { replacedRetainDays: 30 }],

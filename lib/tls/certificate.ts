@@ -122,7 +122,10 @@ function checkPurposes(extensions: Extensions): void {
 function decode(der: Buffer): Pick<Certificate, 'x509' | 'key'> {
   try {
     const x509 = new X509Certificate(der);
-    return { x509, key: x509.publicKey };
+    const key = x509.publicKey;
+    // This throws for the point at infinity, on which `asymmetricKeyDetails` aborts the process.
+    if (key.asymmetricKeyType === 'ec') key.export({ type: 'spki', format: 'der' });
+    return { x509, key };
   } catch (cause) {
     throw new DerError('OpenSSL cannot read it', { cause });
   }

@@ -115,7 +115,8 @@ export function certificatesTarget(): Target {
       {
         name: 'name in an ACL',
         format: 'bytes',
-        maxBytes: 1_000_000,
+        // A tenth of the limit: a million separators need about 300 ms, which is linear.
+        maxBytes: 100_000,
         seeds: [subjectOf(leaf.der), 'CN="a,b"+OID.1.2=#0c0161; O=\\41'].map((it) =>
           Buffer.from(it),
         ),

@@ -113,3 +113,16 @@ test('chooseKey prefers a key that is usable, for this side, and valid', () => {
   assert.equal(choose('server', {}, { days: [-1, 900] }), 0);
   assert.equal(choose('server', { name: 'zk1' }, { name: 'zk1', days: [-1, 900] }), 1);
 });
+
+test('a certificate whose key is the point at infinity is malformed', () => {
+  const partsOf = (bytes: Buffer) =>
+    new DerReader(bytes)
+      .enter(0x30)
+      .rest()
+      .map((it) => it.bytes);
+  const [content, ...signature] = partsOf(client.der);
+  const fields = partsOf(content!);
+  const key = der(0x30, partsOf(fields[6]!)[0]!, der(0x03, Buffer.of(0, 0)));
+  const changed = der(0x30, der(0x30, ...fields.with(6, key)), ...signature);
+  assert.throws(() => readCertificate(changed), /OpenSSL cannot read it/);
+});

@@ -1,6 +1,11 @@
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 import { contextTag, DerReader, Tag } from '../der.ts';
-import { type Certificate, Extension, readCertificate } from '../tls/certificate.ts';
+import {
+  type Certificate,
+  checkNamesReadable,
+  Extension,
+  readCertificate,
+} from '../tls/certificate.ts';
 import { hasIssued, readTrusted } from '../tls/certificate-chain.ts';
 import {
   type CertificateUse,
@@ -78,6 +83,7 @@ export class PeerVerifier {
       const path = this.#pathOf(own, socket);
       const distrust =
         path === null ? whyNoPath(own, socket, side) : this.#judge(path, socket, side);
+      if (distrust === null) checkNamesReadable(own);
       return distrust === null ? { kind: 'trusted', path: path! } : { kind: 'untrusted', distrust };
     } catch (error) {
       // Node.js throws errors of its own for some certificates, which anybody can send.
@@ -139,10 +145,12 @@ export function notTrusted({ code, text }: Distrust): string {
 
 /** Returns the certificate of the peer in DER, if it has shown one. */
 function shownCertificate(socket: TLSSocket): Buffer | undefined {
+  const session = READS_ANY_CERTIFICATE ? undefined : socket.getSession();
+  // Node.js 22.24, which does not crash, wraps the session of a client in a format of its own.
   // `getPeerX509Certificate` would remove the chain from the connection, and leak its memory.
-  if (READS_ANY_CERTIFICATE) return socket.getPeerCertificate()?.raw;
+  if (session?.[0] !== Tag.SEQUENCE) return socket.getPeerCertificate()?.raw;
   // The field `peer` of OpenSSL's SSL_SESSION_ASN1.
-  const fields = new DerReader(socket.getSession() ?? Buffer.alloc(0)).enter(Tag.SEQUENCE).rest();
+  const fields = new DerReader(session).enter(Tag.SEQUENCE).rest();
   return fields.find(({ tag }) => tag === contextTag(3))?.content;
 }
 

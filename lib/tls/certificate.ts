@@ -106,6 +106,20 @@ export function readCertificate(der: Buffer): Certificate {
   };
 }
 
+/**
+ * Reads the names that the checks of hosts need. Node.js can throw for malformed ones.
+ *
+ * @throws DerError
+ */
+export function checkNamesReadable({ x509 }: Certificate): void {
+  try {
+    void x509.subjectAltName;
+    x509.toLegacyObject();
+  } catch (cause) {
+    throw new DerError('OpenSSL cannot read its names', { cause });
+  }
+}
+
 /** OpenSSL converts no longer object identifier to text. */
 const MAX_PURPOSE_BYTES = 586;
 

@@ -17,6 +17,7 @@ import {
 import { READS_ANY_CERTIFICATE } from '../../../lib/io/peer-verifier.ts';
 import {
   type Certificate,
+  checkNamesReadable,
   MAX_CERTIFICATE_BYTES,
   readCertificate,
 } from '../../../lib/tls/certificate.ts';
@@ -62,19 +63,18 @@ export function certificatesTarget(): Target {
         maxBytes: MAX_CERTIFICATE_BYTES,
         seeds: [leaf.der, middle.der, root.der],
         async run(input) {
-          if (READS_ANY_CERTIFICATE) {
-            // As `getPeerCertificate` does. It may throw, but must not end the process.
-            await accepts(Error, () => new X509Certificate(input).toLegacyObject());
-          }
+          // As `getPeerCertificate` in PeerVerifier, which refuses the peer after any error.
+          const convert = () => new X509Certificate(input).toLegacyObject();
+          if (READS_ANY_CERTIFICATE && !(await accepts(Error, convert))) return false;
           let read!: Certificate;
           const isRead = await accepts(DerError, () => {
             read = readCertificate(input);
             for (const at of path.keys()) whyPathInvalid(path.with(at, read), use);
+            checkNamesReadable(read);
           });
           if (!isRead) return false;
           // Nothing catches an error about a certificate that has been accepted.
           subjectOf(input);
-          read.x509.toLegacyObject();
           for (const followsHttps of [true, false]) {
             whyOtherHost(read.x509, ['10.0.0.1', 'zk.test'], { followsHttps, looksUpNames: false });
           }

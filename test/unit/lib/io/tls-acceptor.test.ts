@@ -331,7 +331,7 @@ test('TlsAcceptor survives certificates with very long object identifiers', asyn
     [{ extensions: long }, /an extended key usage is too long/],
     [{ by: middle }, /is not trusted/],
     [{ by: root, extensions: [extensions.longPurpose(586)] }, /lacks the extended key usage/],
-    [{ by: root, nameType: '2a'.repeat(5000) }, /an object identifier is too long/],
+    [{ by: root, nameType: '2a'.repeat(5000) }, /a certificate is malformed/],
   ] as const) {
     const pem = keyStoreOf(issue({ name: 'client', ...options }));
     for (const maxVersion of VERSIONS) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DerError, DerReader, der } from '../../../../lib/der.ts';
 import {
+  checkNamesReadable,
   MAX_CERTIFICATE_BYTES,
   readCertificate,
   toTimeMs,
@@ -125,4 +126,16 @@ test('a certificate whose key is the point at infinity is malformed', () => {
   const key = der(0x30, partsOf(fields[6]!)[0]!, der(0x03, Buffer.of(0, 0)));
   const changed = der(0x30, der(0x30, ...fields.with(6, key)), ...signature);
   assert.throws(() => readCertificate(changed), /OpenSSL cannot read it/);
+});
+
+test('a malformed alternative name is refused, or counts as absent in an older Node.js', () => {
+  const changed = Buffer.from(client.der);
+  changed[changed.indexOf('localhost') - 1] = 0x7f;
+  const certificate = readCertificate(changed);
+  try {
+    checkNamesReadable(certificate);
+  } catch (error) {
+    return assert(error instanceof DerError);
+  }
+  assert(!certificate.x509.subjectAltName);
 });

@@ -27,7 +27,8 @@ const REMEDIES: readonly { readonly reason: RegExp; readonly remedy: string | nu
   { reason: /no certificate/, remedy: 'set ssl.quorum.keyStore.location on the other server' },
   {
     reason: /alert .*(certificate|unknown ca)/,
-    remedy: 'add the issuer of the certificate of this server to the trust store of the other one',
+    remedy:
+      'add the issuer of the certificate of this server to the trust store of the other one; Apache ZooKeeper also needs the address of this server in the certificate',
   },
   {
     reason: /expired|not.yet.valid/i,

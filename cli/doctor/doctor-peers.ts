@@ -21,7 +21,7 @@ export async function examinePeers(
   const warn = ({ peer, reason }: { peer?: string; reason?: string }): void => {
     if (peer === undefined || reason === undefined) return;
     const what = `this server would not connect to the member at ${peer}: ${reason}`;
-    diagnosis.warn({ topic: 'TLS', what, remedy: remedyFor(reason) });
+    diagnosis.error({ topic: 'TLS', what, remedy: remedyFor(reason) });
   };
   const log = { debug: ignore, info: ignore, warn, error: ignore };
   const networks = await machine

@@ -33,6 +33,12 @@ export type NewServerFacts = {
 /** Keys without which no member starts, with Apache's recommended values. */
 const USUAL: SettingValues = { tickTime: '2000', initLimit: '10', syncLimit: '5' };
 const DEFAULT_DATA_DIR = '/var/lib/okapi';
+/** What a zoo.cfg has for the shared settings that stand for a port. */
+const KEYS_OF: Readonly<Record<string, string>> = {
+  clientPort: 'secureClientPort (without a clientPort)',
+  'admin.serverAddress': 'admin.*',
+  'metricsProvider.httpHost': 'metricsProvider.*',
+};
 
 /**
  * Returns the files of a server that joins an ensemble. Its own line is the only one of a server
@@ -57,7 +63,7 @@ export function newServerFiles(config: QuorumConfig, facts: NewServerFacts): New
   const byHand = set.filter(({ key, form }) => form === 'summary' || values[key] === HIDDEN);
   const remarks = remarksOn(
     settings,
-    byHand.map(({ key }) => key),
+    byHand.map(({ key }) => KEYS_OF[key] ?? key),
   );
   const zooCfg = [
     '# Add what the members have in common besides this: TLS, SASL, limits, ports for HTTP.',

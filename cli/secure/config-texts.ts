@@ -102,8 +102,6 @@ export function secureLines(member: Member, layout: Layout): string {
     `ssl.quorum.crl.location=${file(FILES.revoked)}`,
     'ssl.quorum.hostnameVerification=true',
     'sslQuorumReloadCertFiles=true',
-    '# That authority signs only for members, so they may connect from any address.',
-    'ssl.quorum.clientHostnameVerification=false',
     '# The administrator.',
     `X509AuthenticationProvider.superUser=${subjectOf({ name: ADMIN })}`,
     `http.tokenFile=${file(FILES.token)}`,

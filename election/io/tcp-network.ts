@@ -55,6 +55,7 @@ export class TcpNetwork implements Network {
 
   constructor({ resolve = resolveBySystem, tls = null }: TcpNetworkOptions = {}) {
     this.#names = new NameLookup(resolve);
+    tls?.resolveBy((host) => this.#names.addressesOf(host));
     this.#tls = tls;
   }
 

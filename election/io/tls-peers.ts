@@ -31,6 +31,7 @@ export class TlsPeers {
   readonly #log: Trace;
   readonly #repeats: RepeatLimit = new RepeatLimit({ intervalMs: SAME_MESSAGE_MS });
   readonly #verifier: PeerVerifier;
+  #names = SYSTEM_NAMES;
   #context: TlsContext;
   #dialContext: SecureContext;
 
@@ -52,6 +53,11 @@ export class TlsPeers {
     this.#dialContext = dialContextOf(context);
     this.#verifier.update(context);
     this.#context = context;
+  }
+
+  /** Shares the look-ups of the network, so that a name that hangs occupies only one thread. */
+  resolveBy(addressesOf: (host: string) => Promise<readonly string[]>): void {
+    this.#names = { ...SYSTEM_NAMES, resolve: (host) => addressesOf(host).catch(() => []) };
   }
 
   /** Uses the hosts of other members for new connections. */
@@ -111,7 +117,7 @@ export class TlsPeers {
     if (revoked !== null) return notTrusted(revoked);
     if (!this.#options.checksNames) return null;
     const server = { host, address: socket.remoteAddress ?? host };
-    return whyOtherServer(verdict.path[0]!.x509, server, this.#options, SYSTEM_NAMES);
+    return whyOtherServer(verdict.path[0]!.x509, server, this.#options, this.#names);
   }
 
   /**
@@ -127,7 +133,8 @@ export class TlsPeers {
           onSocket(socket);
         },
         onFailed: (peer, reason) => this.#report(peer, reason),
-        reject: (socket, certificate) => whyAddressRejected(socket, certificate, this.#options),
+        reject: (socket, certificate) =>
+          whyAddressRejected(socket, certificate, this.#options, this.#names),
       },
       this.#verifier,
     );

@@ -29,8 +29,9 @@ export async function whyAddressRejected(
   socket: TLSSocket,
   certificate: X509Certificate,
   checks: NameRules & { readonly checksAddresses: boolean },
+  names: Names = SYSTEM_NAMES,
 ): Promise<string | null> {
   if (!checks.checksAddresses) return null;
-  const why = await whyOtherAddress(certificate, socket.remoteAddress ?? '', checks, SYSTEM_NAMES);
+  const why = await whyOtherAddress(certificate, socket.remoteAddress ?? '', checks, names);
   return why && `${why}, from where it connects`;
 }

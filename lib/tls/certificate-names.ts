@@ -13,7 +13,15 @@ export type NameRules = {
   readonly memberHosts?: readonly string[];
   /** Whether each of `memberHosts` is sufficient, whatever the address is. */
   readonly acceptsAnyMember?: boolean;
+  /** Whether each certificate of `MEMBER_ISSUER` is sufficient. */
+  readonly acceptsOwnIssuer?: boolean;
 };
+
+/**
+ * The authority of `okapi secure` that signs only for members, before its id. Release 0.2.0 gave
+ * them no addresses, and wrote no key that lets a new member connect.
+ */
+export const MEMBER_ISSUER = 'CN=Okapi members ';
 
 /** The name service. */
 export interface Names {
@@ -43,7 +51,7 @@ export async function whyOtherServer(
  * Returns why the holder of a certificate may not connect from this address; null if it may.
  *
  * deviates: the host of a member counts for the addresses that it resolves to, which admits only
- * that member. Apache ZooKeeper needs the address in the certificate, or without fips-mode the name
+ * its machine. Apache ZooKeeper needs the address in the certificate, or without fips-mode the name
  * of a reverse look-up. In containers, neither is known when the certificate is issued.
  */
 export async function whyOtherAddress(
@@ -53,6 +61,7 @@ export async function whyOtherAddress(
   names: Names,
 ): Promise<string | null> {
   const { looksUpNames, memberHosts = [], acceptsAnyMember = false } = rules;
+  if (rules.acceptsOwnIssuer === true && isOfOwnIssuer(certificate)) return null;
   const address = toPlainAddress(remoteAddress);
   const contains = (host: string): boolean => containsHost(certificate, host, rules);
   const refusal = whyOtherHost(certificate, [address], rules);
@@ -64,6 +73,11 @@ export async function whyOtherAddress(
   // As in Java, the name must have that address: who owns an address can give it any name.
   if (name === null || !(await someHasAddress([name], address, names))) return refusal;
   return whyOtherHost(certificate, [address, name], rules);
+}
+
+/** @param certificate its chain must be verified */
+export function isOfOwnIssuer({ issuer }: X509Certificate): boolean {
+  return new RegExp(`^${MEMBER_ISSUER}[\\da-f]{8}$`).test(issuer);
 }
 
 /** The first match decides, because the look-up of a member that is down can take long. */

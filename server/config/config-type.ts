@@ -249,6 +249,8 @@ export type PeerTls = TlsConfig & {
   readonly followsHttps: boolean;
   /** Whether the certificate of a member passes `checksAddresses` from any address. */
   readonly acceptsAnyMember: boolean;
+  /** Whether each certificate that `okapi secure` has made for a member passes it. */
+  readonly acceptsOwnIssuer: boolean;
 };
 
 export type AuditConfig = {

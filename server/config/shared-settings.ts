@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { isWildcard } from '../../protocol/election-handshake.ts';
-import type { Config, HttpAddress, HttpConfig, TlsConfig } from './config-type.ts';
+import type { Config, HttpAddress, HttpConfig, PeerTls, TlsConfig } from './config-type.ts';
 import { HIDDEN } from './given-settings.ts';
 import { DIGEST_ALGORITHMS } from './keys/keys-security.ts';
 
@@ -164,9 +164,9 @@ const PORTS_FOR_MEMBERS: readonly Row[] = [
   ['portUnification', 'false', (it) => it.ensemble?.tls?.acceptsPlainText],
   ['ssl.quorum.clientAuth', 'need', (it) => it.ensemble?.tls?.clientAuth],
   ['ssl.quorum.hostnameVerification', 'true', (it) => it.ensemble?.tls?.checksNames],
-  ['ssl.quorum.clientHostnameVerification', 'true', (it) => it.ensemble?.tls?.checksAddresses],
-  ['ssl.quorum.allowAnyMemberAddress', 'false', (it) => it.ensemble?.tls?.acceptsAnyMember],
-  ['fips-mode', 'true', (it) => it.ensemble?.tls?.followsHttps],
+  ['ssl.quorum.clientHostnameVerification', 'true', (it) => withNames(it)?.checksAddresses],
+  ['ssl.quorum.allowAnyMemberAddress', 'false', (it) => withNames(it)?.acceptsAnyMember],
+  ['fips-mode', 'true', (it) => withNames(it)?.followsHttps],
   ...trustRows('ssl.quorum.', (it) => it.ensemble?.tls, 'true'),
   ['quorum.auth.serverRequireSasl', 'false', (it) => it.ensemble?.sasl?.isRequired === true],
 ];
@@ -255,6 +255,10 @@ function trustRows(
     [`${prefix}allowSha1`, 'false', of((it) => it.settings.allowSha1 === true)],
     [`${prefix}crl`, 'false', of((it) => it.settings.revocation?.fetches === true)],
   ];
+}
+
+function withNames({ ensemble }: Config): PeerTls | undefined {
+  return ensemble?.tls?.checksNames === true ? ensemble.tls : undefined;
 }
 
 function ofHttp(read: (http: HttpConfig) => unknown): Row[2] {

@@ -194,7 +194,10 @@ export class Authorizer {
     } else if (ticket !== undefined) {
       const lent =
         backend.idsOfTicket(ticket) ??
-        refuse('the ticket is invalid, or its connection has ended', 'connect again');
+        refuse(
+          'the ticket is invalid, or its connection has ended',
+          'connect again; behind a load balancer, name a member in its place',
+        );
       // A ZooKeeper client keeps the rights of its address, but cannot lend them to another one.
       add(lent.filter(({ scheme, id }) => scheme !== 'ip' || id === address));
     }

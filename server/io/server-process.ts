@@ -23,7 +23,6 @@ import { Revocations } from '../role/revocations.ts';
 import type { StateListener } from '../server-state.ts';
 import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
-import { fipsNotice } from '../startup/fips-notice.ts';
 import { openAccessText } from '../startup/open-access.ts';
 import { StartError } from '../startup/start-error.ts';
 import { startHttp } from './http/start-http.ts';
@@ -261,8 +260,6 @@ export async function startServer(
   if (peer.mode === null) onState({ kind: 'looking' });
   const open = openAccessText({ ...config, clientPort: facts.port }, peer.history.database.tree);
   log.info({ open }, 'open to everybody');
-  const notice = fipsNotice(config);
-  if (notice !== null) log.info({ notice }, 'fips-mode does not disable passwords');
   for (const addition of beyondApache({ ...config, clientPort: facts.port })) {
     log.info(addition, 'more open than Apache ZooKeeper');
   }

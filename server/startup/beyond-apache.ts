@@ -3,14 +3,15 @@ import type { Config, HttpConfig } from '../config/config-type.ts';
 import { allowsWord, FOUR_LETTER_WORDS } from '../config/four-letter-words.ts';
 import { type ApiRoute, isOffered } from '../http/access-table.ts';
 import { apiOfferOf, type OpenRoutes, openRoutes } from '../http/open-routes.ts';
+import { listeningPlacesOf } from './listening-place.ts';
 
 /** Something that Okapi answers without a proof, and Apache's server does not. */
 export type Addition = {
   readonly what: string;
   readonly ports: readonly number[];
-  /** Four-letter words, or paths. A change through the API begins with `POST `. */
+  /** Four-letter words or paths; none for a login. A change through the API has `POST `. */
   readonly names: readonly string[];
-  /** The line of zoo.cfg that ends it; null if there is none. */
+  /** What ends it, mostly a line of zoo.cfg; null if nothing does. */
   readonly offBy: string | null;
 };
 
@@ -31,17 +32,58 @@ export function beyondApache(config: Config): readonly Addition[] {
     const ports = new Set([...(joined.get(key)?.ports ?? []), ...it.ports]);
     joined.set(key, { ...it, ports: [...ports] });
   }
-  return [...joined.values()];
+  return [...ofLogins(config), ...joined.values()];
 }
 
 /** Returns an addition as in `changes of znodes on port 2181 (off with http.console=readOnly)`. */
 export function additionText({ what, ports, offBy }: Addition): string {
-  return `${what} on port ${ports.join(' and ')}${offBy === null ? '' : ` (off with ${offBy})`}`;
+  const where = ports.length === 0 ? '' : ` on port ${ports.join(' and ')}`;
+  return `${what}${where}${offBy === null ? '' : ` (off with ${offBy})`}`;
+}
+
+/** To refuse these as 3.9.7 does would lock out the users and members of working installations. */
+function ofLogins(config: Config): Addition[] {
+  const { sasl, ensemble, clientTls, secureClient, clientPort } = config;
+  const ofMembers = listeningPlacesOf(config).filter(({ role }) => role !== 'clients');
+  const memberPorts = [...new Set(ofMembers.map(({ port }) => port))];
+  const found: Addition[] = [];
+  const add = (what: string, ports: readonly number[], offBy: string | null): void =>
+    void found.push({ what, ports, names: [], offBy });
+  // Since ZOOKEEPER-5043, `fips-mode` disables DIGEST-MD5. It is on by default.
+  const byDigest = 'by DIGEST-MD5 without fips-mode=false';
+  const noPasswords = `no passwords in ${sasl.jaas?.path}`;
+  if (sasl.isFipsMode && sasl.users?.size) {
+    add(`logins of clients ${byDigest}`, clientPortsOf(config), noPasswords);
+  }
+  if (sasl.isFipsMode && ensemble?.sasl?.users.size) {
+    add(`logins of servers ${byDigest}`, memberPorts, noPasswords);
+  }
+  if (clientTls?.checksAddresses === true && clientTls.clientAuth !== 'none') {
+    const what = 'clients whose certificates have their address (ssl.clientHostnameVerification)';
+    add(what, [secureClient?.port ?? clientPort], null);
+  }
+  const tls = ensemble?.tls;
+  if (tls?.checksAddresses !== true || tls.clientAuth === 'none') return found;
+  const withHost = "servers whose certificates have a member's host in place of their address";
+  if (tls.acceptsAnyMember) {
+    add(`${withHost}, from anywhere`, memberPorts, 'ssl.quorum.allowAnyMemberAddress=false');
+  } else if (tls.looksUpNames) {
+    add(`${withHost}, from its machine`, memberPorts, 'ssl.quorum.allowReverseDnsLookup=false');
+  }
+  if (tls.acceptsOwnIssuer) {
+    const what = 'members with a certificate of okapi secure, if it is trusted, from anywhere';
+    add(what, memberPorts, 'ssl.quorum.clientHostnameVerification=true');
+  }
+  return found;
+}
+
+function clientPortsOf({ clientPort, secureClient }: Config): readonly number[] {
+  return [clientPort, secureClient?.port ?? -1].filter((port) => port >= 0);
 }
 
 function ofWords(config: Config): Addition[] {
-  const { clientPort, secureClient, hasWordWhitelist, readOnlyModeEnabled } = config;
-  const ports = [clientPort, secureClient?.port ?? -1].filter((port) => port >= 0);
+  const { hasWordWhitelist, readOnlyModeEnabled } = config;
+  const ports = clientPortsOf(config);
   const isOfApache = (word: string): boolean =>
     hasWordWhitelist || word === 'srvr' || (word === 'isro' && readOnlyModeEnabled);
   const more = FOUR_LETTER_WORDS.filter((it) => allowsWord(it, config) && !isOfApache(it));

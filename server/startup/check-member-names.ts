@@ -2,6 +2,7 @@ import { hostsOfMembers } from '../../election/sasl/peer-admission.ts';
 import { toServerId } from '../../election/server-id.ts';
 import {
   hostNamesOf,
+  isOfOwnIssuer,
   whyOtherAddress,
   whyOtherHost,
   whyOtherServer,
@@ -51,7 +52,7 @@ async function checkAsDialled(
     const what = `members with this configuration will refuse ${tls.settings.keyStore?.path}: ${why}`;
     const remedy =
       'use a certificate with that host, or write the server line as the certificate has it; ssl.quorum.hostnameVerification=false on all members accepts every certificate of the authority';
-    return finding('warning', TOPIC, what, remedy);
+    return finding('error', TOPIC, what, remedy);
   }
   return null;
 }
@@ -62,6 +63,7 @@ async function checkAsDialler(
 ): Promise<Finding | null> {
   const { tls, ownHosts, otherHosts, machine } = place;
   if (!tls.checksAddresses || tls.clientAuth === 'none') return null;
+  if (tls.acceptsOwnIssuer && isOfOwnIssuer(x509)) return null;
   const path = tls.settings.keyStore?.path;
   // With 0.0.0.0 in the own line, only the others know the host, which the certificate must have.
   const isUnnamed = ownHosts.some(isWildcard);
@@ -90,7 +92,7 @@ async function checkAsDialler(
     'note',
     TOPIC,
     what,
-    'add the address if this server has yet to join, or if members run Apache ZooKeeper',
+    'add the address if this server has yet to join, if a member may have missed that it joined, or if members run Apache ZooKeeper',
   );
 }
 

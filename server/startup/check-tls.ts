@@ -49,11 +49,6 @@ export async function checkTls(
     if (settings === peers) found.push(...(await checkAsPeer(config!, facts, machine)));
     else found.push(...checkAsServer(settings, facts));
   }
-  if (config?.clientTls?.checksAddresses === true && config.clientTls.clientAuth !== 'none') {
-    const what =
-      'ssl.clientHostnameVerification=true admits clients whose certificates have their address; Apache ZooKeeper refuses all certificates with it, or without fips-mode all that are not for localhost';
-    found.push(finding('note', TOPIC, what, null));
-  }
   return found;
 }
 
@@ -77,7 +72,7 @@ async function checkAsPeer(
   const when = refused === own.client ? ' when this server connects to them as a client' : '';
   const foreign = `no chain leads from its certificate to ${settings.trustStore?.path}; use the key store of this member, add the intermediate certificates to it, or add its authority to the trust stores of all members`;
   return [
-    finding('warning', TOPIC, `${refusal}${when}: ${isForeign === true ? foreign : text}`, null),
+    finding('error', TOPIC, `${refusal}${when}: ${isForeign === true ? foreign : text}`, null),
     ...names,
   ];
 }

@@ -204,3 +204,7 @@ test('the npm scripts that the pages name exist', async () => {
   );
   assert.deepEqual(unknown, []);
 });
+
+test('no page has the marks of a merge conflict', async () => {
+  for (const { name, text } of await readPages()) assert(!/^(<{7}|>{7}) /m.test(text), name);
+});

@@ -60,7 +60,8 @@ export async function planRow(
   const { row, reach } = own?.row?.counts.create === 0 ? own : await find(true);
   const failure = `cannot undo ${ports.pathText(path)}`;
   if (row === null) {
-    const what = zxid === null ? 'no change of it is logged' : `its history has no row ${zxid}`;
+    const none = `no change of it is ${reach.limitedBy ? 'within your reach' : 'logged'}`;
+    const what = zxid === null ? none : `its history has no row ${zxid}`;
     throw new ApiError(
       'NO_NODE',
       `${failure}: ${what}`,

@@ -2,6 +2,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { chown, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { MEMBER_ISSUER } from '../../../lib/tls/certificate-names.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
 import { CommandError } from '../../command/exit.ts';
 import {
@@ -108,7 +109,7 @@ async function newAuthority(nowMs: number): Promise<Omit<Authority, keyof Change
   const id = randomBytes(4).toString('hex');
   return {
     format: FORMAT,
-    memberIssuer: await makeIssuer(`CN=Okapi members ${id}`, nowMs),
+    memberIssuer: await makeIssuer(MEMBER_ISSUER + id, nowMs),
     clientIssuer: await makeIssuer(`CN=Okapi clients ${id}`, nowMs),
     token: newToken(),
     written: {},

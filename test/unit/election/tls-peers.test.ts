@@ -55,6 +55,21 @@ describe('TLS between servers', { skip: skipWithoutCertificates('pem') }, async 
     return { dialler: network, acceptor: network, host: HOST, freePort, run: (it) => it };
   });
 
+  test('a later member is accepted, and a name that hangs is looked up once', async (t) => {
+    const asked: string[] = [];
+    const far = makePeer({ context, looksUpNames: true, followsHttps: true }, (host, done) => {
+      asked.push(host);
+      if (host === 'up') setImmediate(() => done(null, [{ address: HOST, family: 4 }]));
+    });
+    const shared = await authority.issue('shared', ['down', 'up']);
+    const near = makePeer({ context: await contextOf(shared, authority.ca) });
+    const port = await listen(far.network, t);
+    equal(await exchange(near.network, HOST, port), null);
+    far.network.setMemberHosts(['down', 'up']);
+    for (const _ of [1, 2]) equal(await exchange(near.network, HOST, port), 'hello');
+    deepEqual(asked, ['down', 'up', 'up']);
+  });
+
   const tls12 = { ...context, maxVersion: 'TLSv1.2' } as const;
   const accepted: readonly [string, Peer, Peer][] = [
     ['the certificates contain the address', { context }, { context }],

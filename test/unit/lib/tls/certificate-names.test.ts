@@ -42,3 +42,14 @@ test('a server that connects needs its address, or the host of the member at tha
     assert.equal(why === null, isAccepted, `${host} from ${from} with ${JSON.stringify(rules)}`);
   }
 });
+
+test('a new member of an ensemble of okapi secure 0.2.0 connects without an address', async () => {
+  const accepts = async (name: string, acceptsOwnIssuer: boolean): Promise<boolean> => {
+    const { der } = issue({ name: 'a', host: 'zk4', by: issue({ name, isAuthority: true }) });
+    const rules = { ...DEFAULTS, acceptsOwnIssuer };
+    return (await whyOtherAddress(new X509Certificate(der), '10.0.0.4', rules, NAMES)) === null;
+  };
+  assert(await accepts('Okapi members 0123abcd', true));
+  assert(!(await accepts('Okapi members 0123abcd', false)));
+  assert(!(await accepts('Okapi clients 0123abcd', true)));
+});

@@ -464,28 +464,16 @@ ${lines.replaceAll('FILE', file)}`;
 const TWO_ADDRESSES = { network: { addresses: ['10.9.9.9', '10.0.0.1'] } };
 const CERTIFICATES: readonly Case[] = await Promise.all([
   memberWith('own', {}),
-  memberWith(
-    'checks-clients',
-    {
-      lines:
-        'secureClientPort=2281\nssl.clientHostnameVerification=true\nssl.keyStore.location=FILE\nssl.trustStore.location=FILE.ca',
-    },
-    /^note TLS: ssl.clientHostnameVerification=true admits .*; Apache/,
-  ),
   memberWith('self-signed', {}),
   memberWith(
     'of-zk2',
     { host: 'zk2' },
-    /^warning TLS: .* will refuse .*of-zk2: its certificate is for DNS:zk2, not for zk1; use/,
+    /^error TLS: .* will refuse .*of-zk2: its certificate is for DNS:zk2, not for zk1; use/,
   ),
   memberWith('unchecked', { host: 'zk2', lines: 'ssl.quorum.hostnameVerification=false' }),
   memberWith('name-only', { host: 'zk1' }, /^note TLS: .* lacks the address 10.0.0.1: .*Apache/),
-  memberWith('address-only', { host: '10.0.0.1' }, /^warning TLS: .* not for zk1; use/),
-  memberWith(
-    'reverse',
-    { host: 'zk1', line: '10.0.0.1' },
-    /^warning TLS: .* not for 10.0.0.1; use/,
-  ),
+  memberWith('address-only', { host: '10.0.0.1' }, /^error TLS: .* not for zk1; use/),
+  memberWith('reverse', { host: 'zk1', line: '10.0.0.1' }, /^error TLS: .* not for 10.0.0.1; use/),
   memberWith('reverse-allowed', { host: 'zk1', line: '10.0.0.1', lines: 'fips-mode=false' }),
   memberWith('wildcard-line', { host: 'zk1', line: '0.0.0.0' }, /^note TLS: .* lacks the address/),
   memberWith(
@@ -502,12 +490,12 @@ const CERTIFICATES: readonly Case[] = await Promise.all([
   memberWith(
     'foreign',
     { by: issue({ name: 'members', isAuthority: true }) },
-    /^warning TLS: .* will refuse .*foreign: no chain leads from its certificate to .*\.ca; use/,
+    /^error TLS: .* will refuse .*foreign: no chain leads from its certificate to .*\.ca; use/,
   ),
   memberWith(
     'for-servers',
     { extensions: [extensions.purpose('server')] },
-    /^warning TLS: .* as a client: CN=a lacks the extended key usage clientAuth; issue/,
+    /^error TLS: .* as a client: CN=a lacks the extended key usage clientAuth; issue/,
   ),
   memberWith('for-servers-unasked', {
     extensions: [extensions.purpose('server')],
@@ -520,7 +508,7 @@ const CERTIFICATES: readonly Case[] = await Promise.all([
       lines: 'secureClientPort=2281\nssl.clientAuth=none\nssl.keyStore.location=FILE',
     },
     /^warning TLS: clients can refuse .* serverAuth/,
-    /^warning TLS: members .* serverAuth/,
+    /^error TLS: members .* serverAuth/,
   ),
   memberWith('early', { days: [1, 100] }, /will refuse .* is valid from .*; compare the clocks/),
   memberWith('revoked', { isRevoked: true }, /will refuse .* is revoked; issue/),

@@ -48,7 +48,9 @@ const REMEDIES: readonly { readonly reason: RegExp; readonly remedy: string | nu
     remedy: 'allow the same versions and cipher suites on all servers (ssl.quorum.*)',
   },
 ];
-const OTHER_REMEDY = 'see the log of the other server, and compare sslQuorum and ssl.quorum.*';
+/** For a failure that need not be a refusal, such as a timeout. */
+export const OTHER_REMEDY =
+  'see the log of the other server, and compare sslQuorum and ssl.quorum.*';
 
 /** Returns what to do about a failure; null if it needs no attention. */
 export function remedyFor(reason: string): string | null {

@@ -1,4 +1,4 @@
-import { remedyFor } from '../../election/tls-remedy.ts';
+import { OTHER_REMEDY, remedyFor } from '../../election/tls-remedy.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
 import type { Config } from '../../server/config/config.ts';
 import { CommandError } from '../command/exit.ts';
@@ -21,7 +21,9 @@ export async function examinePeers(
   const warn = ({ peer, reason }: { peer?: string; reason?: string }): void => {
     if (peer === undefined || reason === undefined) return;
     const what = `this server would not connect to the member at ${peer}: ${reason}`;
-    diagnosis.error({ topic: 'TLS', what, remedy: remedyFor(reason) });
+    const remedy = remedyFor(reason);
+    if (remedy === OTHER_REMEDY) diagnosis.warn({ topic: 'TLS', what, remedy });
+    else diagnosis.error({ topic: 'TLS', what, remedy });
   };
   const log = { debug: ignore, info: ignore, warn, error: ignore };
   const networks = await machine

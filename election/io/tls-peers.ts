@@ -133,8 +133,11 @@ export class TlsPeers {
           onSocket(socket);
         },
         onFailed: (peer, reason) => this.#report(peer, reason),
-        reject: (socket, certificate) =>
-          whyAddressRejected(socket, certificate, this.#options, this.#names),
+        reject: (socket, certificate, { hasIntermediates }) => {
+          // The name of an issuer counts only if the operator has put it into the trust store.
+          const rules = { ...this.#options, ...(hasIntermediates && { acceptsOwnIssuer: false }) };
+          return whyAddressRejected(socket, certificate, rules, this.#names);
+        },
       },
       this.#verifier,
     );

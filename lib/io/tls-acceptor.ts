@@ -39,7 +39,11 @@ export type TlsAcceptorEvents = {
   /** Called when a client has begun its handshake, for which this thread computes a signature. */
   readonly onHello?: () => void;
   /** Returns why a client with this trusted certificate is rejected; null if it is accepted. */
-  readonly reject?: (socket: TLSSocket, certificate: X509Certificate) => Promise<string | null>;
+  readonly reject?: (
+    socket: TLSSocket,
+    certificate: X509Certificate,
+    chain: { readonly hasIntermediates: boolean },
+  ) => Promise<string | null>;
 };
 
 /** Limits for ports with few clients. */
@@ -203,7 +207,8 @@ export class TlsAcceptor {
     );
     if (revoked !== null) return notTrusted(revoked);
     Object.assign(socket, { [VERIFIED]: x509.raw });
-    return (await this.#events.reject?.(socket, x509)) ?? null;
+    const chain = { hasIntermediates: verdict.path.length > 2 };
+    return (await this.#events.reject?.(socket, x509, chain)) ?? null;
   }
 
   #endHandshake(): void {

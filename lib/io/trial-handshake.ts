@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { duplexPair } from 'node:stream';
+import { Duplex } from 'node:stream';
 import { connect, createSecureContext, createServer, type TLSSocket } from 'node:tls';
 import type { CertificateUse, Distrust } from '../tls/certificate-rules.ts';
 import { type TlsContext, toClientContext } from '../tls/tls-settings.ts';
@@ -68,3 +68,23 @@ async function shakeHands(context: TlsContext, ca: string[] = []): Promise<Trial
 }
 
 function ignore(): void {}
+
+/** Node.js 22 has `stream.duplexPair` only from 22.6 on. */
+function duplexPair(): readonly [Duplex, Duplex] {
+  const writingTo = (other: 0 | 1): Duplex =>
+    new Duplex({
+      read() {},
+      write(chunk, _encoding, done) {
+        process.nextTick(() => {
+          pair[other].push(chunk);
+          done();
+        });
+      },
+      final(done) {
+        pair[other].push(null);
+        done();
+      },
+    });
+  const pair = [writingTo(1), writingTo(0)] as const;
+  return pair;
+}

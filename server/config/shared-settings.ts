@@ -164,7 +164,11 @@ const PORTS_FOR_MEMBERS: readonly Row[] = [
   ['portUnification', 'false', (it) => it.ensemble?.tls?.acceptsPlainText],
   ['ssl.quorum.clientAuth', 'need', (it) => it.ensemble?.tls?.clientAuth],
   ['ssl.quorum.hostnameVerification', 'true', (it) => it.ensemble?.tls?.checksNames],
-  ['ssl.quorum.clientHostnameVerification', 'true', (it) => withNames(it)?.checksAddresses],
+  [
+    'ssl.quorum.clientHostnameVerification',
+    '',
+    (it) => (withNames(it)?.acceptsOwnIssuer ? '' : withNames(it)?.checksAddresses),
+  ],
   ['ssl.quorum.allowAnyMemberAddress', 'false', (it) => withNames(it)?.acceptsAnyMember],
   ['fips-mode', 'true', (it) => withNames(it)?.followsHttps],
   ...trustRows('ssl.quorum.', (it) => it.ensemble?.tls, 'true'),

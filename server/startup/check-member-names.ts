@@ -84,7 +84,9 @@ async function checkAsDialler(
     }
     const remedy =
       'add that address to the certificate; or, if it has the host of this member, set ssl.quorum.allowAnyMemberAddress=true on all members';
-    return finding('warning', TOPIC, what, remedy);
+    // With an address or a look-up, NAT can still make it fit.
+    const mayFit = tls.looksUpNames || /IP Address:/.test(x509.subjectAltName ?? '');
+    return finding(mayFit ? 'warning' : 'error', TOPIC, what, remedy);
   }
   if (missing.length === 0 || !tls.followsHttps || tls.acceptsAnyMember) return null;
   const what = `the certificate in ${path} lacks the address ${missing.join(' and ')}: Okapi accepts it only while this server is a member, and Apache ZooKeeper 3.9.7 not at all`;

@@ -38,6 +38,8 @@ const CONFIG = {
   extendedTypesEnabled: 'true',
   // The models have empty containers.
   'znode.container.checkIntervalMs': '86400000',
+  // One accident sets an ACL for an address, which the API must then read.
+  'http.ipAcls': 'true',
 };
 const skip = process.platform === 'linux' ? skipWithoutCulprits() : 'needs Linux';
 

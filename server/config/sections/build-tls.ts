@@ -73,9 +73,7 @@ export function readPeerTls(settings: Settings, findings: Findings): PeerTls | n
     checksNames: settings.boolean('ssl.quorum.hostnameVerification'),
     followsHttps: settings.boolean('fips-mode'),
     acceptsAnyMember: settings.boolean('ssl.quorum.allowAnyMemberAddress'),
-    acceptsOwnIssuer:
-      settings.boolean('fips-mode') &&
-      settings.get('ssl.quorum.clientHostnameVerification') === undefined,
+    acceptsOwnIssuer: settings.get('ssl.quorum.clientHostnameVerification') === undefined,
     reloadsFiles: settings.boolean('sslQuorumReloadCertFiles'),
     handshakeTimeoutMs: readHandshakeTimeout(settings, findings),
     dialsTls,

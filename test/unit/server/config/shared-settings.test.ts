@@ -24,6 +24,7 @@ test('a setting that decides what is open is reported as one difference', () => 
     admin.enableServer=false admin.serverAddress=127.0.0.1 metricsProvider.httpHost=0.0.0.0
     clientPort=2181 ssl.clientAuth=want ssl.crl=true ssl.allowSha1=true sslQuorum=false
     portUnification=true fips-mode=false ssl.quorum.clientAuth=none
+    ssl.quorum.clientHostnameVerification=true
     ssl.quorum.clientHostnameVerification=false ssl.quorum.allowAnyMemberAddress=true`;
   for (const line of lines.split(/\s+/))
     assert.deepEqual(keysThatDiffer(line), [line.split('=')[0]]);

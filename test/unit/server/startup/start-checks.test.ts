@@ -472,6 +472,11 @@ const CERTIFICATES: readonly Case[] = await Promise.all([
   ),
   memberWith('unchecked', { host: 'zk2', lines: 'ssl.quorum.hostnameVerification=false' }),
   memberWith('name-only', { host: 'zk1' }, /^note TLS: .* lacks the address 10.0.0.1: .*Apache/),
+  memberWith(
+    'no-look-up',
+    { host: 'zk1', lines: 'ssl.quorum.allowReverseDnsLookup=false' },
+    /^error TLS: .* at 10.0.0.1: /,
+  ),
   memberWith('address-only', { host: '10.0.0.1' }, /^error TLS: .* not for zk1; use/),
   memberWith('reverse', { host: 'zk1', line: '10.0.0.1' }, /^error TLS: .* not for 10.0.0.1; use/),
   memberWith('reverse-allowed', { host: 'zk1', line: '10.0.0.1', lines: 'fips-mode=false' }),

@@ -127,6 +127,21 @@ for (const kind of SERVERS.slice(0, 2)) {
       assert.deepEqual(getEventListeners(signal, 'abort'), []);
     });
 
+    test('`run` releases after its function, and reports a loss', async () => {
+      const client = await open();
+      const { read, write } = new ReadWriteLock(client, path);
+      for (const lock of [new Lock(client, path), read, write, new Semaphore(client, path, 2)]) {
+        const { sequencer } = await lock.run(async (holding) => {
+          await admin.multi([holding.fence]);
+          return holding;
+        });
+        assert.equal(await admin.exists(sequencer), null);
+        // The function ends before the event arrives, so only the release can notice the loss.
+        const losing = lock.run((holding) => void client.delete(holding.sequencer));
+        await assert.rejects(losing, { name: 'LockLostError', reason: 'deleted' });
+      }
+    });
+
     test('a free lock takes one round trip, and an early deletion is noticed', async (t) => {
       const client = await open();
       const getChildren = client.getChildren.bind(client);

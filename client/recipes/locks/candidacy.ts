@@ -4,15 +4,24 @@ import {
   type CreateMode,
   type Data,
   ErrorCode,
+  isZkError,
   type MultiOp,
   type OkapiClient,
   type WatchEvent,
 } from '../../index.ts';
+import { checkedSignal } from '../checked-signal.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
-import { deleteOwnNode, isSessionOver, nullIf, repeat } from '../requests.ts';
+import {
+  deleteOwnNode,
+  isClosed,
+  isOutcomeUnknown,
+  isSessionOver,
+  nullIf,
+  repeat,
+} from '../requests.ts';
 import { createUniqueNode, uniqueName } from '../unique-node.ts';
 import { abortable, awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
-import { fenceOf, type Held, LockLostError, type LossCause } from './held.ts';
+import { FINISH, fenceOf, type Grant, LockLostError, type LossCause } from './held.ts';
 import { HolderLease } from './holder-lease.ts';
 import { listChildren, sortContenders, tokenOf } from './line.ts';
 
@@ -42,7 +51,7 @@ export async function contend(
   client: OkapiClient,
   rules: LineRules,
   signal: AbortSignal | undefined,
-): Promise<Held | null> {
+): Promise<Grant | null> {
   for (;;) {
     const id = await uniqueName(client, signal);
     signal?.throwIfAborted();
@@ -74,6 +83,9 @@ export class Candidacy {
   #firstListing: Promise<readonly string[] | null> | null = null;
   #watching: Promise<void> = Promise.resolve();
   #isHolder = false;
+  #hasEnded = false;
+  /** A loss of which only the reply to the release has told. */
+  #lateLoss: LossCause | null = null;
   #removal: Promise<void> = Promise.resolve();
 
   constructor(client: OkapiClient, rules: LineRules, id: string) {
@@ -99,7 +111,7 @@ export class Candidacy {
   }
 
   /** Creates the znode and waits for its turn. Unless it becomes the holder, it is deleted. */
-  async run(callerSignal: AbortSignal | undefined): Promise<Held | null> {
+  async run(callerSignal: AbortSignal | undefined): Promise<Grant | null> {
     const { client, rules, signal } = this;
     const stopCaller = onAbort(callerSignal, () => this.#end(callerSignal?.reason, 'withdrawn'));
     this.#stops.push(onAbort(client.sessionSignal, () => this.#lose('sessionEnded')));
@@ -125,7 +137,7 @@ export class Candidacy {
       }
       while (!this.#lease.allowsEntry) await this.#leaseChanged.wait(signal);
       signal.throwIfAborted();
-      const held = this.#toHeld();
+      const held = this.#toGrant();
       this.#isHolder = true;
       return held;
     } catch (error) {
@@ -174,13 +186,14 @@ export class Candidacy {
   }
 
   #lose(cause: LossCause): void {
-    if (this.signal.aborted) return;
+    if (this.#hasEnded) return;
     this.#end(new LockLostError(this.rules.path, cause), this.#isHolder ? 'lost' : 'withdrawn');
   }
 
   /** Aborts the signal, and only then deletes the znode. */
   #end(reason: unknown, how: Ending): void {
-    if (this.signal.aborted) return;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     for (const stop of this.#stops) stop();
     // A listener of the signal can call `release`, which awaits the removal.
     this.#startRemoval(how);
@@ -199,27 +212,46 @@ export class Candidacy {
     const { client } = this;
     const { path } = this.node;
     const paths = how === 'lost' || this.delayNode === null ? [path] : [this.delayNode, path];
-    // Curator's LeaderLatch would wait forever: a change uses up its watch, and it sets no other.
-    if (how === 'released' && this.rules.isExclusive && this.rules.marker !== LATCH_MARKER) {
-      // A change and the deletion with one zxid tell the next contender that a holder has left.
-      const ops: MultiOp[] = [{ kind: 'setData', path, data: '' }];
-      for (const it of paths) ops.push({ kind: 'delete', path: it });
-      try {
-        await repeat(client, () => client.multi(ops));
-        return;
-      } catch {
-        // The reply was lost, or the ACL forbids the change. The deletions report other errors.
+    let mayBeDeleted = false;
+    const send = (request: () => Promise<unknown>): Promise<unknown> =>
+      repeat(client, () =>
+        request().catch((error: unknown) => {
+          mayBeDeleted ||=
+            isOutcomeUnknown(error) || (isZkError(error) && error.mayHaveBeenExecuted);
+          throw error;
+        }),
+      );
+    try {
+      // Curator's LeaderLatch would wait forever: a change uses up its watch, and it sets no other.
+      if (how === 'released' && this.rules.isExclusive && this.rules.marker !== LATCH_MARKER) {
+        // A change and the deletion with one zxid tell the next contender that a holder has left.
+        const ops: MultiOp[] = [{ kind: 'setData', path, data: '' }];
+        for (const it of paths) ops.push({ kind: 'delete', path: it });
+        try {
+          await send(() => client.multi(ops));
+          return;
+        } catch (error) {
+          // The reply was lost, or the ACL forbids the change. The deletions report other errors.
+          if (isSessionOver(error)) throw error;
+        }
       }
+      for (const it of paths.slice(0, -1)) await deleteOwnNode(client, it);
+      await send(() => client.delete(path));
+    } catch (error) {
+      if (isSessionOver(error)) {
+        // No session expires during its lease, so another client has ended it.
+        if (!this.#lease.hasExpired && !isClosed(client)) this.#lateLoss = 'sessionEnded';
+      } else if (!isZkError(error, ErrorCode.NONODE)) throw error;
+      else if (!mayBeDeleted) this.#lateLoss = 'deleted';
     }
-    for (const it of paths) await deleteOwnNode(client, it);
   }
 
-  #toHeld(): Held {
+  #toGrant(): Grant {
     const { path, stat } = this.node;
     const currentSignal = (): AbortSignal => {
       // After a pause of the process, the holder's code can run before the lease's timer.
       this.#onLease();
-      return this.signal;
+      return checkedSignal(this.signal, () => this.#onLease());
     };
     const release = async (options: WaitOptions = {}): Promise<void> => {
       WAIT_OPTIONS(options, 'release: options');
@@ -235,6 +267,10 @@ export class Candidacy {
       sequencer: path,
       release,
       [Symbol.asyncDispose]: () => release(),
+      [FINISH]: async () => {
+        await release();
+        if (this.#lateLoss !== null) throw new LockLostError(this.rules.path, this.#lateLoss);
+      },
     };
   }
 }

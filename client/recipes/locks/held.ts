@@ -6,8 +6,9 @@ import { isContender } from './line.ts';
 /** A lock, a permit of a semaphore or a leadership, from its acquisition to its end. */
 export interface Held {
   /**
-   * Aborts before another process can acquire the lock: at the release, or with a
-   * {@link LockLostError}. It stays aborted; acquire the lock again to continue.
+   * Aborts at the release, or with a {@link LockLostError}: in a process that runs, before its
+   * session can expire. After a pause, `aborted` and `throwIfAborted()` notice the loss at once.
+   * Only `fencingToken` and `fence` protect against a pause between that check and a write.
    */
   readonly signal: AbortSignal;
   /** Greater than the token of every earlier holder that this one excludes. A safe integer. */
@@ -22,6 +23,17 @@ export interface Held {
    */
   release(options?: WaitOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** Key of a method that only the recipes call. */
+export const FINISH: unique symbol = Symbol('finish');
+
+/** A held lock as the recipes see it. */
+export interface Grant extends Held {
+  /**
+   * Releases, and rejects with a {@link LockLostError} if that shows the lock to be lost already.
+   */
+  [FINISH](): Promise<void>;
 }
 
 /**

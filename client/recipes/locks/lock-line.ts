@@ -15,9 +15,10 @@ import { childPath, nullIf, repeat } from '../requests.ts';
 import { type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
-import type { Held } from './held.ts';
+import type { Grant } from './held.ts';
 import { isReader } from './line.ts';
 import { announceDelay, awaitDelays, MAX_LOCK_DELAY_MS } from './lock-delay.ts';
+import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
 /** Options of all locks and elections. */
 export type ContenderOptions = {
@@ -74,8 +75,16 @@ export class LockLine {
     this.#options = { ...options };
   }
 
+  async run<T>(work: LockedWork<T>, options: WaitOptions): Promise<T> {
+    checkRun(work, options);
+    const grant = await this.acquire(options);
+    return await runAndRelease(this.#client, grant, options.signal, (signal) =>
+      work(toHolding(grant, signal)),
+    );
+  }
+
   /** Resolves as the holder. `method` is the caller's name, for the messages of errors. */
-  async acquire(options: WaitOptions, method: string = 'acquire'): Promise<Held> {
+  async acquire(options: WaitOptions, method: string = 'acquire'): Promise<Grant> {
     WAIT_OPTIONS(options, `${method}: options`);
     const held = await this.#contend({ waits: true }, options.signal);
     if (held === null) throw new Error('a contender that waits must not give up');
@@ -83,12 +92,12 @@ export class LockLine {
   }
 
   /** Resolves as the holder, or with null if that would mean to wait for another contender. */
-  async tryAcquire(options: WaitOptions): Promise<Held | null> {
+  async tryAcquire(options: WaitOptions): Promise<Grant | null> {
     WAIT_OPTIONS(options, 'tryAcquire: options');
     return await this.#contend({ waits: false }, options.signal);
   }
 
-  #contend(how: { waits: boolean }, signal: AbortSignal | undefined): Promise<Held | null> {
+  #contend(how: { waits: boolean }, signal: AbortSignal | undefined): Promise<Grant | null> {
     const { data, acl, lockDelayMs = 0, compatibleWith } = this.#options;
     const rules = {
       path: this.#path,

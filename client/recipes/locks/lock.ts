@@ -4,6 +4,7 @@ import type { WaitOptions } from '../waiting.ts';
 import type { Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
 import { type ContenderOptions, LockLine } from './lock-line.ts';
+import type { LockedWork } from './run.ts';
 
 export type LockOptions = ContenderOptions & {
   /**
@@ -29,6 +30,16 @@ export class Lock {
     this.#line = new LockLine(client, path, options, { name: 'Lock', markers: MARKERS });
     this.#client = client;
     this.path = path;
+  }
+
+  /**
+   * Waits for the lock, calls `work`, and releases the lock when `work` has settled, never earlier.
+   * Settles like `work`. The option `signal` ends the wait, and later aborts the signal of `work`.
+   *
+   * @throws LockLostError if `work` has succeeded, but the lock was lost meanwhile
+   */
+  run<T>(work: LockedWork<T>, options: WaitOptions = {}): Promise<T> {
+    return this.#line.run(work, options);
   }
 
   /** Waits for the lock, across lost connections. Rejects when the client has ended. */

@@ -7,7 +7,7 @@ import type { Lock, LockOptions } from './lock.ts';
 import { LockLine, type Markers } from './lock-line.ts';
 
 /** The readers' or the writers' side of a {@link ReadWriteLock}. */
-export type LockSide = Pick<Lock, 'acquire' | 'tryAcquire'>;
+export type LockSide = Pick<Lock, 'run' | 'acquire' | 'tryAcquire'>;
 
 /**
  * A lock for any number of readers or one writer, in the order of arrival: a waiting writer blocks
@@ -24,6 +24,7 @@ export class ReadWriteLock {
     const side = (markers: Markers): LockSide => {
       const line = new LockLine(client, path, options, { name: 'ReadWriteLock', markers });
       return {
+        run: (work, wait = {}) => line.run(work, wait),
         acquire: (wait: WaitOptions = {}): Promise<Held> => line.acquire(wait),
         tryAcquire: (wait: WaitOptions = {}): Promise<Held | null> => line.tryAcquire(wait),
       };

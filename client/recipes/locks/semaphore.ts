@@ -6,10 +6,11 @@ import { childPath, nullIf, repeat } from '../requests.ts';
 import { awaitCleanup, type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
-import type { Held } from './held.ts';
+import type { Grant, Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
 import { Lock } from './lock.ts';
 import type { ContenderOptions } from './lock-line.ts';
+import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
 export type SemaphoreOptions = Pick<ContenderOptions, 'data' | 'acl'>;
 
@@ -48,8 +49,21 @@ export class Semaphore {
     this.#gate = new Lock(client, childPath(path, 'locks'), this.#options);
   }
 
+  /** Calls `work` while it holds a permit, by the rules of {@link Lock.run}. */
+  async run<T>(work: LockedWork<T>, options: WaitOptions = {}): Promise<T> {
+    checkRun(work, options);
+    const grant = await this.#acquire(options);
+    return await runAndRelease(this.#client, grant, options.signal, (signal) =>
+      work(toHolding(grant, signal)),
+    );
+  }
+
   /** Waits for a permit, across lost connections. Rejects when the client has ended. */
-  async acquire(options: WaitOptions = {}): Promise<Held> {
+  acquire(options: WaitOptions = {}): Promise<Held> {
+    return this.#acquire(options);
+  }
+
+  async #acquire(options: WaitOptions): Promise<Grant> {
     const gate = await this.#gate.acquire(options);
     try {
       const held = await this.#contend((it) => this.#awaitPermit(it), options.signal);
@@ -82,7 +96,7 @@ export class Semaphore {
   #contend(
     awaitTurn: (candidacy: Candidacy) => Promise<boolean>,
     signal: AbortSignal | undefined,
-  ): Promise<Held | null> {
+  ): Promise<Grant | null> {
     const { data, acl } = this.#options;
     const path = childPath(this.path, 'leases');
     const rules = { path, marker: '-lease-', data, acl, parentMode: undefined, isExclusive: false };

@@ -9,6 +9,7 @@ import {
   type OkapiClient,
   WatcherType,
 } from '../../index.ts';
+import { checkedSignal } from '../checked-signal.ts';
 import { HolderLease } from '../locks/holder-lease.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
 import { isOutcomeUnknown, isSessionOver, nullIf, repeat } from '../requests.ts';
@@ -22,7 +23,7 @@ export interface QueueItem {
   /** Name of its znode, which is the same for each consumer that takes it. */
   readonly id: string;
   readonly data: Buffer;
-  /** Aborts before another consumer can take the item; also by `ack` and `release`. */
+  /** Aborts when the claim is lost, as the signal of a lock does; also by `ack` and `release`. */
   readonly signal: AbortSignal;
   /**
    * Removes the item from the queue. The option `signal` ends only the wait for that.
@@ -234,7 +235,7 @@ class ClaimedItem implements QueueItem {
   get signal(): AbortSignal {
     // After a pause of the process, the consumer's code can run before the lease's timer.
     this.#checkLease();
-    return this.#end.signal;
+    return checkedSignal(this.#end.signal, () => this.#checkLease());
   }
 
   async ack(options: WaitOptions = {}): Promise<void> {

@@ -1,3 +1,4 @@
+import { wasAborted } from '../../../../client/recipes/checked-signal.ts';
 import { equalInt64 } from '../../../../protocol/int64.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import { Violation } from '../../checkers/violation.ts';
@@ -63,7 +64,7 @@ export class Holds {
 
   #active(): Hold[] {
     for (const hold of this.#holds.keys()) {
-      if (hold.signal.aborted || hold.program.process.isKilled) this.#holds.delete(hold);
+      if (wasAborted(hold.signal) || hold.program.process.isKilled) this.#holds.delete(hold);
     }
     return [...this.#holds.keys()].filter(({ program }) => program.process.isRunning);
   }

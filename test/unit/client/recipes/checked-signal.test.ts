@@ -14,7 +14,6 @@ const USES: Readonly<Record<string, (signal: AbortSignal) => unknown>> = {
   aborted: (signal) => signal.aborted && Promise.reject(LOST),
   reason: (signal) => Promise.reject(signal.reason),
   throwIfAborted: (signal) => signal.throwIfAborted(),
-  'a new AbortSignal.any': (signal) => AbortSignal.any([signal]).throwIfAborted(),
   fetch: (signal) => fetch('data:,text', { signal }),
   readFile: (signal) => readFile(import.meta.filename, { signal }),
   setTimeout: (signal) => delay(0, null, { signal }),

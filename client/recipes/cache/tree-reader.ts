@@ -99,12 +99,15 @@ export class TreeReader {
         const results = await batch.reply;
         signal.throwIfAborted();
         this.#options.update(() => this.#apply({ reads, results, scope }, backlog));
+        // One step at a time, so that a fixed limit of the server refuses few requests.
+        if (reads.length >= this.#maxReadCount && !reads[0]!.isPlain) {
+          this.#maxReadCount = Math.min(this.#maxReadCount + 1, MAX_READS_PER_REQUEST);
+        }
       } catch (error) {
         // The request or its reply was too long, for the client or for the server.
         const isRefused = isZkError(error, ErrorCode.BADARGUMENTS) && !reads[0]!.isPlain;
         if (isRefused && reads.length === 1) {
           backlog.push([{ ...reads[0]!, isPlain: true }].values());
-          this.#maxReadCount = 1;
           continue;
         }
         const isTooLong = isRefused || isZkError(error, ErrorCode.MARSHALLINGERROR);
@@ -141,6 +144,11 @@ export class TreeReader {
       if (next.done === true) backlog.pop();
       else {
         const read = next.value;
+        if (read.isPlain) {
+          if (reads.length === 0) return [read];
+          backlog.push([read].values());
+          break;
+        }
         reads.push(read);
         replyBytes += read.kind === 'getData' ? this.#nodeBytes : read.childCount * NAME_BYTES;
       }

@@ -1,15 +1,16 @@
 // The entry of `okapi/recipes`.
 
 export { Barrier, type BarrierOptions } from './barrier/barrier.ts';
-export { DoubleBarrier } from './barrier/double-barrier.ts';
+export { DoubleBarrier, type DoubleBarrierOptions } from './barrier/double-barrier.ts';
 export { TreeCache, type TreeCacheOptions } from './cache/tree-cache.ts';
 export type { CachedNode, TreeChange, TreeEvent } from './cache/tree-event.ts';
-export { Counter, type CounterFormat, type CounterOptions } from './counter.ts';
+export { Counter, type CounterFormat, type CounterOptions, CounterResetError } from './counter.ts';
 export type { InstanceChanges, InstanceOptions } from './discovery/instance-options.ts';
 export type { ServiceInstance } from './discovery/service-record.ts';
 export type { ServiceRegistration } from './discovery/service-registration.ts';
 export { ServiceRegistry, type ServiceRegistryOptions } from './discovery/service-registry.ts';
 export type { ServiceWatch } from './discovery/service-watch.ts';
+export { EphemeralNode, type EphemeralNodeOptions } from './ephemeral-node.ts';
 export {
   Election,
   type ElectionOptions,
@@ -23,6 +24,7 @@ export type { ContenderOptions } from './locks/lock-line.ts';
 export { type LockSide, ReadWriteLock } from './locks/read-write-lock.ts';
 export type { Holding, LockedWork } from './locks/run.ts';
 export { Semaphore, type SemaphoreOptions } from './locks/semaphore.ts';
+export { TokenResetError } from './locks/token-floor.ts';
 export { Queue, QueueFullError, type QueueOptions } from './queue/queue.ts';
 export { ClaimLostError, type QueueItem } from './queue/queue-item.ts';
 export type { WaitOptions } from './waiting.ts';

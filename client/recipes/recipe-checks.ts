@@ -1,5 +1,6 @@
 /** Checks of the arguments that all recipes have. They throw TypeErrors, as the client's do. */
 import {
+  BOOLEAN,
   type Check,
   expecting,
   isRecord,
@@ -26,6 +27,8 @@ export const SIGNAL: Check = omissible(
 );
 
 export const ACL_OPTION: Check = omissible(ACL_LIST);
+
+export const FLAG: Check = omissible(BOOLEAN);
 
 const SIGNAL_OPTIONS: Check = optionsOf({ signal: SIGNAL });
 

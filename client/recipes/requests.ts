@@ -2,12 +2,15 @@
 import {
   type ACL,
   CreateMode,
+  type Data,
   ErrorCode,
   isZkError,
   type OkapiClient,
   OPEN_ACL_UNSAFE,
+  Permission,
   WatcherType,
   type WatchListener,
+  ZkError,
 } from '../index.ts';
 import { abortable, sleep } from './waiting.ts';
 
@@ -78,36 +81,48 @@ export function childPath(parent: string, name: string): string {
 
 export type PathOptions = {
   readonly acl?: readonly ACL[] | undefined;
-  /** Default CONTAINER: the server deletes such a znode some time after its last child. */
+  /** Default PERSISTENT. A chroot is always persistent. */
   readonly mode?: CreateMode | undefined;
+  /** Default null, as in the ancestors: the znode is only a parent. */
+  readonly data?: Data | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
+/** Returns the mode of a recipe's own znode for its option `container`. */
+export function modeOf(options: { readonly container?: boolean | undefined }): CreateMode {
+  return options.container === true ? CreateMode.CONTAINER : CreateMode.PERSISTENT;
+}
+
 /**
- * Creates a znode and its ancestors, as far as they are missing.
- *
- * @throws ZkError NONODE if the client's chroot does not exist
+ * Creates a znode, its ancestors and the chroot, as far as they are missing. Resolves with false if
+ * it finds the znode. Ancestors are persistent, because others may keep state in them. They get the
+ * same ACL, because whoever may delete their children can replace the znode.
  */
 export async function ensurePath(
   client: OkapiClient,
   path: string,
   options: PathOptions = {},
-): Promise<void> {
-  const { acl = OPEN_ACL_UNSAFE, mode = CreateMode.CONTAINER, signal } = options;
-  const create = (): Promise<unknown> => client.create(path, '', { acl, mode });
-  for (;;) {
-    try {
-      await repeat(client, create, signal);
-      return;
-    } catch (error) {
-      if (isZkError(error, ErrorCode.NODEEXISTS)) return;
-      if (isZkError(error, ErrorCode.NOAUTH)) {
-        // The server checks the parent's ACL before it looks for the znode.
-        if ((await repeat(client, () => client.exists(path), signal)) !== null) return;
-      }
-      if (!isZkError(error, ErrorCode.NONODE) || path === '/') throw error;
-      await ensurePath(client, path.slice(0, path.lastIndexOf('/')) || '/', options);
+): Promise<boolean> {
+  const { acl = OPEN_ACL_UNSAFE, data = null, signal } = options;
+  const mode = path === '/' ? CreateMode.PERSISTENT : (options.mode ?? CreateMode.PERSISTENT);
+  const parents = acl.some(({ perms }) => (perms & Permission.CREATE) !== 0);
+  // A parent with such an ACL would be useless, and would stay.
+  const refusal = (): ZkError => {
+    const reason =
+      'a parent is missing, and the option acl allows no children; create the parents first, or add Permission.CREATE';
+    return new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'create', reason });
+  };
+  try {
+    if (!parents && data === null) throw refusal();
+    await repeat(client, () => client.create(path, data, { acl, mode, parents, signal }), signal);
+    return true;
+  } catch (error) {
+    if (isZkError(error, ErrorCode.NODEEXISTS)) return false;
+    if (isZkError(error, ErrorCode.NOAUTH)) {
+      // The server checks the parent's ACL before it looks for the znode.
+      if ((await repeat(client, () => client.exists(path), signal)) !== null) return false;
     }
+    throw !parents && isZkError(error, ErrorCode.NONODE) ? refusal() : error;
   }
 }
 

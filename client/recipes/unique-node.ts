@@ -46,7 +46,7 @@ export type UniqueNodeOptions = {
   readonly data?: Data | undefined;
   /** ACL of the znode and of missing ancestors. */
   readonly acl?: readonly ACL[] | undefined;
-  /** Mode of missing ancestors; default CONTAINER. */
+  /** Mode of `parent` if it is missing; default PERSISTENT. */
   readonly parentMode?: CreateMode | undefined;
   readonly signal?: AbortSignal | undefined;
 };

@@ -6,6 +6,7 @@ import {
   isZkError,
   MultiError,
   type MultiOp,
+  type MultiResult,
   type OkapiClient,
 } from '../index.ts';
 import { childPath, deleteOwnNode, isOutcomeUnknown, isSessionOver, repeat } from './requests.ts';
@@ -37,37 +38,39 @@ export type WriteOnceOptions = {
 };
 
 /**
- * Executes `write` exactly once. The same transaction creates a receipt, an ephemeral znode with a
+ * Executes `writes` exactly once. The same transaction creates a receipt, an ephemeral znode with a
  * unique name, so a repetition fails if the first attempt was executed, whatever has happened to
  * the written znode since. Any other error than OutcomeUnknownError means: not executed.
+ *
+ * Resolves with the results of `writes`; with null if their reply was lost.
  */
 export async function writeOnce(
   client: OkapiClient,
-  write: MultiOp,
+  writes: readonly MultiOp[],
   { operation, receiptParent, acl, signal }: WriteOnceOptions,
-): Promise<void> {
+): Promise<readonly MultiResult[] | null> {
   const path = childPath(receiptParent, `receipt-${await uniqueName(client, signal)}`);
   signal?.throwIfAborted();
-  const ops: MultiOp[] = [{ kind: 'create', path, acl, mode: CreateMode.EPHEMERAL }, write];
+  const ops: MultiOp[] = [{ kind: 'create', path, acl, mode: CreateMode.EPHEMERAL }, ...writes];
   // The receipt ends with its session, so a repetition in the next one would prove nothing.
   const inSession = { signal: client.sessionSignal };
   inSession.signal.throwIfAborted();
   /** Attempts that were or may have been executed. */
   let openCount = 0;
-  const attempt = async (): Promise<void> => {
+  const attempt = async (): Promise<readonly MultiResult[] | null> => {
     openCount++;
     try {
-      await client.multi(ops, inSession);
+      return (await client.multi(ops, inSession)).slice(1);
     } catch (error) {
       // The write is only tried if the receipt was missing.
       if (error instanceof MultiError && error.index > 0) openCount = 0;
-      else if (isZkError(error, ErrorCode.NODEEXISTS)) return;
+      else if (isZkError(error, ErrorCode.NODEEXISTS)) return null;
       else if (!isOutcomeUnknown(error) && !isSessionOver(error)) openCount--;
       throw error;
     }
   };
   try {
-    await repeat(client, attempt, signal);
+    return await repeat(client, attempt, signal);
   } catch (error) {
     throw openCount > 0 ? new OutcomeUnknownError(operation, error) : error;
   } finally {

@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ConnectOptions, connect, type OkapiClient, WatcherType } from '../../client/index.ts';
+import {
+  type ConnectOptions,
+  CreateMode,
+  connect,
+  type OkapiClient,
+  WatcherType,
+} from '../../client/index.ts';
 import { Barrier, Counter, DoubleBarrier, Queue, TreeCache } from '../../client/recipes/index.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { SERVERS } from '../support/servers.ts';
@@ -386,6 +392,24 @@ for (const kind of SERVERS.slice(0, 2)) {
       const counter = new Counter(client, '/c/unknown');
       await Promise.all([assert.rejects(counter.add(), { name: 'OutcomeUnknownError' }), lost]);
       await assert.rejects(counter.add(), { name: 'SESSIONEXPIRED' });
+    });
+
+    test('a counter gives a container a child, so that the server does not delete it', async (t) => {
+      const client = await open(t);
+      const mode = CreateMode.CONTAINER;
+      await client.create('/c/fresh', '', { mode, parents: true });
+      await client.create('/c/used', '7', { mode });
+      await client.create('/c/used/lock', '', { mode });
+      for (const path of ['/c/fresh', '/c/used']) {
+        await new Counter(client, path).add();
+        assert.notEqual(await client.exists(`${path}/keep-counter`), null);
+      }
+    });
+
+    test('a barrier refuses the parent that another recipe has made', async (t) => {
+      const client = await open(t);
+      await new Counter(client, '/b/parent/count').add();
+      await assert.rejects(new Barrier(client, '/b/parent').wait(), /a path of its own/);
     });
 
     test('a counter has the bytes of its format, and refuses overflows and other data', async (t) => {

@@ -1,13 +1,13 @@
 import { type Check, optionsOf } from '../../argument-checks.ts';
 import {
   type ACL,
-  CreateMode,
   ErrorCode,
   int64ToHex,
   type NodeStat,
   type OkapiClient,
   WatcherType,
 } from '../../index.ts';
+import { REMOVABLE, readLifetime } from '../lifetime.ts';
 import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
 import { ensurePath, nullIf, repeat } from '../requests.ts';
 import { acrossSessions, repeatAcrossSessions } from '../sessions.ts';
@@ -20,7 +20,7 @@ export type BarrierOptions = {
   readonly acl?: readonly ACL[] | undefined;
 };
 
-export const BARRIER_OPTIONS: Check = optionsOf({ acl: ACL_OPTION });
+const BARRIER_OPTIONS: Check = optionsOf({ acl: ACL_OPTION });
 
 /**
  * Blocks processes while a persistent znode exists, as Curator's `DistributedBarrier` and kazoo's
@@ -43,8 +43,18 @@ export class Barrier {
   /** Sets the barrier, unless it is set. It outlasts this session. */
   async set(options: WaitOptions = {}): Promise<void> {
     WAIT_OPTIONS(options, 'set: options');
-    const how = { acl: this.#acl, mode: CreateMode.PERSISTENT, signal: options.signal };
-    await acrossSessions(this.#client, () => ensurePath(this.#client, this.#path, how));
+    const [client, path, { signal }] = [this.#client, this.#path, options];
+    const attempt = async (): Promise<void> => {
+      if (await ensurePath(client, path, { acl: this.#acl, data: '', signal })) return;
+      const stat = await this.#stat('set');
+      if (stat === null) return;
+      const kind = await readLifetime(client, path, stat);
+      if (kind === 'persistent' || kind === 'unknown') return;
+      throw new Error(
+        `set ${path}: the barrier would not last, because ${REMOVABLE[kind]}; give it a path of its own`,
+      );
+    };
+    await repeatAcrossSessions(client, attempt, signal);
   }
 
   /** Removes the barrier, if it is set, and so lets all waiters pass. */
@@ -53,7 +63,7 @@ export class Barrier {
     const client = this.#client;
     let first: string | null | undefined;
     const attempt = async (): Promise<void> => {
-      const present = await this.#currentId();
+      const present = await this.#currentId('remove');
       if (first === undefined) first = present;
       // After a lost reply, the znode can be a barrier that another process has set since.
       if (present === null || present !== first) return;
@@ -67,7 +77,8 @@ export class Barrier {
   async wait(options: WaitOptions = {}): Promise<void> {
     WAIT_OPTIONS(options, 'wait: options');
     const [client, path, { signal }] = [this.#client, this.#path, options];
-    const current = (): Promise<string | null> => repeat(client, () => this.#currentId(), signal);
+    const current = (): Promise<string | null> =>
+      repeat(client, () => this.#currentId('wait'), signal);
     const first = await acrossSessions(client, current);
     if (first === null) return;
     await acrossSessions(client, async () => {
@@ -86,9 +97,26 @@ export class Barrier {
   }
 
   /** Identifies the barrier that is set, also if this client's server is behind; null for none. */
-  async #currentId(): Promise<string | null> {
+  async #currentId(method: string): Promise<string | null> {
     await awaitEarlierWrites(this.#client);
-    return idOf(await this.#client.exists(this.#path));
+    return idOf(await this.#stat(method));
+  }
+
+  /**
+   * Refuses the znode of another recipe: nobody would remove a parent, which has null as its data,
+   * and nobody must remove a counter. A barrier that was set, and has got children, is accepted.
+   */
+  async #stat(method: string): Promise<NodeStat | null> {
+    const [client, path] = [this.#client, this.#path];
+    const stat = await client.exists(path);
+    if (stat === null || stat.cversion === 0) return stat;
+    if (stat.version === 0) {
+      const node = await nullIf(ErrorCode.NONODE, client.getData(path));
+      if (node?.data !== null) return stat;
+    }
+    throw new Error(
+      `${method} ${path}: the znode is in use as a parent or a counter, so it always looks like a barrier that is set; give the barrier a path of its own, with nothing below it`,
+    );
   }
 }
 

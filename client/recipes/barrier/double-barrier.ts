@@ -1,19 +1,31 @@
-import { type Check, expecting } from '../../argument-checks.ts';
+import { type Check, expecting, optionsOf } from '../../argument-checks.ts';
 import {
-  type ACL,
   ErrorCode,
+  int64ToHex,
   isZkError,
   type MultiOp,
   type OkapiClient,
   WatcherType,
 } from '../../index.ts';
-import { CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, deleteOwnNode, nullIf, repeat } from '../requests.ts';
+import { SharedPerPath } from '../per-path.ts';
+import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
+import { childPath, deleteOwnNode, modeOf, nullIf, repeat } from '../requests.ts';
 import { acrossSessions } from '../sessions.ts';
+import { Turns } from '../turns.ts';
 import { createUniqueNode, uniqueName } from '../unique-node.ts';
 import { abortable, awaitCleanup, onAbort, type WaitOptions } from '../waiting.ts';
 import { Watching } from '../watching.ts';
-import { BARRIER_OPTIONS, type BarrierOptions } from './barrier.ts';
+import type { BarrierOptions } from './barrier.ts';
+
+export type DoubleBarrierOptions = BarrierOptions & {
+  /**
+   * Whether the path is created as a container, which the server deletes, with its data, some time
+   * after the last member. Default false.
+   */
+  readonly container?: boolean | undefined;
+};
+
+const OPTIONS: Check = optionsOf({ acl: ACL_OPTION, container: FLAG });
 
 /** One transaction admits a round, and has to fit into a request of 1 MiB. */
 const MAX_MEMBER_COUNT = 2000;
@@ -24,7 +36,31 @@ const MEMBER_COUNT: Check = expecting(
 const MEMBER_NAME = /^member-.+-\d{10}$/;
 
 /** A member that was admitted, with the first and last sequence number of its round. */
-type Membership = { readonly node: string; readonly first: number; readonly last: number };
+type Membership = {
+  readonly node: string;
+  readonly first: number;
+  readonly last: number;
+  /** The zxid of the admission. */
+  readonly roundId: string;
+};
+
+/** What the entering members of one client share, so that they do not each read all others. */
+type Entrance = {
+  readonly turns: Turns;
+  /** The members of the last listing, whose complete rounds are admitted. */
+  considered: ReadonlySet<string>;
+};
+
+/** What the leaving members of one client and round share. */
+type Exit = {
+  readonly stop: AbortController;
+  /** The members of the round. */
+  readonly listing: Promise<readonly string[]>;
+  allLeft: Promise<void> | null;
+};
+
+const ENTRANCES = new SharedPerPath<Entrance>();
+const EXITS = new SharedPerPath<Exit>();
 
 type State =
   | { readonly kind: 'outside' }
@@ -44,7 +80,7 @@ export class DoubleBarrier {
   readonly #client: OkapiClient;
   readonly #path: string;
   readonly #memberCount: number;
-  readonly #acl: readonly ACL[] | undefined;
+  readonly #options: DoubleBarrierOptions;
   #state: State = { kind: 'outside' };
   /** Settles when the last `enter` or `leave` has. */
   #step: Promise<unknown> = Promise.resolve();
@@ -53,16 +89,16 @@ export class DoubleBarrier {
     client: OkapiClient,
     path: string,
     memberCount: number,
-    options: BarrierOptions = {},
+    options: DoubleBarrierOptions = {},
   ) {
     CLIENT(client, 'DoubleBarrier: client');
     PATH(path, 'DoubleBarrier: path');
     MEMBER_COUNT(memberCount, 'DoubleBarrier: memberCount');
-    BARRIER_OPTIONS(options, 'DoubleBarrier: options');
+    OPTIONS(options, 'DoubleBarrier: options');
     this.#client = client;
     this.#path = path;
     this.#memberCount = memberCount;
-    this.#acl = options.acl;
+    this.#options = { ...options };
   }
 
   /** Resolves when `memberCount` members wait at the same time. If it rejects, this one is out. */
@@ -138,45 +174,60 @@ export class DoubleBarrier {
     const { path: node } = await createUniqueNode(client, {
       parent,
       prefix,
-      acl: this.#acl,
+      acl: this.#options.acl,
+      parentMode: modeOf(this.#options),
       signal,
     });
     const watching = new Watching(client, WatcherType.Data, signal);
+    const entrance = ENTRANCES.use(client, parent, () => ({
+      turns: new Turns(),
+      considered: new Set(),
+    }));
     try {
-      await repeat(client, () => this.#admit(node, signal), signal);
+      const admit = (): Promise<void> => this.#admit(node, entrance.value, signal);
+      await entrance.value.turns.run(signal, () => repeat(client, admit, signal));
       for (;;) {
         const { data, stat } = await watching.read(node, (watch) => client.getData(node, watch));
         const [first = 0, last = 0] = String(data).split(' ').map(Number);
-        if (stat.version > 0) return { node, first, last };
+        if (stat.version > 0) return { node, first, last, roundId: int64ToHex(stat.mzxid) };
         await watching.changed();
       }
     } catch (error) {
       await this.#withdraw(node);
       throw error;
     } finally {
+      entrance.end();
       watching.close();
     }
   }
 
   /**
-   * Admits rounds until too few members wait, or `node` is admitted. The last member that arrives
-   * sees all others, so no complete round is overlooked.
+   * Admits rounds until too few members wait. The last member that arrives sees all others, so no
+   * complete round is overlooked.
    */
-  async #admit(node: string, signal: AbortSignal): Promise<void> {
-    const client = this.#client;
+  async #admit(node: string, entrance: Entrance, signal: AbortSignal): Promise<void> {
+    const [client, count] = [this.#client, this.#memberCount];
+    if (entrance.considered.has(node)) return;
+    // The first member lists in any case, to find foreign children.
+    if (entrance.considered.size > 0) {
+      if (((await client.exists(this.#path))?.numChildren ?? 0) < count) return;
+    }
     while (!signal.aborted) {
-      const members = await this.#members();
-      if (members.length < this.#memberCount) return;
-      const stats = await Promise.all(members.map((path) => client.exists(path)));
-      const waiting = members.filter((_, index) => stats[index]?.version === 0);
-      if (waiting.length < this.#memberCount || !waiting.includes(node) || signal.aborted) return;
-      const round = waiting.slice(0, this.#memberCount);
-      const data = `${sequenceOf(round[0]!)} ${sequenceOf(round.at(-1)!)}`;
+      const members = await this.#members('refuse');
+      const candidates = members.length < count ? [] : members;
+      const stats = await Promise.all(candidates.map((path) => client.exists(path)));
+      const waiting = candidates.filter((_, index) => stats[index]?.version === 0);
       try {
-        await client.multi(
-          round.map((path): MultiOp => ({ kind: 'setData', path, data, version: 0 })),
-        );
-        if (round.includes(node)) return;
+        while (waiting.length >= count) {
+          if (signal.aborted) return;
+          const round = waiting.splice(0, count);
+          const data = `${sequenceOf(round[0]!)} ${sequenceOf(round.at(-1)!)}`;
+          await client.multi(
+            round.map((path): MultiOp => ({ kind: 'setData', path, data, version: 0 })),
+          );
+        }
+        entrance.considered = new Set(members);
+        return;
       } catch (error) {
         // A member has gone, or another member has admitted the round.
         if (!isZkError(error, ErrorCode.NONODE) && !isZkError(error, ErrorCode.BADVERSION)) {
@@ -186,47 +237,68 @@ export class DoubleBarrier {
     }
   }
 
-  async #leave({ node, first, last }: Membership, signal: AbortSignal): Promise<void> {
+  async #leave({ node, first, last, roundId }: Membership, signal: AbortSignal): Promise<void> {
     const client = this.#client;
-    let others: string[];
-    try {
-      // Listed while the own znode exists: a parent that is created again repeats its numbers.
-      const members = await repeat(client, () => this.#members(), signal);
-      if (!members.includes(node)) {
-        throw new Error(
-          `leave ${this.#path}: the znode of this member is gone, with its session or by a delete; the others have not waited for it`,
-        );
-      }
-      others = members.filter(
-        (path) => path !== node && sequenceOf(path) >= first && sequenceOf(path) <= last,
+    const { value: exit, end } = EXITS.use(client, childPath(this.#path, roundId), () => {
+      const stop = new AbortController();
+      const listing = repeat(client, () => this.#members(), stop.signal).then((members) =>
+        members.filter((path) => sequenceOf(path) >= first && sequenceOf(path) <= last),
       );
-    } catch (error) {
-      await this.#withdraw(node);
-      throw error;
-    }
-    await abortable(deleteOwnNode(client, node), signal);
-    await acrossSessions(client, async () => {
-      const watching = new Watching(client, WatcherType.Data, signal);
-      try {
-        while (others.length > 0) {
-          const path = others.at(-1)!;
-          // Unlike `exists`, this leaves no watch on a missing znode.
-          const read = watching.read(path, (watch) => client.getData(path, watch));
-          if ((await nullIf(ErrorCode.NONODE, read)) !== null) await watching.changed();
-          const members = new Set(await repeat(client, () => this.#members(), signal));
-          others = others.filter((it) => members.has(it));
-        }
-      } finally {
-        watching.close();
-      }
+      return { stop, listing, allLeft: null };
     });
+    try {
+      let round: readonly string[];
+      try {
+        // Listed while the own znode exists: a parent that is created again repeats its numbers.
+        const own = repeat(client, () => client.exists(node), signal);
+        [round] = await abortable(Promise.all([exit.listing, own]), signal);
+        if ((await own) === null || !round.includes(node)) {
+          throw new Error(
+            `leave ${this.#path}: the znode of this member is gone, with its session or by a delete; the others have not waited for it`,
+          );
+        }
+      } catch (error) {
+        await this.#withdraw(node);
+        throw error;
+      }
+      await abortable(deleteOwnNode(client, node), signal);
+      exit.allLeft ??= acrossSessions(client, () =>
+        this.#awaitDeletions(
+          round.filter((path) => path !== node),
+          exit.stop.signal,
+        ),
+      );
+      await abortable(exit.allLeft, signal);
+    } finally {
+      if (end()) exit.stop.abort();
+    }
+  }
+
+  async #awaitDeletions(paths: string[], signal: AbortSignal): Promise<void> {
+    const client = this.#client;
+    const watching = new Watching(client, WatcherType.Data, signal);
+    let others = paths;
+    try {
+      for (let step = 1; others.length > 0; step++) {
+        const path = others.pop()!;
+        // Unlike `exists`, this leaves no watch on a missing znode.
+        const read = () => watching.read(path, (watch) => client.getData(path, watch));
+        while ((await nullIf(ErrorCode.NONODE, read())) !== null) await watching.changed();
+        // A listing skips all that have left, but one for each member would be quadratic.
+        if (others.length === 0 || !Number.isInteger(Math.log2(step))) continue;
+        const members = new Set(await repeat(client, () => this.#members(), signal));
+        others = others.filter((it) => members.has(it));
+      }
+    } finally {
+      watching.close();
+    }
   }
 
   /** Resolves with the paths of all members, in the order of their arrival. */
-  async #members(): Promise<string[]> {
+  async #members(foreigners: 'refuse' | 'ignore' = 'ignore'): Promise<string[]> {
     const names = (await nullIf(ErrorCode.NONODE, this.#client.getChildren(this.#path))) ?? [];
     const foreign = names.find((name) => !MEMBER_NAME.test(name));
-    if (foreign !== undefined && this.#state.kind === 'entering') {
+    if (foreign !== undefined && foreigners === 'refuse') {
       throw new Error(
         `enter ${this.#path}: its child ${JSON.stringify(foreign)} is no member of this recipe; use a path of its own, not shared with Curator or kazoo`,
       );

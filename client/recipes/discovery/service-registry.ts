@@ -1,10 +1,16 @@
 import { optionsOf } from '../../argument-checks.ts';
-import { type ACL, ErrorCode, type OkapiClient, OPEN_ACL_UNSAFE } from '../../index.ts';
+import {
+  type ACL,
+  type CreateMode,
+  ErrorCode,
+  type OkapiClient,
+  OPEN_ACL_UNSAFE,
+} from '../../index.ts';
 import { CachedTree } from '../cache/cached-tree.ts';
 import { TreeCache } from '../cache/tree-cache.ts';
 import { TreeReader } from '../cache/tree-reader.ts';
-import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, nullIf } from '../requests.ts';
+import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
+import { childPath, modeOf, nullIf } from '../requests.ts';
 import { repeatAcrossSessions } from '../sessions.ts';
 import { uniqueName } from '../unique-node.ts';
 import { onAbort, type WaitOptions } from '../waiting.ts';
@@ -16,9 +22,14 @@ import { ServiceWatch } from './service-watch.ts';
 export type ServiceRegistryOptions = {
   /** ACL of the records and of missing ancestors. It must let this client read them. */
   readonly acl?: readonly ACL[] | undefined;
+  /**
+   * Whether the znode of a service is created as a container, which the server deletes, with its
+   * data, some time after the last instance. Default false.
+   */
+  readonly container?: boolean | undefined;
 };
 
-const REGISTRY_OPTIONS = optionsOf({ acl: ACL_OPTION });
+const REGISTRY_OPTIONS = optionsOf({ acl: ACL_OPTION, container: FLAG });
 
 /**
  * Registers and finds instances of services. Each is a znode `<path>/<name>/<id>` with the JSON of
@@ -28,6 +39,7 @@ export class ServiceRegistry<Payload = unknown> {
   readonly path: string;
   readonly #client: OkapiClient;
   readonly #acl: readonly ACL[];
+  readonly #parentMode: CreateMode;
   /** The registrations by path, until their znodes are removed. */
   readonly #registrations = new Map<string, ServiceRegistration<Payload>>();
   readonly #watches = new Set<ServiceWatch<Payload>>();
@@ -41,6 +53,7 @@ export class ServiceRegistry<Payload = unknown> {
     this.path = path;
     this.#client = client;
     this.#acl = options.acl ?? OPEN_ACL_UNSAFE;
+    this.#parentMode = modeOf(options);
   }
 
   /**
@@ -76,7 +89,12 @@ export class ServiceRegistry<Payload = unknown> {
     if (this.#registrations.get(path)?.signal.aborted === false) {
       throw new Error(`ServiceRegistry.register: ${path} is registered; use update, or another id`);
     }
-    const registration = new ServiceRegistration(client, { path, instance, acl: this.#acl });
+    const registration = new ServiceRegistration(client, {
+      path,
+      instance,
+      acl: this.#acl,
+      parentMode: this.#parentMode,
+    });
     this.#registrations.set(path, registration);
     const forget = (): void => {
       if (this.#registrations.get(path) === registration) this.#registrations.delete(path);

@@ -23,7 +23,8 @@ import { createUniqueNode, uniqueName } from '../unique-node.ts';
 import { abortable, awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
 import { FINISH, fenceOf, type Grant, LockLostError, type LossCause } from './held.ts';
 import { HolderLease } from './holder-lease.ts';
-import { listChildren, sortContenders, tokenOf } from './line.ts';
+import { listChildren, sortContenders } from './line.ts';
+import { risingTokenOf } from './token-floor.ts';
 
 /** The marker in the names of Curator's `LeaderLatch`. */
 export const LATCH_MARKER = '-latch-';
@@ -262,7 +263,7 @@ export class Candidacy {
       get signal() {
         return currentSignal();
       },
-      fencingToken: tokenOf(stat),
+      fencingToken: risingTokenOf(this.client, this.rules.path, stat),
       fence: fenceOf(path),
       sequencer: path,
       release,

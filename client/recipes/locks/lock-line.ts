@@ -1,7 +1,6 @@
 import { type Check, expecting, omissible, optionsOf } from '../../argument-checks.ts';
 import {
   type ACL,
-  CreateMode,
   type Data,
   ErrorCode,
   type Int64,
@@ -10,8 +9,8 @@ import {
   type WatchEvent,
 } from '../../index.ts';
 import { DATA } from '../../request-checks.ts';
-import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, nullIf, repeat } from '../requests.ts';
+import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
+import { childPath, modeOf, nullIf, repeat } from '../requests.ts';
 import { type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
@@ -31,6 +30,11 @@ export type ContenderOptions = {
    * requests in flight can end. Default 0.
    */
   readonly lockDelayMs?: number | undefined;
+  /**
+   * Whether the path is created as a container, which the server deletes, with its data, some time
+   * after the last contender. For paths that are many, such as one for each user. Default false.
+   */
+  readonly container?: boolean | undefined;
 };
 
 const LOCK_DELAY: Check = expecting(
@@ -65,6 +69,7 @@ export class LockLine {
     const fields = {
       data: omissible(DATA),
       acl: ACL_OPTION,
+      container: FLAG,
       lockDelayMs: omissible(LOCK_DELAY),
       compatibleWith: omissible(expecting(`one of ${peers.join(', ')}`, isPeer)),
     };
@@ -98,14 +103,13 @@ export class LockLine {
   }
 
   #contend(how: { waits: boolean }, signal: AbortSignal | undefined): Promise<Grant | null> {
-    const { data, acl, lockDelayMs = 0, compatibleWith } = this.#options;
+    const { data, acl, lockDelayMs = 0 } = this.#options;
     const rules = {
       path: this.#path,
       marker: this.#marker,
       data,
       acl,
-      // kazoo creates the parent once, and fails if the server has deleted it as a container.
-      parentMode: compatibleWith === 'kazoo' ? CreateMode.PERSISTENT : undefined,
+      parentMode: modeOf(this.#options),
       isExclusive: !isReader(`${this.#marker}0`),
       awaitTurn: async (candidacy: Candidacy): Promise<boolean> => {
         if (!(await awaitTurn(candidacy, how))) return false;

@@ -1,8 +1,9 @@
 import { type Check, expecting, omissible, optionsOf } from '../../argument-checks.ts';
 import { ErrorCode, type OkapiClient } from '../../index.ts';
 import { DATA } from '../../request-checks.ts';
-import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, nullIf, repeat } from '../requests.ts';
+import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
+import { childPath, ensurePath, modeOf, nullIf, repeat } from '../requests.ts';
+import { acrossSessions } from '../sessions.ts';
 import { awaitCleanup, type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
@@ -12,7 +13,7 @@ import { Lock } from './lock.ts';
 import type { ContenderOptions } from './lock-line.ts';
 import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
-export type SemaphoreOptions = Pick<ContenderOptions, 'data' | 'acl'>;
+export type SemaphoreOptions = Pick<ContenderOptions, 'data' | 'acl' | 'container'>;
 
 const PERMITS: Check = expecting(
   'a whole number of 1 or more',
@@ -21,6 +22,7 @@ const PERMITS: Check = expecting(
 const OPTIONS: Check = optionsOf({
   data: omissible(DATA),
   acl: ACL_OPTION,
+  container: FLAG,
   lockDelayMs: expecting('absent: a semaphore has no lock-delay', (value) => value === undefined),
 });
 
@@ -45,7 +47,7 @@ export class Semaphore {
     this.path = path;
     this.permits = permits;
     this.#client = client;
-    this.#options = { data: options.data, acl: options.acl };
+    this.#options = { data: options.data, acl: options.acl, container: options.container };
     this.#gate = new Lock(client, childPath(path, 'locks'), this.#options);
   }
 
@@ -64,6 +66,8 @@ export class Semaphore {
   }
 
   async #acquire(options: WaitOptions): Promise<Grant> {
+    WAIT_OPTIONS(options, 'acquire: options');
+    if (this.#options.container) await this.#createContainer(options.signal);
     const gate = await this.#gate.acquire(options);
     try {
       const held = await this.#contend((it) => this.#awaitPermit(it), options.signal);
@@ -80,6 +84,7 @@ export class Semaphore {
   /** Takes a permit if one is free, and otherwise resolves with null. It waits for a connection. */
   async tryAcquire(options: WaitOptions = {}): Promise<Held | null> {
     WAIT_OPTIONS(options, 'tryAcquire: options');
+    if (this.#options.container) await this.#createContainer(options.signal);
     return await this.#contend((it) => this.#hasPermit(it), options.signal);
   }
 
@@ -93,13 +98,26 @@ export class Semaphore {
     });
   }
 
+  /** As a missing ancestor of `leases`, the path would become persistent. */
+  async #createContainer(signal: AbortSignal | undefined): Promise<void> {
+    const how = { acl: this.#options.acl, mode: modeOf(this.#options), signal };
+    await acrossSessions(this.#client, () => ensurePath(this.#client, this.path, how));
+  }
+
   #contend(
     awaitTurn: (candidacy: Candidacy) => Promise<boolean>,
     signal: AbortSignal | undefined,
   ): Promise<Grant | null> {
     const { data, acl } = this.#options;
     const path = childPath(this.path, 'leases');
-    const rules = { path, marker: '-lease-', data, acl, parentMode: undefined, isExclusive: false };
+    const rules = {
+      path,
+      marker: '-lease-',
+      data,
+      acl,
+      parentMode: modeOf(this.#options),
+      isExclusive: false,
+    };
     return contend(this.#client, { ...rules, awaitTurn }, signal);
   }
 

@@ -116,7 +116,7 @@ export class Queue {
     }
     count.length++;
     const receiptParent = this.#receipts;
-    await writeOnce(this.#client, create, { operation, receiptParent, acl: this.#acl, signal });
+    await writeOnce(this.#client, [create], { operation, receiptParent, acl: this.#acl, signal });
   }
 
   /** Claims the first item that no consumer has claimed, and waits for one if there is none. */

@@ -25,7 +25,9 @@ const LOCK_DELAY_MS = 700;
 
 /** The workload of each recipe. */
 export const WORKLOADS: Readonly<Record<Recipe, MakeWorkload>> = {
-  lock: locking({ acquire: (it, path) => take(it, new Lock(it.client, path), 'exclusive') }),
+  lock: locking({
+    acquire: (it, path) => take(it, new Lock(it.client, path, { container: true }), 'exclusive'),
+  }),
   'lock with delay': locking({
     acquire: (it, path) =>
       take(it, new Lock(it.client, path, { lockDelayMs: LOCK_DELAY_MS }), 'exclusive'),

@@ -1,0 +1,35 @@
+import {
+  ErrorCode,
+  isEphemeralNode,
+  type NodeLifetime,
+  type NodeStat,
+  type OkapiClient,
+} from '../index.ts';
+import { nullIf } from './requests.ts';
+
+/**
+ * Resolves with what ends a znode besides a delete. A Stat shows only ephemeral znodes, so all
+ * others are `unknown` with Apache ZooKeeper.
+ */
+export async function readLifetime(
+  client: OkapiClient,
+  path: string,
+  stat: NodeStat,
+): Promise<NodeLifetime['kind'] | 'unknown'> {
+  if (isEphemeralNode(stat)) return 'ephemeral';
+  if (!(await client.getFeatures()).hasLifetimes) return 'unknown';
+  const lifetimes = await nullIf(ErrorCode.UNIMPLEMENTED, client.getLifetimes([path]));
+  return lifetimes?.[0]?.kind ?? 'unknown';
+}
+
+/** Why a znode cannot hold lasting state, for the messages of errors. */
+export const REMOVABLE: Readonly<Record<'ephemeral' | 'container' | 'ttl', string>> = {
+  ephemeral: 'its znode is ephemeral, and ends with a session',
+  container: 'its znode is a container, which the server deletes after its last child',
+  ttl: 'its znode has a TTL, after which the server deletes it',
+};
+
+/** Returns how many children a znode has ever had, which is its next sequence number. */
+export function createdChildCount({ cversion, numChildren }: NodeStat): number {
+  return (cversion + numChildren) >>> 1;
+}

@@ -365,11 +365,52 @@ for (const kind of SERVERS.slice(0, 2)) {
     test('contenders are ordered by creation once the counter has wrapped', async () => {
       const names = ['z-lock-2147483647', 'a-lock-2147483647', 'b-lock--2147483648'];
       names.push('c__lock__-000000001');
-      for (const name of names) await admin.create(`${path}/${name}`);
+      for (const name of names)
+        await admin.create(`${path}/${name}`, '', { mode: CreateMode.EPHEMERAL });
       const lock = new Lock(await open(), path);
       const found = (await lock.contenders()).map((it) => it.path.slice(path.length + 1));
       assert.deepEqual(found, names);
       assert.equal(await lock.tryAcquire(), null);
+    });
+
+    test('a child that only ends in ten digits is no contender', async () => {
+      const client = await open();
+      for (const parent of [path, `${path}/leases`]) {
+        await admin.create(`${parent}/lock-`, '', {
+          mode: CreateMode.PERSISTENT_SEQUENTIAL,
+          parents: true,
+        });
+        await admin.create(`${parent}/worker-1700000000`, '', { mode: CreateMode.EPHEMERAL });
+        for (const name of ['1700000000', 'user-0000000000', 'a--123456789', '2147483647']) {
+          await new Lock(client, `${parent}/${name}`).acquire();
+        }
+      }
+      const [lock, semaphore] = [new Lock(client, path), new Semaphore(client, path, 1)];
+      assert.deepEqual(
+        [await lock.holder(), await lock.contenders(), await semaphore.holders()],
+        [null, [], []],
+      );
+      const changes = new Election(client, path).observe();
+      assert.equal((await changes.next()).value, null);
+      const held = await lock.acquire();
+      assert.equal((await changes.next()).value.path, held.sequencer);
+      assert.notEqual(await semaphore.tryAcquire(), null);
+    });
+
+    test('the contenders of all libraries count', async () => {
+      const lock = new Lock(await open(), path);
+      const id = 'f'.repeat(32);
+      const prefixes = [`_c_${id}-lock-`, `${id}__rlock__`, 'x-7205759-', 'n_', 'lock-', ''];
+      const children = [
+        ...prefixes.map((prefix) => ({ prefix, ...SEQUENTIAL })),
+        { prefix: `${id}__lock__`, mode: CreateMode.PERSISTENT_SEQUENTIAL },
+      ];
+      for (const { prefix, mode } of children) {
+        const child = await admin.create(`${path}/${prefix}`, '', { mode });
+        assert.equal((await lock.holder())?.path, child);
+        assert.equal(await lock.tryAcquire(), null);
+        await admin.delete(child);
+      }
     });
 
     test('a semaphore admits as many holders as it has permits', async () => {

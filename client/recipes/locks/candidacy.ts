@@ -23,7 +23,8 @@ import { createUniqueNode, uniqueName } from '../unique-node.ts';
 import { abortable, awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
 import { FINISH, fenceOf, type Grant, LockLostError, type LossCause } from './held.ts';
 import { HolderLease } from './holder-lease.ts';
-import { listChildren, sortContenders } from './line.ts';
+import { type Listing, toListing } from './line.ts';
+import { LocalLine } from './local-line.ts';
 import { risingTokenOf } from './token-floor.ts';
 
 /** The marker in the names of Curator's `LeaderLatch`. */
@@ -40,6 +41,8 @@ export type LineRules = {
   readonly parentMode: CreateMode | undefined;
   /** Whether the holder has nobody ahead of it, which its release tells the next contender. */
   readonly isExclusive: boolean;
+  /** False for `tryAcquire`. */
+  readonly waits: boolean;
   /** Resolves with true when the candidate may enter, or with false if it does not wait. */
   readonly awaitTurn: (candidacy: Candidacy) => Promise<boolean>;
 };
@@ -53,17 +56,25 @@ export async function contend(
   rules: LineRules,
   signal: AbortSignal | undefined,
 ): Promise<Grant | null> {
-  for (;;) {
-    const id = await uniqueName(client, signal);
-    signal?.throwIfAborted();
-    const candidacy = new Candidacy(client, rules, id);
-    try {
-      return await candidacy.run(signal);
-    } catch (error) {
+  const { value: local, end } = LocalLine.use(client, rules.path);
+  const join = async (onCreated: () => void): Promise<Grant | null> => {
+    for (;;) {
+      const id = await uniqueName(client, signal);
       signal?.throwIfAborted();
-      if (client.hasEnded) throw client.sessionSignal.reason;
-      if (!(error instanceof LockLostError) && !isSessionOver(error)) throw error;
+      const candidacy = new Candidacy(client, rules, id, local);
+      try {
+        return await candidacy.run(signal, onCreated);
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (client.hasEnded) throw client.sessionSignal.reason;
+        if (!(error instanceof LockLostError) && !isSessionOver(error)) throw error;
+      }
     }
+  };
+  try {
+    return await local.admit(rules, signal, join);
+  } finally {
+    end();
   }
 }
 
@@ -73,6 +84,7 @@ export class Candidacy {
   readonly rules: LineRules;
   /** The unique part of the znode's name. */
   readonly id: string;
+  readonly local: LocalLine;
   /** A persistent znode that is deleted by a release, but remains if the lock is lost. */
   delayNode: string | null = null;
   readonly #ended = new AbortController();
@@ -89,7 +101,8 @@ export class Candidacy {
   #lateLoss: LossCause | null = null;
   #removal: Promise<void> = Promise.resolve();
 
-  constructor(client: OkapiClient, rules: LineRules, id: string) {
+  constructor(client: OkapiClient, rules: LineRules, id: string, local: LocalLine) {
+    this.local = local;
     this.client = client;
     this.rules = rules;
     this.id = id;
@@ -112,7 +125,7 @@ export class Candidacy {
   }
 
   /** Creates the znode and waits for its turn. Unless it becomes the holder, it is deleted. */
-  async run(callerSignal: AbortSignal | undefined): Promise<Grant | null> {
+  async run(callerSignal: AbortSignal | undefined, onCreated: () => void): Promise<Grant | null> {
     const { client, rules, signal } = this;
     const stopCaller = onAbort(callerSignal, () => this.#end(callerSignal?.reason, 'withdrawn'));
     this.#stops.push(onAbort(client.sessionSignal, () => this.#lose('sessionEnded')));
@@ -123,8 +136,9 @@ export class Candidacy {
       const prefix = this.id + rules.marker;
       const options = { parent, prefix, data, acl, parentMode, signal };
       const creation = createUniqueNode(client, options);
-      this.#firstListing = client.getChildren(parent).catch(() => null);
+      if (!this.local.isCrowded) this.#firstListing = client.getChildren(parent).catch(() => null);
       this.#node = await creation;
+      onCreated();
       // The candidacy has ended without a znode to delete if the signal has aborted meanwhile.
       if (signal.aborted) this.#startRemoval('withdrawn');
       this.#watching = this.#watchOwnNode();
@@ -140,6 +154,8 @@ export class Candidacy {
       signal.throwIfAborted();
       const held = this.#toGrant();
       this.#isHolder = true;
+      // A holder remains a user of the line.
+      this.#stops.push(LocalLine.use(client, rules.path).end);
       return held;
     } catch (error) {
       this.#end(error, 'withdrawn');
@@ -150,20 +166,21 @@ export class Candidacy {
     }
   }
 
-  /** Resolves with the contenders ahead, the nearest last, and with all children. */
-  async look(): Promise<{ ahead: readonly string[]; children: readonly string[] }> {
+  /** Resolves with the line, and the number of contenders ahead. */
+  async look(): Promise<{ listing: Listing; place: number }> {
     const { client, signal } = this;
     const { path } = this.rules;
     const name = this.node.path.slice(this.node.path.lastIndexOf('/') + 1);
     const first = this.#firstListing === null ? null : await abortable(this.#firstListing, signal);
     this.#firstListing = null;
     // If the create had to be repeated, the first listing is older than the znode.
-    const children = first?.includes(name) ? first : await listChildren(client, path, signal);
-    const line = await sortContenders(client, { path, children }, signal);
-    const at = line.indexOf(name);
-    if (at < 0) this.#lose('deleted');
+    const listing = first?.includes(name)
+      ? await toListing(client, { path, children: first }, signal)
+      : await abortable(this.local.list(), signal);
+    const place = listing.placeOf(name) ?? -1;
+    if (place < 0) this.#lose('deleted');
     signal.throwIfAborted();
-    return { ahead: line.slice(0, at), children };
+    return { listing, place };
   }
 
   /** A child watch reports the deletion alone, and the deletion removes the watch. */

@@ -1,3 +1,4 @@
+import { FUNCTION } from '../../argument-checks.ts';
 import { ErrorCode, type OkapiClient } from '../../index.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
 import { awaitNextSession, isSessionOver, nullIf, repeat } from '../requests.ts';
@@ -5,8 +6,10 @@ import { awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { LATCH_MARKER } from './candidacy.ts';
 import type { Held } from './held.ts';
-import { type Contender, isContender, readContenders } from './line.ts';
+import { type Contender, readContenders, toListing } from './line.ts';
 import { type ContenderOptions, LockLine } from './lock-line.ts';
+import type { LockedWork } from './run.ts';
+import { leadTerms } from './terms.ts';
 
 export type ElectionOptions = ContenderOptions & {
   /**
@@ -40,6 +43,20 @@ export class Election {
     this.#line = new LockLine(client, path, options, { name: 'Election', markers: MARKERS });
     this.#client = client;
     this.path = path;
+  }
+
+  /**
+   * Campaigns, calls `work` as the leader, resigns when it has settled, and campaigns again.
+   * Resolves when the client is closed. It never settles while `work` runs.
+   *
+   * @throws the error of `work`, unless the signal of its term has aborted before
+   * @throws the reason of the option `signal`, which also aborts the signal of the term
+   * @throws ZkError SESSIONEXPIRED if the session expires, and the client lacks `reopenSession`
+   */
+  async lead(work: LockedWork<unknown>, options: WaitOptions = {}): Promise<void> {
+    FUNCTION(work, 'lead: work');
+    WAIT_OPTIONS(options, 'lead: options');
+    await leadTerms(this.#line, work, options.signal);
   }
 
   /** Becomes a candidate, and resolves as the leader. An abort withdraws the candidate. */
@@ -133,7 +150,10 @@ export class Election {
       return node === null ? undefined : { ...leader, data: node.data ?? Buffer.alloc(0) };
     }
     const children = await read(() => watches.getChildren(this.path));
-    if (children !== null) return children.some(isContender) ? undefined : null;
+    if (children !== null) {
+      const { contenders } = await toListing(client, { path: this.path, children }, signal);
+      return contenders.length > 0 ? undefined : null;
+    }
     return (await read(() => watches.exists(this.path))) === null ? null : undefined;
   }
 

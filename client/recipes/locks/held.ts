@@ -1,7 +1,7 @@
 import { STRING } from '../../argument-checks.ts';
 import type { MultiOp } from '../../index.ts';
 import type { WaitOptions } from '../waiting.ts';
-import { isContender } from './line.ts';
+import { looksSequential } from './line.ts';
 
 /** A lock, a permit of a semaphore or a leadership, from its acquisition to its end. */
 export interface Held {
@@ -70,7 +70,7 @@ export class LockLostError extends Error {
  */
 export function fenceOf(sequencer: string): MultiOp {
   STRING(sequencer, 'fenceOf: sequencer');
-  if (!sequencer.startsWith('/') || !isContender(sequencer)) {
+  if (!sequencer.startsWith('/') || !looksSequential(sequencer)) {
     throw new TypeError('fenceOf: sequencer must be the `sequencer` of a held lock');
   }
   return { kind: 'check', path: sequencer };

@@ -1,6 +1,13 @@
 /** The children of a lock's znode: their names, and their order. */
-import { ErrorCode, int64ToNumber, type NodeStat, type OkapiClient } from '../../index.ts';
+import {
+  ErrorCode,
+  int64ToNumber,
+  isZkError,
+  type NodeStat,
+  type OkapiClient,
+} from '../../index.ts';
 import { childPath, nullIf, repeat } from '../requests.ts';
+import { acrossSessions } from '../sessions.ts';
 
 /** A process that holds a lock or waits for it, as others see it. */
 export type Contender = {
@@ -23,14 +30,54 @@ const READER = /(__READ__|__rlock__|(^|-)read-)-?\d+$/;
  * have ten characters or, from -1000000000 down, eleven.
  */
 const WRAPPED = /(2147483647|[-_]-\d{9,10})$/;
+/**
+ * Names of Okapi, Curator, go-zookeeper and kazoo, which nothing else has by chance. They count
+ * also as persistent znodes, which kazoo's `acquire(ephemeral=False)` creates.
+ */
+const CERTAIN =
+  /(^([0-9a-f]{8,16}-[0-9a-f]+|[0-9a-f]{32}|_c_[0-9a-f-]+)-(lock|latch|lease)-|__(READ|WRIT|r?lock)__)-?\d+$/;
 
 export function isReader(name: string): boolean {
   return READER.test(name);
 }
 
-/** Returns whether a child is a contender: any sequential znode is, whichever recipe made it. */
-export function isContender(name: string): boolean {
+/** Returns whether a name ends as that of a sequential znode does. */
+export function looksSequential(name: string): boolean {
   return SEQUENTIAL.test(name);
+}
+
+/** Returns the sequence number in a name or path; NaN once the counter has reached its end. */
+export function sequenceOf(name: string): number {
+  const number = parseDigits(name);
+  return number < 1e9 || !WRAPPED.test(name) ? number : Number.NaN;
+}
+
+/** The children of a lock at one moment. Many callers share it, so none of them scans it. */
+export class Listing {
+  /** In the order of their creation. */
+  readonly contenders: readonly string[];
+  /** The children without a sequence number. */
+  readonly others: readonly string[];
+  #places: Map<string, number> | null = null;
+  #writerPlaces: readonly number[] | null = null;
+
+  constructor(children: Pick<Listing, 'contenders' | 'others'>) {
+    this.contenders = children.contenders;
+    this.others = children.others;
+  }
+
+  /** Returns the number of contenders ahead of one; undefined if it is not listed. */
+  placeOf(name: string): number | undefined {
+    if (this.contenders.at(-1) === name) return this.contenders.length - 1;
+    this.#places ??= new Map(this.contenders.map((it, at) => [it, at]));
+    return this.#places.get(name);
+  }
+
+  /** Returns the nearest contender ahead of a place that is not a reader. */
+  writerBefore(place: number): string | undefined {
+    this.#writerPlaces ??= this.contenders.flatMap((it, at) => (isReader(it) ? [] : at));
+    return this.contenders[this.#writerPlaces.findLast((at) => at < place) ?? -1];
+  }
 }
 
 /** Resolves with the names of the children; none if the znode does not exist. */
@@ -43,23 +90,32 @@ export async function listChildren(
   return (await nullIf(ErrorCode.NONODE, repeat(client, list, signal))) ?? [];
 }
 
-/** Resolves with the contenders among the children of `path`, in the order of their creation. */
-export async function sortContenders(
+/** A child with its sequence number. */
+type Entry = { readonly name: string; rank: number };
+
+/**
+ * Finds the contenders among the children of `path`: those with a name of a known library, and
+ * every other ephemeral sequential znode, whichever recipe made it.
+ */
+export async function toListing(
   client: OkapiClient,
   line: { readonly path: string; readonly children: readonly string[] },
   signal: AbortSignal | undefined,
-): Promise<readonly string[]> {
-  const entries: { readonly name: string; rank: number }[] = [];
-  let hasWrapped = false;
+): Promise<Listing> {
+  let entries: Entry[] = [];
+  const doubtful: Entry[] = [];
+  const others: string[] = [];
   for (const name of line.children) {
-    // Lines can be long, so the common case needs no regular expression.
-    const rank = parseDigits(name);
-    if (Number.isNaN(rank) && !isContender(name)) continue;
-    hasWrapped ||= !(rank < 1e9) && WRAPPED.test(name);
-    entries.push({ name, rank });
+    const rank = sequenceOf(name);
+    if (Number.isNaN(rank) && !looksSequential(name)) others.push(name);
+    else (CERTAIN.test(name) ? entries : doubtful).push({ name, rank });
   }
-  if (hasWrapped) {
-    const rankByZxid = async (entry: (typeof entries)[number]): Promise<void> => {
+  if (doubtful.length > 0) {
+    const found = await confirm(client, { path: line.path, certain: entries, doubtful }, signal);
+    entries = entries.concat(found);
+  }
+  if (entries.some((it) => Number.isNaN(it.rank))) {
+    const rankByZxid = async (entry: Entry): Promise<void> => {
       const path = childPath(line.path, entry.name);
       const stat = await repeat(client, () => client.exists(path), signal);
       // A contender that has just left counts as ahead, so that its successors look again.
@@ -67,7 +123,42 @@ export async function sortContenders(
     };
     await Promise.all(entries.map(rankByZxid));
   }
-  return entries.sort((a, b) => a.rank - b.rank).map((entry) => entry.name);
+  const contenders = entries.sort((a, b) => a.rank - b.rank).map((entry) => entry.name);
+  return new Listing({ contenders, others });
+}
+
+/** Resolves with the doubtful children that can be ephemeral sequential znodes. */
+async function confirm(
+  client: OkapiClient,
+  line: {
+    readonly path: string;
+    readonly certain: readonly Entry[];
+    readonly doubtful: readonly Entry[];
+  },
+  signal: AbortSignal | undefined,
+): Promise<readonly Entry[]> {
+  const statOf = (path: string): Promise<NodeStat | null> =>
+    repeat(client, () => client.exists(path), signal);
+  // The counter has not passed `cversion`, unless that has overflowed. Whatever it says, no child
+  // ahead of a certain contender is skipped, and NaN skips none at all.
+  const cversion = (await statOf(line.path))?.cversion ?? -1;
+  const last = line.certain.reduce(
+    (max, it) => Math.max(max, it.rank),
+    cversion < 0 ? Number.NaN : cversion,
+  );
+  const numbered = line.doubtful.filter((it) => !(it.rank > last));
+  const isEphemeral = async ({ name }: Entry): Promise<boolean> => {
+    try {
+      const owner = (await statOf(childPath(line.path, name)))?.ephemeralOwner;
+      return owner !== undefined && (owner.hi !== 0 || owner.lo !== 0);
+    } catch (error) {
+      // A child that this client may not read can be a holder.
+      if (isZkError(error, ErrorCode.NOAUTH)) return true;
+      throw error;
+    }
+  };
+  const verdicts = await Promise.all(numbered.map(isEphemeral));
+  return numbered.filter((_, at) => verdicts[at]);
 }
 
 /** Returns the number in the last ten characters; NaN unless all are digits. */
@@ -98,13 +189,15 @@ export async function readContenders(
     const data = node.data ?? Buffer.alloc(0);
     return { path: child, data, isReader: isReader(name), fencingToken: tokenOf(node.stat) };
   };
-  await repeat(client, () => client.sync(path), signal);
-  for (;;) {
-    const children = await listChildren(client, path, signal);
-    const names = await sortContenders(client, { path, children }, signal);
-    const found = await Promise.all(names.slice(0, limit).map(read));
-    if (limit === undefined || !found.includes(null)) return found.filter((it) => it !== null);
-  }
+  return await acrossSessions(client, async () => {
+    await repeat(client, () => client.sync(path), signal);
+    for (;;) {
+      const children = await listChildren(client, path, signal);
+      const names = (await toListing(client, { path, children }, signal)).contenders;
+      const found = await Promise.all(names.slice(0, limit).map(read));
+      if (limit === undefined || !found.includes(null)) return found.filter((it) => it !== null);
+    }
+  });
 }
 
 /**

@@ -54,8 +54,9 @@ export async function awaitDelays(
   const { client, rules, signal } = candidacy;
   const delays: { readonly path: string; readonly delayMs: number }[] = [];
   for (const name of children) {
+    if (!rules.isExclusive && name.startsWith('delay-shared')) continue;
     const [, kind, delay] = DELAY_NODE.exec(name) ?? [];
-    if (kind === 'exclusive' || (kind === 'shared' && rules.isExclusive)) {
+    if (kind !== undefined) {
       delays.push({ path: childPath(rules.path, name), delayMs: Number(delay) });
     }
   }

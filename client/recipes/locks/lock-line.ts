@@ -11,12 +11,13 @@ import {
 import { DATA } from '../../request-checks.ts';
 import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
 import { childPath, modeOf, nullIf, repeat } from '../requests.ts';
-import { type WaitOptions, Wakeup } from '../waiting.ts';
+import { onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
 import type { Grant } from './held.ts';
 import { isReader } from './line.ts';
 import { announceDelay, awaitDelays, MAX_LOCK_DELAY_MS } from './lock-delay.ts';
+import type { Lockable } from './lockable.ts';
 import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
 /** Options of all locks and elections. */
@@ -46,9 +47,10 @@ const LOCK_DELAY: Check = expecting(
 export type Markers = Readonly<Record<string, string>>;
 
 /** One way to take a lock: as an exclusive holder, or as a reader. */
-export class LockLine {
-  readonly #client: OkapiClient;
-  readonly #path: string;
+export class LockLine implements Lockable {
+  readonly client: OkapiClient;
+  readonly path: string;
+  readonly kind: 'exclusive' | 'reader';
   readonly #marker: string;
   readonly #options: ContenderOptions & { readonly compatibleWith?: string | undefined };
 
@@ -74,16 +76,17 @@ export class LockLine {
       compatibleWith: omissible(expecting(`one of ${peers.join(', ')}`, isPeer)),
     };
     optionsOf(fields, SYNONYMS)(options, `${recipe.name}: options`);
-    this.#client = client;
-    this.#path = path;
+    this.client = client;
+    this.path = path;
     this.#marker = recipe.markers[options.compatibleWith ?? peers[0] ?? ''] ?? '';
+    this.kind = isReader(`${this.#marker}0`) ? 'reader' : 'exclusive';
     this.#options = { ...options };
   }
 
   async run<T>(work: LockedWork<T>, options: WaitOptions): Promise<T> {
     checkRun(work, options);
     const grant = await this.acquire(options);
-    return await runAndRelease(this.#client, grant, options.signal, (signal) =>
+    return await runAndRelease(this.client, grant, options.signal, (signal) =>
       work(toHolding(grant, signal)),
     );
   }
@@ -105,19 +108,21 @@ export class LockLine {
   #contend(how: { waits: boolean }, signal: AbortSignal | undefined): Promise<Grant | null> {
     const { data, acl, lockDelayMs = 0 } = this.#options;
     const rules = {
-      path: this.#path,
+      path: this.path,
       marker: this.#marker,
       data,
       acl,
       parentMode: modeOf(this.#options),
-      isExclusive: !isReader(`${this.#marker}0`),
+      isExclusive: this.kind === 'exclusive',
+      waits: how.waits,
       awaitTurn: async (candidacy: Candidacy): Promise<boolean> => {
-        if (!(await awaitTurn(candidacy, how))) return false;
+        const turn = this.kind === 'reader' ? awaitReadersTurn(candidacy) : awaitTurn(candidacy);
+        if (!(await turn)) return false;
         if (lockDelayMs > 0) await announceDelay(candidacy, lockDelayMs);
         return true;
       },
     };
-    return contend(this.#client, rules, signal);
+    return contend(this.client, rules, signal);
   }
 }
 
@@ -126,14 +131,30 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['identifier', 'data'],
 ]);
 
+/** A reader needs no listing if another one of its row holds the lock. */
+async function awaitReadersTurn(candidacy: Candidacy): Promise<boolean> {
+  const { client, local, node, signal } = candidacy;
+  const holders = local.joinRow(node);
+  const [holder] = holders;
+  // If that znode still exists, the parent was not created again, with numbers that start anew.
+  const follows =
+    local.isCrowded &&
+    holder !== undefined &&
+    (await repeat(client, () => client.exists(holder), signal)) !== null;
+  if (!follows && !(await awaitTurn(candidacy))) return false;
+  holders.add(node.path);
+  onAbort(signal, () => holders.delete(node.path));
+  return true;
+}
+
 /** Waits until no contender ahead excludes the candidate, and watches only the nearest of them. */
-async function awaitTurn(candidacy: Candidacy, how: { waits: boolean }): Promise<boolean> {
-  const { path, isExclusive } = candidacy.rules;
+async function awaitTurn(candidacy: Candidacy): Promise<boolean> {
+  const { path, isExclusive, waits } = candidacy.rules;
   for (;;) {
-    const { ahead, children } = await candidacy.look();
-    const nearest = ahead.findLast((name) => isExclusive || !isReader(name));
-    if (nearest === undefined) return await awaitDelays(candidacy, children, how);
-    if (!how.waits) return false;
+    const { listing, place } = await candidacy.look();
+    const nearest = isExclusive ? listing.contenders[place - 1] : listing.writerBefore(place);
+    if (nearest === undefined) return await awaitDelays(candidacy, listing.others, { waits });
+    if (!waits) return false;
     // An exclusive holder has nobody ahead of it, and has waited for all delays.
     if ((await awaitDeletion(candidacy, childPath(path, nearest))) === 'released') {
       await candidacy.watching;

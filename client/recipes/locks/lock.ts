@@ -4,6 +4,7 @@ import type { WaitOptions } from '../waiting.ts';
 import type { Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
 import { type ContenderOptions, LockLine } from './lock-line.ts';
+import { LOCKABLES } from './lockable.ts';
 import type { LockedWork } from './run.ts';
 
 export type LockOptions = ContenderOptions & {
@@ -30,6 +31,7 @@ export class Lock {
     this.#line = new LockLine(client, path, options, { name: 'Lock', markers: MARKERS });
     this.#client = client;
     this.path = path;
+    LOCKABLES.set(this, this.#line);
   }
 
   /**

@@ -5,6 +5,7 @@ import type { Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
 import type { Lock, LockOptions } from './lock.ts';
 import { LockLine, type Markers } from './lock-line.ts';
+import { LOCKABLES } from './lockable.ts';
 
 /** The readers' or the writers' side of a {@link ReadWriteLock}. */
 export type LockSide = Pick<Lock, 'run' | 'acquire' | 'tryAcquire'>;
@@ -23,11 +24,13 @@ export class ReadWriteLock {
   constructor(client: OkapiClient, path: string, options: LockOptions = {}) {
     const side = (markers: Markers): LockSide => {
       const line = new LockLine(client, path, options, { name: 'ReadWriteLock', markers });
-      return {
+      const methods: LockSide = {
         run: (work, wait = {}) => line.run(work, wait),
         acquire: (wait: WaitOptions = {}): Promise<Held> => line.acquire(wait),
         tryAcquire: (wait: WaitOptions = {}): Promise<Held | null> => line.tryAcquire(wait),
       };
+      LOCKABLES.set(methods, line);
+      return methods;
     };
     this.read = side({ curator: '-__READ__', kazoo: '__rlock__' });
     this.write = side({ curator: '-__WRIT__', kazoo: '__lock__' });

@@ -29,6 +29,14 @@ export function checkRun(work: unknown, options: WaitOptions): void {
   WAIT_OPTIONS(options, 'run: options');
 }
 
+/** Returns a signal that aborts with that of the lock, or with the caller's. */
+export function signalOfWork(
+  grant: Pick<Grant, 'signal'>,
+  callerSignal: AbortSignal | undefined,
+): AbortSignal {
+  return callerSignal === undefined ? grant.signal : anySignal([grant.signal, callerSignal]);
+}
+
 export function toHolding(grant: Grant, signal: AbortSignal): Holding {
   return { signal, token: grant.fencingToken, fence: grant.fence, sequencer: grant.sequencer };
 }
@@ -45,7 +53,7 @@ export async function runAndRelease<T>(
 ): Promise<T> {
   let result: T;
   try {
-    const signal = callerSignal ? anySignal([grant.signal, callerSignal]) : grant.signal;
+    const signal = signalOfWork(grant, callerSignal);
     signal.throwIfAborted();
     result = await work(signal);
     grant.signal.throwIfAborted();

@@ -11,6 +11,7 @@ import type { Grant, Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
 import { Lock } from './lock.ts';
 import type { ContenderOptions } from './lock-line.ts';
+import { LOCKABLES } from './lockable.ts';
 import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
 export type SemaphoreOptions = Pick<ContenderOptions, 'data' | 'acl' | 'container'>;
@@ -49,6 +50,13 @@ export class Semaphore {
     this.#client = client;
     this.#options = { data: options.data, acl: options.acl, container: options.container };
     this.#gate = new Lock(client, childPath(path, 'locks'), this.#options);
+    LOCKABLES.set(this, {
+      client,
+      path: childPath(path, 'leases'),
+      kind: 'permit',
+      acquire: (wait) => this.#acquire(wait),
+      tryAcquire: (wait) => this.#tryAcquire(wait),
+    });
   }
 
   /** Calls `work` while it holds a permit, by the rules of {@link Lock.run}. */
@@ -70,7 +78,7 @@ export class Semaphore {
     if (this.#options.container) await this.#createContainer(options.signal);
     const gate = await this.#gate.acquire(options);
     try {
-      const held = await this.#contend((it) => this.#awaitPermit(it), options.signal);
+      const held = await this.#contend({ waits: true }, options.signal);
       if (held === null) throw new Error('a contender that waits must not give up');
       // Not awaited, so that the permit cannot be lost before the caller has it.
       gate.release().catch(() => {});
@@ -84,8 +92,12 @@ export class Semaphore {
   /** Takes a permit if one is free, and otherwise resolves with null. It waits for a connection. */
   async tryAcquire(options: WaitOptions = {}): Promise<Held | null> {
     WAIT_OPTIONS(options, 'tryAcquire: options');
+    return await this.#tryAcquire(options);
+  }
+
+  async #tryAcquire(options: WaitOptions): Promise<Grant | null> {
     if (this.#options.container) await this.#createContainer(options.signal);
-    return await this.#contend((it) => this.#hasPermit(it), options.signal);
+    return await this.#contend({ waits: false }, options.signal);
   }
 
   /** Resolves with the holders, the oldest first. */
@@ -105,7 +117,7 @@ export class Semaphore {
   }
 
   #contend(
-    awaitTurn: (candidacy: Candidacy) => Promise<boolean>,
+    { waits }: { readonly waits: boolean },
     signal: AbortSignal | undefined,
   ): Promise<Grant | null> {
     const { data, acl } = this.#options;
@@ -118,12 +130,21 @@ export class Semaphore {
       parentMode: modeOf(this.#options),
       isExclusive: false,
     };
-    return contend(this.#client, { ...rules, awaitTurn }, signal);
+    const awaitTurn = (it: Candidacy): Promise<boolean> =>
+      waits ? this.#awaitPermit(it) : this.#hasPermit(it);
+    return contend(this.#client, { ...rules, waits, awaitTurn }, signal);
   }
 
   /** The order of the leases alone limits the holders, so it does no harm to lose the gate. */
   async #hasPermit(candidacy: Candidacy): Promise<boolean> {
-    return (await candidacy.look()).ahead.length < this.permits;
+    const { client, local, rules, signal } = candidacy;
+    if (local.isCrowded) {
+      // The count includes the own znode, whose watch would have reported a deletion before.
+      const stat = await repeat(client, () => client.exists(rules.path), signal);
+      await candidacy.watching;
+      if (stat !== null && stat.numChildren <= this.permits) return true;
+    }
+    return (await candidacy.look()).place < this.permits;
   }
 
   async #awaitPermit(candidacy: Candidacy): Promise<boolean> {

@@ -1,0 +1,60 @@
+import { onAbort } from '../waiting.ts';
+
+type Waiter = { readonly limit: number; readonly admit: () => void };
+
+/** Lets a limited number of callers proceed, strictly in the order of their arrival. */
+export class Admission {
+  readonly #waiters = new Set<Waiter>();
+  /** Stands behind `#first`. A new iterator would have to skip all deleted entries. */
+  readonly #cursor = this.#waiters.values();
+  #first: Waiter | undefined;
+  #insideCount = 0;
+
+  /**
+   * Waits until all earlier callers have entered, and fewer than `limit` are inside. Resolves with
+   * the function by which the caller leaves; it can be called again.
+   */
+  enter(limit: number, signal: AbortSignal | undefined): Promise<() => void> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      if (this.#waiters.size === 0 && this.#insideCount < limit) return resolve(this.#occupy());
+      const admit = (): void => {
+        stop();
+        resolve(this.#occupy());
+      };
+      const waiter = { limit, admit };
+      this.#waiters.add(waiter);
+      const stop = onAbort(signal, () => {
+        this.#remove(waiter);
+        reject(signal?.reason);
+        this.#advance();
+      });
+    });
+  }
+
+  #occupy(): () => void {
+    let isInside = true;
+    this.#insideCount++;
+    return () => {
+      if (!isInside) return;
+      isInside = false;
+      this.#insideCount--;
+      this.#advance();
+    };
+  }
+
+  #advance(): void {
+    while (this.#waiters.size > 0) {
+      const first = this.#first ?? this.#cursor.next().value;
+      this.#first = first;
+      if (first === undefined || this.#insideCount >= first.limit) return;
+      this.#remove(first);
+      first.admit();
+    }
+  }
+
+  #remove(waiter: Waiter): void {
+    this.#waiters.delete(waiter);
+    if (this.#first === waiter) this.#first = undefined;
+  }
+}

@@ -1,0 +1,120 @@
+import type { CreatedNode, OkapiClient } from '../../index.ts';
+import { SharedPerPath, type Use } from '../per-path.ts';
+import { Admission } from './admission.ts';
+import { type Listing, listChildren, sequenceOf, tokenOf, toListing } from './line.ts';
+
+/** So many callers wait with a znode: enough to hand the lock over without a request. */
+const FEW = 8;
+/**
+ * So many sharing callers join at a time. Each lists the line if the reply to its create is lost.
+ */
+const BATCH = 64;
+
+const LINES = new SharedPerPath<LocalLine>();
+
+/** Calls of `tryAcquire`, numbered by their arrival. */
+class Tries {
+  readonly admission = new Admission();
+  count = 0;
+  /** The lock was found taken after the calls up to this one had begun. */
+  lastRefused = 0;
+}
+
+/**
+ * The callers of one client on one path. If each had a znode and listed those of all others, memory
+ * and traffic would grow with the square of their number. See docs/invariants.md.
+ */
+export class LocalLine {
+  /** For the terms of `Election.lead`, which follow each other. */
+  readonly terms: Admission = new Admission();
+  readonly #client: OkapiClient;
+  readonly #path: string;
+  readonly #waiters = new Admission();
+  readonly #tries: { exclusive?: Tries; shared?: Tries } = {};
+  #userCount = 0;
+  /** Settles after the last listing that was asked for. */
+  #listed: Promise<unknown> = Promise.resolve();
+  #unsentListing: Promise<Listing> | null = null;
+  #row: { readonly last: CreatedNode; readonly holders: Set<string> } | null = null;
+
+  static use(client: OkapiClient, path: string): Use<LocalLine> {
+    const use = LINES.use(client, path, () => new LocalLine(client, path));
+    use.value.#userCount++;
+    const end = (): boolean => {
+      use.value.#userCount--;
+      return use.end();
+    };
+    return { value: use.value, end };
+  }
+
+  private constructor(client: OkapiClient, path: string) {
+    this.#client = client;
+    this.#path = path;
+  }
+
+  /** Whether callers and holders are so many that saving a listing is worth a round trip. */
+  get isCrowded(): boolean {
+    return this.#userCount > FEW;
+  }
+
+  /**
+   * Calls `join` when the caller may create its znode. Holders do not count against the limit, so a
+   * caller waits here only for those whom it could not overtake anyway.
+   *
+   * @param join calls its argument when the znode exists; resolves with null if it gives up
+   */
+  async admit<T>(
+    caller: { readonly isExclusive: boolean; readonly waits: boolean },
+    signal: AbortSignal | undefined,
+    join: (onCreated: () => void) => Promise<T | null>,
+  ): Promise<T | null> {
+    const { isExclusive, waits } = caller;
+    const limit = isExclusive ? FEW : BATCH;
+    if (waits) {
+      const leave = await this.#waiters.enter(limit, signal);
+      // Readers that wait together enter together, however many they are.
+      return await join(isExclusive ? () => {} : leave).finally(leave);
+    }
+    const kind = isExclusive ? 'exclusive' : 'shared';
+    this.#tries[kind] ??= new Tries();
+    const tries = this.#tries[kind];
+    const arrival = ++tries.count;
+    const leave = await tries.admission.enter(limit, signal);
+    try {
+      if (arrival <= tries.lastRefused) return null;
+      const begunCount = tries.count;
+      const result = await join(() => {});
+      if (result === null) tries.lastRefused = Math.max(tries.lastRefused, begunCount);
+      return result;
+    } finally {
+      leave();
+    }
+  }
+
+  /** Resolves with a listing that is sent after this call. One is in flight at a time. */
+  list(): Promise<Listing> {
+    if (this.#unsentListing !== null) return this.#unsentListing;
+    const listing = this.#listed.then(async () => {
+      this.#unsentListing = null;
+      const children = await listChildren(this.#client, this.#path, undefined);
+      return await toListing(this.#client, { path: this.#path, children }, undefined);
+    });
+    this.#unsentListing = listing;
+    this.#listed = Promise.allSettled([listing]).then(() => {});
+    return listing;
+  }
+
+  /**
+   * Adds a reader to a *row*: readers of this client with consecutive numbers, so with no writer
+   * between them. Returns the znodes of the row's holders, which the callers keep up to date.
+   */
+  joinRow(node: CreatedNode): Set<string> {
+    const row = this.#row;
+    const follows =
+      row !== null &&
+      sequenceOf(node.path) === sequenceOf(row.last.path) + 1 &&
+      tokenOf(node.stat) > tokenOf(row.last.stat);
+    this.#row = { last: node, holders: follows ? row.holders : new Set() };
+    return this.#row.holders;
+  }
+}

@@ -15,6 +15,7 @@ export const RECIPES = [
   'double barrier',
   'tree cache',
   'service registry',
+  'multi-lock',
 ] as const;
 
 export type Recipe = (typeof RECIPES)[number];

@@ -80,6 +80,19 @@ export const SABOTAGES: Readonly<Record<string, Sabotage>> = {
     profile: { recipe: 'lock', clientFaults: [] },
     inClass: () => changeHeld((held) => ({ ...held, signal: AbortSignal.abort() })),
   },
+  '`run` succeeds after a loss': {
+    properties: ['LossReported'],
+    profile: { recipe: 'lock', clientFaults: ['client isolated'] },
+    inClass: () =>
+      replace(Lock.prototype, 'run', {
+        async value(this: Lock, ...[work, options]: Parameters<Lock['run']>) {
+          const held = await this.acquire(options);
+          const result = await work({ ...held, token: held.fencingToken });
+          await held.release();
+          return result;
+        },
+      }),
+  },
   'a fence checks only the parent of the holder': {
     properties: ['Fencing'],
     profile: { recipe: 'lock', clientFaults: [] },

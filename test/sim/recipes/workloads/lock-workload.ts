@@ -1,23 +1,31 @@
 import { ErrorCode, isZkError } from '../../../../client/index.ts';
-import { fenceOf, type Held } from '../../../../client/recipes/index.ts';
+import { fenceOf } from '../../../../client/recipes/index.ts';
 import { isTransient } from '../../../../client/recipes/requests.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { World } from '../../ensemble/world.ts';
 import { Holds } from '../checkers/holds.ts';
 import { isExpected, type Program } from '../program.ts';
+import { type Hold, isLost } from './lock-forms.ts';
 import { nodeOf, type Workload } from './workload.ts';
 
 /** A recipe that gives a `Held`. */
 export type LockKind = {
-  /** Resolves with null if `tryAcquire` finds the lock taken. */
-  readonly acquire: (program: Program, path: string) => Promise<Grant | null>;
+  /** Takes the lock, calls one of `as` while it holds it, and releases it. */
+  readonly use: (
+    program: Program,
+    path: string,
+    as: { exclusive: Hold; shared: Hold },
+  ) => Promise<void>;
   /** Maximum number of holders that are not exclusive. */
   readonly limit?: number;
   readonly lockDelayMs?: number;
 };
 
-export type Grant = { readonly held: Held; readonly isExclusive: boolean };
+type Grant = Parameters<Hold>[0] & { readonly isExclusive: boolean };
+
+/** More callers than a client lets wait with a znode. */
+const CROWD_COUNT = 12;
 
 /** Factor for clocks that run too fast. */
 const CLOCK_TOLERANCE = 0.98;
@@ -56,29 +64,39 @@ export class LockWorkload implements Workload {
   }
 
   async step(program: Program): Promise<void> {
-    const grant = await this.#kind.acquire(program, this.#path);
-    if (grant === null) {
-      program.note('lock was not free');
-      return;
-    }
-    const { held } = grant;
-    // Read once, as by a holder that passes it on: the getter could abort it late.
-    const { signal } = held;
-    this.#onGranted(program, grant, signal);
-    const mustKeep = program.isUndisturbed;
-    if (mustKeep && !this.#proven.has(program)) {
-      this.#proven.add(program);
-      await program.process.sleep(1.5 * program.client.sessionTimeoutMs);
-    } else await program.work();
-    if (signal.aborted) program.note('lock lost', String(signal.reason));
-    if (signal.aborted && mustKeep) throw new Violation('Stability', String(signal.reason));
-    await this.#write(program, held.sequencer);
-    if (!held.signal.aborted) this.#unreleased.delete(held.sequencer);
-    program.process.tell(`releases ${held.sequencer}`);
-    await held.release(program.waiting());
-    if (program.random.chance(30)) {
+    if (program.isCalm || !program.random.chance(10)) return await this.#call(program, 'alone');
+    program.note('crowd of callers');
+    const calls = Array.from({ length: CROWD_COUNT }, () => this.#call(program, 'in a crowd'));
+    const errors = (await Promise.allSettled(calls)).flatMap((it) =>
+      it.status === 'rejected' ? [it.reason] : [],
+    );
+    if (errors.length > 0) throw errors.find((it) => !isExpected(it)) ?? errors[0];
+  }
+
+  async #call(program: Program, how: 'alone' | 'in a crowd'): Promise<void> {
+    let last: string | null = null;
+    const hold = async (grant: Grant): Promise<void> => {
+      const { signal, sequencer } = grant;
+      last = sequencer;
+      this.#onGranted(program, grant);
+      const mustKeep = program.isUndisturbed;
+      if (mustKeep && !this.#proven.has(program)) {
+        this.#proven.add(program);
+        await program.process.sleep(1.5 * program.client.sessionTimeoutMs);
+      } else if (how === 'alone') await program.work();
+      if (isLost(signal)) program.note('lock lost', String(signal.reason));
+      if (isLost(signal) && mustKeep) throw new Violation('Stability', String(signal.reason));
+      await this.#write(program, sequencer);
+      if (!isLost(signal)) this.#unreleased.delete(sequencer);
+      program.process.tell(`releases ${sequencer}`);
+    };
+    await this.#kind.use(program, this.#path, {
+      exclusive: (holding) => hold({ ...holding, isExclusive: true }),
+      shared: (holding) => hold({ ...holding, isExclusive: false }),
+    });
+    if (last !== null && program.random.chance(30)) {
       await program.work();
-      await this.#write(program, held.sequencer);
+      await this.#write(program, last);
     }
   }
 
@@ -102,8 +120,7 @@ export class LockWorkload implements Workload {
     return this.#holds.holders;
   }
 
-  #onGranted(program: Program, { held, isExclusive }: Grant, signal: AbortSignal): void {
-    const { sequencer: path, fencingToken: token } = held;
+  #onGranted(program: Program, { sequencer: path, token, signal, isExclusive }: Grant): void {
     program.note('lock acquired', `${path} with token ${token}`);
     if (this.#lastHolder !== null && this.#lastHolder !== program) this.#world.count('hand-over');
     this.#lastHolder = program;

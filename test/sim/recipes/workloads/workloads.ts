@@ -1,18 +1,13 @@
-import {
-  Election,
-  Lock,
-  type LockSide,
-  ReadWriteLock,
-  Semaphore,
-} from '../../../../client/recipes/index.ts';
+import { Election, Lock, ReadWriteLock, Semaphore } from '../../../../client/recipes/index.ts';
 import { drawName } from '../../../support/shapes.ts';
 import type { EnsembleRun } from '../../ensemble/ensemble-run.ts';
-import type { Program } from '../program.ts';
 import type { Recipe, RecipesProfile } from '../recipes-profile.ts';
 import { BarrierWorkload, DoubleBarrierWorkload } from './barrier-workloads.ts';
 import { CacheWorkload } from './cache-workload.ts';
 import { CounterWorkload } from './counter-workload.ts';
-import { type Grant, type LockKind, LockWorkload } from './lock-workload.ts';
+import { elect, take } from './lock-forms.ts';
+import { type LockKind, LockWorkload } from './lock-workload.ts';
+import { MultiLockWorkload } from './multi-lock-workload.ts';
 import { QueueWorkload } from './queue-workload.ts';
 import { RegistryWorkload } from './registry-workload.ts';
 import type { Workload } from './workload.ts';
@@ -26,29 +21,28 @@ const LOCK_DELAY_MS = 700;
 /** The workload of each recipe. */
 export const WORKLOADS: Readonly<Record<Recipe, MakeWorkload>> = {
   lock: locking({
-    acquire: (it, path) => take(it, new Lock(it.client, path, { container: true }), 'exclusive'),
+    use: (it, path, as) => take(it, new Lock(it.client, path, { container: true }), as.exclusive),
   }),
   'lock with delay': locking({
-    acquire: (it, path) =>
-      take(it, new Lock(it.client, path, { lockDelayMs: LOCK_DELAY_MS }), 'exclusive'),
+    use: (it, path, as) =>
+      take(it, new Lock(it.client, path, { lockDelayMs: LOCK_DELAY_MS }), as.exclusive),
     lockDelayMs: LOCK_DELAY_MS,
   }),
   'read-write lock': locking({
-    acquire: (it, path) => {
+    use: (it, path, as) => {
       const { read, write } = new ReadWriteLock(it.client, path);
-      return it.random.chance(60) ? take(it, read, 'shared') : take(it, write, 'exclusive');
+      return it.random.chance(60) ? take(it, read, as.shared) : take(it, write, as.exclusive);
     },
   }),
   semaphore: locking({
-    acquire: (it, path) => take(it, new Semaphore(it.client, path, PERMITS), 'shared'),
+    use: (it, path, as) => take(it, new Semaphore(it.client, path, PERMITS), as.shared),
     limit: PERMITS,
   }),
   election: locking({
-    acquire: async (it, path) => {
-      const held = await new Election(it.client, path, { data: it.name }).campaign(it.waiting());
-      return { held, isExclusive: true };
-    },
+    use: (it, path, as) =>
+      elect(it, new Election(it.client, path, { data: it.name }), as.exclusive),
   }),
+  'multi-lock': ({ checkers }, path) => new MultiLockWorkload(checkers.tree, path),
   queue: ({ checkers }, path) => new QueueWorkload(checkers.tree, path),
   counter: ({ checkers }, path) => new CounterWorkload(checkers.tree, path),
   barrier: ({ checkers }, path) => new BarrierWorkload(checkers.tree, path),
@@ -61,14 +55,4 @@ export const WORKLOADS: Readonly<Record<Recipe, MakeWorkload>> = {
 
 function locking(kind: LockKind): MakeWorkload {
   return ({ world, checkers }, path) => new LockWorkload(world, checkers.tree, path, kind);
-}
-
-async function take(
-  program: Program,
-  lock: LockSide,
-  mode: 'exclusive' | 'shared',
-): Promise<Grant | null> {
-  const onlyTries = !program.isCalm && program.random.chance(20);
-  const held = await lock[onlyTries ? 'tryAcquire' : 'acquire'](program.waiting());
-  return held && { held, isExclusive: mode === 'exclusive' };
 }

@@ -174,3 +174,20 @@ export async function removeWatch(
     // The watch has fired, or the server has dropped it with the connection.
   }
 }
+
+/** Removes a recursive watch, by the rules of {@link removeWatch}. */
+export async function removeRecursiveWatch(
+  client: OkapiClient,
+  path: string,
+  listener: WatchListener,
+): Promise<void> {
+  try {
+    // Unless it is local, two removals in flight each leave the server's watch to the other.
+    await client.removeWatches(path, WatcherType.PersistentRecursive, { listener, local: true });
+  } catch (error) {
+    if (!isZkError(error, ErrorCode.MARSHALLINGERROR)) return;
+    // Apache ZooKeeper before 3.9 does not know this type. A removal needs a listener.
+    await client.addWatch(path, listener, { recursive: true }).catch(() => undefined);
+    await removeWatch(client, path, listener);
+  }
+}

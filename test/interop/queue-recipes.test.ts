@@ -90,7 +90,7 @@ for (const kind of SERVERS.slice(0, 2)) {
     const hasNoWatches = (): Promise<void> =>
       until(async () => /zk_watch_count\s+0\n/.test(await fourLetterWord(server.port, 'mntr')));
 
-    test('items come in the order of the puts, and one that is given back comes first', async (t) => {
+    test('items come in the order of the puts, and one that is given back comes last', async (t) => {
       const client = await open(t);
       const queue = new Queue(client, '/q/order');
       const waiting = queue.take();
@@ -105,7 +105,7 @@ for (const kind of SERVERS.slice(0, 2)) {
         if (seen.push(String(item.data)) === 3) break;
         await item.ack();
       }
-      assert.deepEqual(seen, ['a', 'c', 'd']);
+      assert.deepEqual(seen, ['c', 'd', 'a']);
       assert.equal(await queue.length(), 1);
       assert.deepEqual(await client.getEphemerals('/q/order'), []);
       await hasNoWatches();
@@ -118,7 +118,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       const seen: string[] = [];
       const consume = async (): Promise<void> => {
         const client = await open(t);
-        const lists = t.mock.method(client, 'getChildren');
+        const lists = t.mock.method(client, 'multiRead');
         const queue = new Queue(client, '/q/many');
         for (let count = 0; count < 20; count++) {
           const item = await queue.take();
@@ -126,7 +126,7 @@ for (const kind of SERVERS.slice(0, 2)) {
           await item.ack();
         }
         assert.equal(
-          lists.mock.calls.filter((it) => it.arguments[0].endsWith('/entries')).length,
+          lists.mock.calls.filter((it) => it.arguments[0][0]?.path.endsWith('/entries')).length,
           1,
         );
       };
@@ -230,6 +230,23 @@ for (const kind of SERVERS.slice(0, 2)) {
       await hasNoWatches();
     });
 
+    test('an urgent item comes first, and a delayed one after its delay', async (t) => {
+      const [producer, queue] = [
+        new Queue(await open(t), '/q/when'),
+        new Queue(await open(t), '/q/when'),
+      ];
+      await producer.put('never', { priority: 0, delayMs: 3_600_000 });
+      for (const it of ['a', 'b']) await producer.put(it);
+      const a = await queue.take();
+      await producer.put('urgent', { priority: 1 });
+      await a.release({ delayMs: 20 });
+      for (const expected of ['urgent', 'b', 'a']) {
+        const item = await queue.take();
+        assert.equal(String(item.data), expected);
+        await item.ack();
+      }
+    });
+
     test('concurrent puts keep their order, whether they have a signal or not', async (t) => {
       const queue = new Queue(await open(t), '/q/signals');
       await Promise.all([queue.put('a', { signal: new AbortController().signal }), queue.put('b')]);
@@ -237,25 +254,25 @@ for (const kind of SERVERS.slice(0, 2)) {
       assert.equal(String(first.data), 'a');
     });
 
-    test('a reply above maxReplyBytes ends a take, and leaves no claim and no watch', async (t) => {
+    test('an item above maxReplyBytes ends a take and leaves nothing; a list may be longer', async (t) => {
       const producer = await open(t);
       await new Queue(producer, '/q/long-item').put(Buffer.alloc(4000));
       const many = new Queue(producer, '/q/long-list');
       await Promise.all(Array.from({ length: 100 }, () => many.put('')));
       const client = await open(t, { maxFrameBytes: 500, maxReplyBytes: 2000 });
-      for (const path of ['/q/long-item', '/q/long-list']) {
-        const repeated = new AbortController();
-        let lossCount = 0;
-        const stop = client.onState((state) => {
-          if (state === 'disconnected' && ++lossCount === 5) repeated.abort();
-        });
-        await assert.rejects(new Queue(client, path).take({ signal: repeated.signal }), {
-          name: 'CONNECTIONLOSS',
-          message: /the reply has \d+ bytes, and the limit is 2000; raise maxReplyBytes/,
-        });
-        stop();
-        await hasChildren(client, `${path}/taken`, 0);
-      }
+      const path = '/q/long-item';
+      const repeated = new AbortController();
+      let lossCount = 0;
+      const stop = client.onState((state) => {
+        if (state === 'disconnected' && ++lossCount === 5) repeated.abort();
+      });
+      await assert.rejects(new Queue(client, path).take({ signal: repeated.signal }), {
+        name: 'CONNECTIONLOSS',
+        message: /the reply has \d+ bytes, and the limit is 2000; raise maxReplyBytes/,
+      });
+      stop();
+      await hasChildren(client, `${path}/taken`, 0);
+      await (await new Queue(client, '/q/long-list').take()).ack();
       await roundTrips(client);
       await hasNoWatches();
     });

@@ -31,6 +31,10 @@ export type RecipeCommands = {
   leader(args: { recipe: string; path: string }): string;
   register(args: { key: string; path: string; instance: ServiceFields }): null;
   instances(args: { path: string; name: string }): ServiceFields[];
+  /** Only kazoo: adds an item to a `LockingQueue`. */
+  put(args: { path: string; text: string; priority: number }): null;
+  /** Only kazoo: consumes and returns the items that are free. */
+  drain(args: { path: string }): string[];
   /** All sessions acquire and release a lock for `ms`. Returns how often the holder has changed. */
   contend(args: { path: string; ms: number }): number;
   /** Starts a cache, and returns the number of its znodes when it is filled. */

@@ -9,6 +9,7 @@ import {
   Election,
   Lock,
   type LockOptions,
+  Queue,
   ReadWriteLock,
   ServiceRegistry,
 } from '../../client/recipes/index.ts';
@@ -308,6 +309,27 @@ describe('recipes shared with Curator and kazoo', {
     for (const each of [curator, kazoo]) await each.call('release', { key: 'record' });
     await watch.sync();
     assert.deepEqual(watch.instances, []);
+  });
+
+  test('a queue has the priorities of kazoo, which takes no item during its delay', async () => {
+    const path = '/queue';
+    const queue = new Queue(client, path);
+    await queue.put('delayed', { priority: 0, delayMs: 3_600_000 });
+    await queue.put('was delayed', { priority: 200, delayMs: 1 });
+    await (await queue.take()).release();
+    await queue.put('usual');
+    await kazoo.call('put', { path, text: 'urgent', priority: 5 });
+    await kazoo.call('put', { path, text: 'soon', priority: 50 });
+    await queue.put('sooner', { priority: 7 });
+    const item = await queue.take();
+    assert.equal(String(item.data), 'urgent');
+    await item.release({ delayMs: 3_600_000 });
+    assert.deepEqual(await kazoo.call('drain', { path }), [
+      'sooner',
+      'soon',
+      'usual',
+      'was delayed',
+    ]);
   });
 
   test('the three locks exclude each other while the leader is killed', async () => {

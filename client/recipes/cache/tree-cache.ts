@@ -1,14 +1,7 @@
 import { expecting, FUNCTION, omissible, optionsOf } from '../../argument-checks.ts';
-import {
-  ErrorCode,
-  isZkError,
-  type OkapiClient,
-  type SessionState,
-  WatcherType,
-  type WatchListener,
-} from '../../index.ts';
+import { ErrorCode, type OkapiClient, type SessionState, type WatchListener } from '../../index.ts';
 import { CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { nullIf, removeWatch } from '../requests.ts';
+import { nullIf, removeRecursiveWatch } from '../requests.ts';
 import { isRecoverable, repeatAcrossSessions } from '../sessions.ts';
 import { abortable, awaitCleanup, sleep, type WaitOptions, Wakeup } from '../waiting.ts';
 import { CachedTree } from './cached-tree.ts';
@@ -223,7 +216,7 @@ export class TreeCache implements AsyncIterable<TreeEvent> {
             this.#wantsRefresh = false;
             await client.whenConnected({ signal });
             this.#needsComparison = false;
-            watching = this.#addWatch();
+            watching = client.addWatch(this.path, this.#onEvent, { recursive: true });
             await abortable(watching, signal);
             await nullIf(ErrorCode.NOTREADONLY, client.sync(this.path, { signal }));
             await this.#reader.readAll(signal);
@@ -244,32 +237,13 @@ export class TreeCache implements AsyncIterable<TreeEvent> {
     }
     stopListening();
     await watching.catch(() => undefined);
-    await this.#removeWatch();
+    await removeRecursiveWatch(client, this.path, this.#onEvent);
   }
 
   #stop(error: unknown): void {
     this.#setStale(true);
     this.#life.abort(error);
     this.#feed.endWith(error);
-  }
-
-  #addWatch(): Promise<void> {
-    return this.#client.addWatch(this.path, this.#onEvent, { recursive: true });
-  }
-
-  async #removeWatch(): Promise<void> {
-    const client = this.#client;
-    const listener = this.#onEvent;
-    // Unless it is local, two removals in flight each leave the server's watch to the other.
-    const how = { listener, local: true };
-    try {
-      await client.removeWatches(this.path, WatcherType.PersistentRecursive, how);
-    } catch (error) {
-      if (!isZkError(error, ErrorCode.MARSHALLINGERROR)) return;
-      // Apache ZooKeeper before 3.9 does not know this type. A removal needs a listener.
-      await this.#addWatch().catch(() => undefined);
-      await removeWatch(client, this.path, listener);
-    }
   }
 
   readonly #onEvent: WatchListener = ({ type, path }) => {

@@ -1,4 +1,5 @@
 /** The claim of a consumer on an item of a queue. */
+import { type Check, optionsOf } from '../../argument-checks.ts';
 import {
   type ACL,
   CreateMode,
@@ -12,11 +13,29 @@ import {
 import { checkedSignal } from '../checked-signal.ts';
 import { HolderLease } from '../locks/holder-lease.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
-import { isOutcomeUnknown, isSessionOver, nullIf, repeat } from '../requests.ts';
+import {
+  childPath,
+  ensurePath,
+  isOutcomeUnknown,
+  isSessionOver,
+  nullIf,
+  repeat,
+} from '../requests.ts';
 import { awaitEarlierWrites, uniqueName } from '../unique-node.ts';
 import { abortable, awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
 import { Watching } from '../watching.ts';
 import { OutcomeUnknownError } from '../write-once.ts';
+import { DELAY_OPTION, delayOps, type QueueLayout } from './queue-layout.ts';
+
+export type ReleaseOptions = WaitOptions & {
+  /** Time before which no consumer gets the item again, by the clock of the leader. Default 0. */
+  readonly delayMs?: number | undefined;
+};
+
+const RELEASE_OPTIONS: Check = optionsOf(
+  { delayMs: DELAY_OPTION },
+  new Map([['delay', 'delayMs']]),
+);
 
 /** An item that this consumer has claimed. Disposal gives it back, unless it was acknowledged. */
 export interface QueueItem {
@@ -33,10 +52,11 @@ export interface QueueItem {
    */
   ack(options?: WaitOptions): Promise<void>;
   /**
-   * Gives the item back, at its old position; has no effect after `ack`. Without a connection it
-   * resolves at once, and the item is free after the reconnect or with the end of the session.
+   * Gives the item back; this client then takes the other waiting items first. Has no effect after
+   * `ack`. Without a connection it resolves at once, and the item is free after the reconnect or
+   * with the end of the session. With `delayMs` it waits and fails as `ack` does.
    */
-  release(): Promise<void>;
+  release(options?: ReleaseOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -47,23 +67,20 @@ export class ClaimLostError extends Error {
 
 export type ClaimOptions = {
   readonly name: string;
-  /** Path of the item's znode. */
-  readonly entry: string;
-  /** Path of the ephemeral znode that claims it. */
-  readonly claim: string;
+  readonly layout: QueueLayout;
   readonly acl: readonly ACL[];
   readonly signal: AbortSignal | undefined;
-  readonly onAcknowledged: () => void;
+  readonly onReleased: () => void;
 };
 
 /**
- * Claims an item, unless another consumer has `taken` it or it is `gone`. After a failure or an
+ * Claims an item; resolves with null if it is claimed, delayed or gone. After a failure or an
  * abort the claim is removed, if necessary after the next reconnect.
  */
 export async function claimItem(
   client: OkapiClient,
   options: ClaimOptions,
-): Promise<QueueItem | 'taken' | 'gone'> {
+): Promise<QueueItem | null> {
   const { signal } = options;
   const claim = new Claim(client, options, await uniqueName(client, signal));
   signal?.throwIfAborted();
@@ -73,7 +90,7 @@ export async function claimItem(
   const creation = claim.create();
   try {
     const result = await abortable(creation, signal);
-    if (typeof result === 'string') return result;
+    if (result === null) return null;
     while (!claim.lease.allowsEntry) await leaseChanged.wait(signal, claim.session);
     claim.session.throwIfAborted();
     return new ClaimedItem(client, claim, result, options);
@@ -94,6 +111,8 @@ class Claim {
   /** Aborts at the end of the claim's session. */
   readonly session: AbortSignal;
   readonly lease: HolderLease;
+  /** Paths of the item's znode, and of the claim's. */
+  readonly paths: { readonly entry: string; readonly claim: string };
   readonly #client: OkapiClient;
   readonly #options: ClaimOptions;
   readonly #owner: string;
@@ -103,15 +122,18 @@ class Claim {
     this.#client = client;
     this.#options = options;
     this.#owner = owner;
+    const { layout, name } = options;
+    this.paths = { entry: childPath(layout.entries, name), claim: childPath(layout.taken, name) };
     this.session = client.sessionSignal;
     this.lease = HolderLease.of(client);
     this.#inSession = { signal: this.session };
   }
 
   /** Resolves with the item's data. */
-  async create(): Promise<Buffer | 'taken' | 'gone'> {
+  async create(): Promise<Buffer | null> {
     const client = this.#client;
-    const { entry, claim, acl } = this.#options;
+    const { entry, claim } = this.paths;
+    const { acl } = this.#options;
     const ops: MultiOp[] = [
       { kind: 'create', path: claim, data: this.#owner, acl, mode: CreateMode.EPHEMERAL },
       { kind: 'check', path: entry },
@@ -119,15 +141,15 @@ class Claim {
     try {
       await repeat(client, () => client.multi(ops, this.#inSession));
     } catch (error) {
-      if (isZkError(error, ErrorCode.NONODE)) return 'gone';
+      if (isZkError(error, ErrorCode.NONODE)) return null;
       if (!isZkError(error, ErrorCode.NODEEXISTS)) throw error;
-      if (!(await repeat(client, () => this.#isOwn()))) return 'taken';
+      if (!(await repeat(client, () => this.#isOwn()))) return null;
     }
     const read = repeat(client, () => client.getData(entry, this.#inSession));
     const node = await nullIf(ErrorCode.NONODE, read);
     if (node !== null) return node.data ?? Buffer.alloc(0);
     await this.remove();
-    return 'gone';
+    return null;
   }
 
   /** Resolves when the claim is gone, or its session has ended. */
@@ -137,7 +159,7 @@ class Claim {
     const attempt = async (): Promise<void> => {
       if (isRepeated) await awaitEarlierWrites(client);
       isRepeated = true;
-      if (await this.#isOwn()) await client.delete(this.#options.claim, -1, this.#inSession);
+      if (await this.#isOwn()) await client.delete(this.paths.claim, -1, this.#inSession);
     };
     try {
       await repeat(client, attempt);
@@ -146,27 +168,55 @@ class Claim {
     }
   }
 
+  /** Deletes the item and the claim, by the rules of `#finish`. */
+  consume(): Promise<boolean> {
+    const { entry } = this.paths;
+    const isGone = async (): Promise<boolean> =>
+      (await this.#client.exists(entry, this.#inSession)) === null;
+    return this.#finish('ack', [{ kind: 'delete', path: entry }], isGone);
+  }
+
+  /** Replaces the claim by a delay, by the rules of `#finish`. */
+  async postpone(delayMs: number): Promise<boolean> {
+    const client = this.#client;
+    const { layout, name, acl } = this.#options;
+    try {
+      const stat = await repeat(client, () => client.exists(layout.delays, this.#inSession));
+      if (stat === null) await ensurePath(client, layout.delays, { acl });
+    } catch (error) {
+      if (isSessionOver(error) || this.session.aborted) return false;
+      throw error;
+    }
+    const writes = delayOps(layout, { item: name, delayMs, id: this.#owner }, acl);
+    // A delay can be over, and leaves no trace then.
+    return await this.#finish('release', writes, async () => true);
+  }
+
   /**
-   * Deletes the item and the claim. Resolves with false if the claim is lost.
+   * Deletes the claim in one transaction with `writes`. Resolves with false if the claim is lost.
    *
+   * @param wasExecuted asked if the claim is gone after a lost reply
    * @throws OutcomeUnknownError
    */
-  async consume(): Promise<boolean> {
+  async #finish(
+    method: string,
+    writes: readonly MultiOp[],
+    wasExecuted: () => Promise<boolean>,
+  ): Promise<boolean> {
     const client = this.#client;
-    const { entry, claim } = this.#options;
-    const ops = [claim, entry].map((path): MultiOp => ({ kind: 'delete', path }));
-    let mayBeConsumed = false;
+    const ops: MultiOp[] = [{ kind: 'delete', path: this.paths.claim }, ...writes];
+    let mayBeExecuted = false;
     const attempt = async (): Promise<boolean> => {
-      if (mayBeConsumed) await awaitEarlierWrites(client);
+      if (mayBeExecuted) await awaitEarlierWrites(client);
       if (!(await this.#isOwn())) {
-        return mayBeConsumed && (await client.exists(entry, this.#inSession)) === null;
+        return mayBeExecuted && (await wasExecuted());
       }
-      mayBeConsumed = false;
+      mayBeExecuted = false;
       try {
         await client.multi(ops, this.#inSession);
         return true;
       } catch (error) {
-        mayBeConsumed = isOutcomeUnknown(error) || isSessionOver(error);
+        mayBeExecuted = isOutcomeUnknown(error) || isSessionOver(error);
         if (error instanceof MultiError && error.code === ErrorCode.NONODE) return false;
         throw error;
       }
@@ -174,7 +224,7 @@ class Claim {
     try {
       return await repeat(client, attempt);
     } catch (error) {
-      if (mayBeConsumed) throw new OutcomeUnknownError(`ack ${entry}`, error);
+      if (mayBeExecuted) throw new OutcomeUnknownError(`${method} ${this.paths.entry}`, error);
       if (isSessionOver(error)) return false;
       throw error;
     }
@@ -183,7 +233,7 @@ class Claim {
   /** Resolves when the claim's znode is gone or replaced. Rejects when `signal` aborts. */
   async whenDeleted(signal: AbortSignal): Promise<void> {
     const client = this.#client;
-    const { claim } = this.#options;
+    const { claim } = this.paths;
     const watching = new Watching(client, WatcherType.Data, signal);
     try {
       for (;;) {
@@ -197,7 +247,7 @@ class Claim {
   }
 
   async #isOwn(): Promise<boolean> {
-    const read = this.#client.getData(this.#options.claim, this.#inSession);
+    const read = this.#client.getData(this.paths.claim, this.#inSession);
     return String((await nullIf(ErrorCode.NONODE, read))?.data) === this.#owner;
   }
 }
@@ -243,25 +293,39 @@ class ClaimedItem implements QueueItem {
     if (this.#acknowledgement === null) {
       this.signal.throwIfAborted();
       options.signal?.throwIfAborted();
-      this.#acknowledgement = this.#consume();
-      this.#removal = this.#acknowledgement.catch(() => this.#claim.remove()).catch(() => {});
-      this.#end.abort(new Error(`the item ${this.#options.entry} was acknowledged`));
+      this.#acknowledgement = this.#finish(this.#claim.consume());
+      this.#end.abort(new Error(`the item ${this.#claim.paths.entry} was acknowledged`));
     }
     await abortable(this.#acknowledgement, options.signal);
   }
 
-  async release(): Promise<void> {
-    this.#giveBack('it was given back');
-    await awaitCleanup(this.#client, this.#removal!);
+  async release(options: ReleaseOptions = {}): Promise<void> {
+    WAIT_OPTIONS(options, 'release: options');
+    RELEASE_OPTIONS(options, 'release: options');
+    const delayMs = options.delayMs ?? 0;
+    if (delayMs === 0 || this.#acknowledgement !== null) {
+      this.#giveBack('it was given back');
+      await abortable(awaitCleanup(this.#client, this.#removal!), options.signal);
+      return;
+    }
+    this.signal.throwIfAborted();
+    const postponed = this.#finish(this.#claim.postpone(delayMs));
+    this.#options.onReleased();
+    this.#end.abort(this.#lost('it was given back'));
+    await abortable(postponed, options.signal);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
   }
 
-  async #consume(): Promise<void> {
-    if (!(await this.#claim.consume())) throw this.#lost('its claim or its znode is gone');
-    this.#options.onAcknowledged();
+  /** Removes the claim if `ending` fails to. */
+  #finish(ending: Promise<boolean>): Promise<void> {
+    const result = ending.then((isDone) => {
+      if (!isDone) throw this.#lost('its claim or its znode is gone');
+    });
+    this.#removal = result.catch(() => this.#claim.remove()).catch(() => {});
+    return result;
   }
 
   #checkLease(): void {
@@ -273,11 +337,12 @@ class ClaimedItem implements QueueItem {
     if (this.#removal !== null) return;
     // If an ACL forbids the delete, the claim ends with the session.
     this.#removal = this.#claim.remove().catch(() => {});
+    this.#options.onReleased();
     this.#end.abort(this.#lost(why, cause));
   }
 
   #lost(why: string, cause?: unknown): ClaimLostError {
-    const message = `the item ${this.#options.entry} is no longer claimed: ${why}; stop working on it`;
+    const message = `the item ${this.#claim.paths.entry} is no longer claimed: ${why}; stop working on it`;
     return new ClaimLostError(message, cause === undefined ? {} : { cause });
   }
 }

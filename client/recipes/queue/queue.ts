@@ -3,32 +3,44 @@ import {
   type ACL,
   CreateMode,
   type Data,
-  ErrorCode,
-  isZkError,
   type MultiOp,
+  type NodeStat,
   type OkapiClient,
   OPEN_ACL_UNSAFE,
-  WatcherType,
 } from '../../index.ts';
 import { DATA } from '../../request-checks.ts';
+import { createdChildCount } from '../lifetime.ts';
+import { RememberedPerPath } from '../per-path.ts';
 import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, ensurePath, isClosed, isSessionOver, nullIf, repeat } from '../requests.ts';
+import { childPath, ensurePath, isClosed, isSessionOver, repeat } from '../requests.ts';
 import { acrossSessions, repeatAcrossSessions } from '../sessions.ts';
-import { Turns } from '../turns.ts';
-import { awaitEarlierWrites } from '../unique-node.ts';
-import { abortable, type WaitOptions } from '../waiting.ts';
-import { Watching } from '../watching.ts';
+import { awaitEarlierWrites, uniqueName } from '../unique-node.ts';
+import { abortable, onAbort, type WaitOptions } from '../waiting.ts';
 import { writeOnce } from '../write-once.ts';
 import { claimItem, type QueueItem } from './queue-item.ts';
+import {
+  DELAY_OPTION,
+  delayedEntryName,
+  delayOps,
+  entryPrefix,
+  layoutOf,
+  type QueueLayout,
+} from './queue-layout.ts';
+import { QueueView } from './queue-view.ts';
+import { ReleasedItems } from './released-items.ts';
 
 export type QueueOptions = {
-  /**
-   * Number of items, claimed ones included, at which `put` is refused. Default 40 000. For more,
-   * consumers need this option, too, and a client with `maxReplyBytes` of 27 bytes for each item.
-   */
+  /** Number of items, whether free or not, at which `put` is refused. Default 40 000. */
   readonly maxLength?: number | undefined;
   /** ACL of the znodes that are created. Default: everybody has all permissions. */
   readonly acl?: readonly ACL[] | undefined;
+};
+
+export type PutOptions = WaitOptions & {
+  /** From 0 to 999; lower numbers are taken first, as in kazoo. Default 100. */
+  readonly priority?: number | undefined;
+  /** Time before which no consumer gets the item, by the clock of the leader. Default 0. */
+  readonly delayMs?: number | undefined;
 };
 
 /** `put` has found `maxLength` items, and has added nothing. */
@@ -37,12 +49,7 @@ export class QueueFullError extends Error {
 }
 
 const DEFAULT_MAX_LENGTH = 40_000;
-/** Concurrent producers can exceed `maxLength`. 43 600 names of 24 bytes fit into a reply. */
-const LISTED_PER_MAX_LENGTH = 1.09;
-/** kazoo's name for an item of the default priority. */
-const ENTRY_PREFIX = 'entry-100-';
-/** Limit of the requests in flight that look for the first item that still exists. */
-const MAX_PROBE_COUNT = 512;
+const DEFAULT_PRIORITY = 100;
 const NEVER_ABORTED = new AbortController().signal;
 
 const OPTIONS: Check = optionsOf({
@@ -51,25 +58,36 @@ const OPTIONS: Check = optionsOf({
   ),
   acl: ACL_OPTION,
 });
+const PUT_OPTIONS: Check = optionsOf(
+  {
+    priority: omissible(
+      expecting(
+        'a whole number from 0 to 999',
+        (it) => Number.isInteger(it) && Number(it) >= 0 && Number(it) <= 999,
+      ),
+    ),
+    delayMs: DELAY_OPTION,
+  },
+  new Map([['delay', 'delayMs']]),
+);
+
+/** The number of items, and the sequence number of the next. */
+type Count = { length: number; next: number };
+
+const RELEASED = new RememberedPerPath<ReleasedItems>();
 
 /**
- * A first-in, first-out queue whose items stay until a consumer acknowledges them. It has the
- * layout of kazoo's `LockingQueue`: items are sequential znodes in `entries`, and claims are
- * ephemeral znodes of the same name in `taken`.
+ * A queue whose items stay until a consumer acknowledges them. They are taken by priority, and then
+ * in the order of their puts. kazoo's `LockingQueue` can use the same path.
  */
 export class Queue {
   readonly #client: OkapiClient;
   readonly #path: string;
-  readonly #entries: string;
-  readonly #taken: string;
-  readonly #receipts: string;
+  readonly #layout: QueueLayout;
   readonly #acl: readonly ACL[];
   readonly #maxLength: number;
-  readonly #takes = new Turns();
-  /** Sorted names of the last listing, without those that were found to be gone. */
-  #listed = new Set<string>();
   /** The read of the length in flight. Concurrent puts share it, and so keep their order. */
-  #counting: Promise<{ length: number }> | null = null;
+  #counting: Promise<Count> | null = null;
 
   constructor(client: OkapiClient, path: string, options: QueueOptions = {}) {
     CLIENT(client, 'Queue: client');
@@ -77,33 +95,28 @@ export class Queue {
     OPTIONS(options, 'Queue: options');
     this.#client = client;
     this.#path = path;
-    this.#entries = childPath(path, 'entries');
-    this.#taken = childPath(path, 'taken');
-    this.#receipts = childPath(path, 'receipts');
+    this.#layout = layoutOf(path);
     this.#acl = options.acl ?? OPEN_ACL_UNSAFE;
     this.#maxLength = options.maxLength ?? DEFAULT_MAX_LENGTH;
   }
 
   /**
-   * Appends an item: exactly once if it resolves, at most once if it rejects with an
+   * Adds an item: exactly once if it resolves, at most once if it rejects with an
    * OutcomeUnknownError, and not at all otherwise.
    *
    * @throws QueueFullError
    */
-  async put(data: Data, options: WaitOptions = {}): Promise<void> {
+  async put(data: Data, options: PutOptions = {}): Promise<void> {
     DATA(data, 'put: data');
     WAIT_OPTIONS(options, 'put: options');
+    PUT_OPTIONS(options, 'put: options');
     const { signal } = options;
+    const [priority, delayMs] = [options.priority ?? DEFAULT_PRIORITY, options.delayMs ?? 0];
+    const [client, layout, acl] = [this.#client, this.#layout, this.#acl];
     signal?.throwIfAborted();
     const operation = `put ${this.#path}`;
-    const create: MultiOp = {
-      kind: 'create',
-      path: childPath(this.#entries, ENTRY_PREFIX),
-      // A copy, because it can be sent later. kazoo takes null for the end of its timeout.
-      data: typeof data === 'string' ? data : Buffer.from(data ?? []),
-      acl: this.#acl,
-      mode: CreateMode.PERSISTENT_SEQUENTIAL,
-    };
+    // A copy, because it can be sent later. kazoo takes null for the end of its timeout.
+    const copy = typeof data === 'string' ? data : Buffer.from(data ?? []);
     this.#counting ??= acrossSessions(this.#client, () => this.#preparePut()).finally(() => {
       this.#counting = null;
     });
@@ -115,17 +128,44 @@ export class Queue {
       );
     }
     count.length++;
-    const receiptParent = this.#receipts;
-    await writeOnce(this.#client, [create], { operation, receiptParent, acl: this.#acl, signal });
+    const number = count.next++;
+    const create = (name: string, mode: CreateMode): MultiOp => ({
+      kind: 'create',
+      path: childPath(layout.entries, name),
+      data: copy,
+      acl,
+      mode,
+    });
+    let writes = [create(entryPrefix(priority), CreateMode.PERSISTENT_SEQUENTIAL)];
+    if (delayMs > 0) {
+      await acrossSessions(client, () =>
+        Promise.all([layout.taken, layout.delays].map((path) => this.#statOrCreate(path, signal))),
+      );
+      const item = delayedEntryName({ priority, number, random: client.random() });
+      const id = await uniqueName(client, signal);
+      writes = [
+        ...delayOps(layout, { item, delayMs, id }, acl),
+        create(item, CreateMode.PERSISTENT),
+      ];
+    }
+    await writeOnce(client, writes, { operation, receiptParent: layout.receipts, acl, signal });
   }
 
-  /** Claims the first item that no consumer has claimed, and waits for one if there is none. */
+  /** Claims the first item that is neither claimed nor delayed, and waits if there is none. */
   async take(options: WaitOptions = {}): Promise<QueueItem> {
     WAIT_OPTIONS(options, 'take: options');
     const { signal } = options;
-    return await this.#takes.run(signal, () =>
-      acrossSessions(this.#client, () => this.#take(signal)),
-    );
+    const { view, end } = QueueView.use(this.#client, this.#layout);
+    try {
+      const take = (): Promise<QueueItem> => this.#take(view, signal);
+      const item = await view.turns.run(signal, () => acrossSessions(this.#client, take));
+      // The consumer will probably want another item after this one.
+      onAbort(item.signal, end);
+      return item;
+    } catch (error) {
+      end();
+      throw error;
+    }
   }
 
   /**
@@ -156,110 +196,50 @@ export class Queue {
     return this.items();
   }
 
-  /** Resolves with the number of items, claimed ones included. */
+  /** Resolves with the number of items, claimed and delayed ones included. */
   async length(options: WaitOptions = {}): Promise<number> {
     WAIT_OPTIONS(options, 'length: options');
     const client = this.#client;
     const attempt = async (): Promise<number> => {
       await awaitEarlierWrites(client);
-      return (await client.exists(this.#entries))?.numChildren ?? 0;
+      return (await client.exists(this.#layout.entries))?.numChildren ?? 0;
     };
     return await repeatAcrossSessions(client, attempt, options.signal);
   }
 
-  async #preparePut(): Promise<{ length: number }> {
-    const [length] = await Promise.all([
-      this.#countChildren(this.#entries, undefined),
-      this.#countChildren(this.#receipts, undefined),
-    ]);
-    return { length };
+  async #preparePut(): Promise<Count> {
+    const { entries, receipts } = this.#layout;
+    const [stat] = await Promise.all([this.#statOrCreate(entries), this.#statOrCreate(receipts)]);
+    return { length: stat?.numChildren ?? 0, next: stat === null ? 0 : createdChildCount(stat) };
   }
 
-  /** Creates the znode if it is missing. It is no container, so that numbers never repeat. */
-  async #countChildren(path: string, signal: AbortSignal | undefined): Promise<number> {
+  /** Resolves with null if the znode was missing. */
+  async #statOrCreate(path: string, signal?: AbortSignal): Promise<NodeStat | null> {
     const client = this.#client;
     const stat = await repeat(client, () => client.exists(path), signal);
-    if (stat !== null) return stat.numChildren;
-    await ensurePath(client, path, { acl: this.#acl, mode: CreateMode.PERSISTENT, signal });
-    return 0;
+    if (stat === null) await ensurePath(client, path, { acl: this.#acl, signal });
+    return stat;
   }
 
-  async #take(signal: AbortSignal | undefined): Promise<QueueItem> {
-    const client = this.#client;
-    if (this.#listed.size > 0) {
-      const read = repeat(client, () => client.getChildren(this.#taken), signal);
-      const taken = await nullIf(ErrorCode.NONODE, read);
-      const item = taken && (await this.#claimFirst(new Set(taken), signal));
-      if (item !== null) return item;
-    }
-    const watching = new Watching(client, WatcherType.Children, signal);
-    const list = (path: string): Promise<readonly string[]> =>
-      watching.read(path, (watch) => client.getChildren(path, watch));
-    try {
-      for (;;) {
-        await this.#prepareListing(signal);
-        try {
-          const [names, taken] = await Promise.all([list(this.#entries), list(this.#taken)]);
-          this.#listed = new Set([...names].sort());
-          const item = await this.#claimFirst(new Set(taken), signal);
-          if (item !== null) return item;
-          // Each failed claim was caused by a change after the listing, which fires a watch.
-          await watching.changed();
-        } catch (error) {
-          if (!isZkError(error, ErrorCode.NONODE)) throw error;
-        }
+  async #take(view: QueueView, signal: AbortSignal | undefined): Promise<QueueItem> {
+    const [client, layout, acl] = [this.#client, this.#layout, this.#acl];
+    const released = RELEASED.get(client, this.#path, () => new ReleasedItems());
+    for (;;) {
+      await view.refresh(acl, signal);
+      const name = released.pick(view.free);
+      if (name === undefined) {
+        await view.changed(signal);
+        continue;
       }
-    } finally {
-      watching.close();
-    }
-  }
-
-  /** A reply that is too long would close the connection, again and again. */
-  async #prepareListing(signal: AbortSignal | undefined): Promise<void> {
-    const [length] = await Promise.all([
-      this.#countChildren(this.#entries, signal),
-      this.#countChildren(this.#taken, signal),
-    ]);
-    if (length <= Math.max(this.#maxLength, DEFAULT_MAX_LENGTH) * LISTED_PER_MAX_LENGTH) return;
-    throw new RangeError(
-      `take ${this.#path}: ${length} items are too many to list; raise the queue's maxLength, and the client's maxReplyBytes to 27 bytes for each item`,
-    );
-  }
-
-  /** Claims the first listed item that is free; null if there is none. */
-  async #claimFirst(
-    taken: ReadonlySet<string>,
-    signal: AbortSignal | undefined,
-  ): Promise<QueueItem | null> {
-    for (const name of this.#listed) {
-      if (taken.has(name)) continue;
-      const result = await claimItem(this.#client, {
-        name,
-        entry: childPath(this.#entries, name),
-        claim: childPath(this.#taken, name),
-        acl: this.#acl,
-        signal,
-        onAcknowledged: () => this.#listed.delete(name),
-      });
-      if (result === 'gone') await this.#dropConsumed(signal);
-      else if (result !== 'taken') return result;
-    }
-    return null;
-  }
-
-  /** Drops the first listed items as far as other consumers have removed them. */
-  async #dropConsumed(signal: AbortSignal | undefined): Promise<void> {
-    const client = this.#client;
-    for (let count = 8; this.#listed.size > 0; count = Math.min(2 * count, MAX_PROBE_COUNT)) {
-      const names: string[] = [];
-      for (const name of this.#listed) if (names.push(name) === count) break;
-      const probe = () =>
-        Promise.all(names.map((it) => client.exists(childPath(this.#entries, it))));
-      const stats = await repeat(client, probe, signal);
-      for (const [index, name] of names.entries()) {
-        if (stats[index] === null) this.#listed.delete(name);
+      const { eventCount } = view;
+      const onReleased = (): void => released.onReleased(name);
+      const result = await claimItem(client, { name, layout, acl, signal, onReleased });
+      if (result !== null) {
+        released.onTaken(name);
+        return result;
       }
-      if (stats.at(-1) !== null) return;
+      // The event of the change that was faster precedes the reply, unless an ACL hides it.
+      if (view.eventCount === eventCount) view.invalidate();
     }
   }
 }

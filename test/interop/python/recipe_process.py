@@ -136,6 +136,19 @@ def op_instances(path, name):
     return [json.loads(client.get("%s/%s" % (service, child))[0]) for child in client.get_children(service)]
 
 
+def op_put(path, text, priority):
+    clients[0].LockingQueue(path).put(text.encode(), priority)
+
+
+def op_drain(path):
+    clients[0].sync(path)
+    queue, texts = clients[0].LockingQueue(path), []
+    while (data := queue.get(0)) is not None:
+        texts.append(data.decode())
+        queue.consume()
+    return texts
+
+
 def op_contend(path, ms):
     deadline = time.monotonic() + ms / 1000
     holder, handovers = None, 0

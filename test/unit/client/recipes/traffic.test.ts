@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import type { OkapiClient } from '../../../../client/index.ts';
-import { Barrier, Counter, DoubleBarrier, TreeCache } from '../../../../client/recipes/index.ts';
+import {
+  Barrier,
+  Counter,
+  DoubleBarrier,
+  Queue,
+  TreeCache,
+} from '../../../../client/recipes/index.ts';
 import { type Stage, stageTest } from './stage.ts';
 
 type Caller = {
@@ -15,6 +21,17 @@ type Caller = {
 /** What each of many concurrent callers does, with a recipe object of its own. */
 const CALLS: Readonly<Record<string, (caller: Caller) => Promise<unknown>>> = {
   'additions to a counter': ({ client, path }) => new Counter(client, path).add(),
+  'takes that wait, and keep their items': async ({ stage, client, path, index }) => {
+    const queue = new Queue(client, path);
+    await Promise.all([
+      queue.take(),
+      stage.pass(index).then(() => queue.put('', { priority: index })),
+    ]);
+  },
+  'puts with delays': async ({ client, path, index }) => {
+    const queue = new Queue(client, path);
+    await Promise.all([queue.take(), queue.put('', { delayMs: 1 + index })]);
+  },
   'waits at a barrier': async ({ stage, client, path, index }) => {
     const barrier = new Barrier(client, path);
     await barrier.set();

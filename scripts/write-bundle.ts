@@ -9,6 +9,7 @@ import { copyFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { build, type InputOptions, type OutputOptions } from 'rolldown';
 import { writeCodeCache } from '../cli/io/code-cache.ts';
 import { moduleToScript } from './module-to-script.ts';
+import { writeLibrary } from './write-library.ts';
 
 const FOLDER = 'dist/cli/bundle';
 /** Packages that the bundle contains, and that npm does not install beside it. */
@@ -65,8 +66,6 @@ await build([
   },
   { ...input, input: 'cli/temporary/io/sweeper-process.ts', output },
   { ...input, input: 'cli/lock/io/lock-guard-process.ts', output },
-  // `okapi/testing`. It creates no clients, so a program still has one copy of the client.
-  { ...input, input: { testing: 'cli/testing/index.ts' }, output },
   // Apart from those, so that their files do not split into shared ones.
   { ...input, input: 'server/io/http/past-worker.ts', output: { ...output, codeSplitting: false } },
   // What every command needs is one file. Each command then loads its own files.
@@ -105,6 +104,8 @@ await build([
     ],
   },
 ]);
+// `okapi/testing`. It creates no clients, so a program still has one copy of the client.
+await writeLibrary(FOLDER, { testing: 'cli/testing/index.ts' });
 const script = `${FOLDER}/server-script.js`;
 await writeFile(script, moduleToScript(await readFile(script, 'utf8')));
 writeCodeCache(script);

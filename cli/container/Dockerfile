@@ -21,8 +21,8 @@ COPY cli ./cli
 COPY console ./console
 COPY scripts ./scripts
 RUN npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-scripts \
-  && find dist protocol/jute-ts/dist -type f ! -name '*.js' ! -name '*.cache' \
-    ! -path 'dist/ui/*' -delete
+  && rm -f node_modules/jute-ts node_modules/.bin/jute-ts \
+  && find dist client/dist -type f ! -name '*js' ! -name '*.cache' ! -path 'dist/ui/*' -delete
 
 FROM ${NODE_IMAGE}
 # Health checks of existing containers call nc, curl and wget. Users and groups of the images: 1000,
@@ -40,16 +40,13 @@ RUN apt-get update \
 WORKDIR /opt/okapi
 COPY --from=build /opt/okapi/package.json ./package.json
 COPY --from=build /opt/okapi/node_modules ./node_modules
-COPY --from=build /opt/okapi/protocol/jute-ts/package.json ./protocol/jute-ts/package.json
-COPY --from=build /opt/okapi/protocol/jute-ts/dist ./protocol/jute-ts/dist
 # As in the package: the bundle with its entry files, the console, and the client.
 COPY --from=build /opt/okapi/dist/cli/main.js ./dist/cli/main.js
 COPY --from=build /opt/okapi/dist/server/main.js ./dist/server/main.js
 COPY --from=build /opt/okapi/dist/cli/bundle ./dist/cli/bundle
 COPY --from=build /opt/okapi/dist/ui ./dist/ui
-COPY --from=build /opt/okapi/dist/client ./dist/client
-COPY --from=build /opt/okapi/dist/protocol ./dist/protocol
-COPY --from=build /opt/okapi/dist/lib ./dist/lib
+COPY --from=build /opt/okapi/client/package.json ./client/package.json
+COPY --from=build /opt/okapi/client/dist ./client/dist
 COPY cli/container/bin ./cli/container/bin
 RUN bin=/opt/okapi/cli/container/bin bitnami=/opt/bitnami/scripts/zookeeper \
   && ln -s $bin/zkServer.sh $bin/zkCli.sh $bin/cub $bin/zookeeper-shell /usr/local/bin/ \

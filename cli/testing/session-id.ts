@@ -1,8 +1,8 @@
 import { isRecord } from '../../client/argument-checks.ts';
-import type { OkapiClient } from '../../client/okapi-client.ts';
+import type { TestClient } from './test-server.ts';
 
-/** Returns whether a value is a client. A test runner may have loaded its class a second time. */
-export function isClient(value: unknown): value is OkapiClient {
+/** Returns whether a value is a client. Its class can be that of another package. */
+export function isClient(value: unknown): value is TestClient {
   return isRecord(value) && typeof value['onState'] === 'function';
 }
 

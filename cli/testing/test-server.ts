@@ -1,5 +1,11 @@
-/// <reference lib="esnext.disposable" preserve="true" />
-import type { Int64, OkapiClient } from '../../client/index.ts';
+import type { Int64 } from 'jute-ts';
+
+/** What `expireSession` needs of a client, which can be of `okapi` or of `okapi-client`. */
+export type TestClient = {
+  readonly session: { readonly id: Int64 } | null;
+  readonly hasEnded: boolean;
+  onState(listener: (state: string) => void): () => void;
+};
 
 /** Options of `startServer`. */
 export type StartServerOptions = {
@@ -38,7 +44,7 @@ export interface TestServer extends AsyncDisposable {
    * @param session a client, which has then seen the expiry; or a session id of any client library,
    *   also in hexadecimal
    */
-  expireSession(session: OkapiClient | Int64 | bigint | string): Promise<void>;
+  expireSession(session: TestClient | Int64 | bigint | string): Promise<void>;
 
   /** Kills all members and deletes their files. It can be called repeatedly. */
   stop(): Promise<void>;

@@ -4,6 +4,7 @@ import { PeerVerifier } from '../../lib/io/peer-verifier.ts';
 import type { Distrust } from '../../lib/tls/certificate-rules.ts';
 import { splitLists } from '../../lib/tls/revocation-list.ts';
 import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
+import { isBytes } from '../argument-checks.ts';
 import type { Endpoint } from '../connect-string.ts';
 import { explainTlsError, type TlsError } from '../tls-failure.ts';
 import { type Pem, type TlsOptions, TlsOptionsError } from '../tls-options.ts';
@@ -95,7 +96,7 @@ class TlsSockets implements Sockets {
   explain(error: NodeJS.ErrnoException, { host }: Endpoint): string {
     // These have the same code as a connection that ends in the handshake.
     const isNetwork = error.syscall !== undefined && error.code !== 'ECONNRESET';
-    if (isNetwork || error instanceof AggregateError) return explainNetworkError(error);
+    if (isNetwork || error.name === 'AggregateError') return explainNetworkError(error);
     return explainTlsError(error as TlsError, {
       host: this.#options.servername ?? host,
       hasCertificate: this.#hasCertificate,
@@ -171,7 +172,7 @@ const CONTENT_NOT_PATH = 'pass the content of the files, not their paths';
 
 function listOf(pem: Pem | readonly Pem[] | undefined): readonly Pem[] {
   if (pem === undefined) return [];
-  return typeof pem === 'string' || pem instanceof Uint8Array ? [pem] : pem;
+  return typeof pem === 'string' || isBytes(pem) ? [pem] : pem;
 }
 
 function certificatesIn(pem: Pem): readonly string[] {

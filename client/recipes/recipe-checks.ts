@@ -8,12 +8,18 @@ import {
   optionsOf,
   STRING,
 } from '../argument-checks.ts';
+import { checkSamePackage } from '../client-checks.ts';
 import { ACL_LIST } from '../request-checks.ts';
 
-export const CLIENT: Check = expecting(
+const ANY_CLIENT: Check = expecting(
   'a client of Okapi, as `await connect(…)` returns it',
   (value) => isRecord(value) && typeof value['createWithStat'] === 'function',
 );
+
+export const CLIENT: Check = (value, name) => {
+  ANY_CLIENT(value, name);
+  checkSamePackage(value as object, name);
+};
 
 export const PATH: Check = (value, name) => {
   STRING(value, name);

@@ -70,16 +70,10 @@ describe('the packed package', () => {
   test('has the bundle, the console and the client, and no other modules, tests or source maps', async () => {
     const folder = path.join(project, 'node_modules/okapi');
     const files = await readdir(folder, { recursive: true });
-    const isOfClient = /^dist\/(client|protocol|lib)\/.*\.(js|d\.ts)$/;
     const others = files
-      .filter((file) => /\.(js|ts|map)$/.test(file) && !isOfClient.test(file))
-      .filter((file) => !/^(node_modules|examples|dist\/cli\/bundle|dist\/ui)\//.test(file));
-    assert.deepEqual(others.toSorted(), [
-      'dist/cli/main.js',
-      'dist/cli/testing/index.d.ts',
-      'dist/cli/testing/test-server.d.ts',
-      'dist/server/main.js',
-    ]);
+      .filter((file) => /\.([cm]?[jt]s|map)$/.test(file))
+      .filter((file) => !/^(examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file));
+    assert.deepEqual(others.toSorted(), ['dist/cli/main.js', 'dist/server/main.js']);
     for (const [program, ...args] of [
       [process.execPath, path.join(folder, 'dist/server/main.js')],
       [path.join(folder, 'cli/container/bin/zkServer.sh')],

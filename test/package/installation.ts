@@ -18,11 +18,14 @@ export const npm = (cwd: string, ...args: readonly string[]): Promise<unknown> =
 
 const SCRIPT = `
 import { connect, CreateMode, ErrorCode, isZkError, ZkError } from 'okapi';
+import { Lock } from 'okapi/recipes';
 const client = await connect(process.argv[2]);
+const held = await new Lock(client, '/lock').acquire();
 const path = await client.create('/item-', Buffer.from('one'), { mode: CreateMode.PERSISTENT_SEQUENTIAL });
 const { data, stat } = await client.getData(path);
 const error = await client.create(path).catch((reason) => reason);
 console.log(data.toString(), stat.version, isZkError(error, ErrorCode.NODEEXISTS), error instanceof ZkError);
+await held.release();
 await client.close();
 `;
 

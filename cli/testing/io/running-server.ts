@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import timers from 'node:timers/promises';
-import type { Int64, OkapiClient } from '../../../client/index.ts';
+import type { Int64 } from '../../../client/index.ts';
 import { TemporaryEnsemble } from '../../temporary/io/temporary-ensemble.ts';
 import type { TemporaryServer } from '../../temporary/temporary-layout.ts';
 import { hexOfSession, isClient } from '../session-id.ts';
-import type { StartServerOptions, TestMember, TestServer } from '../test-server.ts';
+import type { StartServerOptions, TestClient, TestMember, TestServer } from '../test-server.ts';
 import { testSettings } from '../test-settings.ts';
 
 /** Variables that are meant for the test's process, or for another server on this machine. */
@@ -76,7 +76,7 @@ export class RunningServer implements TestServer {
     await Promise.all(this.members.map((member) => member.dropConnections()));
   }
 
-  async expireSession(session: OkapiClient | Int64 | bigint | string): Promise<void> {
+  async expireSession(session: TestClient | Int64 | bigint | string): Promise<void> {
     const id = hexOfSession(session);
     if (!isClient(session) || session.hasEnded) return await this.#endSession(id);
     // Not `sessionSignal`: it aborts before a client with `reopenSession` accepts requests again.

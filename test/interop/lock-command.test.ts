@@ -42,7 +42,13 @@ function start(t: TestContext, program: string, args: readonly string[]) {
     return pattern.exec(output.out)!;
   };
   const pids = async () => (await printed(/pids (\d+) (\d+) (\d+)\s/)).slice(1).map(Number);
-  return { child, ended, printed, pids };
+  const reported = async (pattern: RegExp): Promise<void> => {
+    while (!pattern.test(output.errors)) {
+      assert.equal(child.exitCode, null, output.errors);
+      await pause(10);
+    }
+  };
+  return { child, ended, printed, reported, pids };
 }
 
 for (const kind of SERVERS.slice(0, 2)) {
@@ -183,6 +189,63 @@ for (const kind of SERVERS.slice(0, 2)) {
       assert.equal(await lock.holder(), null);
     });
 
+    /** Resolves when okapi waits for a process that its command has started in this way. */
+    async function leave(t: TestContext, path: string, prefix: string) {
+      const script = `(${prefix} sh -c 'echo $$.; exec sleep 60' &)`;
+      const run = okapi(t, [path, '--', 'bash', '-c', script]);
+      const pid = Number((await run.printed(/(\d+)\./))[1]);
+      await run.reported(new RegExp(`holding ${path} for .*${pid} \\(\\w+\\).*--close`));
+      const holder = await new Lock(client, path).holder();
+      assert(holder !== null);
+      return { ...run, pid, node: holder.path };
+    }
+
+    for (const [mark, prefix] of [
+      ['group', '15>&- env -i nohup'],
+      ['variable', '15>&- setsid'],
+      ['descriptor', 'env -i setsid'],
+    ] as const) {
+      okapiTest(`the lock is held for an orphan that has only the ${mark}`, async (t) => {
+        const run = await leave(t, `/${mark}`, prefix);
+        process.kill(run.pid);
+        assert.equal((await run.ended).code, 0);
+        assert.equal(await new Lock(client, `/${mark}`).holder(), null);
+      });
+    }
+
+    for (const [event, code] of [
+      ['SIGTERM', 143],
+      ['SIGKILL', null],
+      ['loss', 75],
+    ] as const) {
+      okapiTest(`${event} during that wait ends the orphan`, { timeout: 40_000 }, async (t) => {
+        const run = await leave(t, `/orphan-${event}`, 'env -i setsid');
+        if (event === 'loss') await client.delete(run.node);
+        else run.child.kill(event);
+        // The orphan has the output, which must close for this.
+        assert.equal((await run.ended).code, code);
+      });
+    }
+
+    okapiTest('the lock is held for a child that outlasts a signal', async (t) => {
+      const script = `sh -c 'trap "" TERM; echo up; read x'; echo never`;
+      const run = okapi(t, ['/outlast', '--', 'sh', '-c', script]);
+      await run.printed(/up/);
+      run.child.kill('SIGTERM');
+      await run.reported(/holding/);
+      assert.equal(await new Lock(client, '/outlast').tryAcquire(), null);
+      run.child.stdin.end();
+      assert.equal((await run.ended).code, 143);
+    });
+
+    okapiTest('with -o, a daemon goes on without the lock', async (t) => {
+      const run = okapi(t, ['-o', '/daemon', 'sh', '-c', 'sleep 60 >/dev/null 2>&1 & echo $!']);
+      const { code, out, errors } = await run.ended;
+      assert.deepEqual([code, errors, isRunning(Number(out))], [0, '', true]);
+      process.kill(Number(out));
+      assert.equal(await new Lock(client, '/daemon').holder(), null);
+    });
+
     const hasScript = spawnSync('script', ['--version']).status === 0;
     okapiTest('the command has the terminal', { skip: !hasScript && 'no script(1)' }, async (t) => {
       const script = 'trap "exit 5" INT; read x </dev/tty; echo "got $x"; read x';
@@ -197,17 +260,35 @@ for (const kind of SERVERS.slice(0, 2)) {
   });
 }
 
-test('the command is killed before the znode of an expired lease can be deleted', async (t) => {
+/** Runs a command under a lease that the test controls, and records the signals to it. */
+async function runGuarded(t: TestContext) {
   const program = new GuardedProgram();
   t.after(() => program.close());
   await program.whenReady();
-  const lost = new AbortController();
-  const lease = { signal: lost.signal, remainingMs: () => (lost.signal.aborted ? 0 : 60_000) };
-  const options = { command: ['sleep', '60'], variables: {}, lease, graceMs: 1000 };
-  const end = program.run({ ...options, onLost: () => {} });
+  const lease = { lost: new AbortController(), remainingMs: 60_000 };
+  const end = program.run({
+    command: ['sleep', '60'],
+    variables: {},
+    lease: { signal: lease.lost.signal, remainingMs: () => lease.remainingMs },
+    graceMs: 1000,
+    awaitsDescendants: true,
+    onWaiting: () => {},
+    onLost: () => {},
+  });
   const kill = t.mock.method(process, 'kill');
-  lost.abort(new Error('unconfirmed'));
-  const signals = kill.mock.calls.map((call) => call.arguments[1]);
-  assert.deepEqual(await end, { kind: 'lost' });
-  assert(signals.includes('SIGKILL'));
+  return { lease, end, firstSignal: () => kill.mock.calls[0]?.arguments[1] };
+}
+
+test('the command is killed before the znode of an expired lease can be deleted', async (t) => {
+  const { lease, end, firstSignal } = await runGuarded(t);
+  lease.remainingMs = 0;
+  lease.lost.abort(new Error('unconfirmed'));
+  const signal = firstSignal();
+  assert.deepEqual([await end, signal], [{ kind: 'lost' }, 'SIGKILL']);
+});
+
+test('the command gets no grace if the lease has ended during a suspend', async (t) => {
+  const { lease, end, firstSignal } = await runGuarded(t);
+  lease.remainingMs = 0;
+  assert.deepEqual([await end, firstSignal()], [{ kind: 'lost' }, 'SIGKILL']);
 });

@@ -3,11 +3,14 @@
  * standard input, or because it is stopped, so that the deadline passes. The argument is the
  * variable of `FamilyMarks`. The lines of the input:
  *
- *   pid <process id of the program>
+ *   pid <process id of the program> <socket of `FamilyMarks`>
+ *   changed (processes of the program have ended)
  *   deadline <ms of process.hrtime, which all processes of a machine share>
  *
- * It prints a line when it is ready. `okapi lock` kills it when the program has ended.
+ * It prints a line when it is ready, and another when no process has the other end of descriptor 3
+ * any more. `okapi lock` kills it before it releases the lock.
  */
+import { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { ProcessFamily } from './process-family.ts';
 
@@ -18,7 +21,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGU
 process.stdout.on('error', () => {});
 
 async function guard(variable: string): Promise<void> {
-  let family = new ProcessFamily({ pid: null, variable });
+  let family = new ProcessFamily({ pid: null, variable, socket: '' });
   let timer: NodeJS.Timeout | undefined;
   // If this process was delayed, a later deadline can be waiting in the input.
   const onDeadline = (): void => {
@@ -26,9 +29,15 @@ async function guard(variable: string): Promise<void> {
     setImmediate(() => timer === due && void family.kill());
   };
   process.stdout.write('ready\n');
+  new Socket({ fd: 3 })
+    .on('error', () => {})
+    .on('close', () => process.stdout.write('closed\n'))
+    .resume()
+    .unref();
   for await (const line of createInterface({ input: process.stdin })) {
-    const [word, value] = line.split(' ');
-    if (word === 'pid') family = new ProcessFamily({ pid: Number(value), variable });
+    const [word, value, socket = ''] = line.split(' ');
+    if (word === 'changed') family.running();
+    else if (word === 'pid') family = new ProcessFamily({ pid: Number(value), variable, socket });
     else {
       clearTimeout(timer);
       timer = setTimeout(onDeadline, Number(value) - Number(process.hrtime.bigint()) / 1e6);

@@ -25,6 +25,7 @@ const LockExit = { NOT_ACQUIRED: 1, LOST: 75, NOT_EXECUTABLE: 126, NOT_FOUND: 12
 const GRACE = 1 / 8;
 /** Without a connection, the command leaves the release to the session's expiry after this time. */
 const RELEASE_WAIT_MS = 5000;
+const MOST_NAMED_PROCESSES = 5;
 
 const OPTIONS: readonly CommandOption[] = [
   {
@@ -56,6 +57,12 @@ const OPTIONS: readonly CommandOption[] = [
     describe: 'do not share it; the default',
   },
   {
+    name: 'close',
+    short: 'o',
+    value: null,
+    describe: 'release the lock when the command exits, even if it leaves a daemon running',
+  },
+  {
     name: 'lock-delay',
     value: 'duration',
     describe: 'keep the lock free for this time if it is lost, and not released',
@@ -73,7 +80,8 @@ export const lock: Command = {
     name: 'lock',
     usage: ['lock <path> [options] -- <command> [arguments…]'],
     description:
-      'Waits for a lock, runs a command, and releases the lock when the command has ended, as ' +
+      'Waits for a lock, runs a command, and releases the lock when the command and all ' +
+      'processes that it has started have ended, as ' +
       'flock does on one machine. The command gets standard input, the terminal, the signals of ' +
       'this process, and the variables OKAPI_FENCING_TOKEN, a number that grows with each ' +
       'holder, and OKAPI_LOCK_SEQUENCER, the znode of this holder.\n\n' +
@@ -167,6 +175,8 @@ async function run(args: Arguments, context: Context): Promise<number> {
       },
       lease: { signal: held.signal, remainingMs: () => lease.remainingMs },
       graceMs,
+      awaitsDescendants: !args.flag('close'),
+      onWaiting: (processes) => report(waitingText(path, processes)),
       onLost: (reason) => report(`${lineText(path)} is lost: ${reason}; ending the command`),
     });
     if (end.kind === 'exited') return end.code;
@@ -188,6 +198,14 @@ async function run(args: Arguments, context: Context): Promise<number> {
     program?.close();
     if (held !== null) await release(held, client, report);
   }
+}
+
+function waitingText(path: string, processes: readonly string[]): string {
+  const named = processes.slice(0, MOST_NAMED_PROCESSES).map((it) => lineText(it));
+  const more =
+    processes.length > named.length ? ` and ${processes.length - named.length} more` : '';
+  const which = named.join(', ') || 'processes that this user cannot see';
+  return `holding ${lineText(path)} for what the command has left running: ${which}${more}; to start a daemon, use --close`;
 }
 
 /** Waits until the lease has `leastMs` left, or the lock is lost. A new holder can have less. */

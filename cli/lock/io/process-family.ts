@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 
 /** How the processes of a program are recognized. */
@@ -8,7 +9,12 @@ export type FamilyMarks = {
   readonly pid: number | null;
   /** Name of an environment variable that only the program and its descendants have. */
   readonly variable: string;
+  /** The {@link openFileOf} that only they have as {@link FAMILY_FD}; '' if there is none. */
+  readonly socket: string;
 };
+
+/** Scripts use the descriptors up to 9, and Node.js passes on none of its caller's up to 15. */
+export const FAMILY_FD = 15;
 
 type ProcessRow = {
   readonly pid: number;
@@ -25,29 +31,54 @@ const KILL_ROUNDS = 50;
 
 /**
  * A program and the processes that it has started: its descendants, its process group if it leads
- * one, and on Linux all processes that have inherited a variable.
+ * one, and on Linux all processes that have inherited a variable or a socket.
  */
 export class ProcessFamily {
   readonly #marks: FamilyMarks;
   /** Start of each process that was found, by id. It remains a member when its parent ends. */
   readonly #known = new Map<number, string>();
+  /** Null once the system can give the program's id to another group. */
+  #group: number | null;
 
   /** The program must still be running, or not yet reaped. */
   constructor(marks: FamilyMarks) {
     this.#marks = marks;
+    this.#group = marks.pid;
     const root = marks.pid === null ? undefined : listProcesses(marks.pid)[0];
     if (root !== undefined) this.#known.set(root.pid, root.start);
   }
 
   /** Sends a signal once to each process. Returns whether there was any. */
   signal(name: NodeJS.Signals): boolean {
-    const { pid } = this.#marks;
     const members = this.#members();
+    const pid = this.#group;
     // A signal to the group also reaches a process that was forked after the listing.
     const hasGroup = pid !== null && send(-pid, name);
     const others = members.filter(({ group }) => !hasGroup || group !== pid);
     const reached = others.filter((member) => send(member.pid, name));
     return reached.length > 0 || others.length < members.length;
+  }
+
+  /** Sends a signal to the processes that the keys of this process's terminal do not reach. */
+  signalBackground(name: NodeJS.Signals): void {
+    const ownGroup = listProcesses(process.pid)[0]?.group;
+    for (const { pid, group } of this.#members()) if (group !== ownGroup) send(pid, name);
+  }
+
+  /**
+   * Returns the ids of running processes; none only if all have ended. It searches the machine's
+   * processes only if one that it knows has ended, so it can be called often.
+   */
+  running(): readonly number[] {
+    const known = [...this.#known];
+    if (
+      known.length === 0 ||
+      known.some(([pid, start]) => listProcesses(pid)[0]?.start !== start)
+    ) {
+      // A search misses the child of a process that forks and ends meanwhile.
+      if (this.#members().length === 0) this.#members();
+    }
+    return [...this.#known.keys()];
   }
 
   /** Sends SIGKILL until no process is left. */
@@ -65,19 +96,56 @@ export class ProcessFamily {
 
   #members(): ProcessRow[] {
     const rows = listProcesses();
+    const { variable, socket } = this.#marks;
+    if (!this.#ownsGroup(rows)) this.#group = null;
     const members = rows.filter(
       ({ pid, group, start }) =>
         this.#known.get(pid) === start ||
-        group === this.#marks.pid ||
-        readProc(pid, 'environ').includes(`${this.#marks.variable}=`),
+        group === this.#group ||
+        readProc(pid, 'environ').includes(`${variable}=`) ||
+        (socket !== '' && openFileOf(pid, FAMILY_FD) === socket),
     );
     const found = new Set(members);
+    this.#known.clear();
     // The iteration also visits what it adds.
     for (const { pid, start } of found) {
       this.#known.set(pid, start);
       for (const row of rows) if (row.parent === pid) found.add(row);
     }
     return [...found];
+  }
+
+  #ownsGroup(rows: readonly ProcessRow[]): boolean {
+    const id = this.#group;
+    if (id === null) return false;
+    const leader = rows.find(({ pid }) => pid === id);
+    if (leader !== undefined) return this.#known.get(id) === leader.start;
+    return rows.some(({ group }) => group === id) || send(-id, 0);
+  }
+}
+
+/** Returns the id of a process, and on Linux its name, as in `4711 (sleep)`. */
+export function describeProcess(pid: number): string {
+  const name = readProc(pid, 'comm').trim();
+  return name === '' ? String(pid) : `${pid} (${name})`;
+}
+
+/** Closes a socket, and returns its {@link openFileOf}. Node.js does not tell its descriptor. */
+export function closeAndName(socket: Socket): string {
+  const fds = existsSync('/proc/self/fd') ? readdirSync('/proc/self/fd').map(Number) : [];
+  const list = (): string[] => fds.map((fd) => openFileOf(process.pid, fd));
+  const before = list();
+  socket.destroy();
+  const after = list();
+  return before.find((it) => it.startsWith('socket:') && !after.includes(it)) ?? '';
+}
+
+/** Returns what a descriptor refers to, as in `socket:[4711]`; '' if that cannot be read. */
+function openFileOf(pid: number, fd: number): string {
+  try {
+    return readlinkSync(`/proc/${pid}/fd/${fd}`);
+  } catch {
+    return '';
   }
 }
 
@@ -128,7 +196,7 @@ function readProc(pid: number, file: string): string {
 }
 
 /** Returns false if the process or group is gone, or belongs to another user. */
-function send(pid: number, name: NodeJS.Signals): boolean {
+function send(pid: number, name: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(pid, name);
   } catch (error) {

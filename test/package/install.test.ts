@@ -13,11 +13,9 @@ import { ChildHandle } from '../support/child-handle.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
-import { npm, REPOSITORY, run, tryWith, VERSION } from './installation.ts';
+import { HAS_NODE_PACKAGES, npm, pack, REPOSITORY, run, tryWith, VERSION } from './installation.ts';
 import { assertCommonJsRuns, assertExamplesRun, assertPageCompiles } from './user-programs.ts';
 
-/** The registry has packages that bring a Node.js without an install script. */
-const HAS_NODE_PACKAGES = process.platform === 'linux' && process.arch === 'x64';
 /** The first versions of `engines`, the one without `reusePort`, and the newest of later lines. */
 const SUPPORTED = HAS_NODE_PACKAGES ? ['20.19.0', '22.3.0', '23.0.0', '22', '26'] : [];
 const UNSUPPORTED = HAS_NODE_PACKAGES ? ['21.7.3', '22.2.0'] : [];
@@ -59,9 +57,7 @@ describe('the packed package', () => {
     temp = await makeTempDir('package');
     project = path.join(temp.path, 'project');
     await mkdir(project);
-    await npm(REPOSITORY, 'pack', '--ignore-scripts', '--pack-destination', temp.path);
-    const [name] = (await readdir(temp.path)).filter((file) => file.endsWith('.tgz'));
-    packed = path.join(temp.path, name!);
+    packed = await pack(temp.path, '--ignore-scripts');
     await writeFile(path.join(project, 'package.json'), '{"type":"module","private":true}');
     await npm(project, 'install', packed);
   });

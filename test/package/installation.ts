@@ -11,10 +11,18 @@ import { freePort } from '../support/free-port.ts';
 
 export const REPOSITORY: string = path.resolve(import.meta.dirname, '../../..');
 export const VERSION: RegExp = /^okapi \d/;
+/** The registry has packages that bring Node.js or Bun without an install script. */
+export const HAS_NODE_PACKAGES: boolean = process.platform === 'linux' && process.arch === 'x64';
 
 export const run: typeof execFile.__promisify__ = promisify(execFile);
-export const npm = (cwd: string, ...args: readonly string[]): Promise<unknown> =>
+export const npm = (cwd: string, ...args: readonly string[]): Promise<{ stdout: string }> =>
   run('npm', [...args, '--no-audit', '--no-fund', '--loglevel=error'], { cwd });
+
+/** Runs `npm pack` in the checkout, and resolves with the path of the file in `folder`. */
+export async function pack(folder: string, ...args: readonly string[]): Promise<string> {
+  const { stdout } = await npm(REPOSITORY, 'pack', ...args, '--pack-destination', folder);
+  return path.join(folder, stdout.trim().split('\n').at(-1)!);
+}
 
 const SCRIPT = `
 import { connect, CreateMode, ErrorCode, isZkError, ZkError } from 'okapi';

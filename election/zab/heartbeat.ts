@@ -4,7 +4,7 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import type { ConnectedLearners } from './connected-learners.ts';
 import type { LeaderEnd, LeaderOptions } from './leader-effects.ts';
 import type { LearnerHandler } from './learner-handler.ts';
-import { pingsOfHalfTick } from './silence.ts';
+import { MAX_RESERVE_MS, pingsOfHalfTick } from './silence.ts';
 
 export type HeartbeatParts = {
   readonly learners: ConnectedLearners;
@@ -20,7 +20,7 @@ export type HeartbeatParts = {
 /** A silence limit in ms, and the time of the step whose PINGs contain it. */
 type Announcement = { readonly atMs: number; readonly limitMs: number };
 
-/** The silence limit is this multiple of the longest recent delay of the quorum's answers. */
+/** The silence limit is up to this multiple of the longest recent delay of the quorum's answers. */
 const DELAYS_OF_LIMIT = 4;
 
 /**
@@ -145,7 +145,8 @@ export class Heartbeat {
     this.#silenceLimit = null;
     if (silenceLimitMs === null || this.#delays === null) return;
     this.#delays.add(nowMs - this.#confirmedMs - this.#stepMs);
-    const busyMs = Math.round(DELAYS_OF_LIMIT * this.#delays.read(nowMs));
+    const delayMs = this.#delays.read(nowMs);
+    const busyMs = Math.round(Math.min(DELAYS_OF_LIMIT * delayMs, delayMs + MAX_RESERVE_MS));
     const limitMs = Math.max(silenceLimitMs, busyMs);
     if (limitMs >= tickTimeMs * syncLimitTicks || !this.#isReplaceable) return;
     this.#announcements = [...this.#announcements, { atMs: nowMs, limitMs }];

@@ -13,8 +13,8 @@
  * A learner counts steps without a message from the leader, not time. A step is counted after the
  * messages that have arrived were handled. A pause of the learner itself, however long, is
  * therefore one step. Each received byte ends the silence, so that a long transaction on a slow
- * network does not count as silence. The limit is at least twice the longest silence of the last
- * minutes, so that a leader on a busy machine is not left.
+ * network does not count as silence. The limit grows with the longest silence of the last minutes,
+ * so that a leader on a busy machine is not left.
  */
 import { RecentMax } from '../../lib/recent-max.ts';
 
@@ -27,6 +27,12 @@ const PART_OF_SYNC_LIMIT = 1 / 6;
  * learners, however short the ticks are.
  */
 const MIN_LIMIT_MS = 1600;
+
+/**
+ * The limit exceeds the longest recent delay by at most this time. With more, one stall would make
+ * the next fail-over too slow for the holders of locks.
+ */
+export const MAX_RESERVE_MS = 1400;
 
 export type SyncLimit = { readonly tickTimeMs: number; readonly syncLimitTicks: number };
 
@@ -93,7 +99,12 @@ export class LeaderSilence {
     this.#stepCount++;
     this.#elapsedMs += this.stepMs;
     if (this.#limitMs === null) return this.#stepCount > 2 * limitTicks;
-    const recentMs = Math.min(2 * this.#ended.read(this.#elapsedMs), tickTimeMs * syncLimitTicks);
+    const longestMs = this.#ended.read(this.#elapsedMs);
+    const recentMs = Math.min(
+      2 * longestMs,
+      longestMs + MAX_RESERVE_MS,
+      tickTimeMs * syncLimitTicks,
+    );
     return this.#stepCount > Math.max(STEPS_OF_LIMIT, recentMs / this.stepMs);
   }
 }

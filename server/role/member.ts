@@ -6,6 +6,7 @@ import { listeningPlacesOfLine } from '../../election/server-line.ts';
 import type { ConfigVersions } from '../../election/vote/config-versions.ts';
 import { ElectionService, type EnsembleFacts } from '../../election/vote/election-service.ts';
 import type { Outcome } from '../../election/vote/poll.ts';
+import type { LeaderEnd } from '../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../election/zab/learner-effects.ts';
 import type { Timer } from '../../lib/clock.ts';
 import { equalInt64, INT64_MINUS_ONE, int64FromNumber, int64ToHex } from '../../protocol/int64.ts';
@@ -32,6 +33,12 @@ import { ReadOnlyMode } from './read-only-mode.ts';
 import { reportOtherList } from './report-other-list.ts';
 import { ENSEMBLE_CHANGED, type RoleHost, type RoleParts } from './role.ts';
 import { RoleRetries } from './role-retries.ts';
+
+/**
+ * A leader that has lost its quorum sends no vote for this time, unless it receives one. If it can
+ * only send, the others would elect it again, and try to connect to it for `initLimit`.
+ */
+const LISTEN_MS = 1000;
 
 export type MemberParts = Omit<RoleParts, 'host'> & {
   /** Connections on the election port; `network` has those on the quorum port. */
@@ -324,7 +331,7 @@ export class Member implements RoleHost {
     if (why === 'no quorum connected in time' && this.#retries.hasFailed) this.cannotLead();
     const role = this.#caller;
     const isHandingOver = this.#state.kind === 'handing over';
-    const delayMs = this.#designated === null ? this.#takeBackoff(role) : 0;
+    const delayMs = this.#designated === null ? this.#takeBackoff(role, why) : 0;
     if (isHandingOver) this.#parts.log.info({ why }, 'following the next leader');
     else this.#parts.log.warn({ why, delayMs }, 'looking for a leader again');
     const hasLeft = 'learner' in role && role.learner.hasLeftSilentLeader;
@@ -357,9 +364,10 @@ export class Member implements RoleHost {
   }
 
   /** Returns how long to wait after a role, in ms. */
-  #takeBackoff(role: MemberRole): number {
+  #takeBackoff(role: MemberRole, why: string): number {
     const isLeader = role instanceof LeadingRole;
     const delayMs = this.#retries.onEnded(isLeader);
+    if (why === ('the quorum is lost' satisfies LeaderEnd)) return Math.max(delayMs, LISTEN_MS);
     if (isLeader || !this.#isObserver) return delayMs;
     return Math.max(delayMs, this.#parts.ensemble.observerReconnectDelayMs);
   }

@@ -38,7 +38,7 @@ test('a silent leader is left after the announced limit, and after syncLimit wit
   assert.equal(patienceMs(silence, 5), 11_000);
 });
 
-test('the limit is twice the longest silence of the last minutes, and at most syncLimit', () => {
+test('the limit grows with the longest silence of the last minutes, by 1.4 s at most, up to syncLimit', () => {
   const silence = new LeaderSilence({ tickTimeMs: 2000, syncLimitTicks: 5 });
   silence.setLimit(1600);
   const isSilentFor = (steps: number): void => {
@@ -50,10 +50,12 @@ test('the limit is twice the longest silence of the last minutes, and at most sy
   silence.end();
   isSilentFor(6);
   isSilentFor(12);
-  assert.equal(patienceMs(silence, 5), 5000);
+  assert.equal(patienceMs(silence, 5), 4000);
   silence.end();
-  assert.equal(patienceMs(silence, 5), 10_200);
-  silence.end();
+  for (const ms of [5600, 7200, 8800, 10_200, 10_200]) {
+    assert.equal(patienceMs(silence, 5), ms);
+    silence.end();
+  }
   // Ten minutes later.
   for (let i = 0; i < 3000; i++) isSilentFor(1);
   assert.equal(patienceMs(silence, 5), 1800);

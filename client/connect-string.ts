@@ -1,5 +1,10 @@
 /** Address of a server for clients. */
-export type Endpoint = { readonly host: string; readonly port: number };
+export type Endpoint = {
+  readonly host: string;
+  readonly port: number;
+  /** The IP address that is meant, if the name in `host` stands for several servers. */
+  readonly address?: string;
+};
 
 /** Servers of an ensemble, and the path that replaces the root; '' for none. */
 export type ConnectString = { readonly endpoints: readonly Endpoint[]; readonly chroot: string };
@@ -23,7 +28,8 @@ export const DEFAULT_PORT = 2181;
 
 /**
  * Parses `host:port,host:port/chroot` as ZooKeeper's clients do. The default port is 2181. An IPv6
- * address with a port needs brackets. A chroot of `/` is none.
+ * address with a port needs brackets. A chroot of `/` is none. `name=address:port` is one
+ * address of a name, whose certificate and Kerberos principal are still found by the name.
  *
  * @throws ConnectStringError
  */
@@ -60,13 +66,43 @@ export function toConnectString(servers: Servers): string {
   return parts.map(({ hosts }) => hosts).join(',') + chroot;
 }
 
-/** Returns `host:port`, with brackets around an IPv6 address. */
-export function endpointToString(endpoint: Endpoint): string {
-  const host = endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host;
-  return `${host}:${endpoint.port}`;
+/** Returns `host:port` or `host=address:port`, with brackets around an IPv6 address. */
+export function endpointToString({ host, port, address }: Endpoint): string {
+  if (address !== undefined) return `${host}=${endpointToString({ host: address, port })}`;
+  return `${isIpv6(host) ? `[${host}]` : host}:${port}`;
+}
+
+/** Returns whether an endpoint is only a name, which may stand for several servers. */
+export function isUnresolved({ host, address }: Endpoint): boolean {
+  return address === undefined && !isIpv6(host) && !/^[\d.]+$/.test(host);
+}
+
+export function isIpv6(address: string | undefined): boolean {
+  return address?.includes(':') === true;
+}
+
+/**
+ * Returns a server for each address of a name. One address of IPv4 and one of IPv6, as `localhost`
+ * has, are one server, for which the system chooses the address.
+ */
+export function serversAt(name: Endpoint, addresses: readonly string[]): readonly Endpoint[] {
+  const distinct = [...new Set(addresses)];
+  const isOne = new Set(distinct.map(isIpv6)).size === distinct.length;
+  return isOne ? [name] : distinct.map((address) => ({ ...name, address }));
 }
 
 function parseEndpoint(part: string, text: string): Endpoint {
+  const equals = part.indexOf('=');
+  if (equals < 0) return parseHostAndPort(part, text);
+  const host = part.slice(0, equals);
+  const at = parseHostAndPort(part.slice(equals + 1), text);
+  if (!/^[\w.-]+$/.test(host) || !/^[\da-f.:]+(%[\w.-]+)?$/i.test(at.host) || isUnresolved(at)) {
+    throw new ConnectStringError(text, `'${part}' is not a name with one of its IP addresses`);
+  }
+  return { host, port: at.port, address: at.host };
+}
+
+function parseHostAndPort(part: string, text: string): Endpoint {
   const bracketed = /^\[([^\]]+)\](?::(\d+))?$/.exec(part);
   if (bracketed !== null) {
     return { host: bracketed[1] ?? '', port: parsePort(bracketed[2], text) };

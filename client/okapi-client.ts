@@ -27,6 +27,7 @@ import { createWithParents, type ParentOptions } from './create-parents.ts';
 import { addCredentials } from './credentials.ts';
 import { bytesOf, type Data } from './data.ts';
 import { deleteRecursive } from './delete-recursive.ts';
+import { EmptyWrite } from './empty-write.ts';
 import { Listeners } from './listeners.ts';
 import {
   MultiError,
@@ -57,8 +58,14 @@ import {
   WATCH_STREAM_OPTIONS,
   WATCHER_TYPE,
 } from './request-checks.ts';
+import { searchQuorum } from './session/quorum-search.ts';
 import { type Delivery, SessionDriver } from './session/session-driver.ts';
-import type { RequestProgress, SessionIdentity, SessionState } from './session/session-events.ts';
+import type {
+  RequestProgress,
+  SessionIdentity,
+  SessionOptions,
+  SessionState,
+} from './session/session-events.ts';
 import { SignalWaiters } from './signal-waiters.ts';
 import { Transaction } from './transaction.ts';
 import type { WatchKind, WatchListener } from './watch.ts';
@@ -127,6 +134,7 @@ export class OkapiClient {
   /** Whether the next connection is the first of a session that replaces an expired one. */
   #isReopening = false;
   #lastFailure: string | null = null;
+  readonly #emptyWrite: EmptyWrite;
 
   /**
    * `start` must follow.
@@ -137,6 +145,7 @@ export class OkapiClient {
     const { session, chroot, maxFrameBytes } = resolveOptions(options);
     this.#ports = ports;
     this.#chroot = new Chroot(chroot);
+    this.#emptyWrite = new EmptyWrite(this.#chroot);
     this.#maxFrameBytes = maxFrameBytes;
     this.#maxPendingCount = session.maxPendingCount;
     this.#stateListeners = new Listeners(ports.clock);
@@ -146,6 +155,7 @@ export class OkapiClient {
     this.#driver = new SessionDriver<Call>(session, ports, (delivery) =>
       this.#onDelivery(delivery),
     );
+    if (session.readOnly) this.#leaveReadOnlyServers(session);
     // A rejection ends the session, whose state and requests report it.
     addCredentials(this, options.auth).catch(() => {});
   }
@@ -214,6 +224,21 @@ export class OkapiClient {
     checkNoCallback(arguments, 1, 'lastContactMs');
     NOT_NEGATIVE(ageMs, 'lastContactMs: ageMs');
     return this.#driver.session.contacts.lastSentMs(this.#ports.clock.monotonicMs() - ageMs);
+  }
+
+  /**
+   * For the leases of recipes: sets the time of `clock` before which a server must have replied, or
+   * removes it. Until then the client leaves a silent server early enough to reach another one.
+   */
+  setReplyDeadline(deadlineMs: number | null): void {
+    checkNoCallback(arguments, 1, 'setReplyDeadline');
+    if (deadlineMs !== null) NOT_NEGATIVE(deadlineMs, 'setReplyDeadline: deadlineMs');
+    this.#driver.step({ kind: 'hurry', deadlineMs });
+  }
+
+  /** Number of attempts to connect in which every known address of the servers is tried. */
+  get roundLength(): number {
+    return this.#driver.session.roundLength;
   }
 
   /** zxid of the latest state that this client has seen. */
@@ -561,6 +586,22 @@ export class OkapiClient {
   }
 
   /**
+   * Commits a transaction that changes nothing. That proves that the session was alive, and that
+   * the leader had a quorum. Afterwards, reads show every write of this session that will ever be
+   * executed. `sync` is not enough for that: Apache's leader answers its own clients without
+   * waiting for proposals in flight, and a deposed leader answers, too.
+   */
+  async confirmSession(options?: RequestOptions): Promise<void> {
+    checkNoCallback(arguments, 0, 'confirmSession');
+    REQUEST_OPTIONS(options, 'confirmSession: options');
+    try {
+      await this.#emptyWrite.commit((request) => this.#call(request, options));
+    } catch (error) {
+      throw withCallerStack(error);
+    }
+  }
+
+  /**
    * Builds a multi step by step: `client.transaction().check('/a', 3).setData('/b',
    * data).commit()`.
    */
@@ -778,10 +819,12 @@ export class OkapiClient {
   async getConfig(options?: WatchOptions): Promise<operations.NodeData> {
     checkNoCallback(arguments, 1, 'getConfig');
     WATCH_OPTIONS(options, 'getConfig: options');
-    const to = { client: CONFIG_PATH, server: CONFIG_PATH };
+    const to = { client: operations.CONFIG_PATH, server: operations.CONFIG_PATH };
     const listener = options?.watch ?? null;
     const watch: WatchRegistration | null =
-      listener === null ? null : { path: CONFIG_PATH, listener, kind: 'data', kindIfMissing: null };
+      listener === null
+        ? null
+        : { path: operations.CONFIG_PATH, listener, kind: 'data', kindIfMissing: null };
     try {
       return await this.#call(operations.getData(to, watch), options);
     } catch (error) {
@@ -870,6 +913,15 @@ export class OkapiClient {
     const removal = { path: to.server, type, listener, local: true };
     const request = operations.removeWatches(to, { removal, stillUsed: false });
     this.#call(request, { retry: false }).catch(() => {});
+  }
+
+  #leaveReadOnlyServers(options: SessionOptions): void {
+    const move = (endpoint: Endpoint): void => this.#driver.step({ kind: 'quorumFound', endpoint });
+    let endSearch: (() => void) | null = null;
+    this.onState((state) => {
+      endSearch?.();
+      endSearch = state === 'connectedReadOnly' ? searchQuorum(options, this.#ports, move) : null;
+    });
   }
 
   /** Calls `isLast` with the present state and with each later one, until it returns true. */
@@ -1033,8 +1085,6 @@ export class OkapiClient {
     };
   }
 }
-
-const CONFIG_PATH = '/zookeeper/config';
 
 /** Whether this state ends a session. */
 export function isFinal(state: SessionState): boolean {

@@ -40,6 +40,11 @@ export interface Connection {
 export type ClientPorts = {
   readonly clock: Clock;
   readonly dialer: Dialer;
+  /**
+   * Resolves with the addresses of a host name, or with null; never rejects. If it is absent, each
+   * name is one server.
+   */
+  readonly lookUp?: ((host: string) => Promise<readonly string[] | null>) | undefined;
   /** Returns a random number, uniform in [0, 1). */
   readonly random: () => number;
 };

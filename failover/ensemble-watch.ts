@@ -46,6 +46,7 @@ export class EnsembleWatch {
   #speed: keyof typeof SPEEDS = 'fast';
   #timer: Timer | null = null;
   /** Number of configurations so far. */
+  #hasSharedName = false;
   #configCount = 0;
 
   /** @param onWarning called with each new warning, and with null when it has lost its reason */
@@ -57,7 +58,7 @@ export class EnsembleWatch {
   /** Number of voters that may still fail; null if it is unknown. */
   get spareCount(): number | null {
     if (this.#facts === null) return null;
-    const { total, connected } = this.#ports.countServers();
+    const { total, connected } = this.serverCounts;
     const { voterCount } = this.#facts;
     return spareVoterCount(voterCount, voterCount - (total - connected));
   }
@@ -67,6 +68,7 @@ export class EnsembleWatch {
     this.stop();
     this.#configCount += 1;
     this.#facts = null;
+    this.#hasSharedName = false;
     const leasesMs = config.instances.map(({ leaseMs }) => leaseMs);
     this.#toleratedMs = toleratedLatencyMs(Math.min(...leasesMs));
     this.#delay.reset();
@@ -124,10 +126,18 @@ export class EnsembleWatch {
   }
 
   #findWarning(): string | null {
-    const { total, connected } = this.#ports.countServers();
+    const { total, connected } = this.serverCounts;
     if (connected === 0) return 'no server of the ensemble replies';
     if ((this.spareCount ?? 0) > 0) return null;
     return `no spare server: ${connected} of ${total} reply, and the next failure ends all leases`;
+  }
+
+  get serverCounts(): ServerCounts {
+    const { total, connected } = this.#ports.countServers();
+    // More servers than entries reply if a name stands for the whole ensemble.
+    this.#hasSharedName ||= connected > total;
+    const voterCount = this.#facts?.voterCount ?? 0;
+    return { total: this.#hasSharedName ? Math.max(voterCount, connected) : total, connected };
   }
 
   #warn(warning: string | null): void {

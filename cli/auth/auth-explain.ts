@@ -9,6 +9,7 @@ import { int64ToHex } from '../../protocol/int64.ts';
 import { validatePath } from '../../protocol/path.ts';
 import { unauthenticatedReport } from '../../server/auth/explain-access.ts';
 import { type Address, addressText } from '../../server/ensemble/address.ts';
+import { namedServers } from '../../server/ensemble/named-servers.ts';
 import { NOT_CONNECTED_STATUS } from '../../server/http/explain-route.ts';
 import { type Arguments, parseId } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
@@ -120,7 +121,7 @@ async function explainSession(
   const id = int64ToHex(parseId(session, `--session ${session}`, 'session'));
   const target = `/explain?path=${encodeURIComponent(path)}&session=0x${id}`;
   const failures: string[] = [];
-  for (const server of servers.map(addressText)) {
+  for (const server of (await namedServers(servers, ports.servers)).map(addressText)) {
     try {
       const { status, text } = await ports.http('GET', target, server);
       if (status === 200) return { report: JSON.parse(text) as AccessReport, isInferred: false };

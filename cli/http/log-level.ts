@@ -1,8 +1,9 @@
+import { addressText } from '../../server/ensemble/address.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import { type Context, openTargetPorts } from '../command/context.ts';
 import { CommandError, Exit } from '../command/exit.ts';
-import { SERVER_OPTIONS } from '../maintenance/server-command.ts';
+import { addressedServer, SERVER_OPTIONS } from '../maintenance/server-command.ts';
 
 export const logLevel: Command = {
   text: {
@@ -30,10 +31,11 @@ export const logLevel: Command = {
 
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context, { isOneServer: true });
+  const server = addressText(await addressedServer(ports));
   const level = args.optionalOperand(0);
   const { status, text } = await (level === null
-    ? ports.http('GET', '/log-level')
-    : ports.http('POST', `/log-level?level=${encodeURIComponent(level)}`));
+    ? ports.http('GET', '/log-level', server)
+    : ports.http('POST', `/log-level?level=${encodeURIComponent(level)}`, server));
   if (status !== 200) throw new CommandError(text.trim());
   ports.out.line(args.flag('json') ? JSON.stringify({ level: text.trim() }) : text.trim());
   return Exit.FINE;

@@ -49,16 +49,17 @@ export const drain: Command = {
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports = await openTargetPorts(args, context, { isOneServer: true });
   const isJson = args.flag('json');
+  const address = await addressedServer(ports);
   if (args.flag('undo')) {
-    await runOnServer(ports, 'undrain');
+    await runOnServer(ports, 'undrain', addressText(address));
     if (isJson) ports.out.json({ isDrained: false });
     else ports.out.line('The server accepts clients again.');
     return Exit.FINE;
   }
   const seconds = args.count('seconds');
-  const address = addressedServer(ports);
   await warnIfLast(address, ports);
-  const reply = await runOnServer(ports, seconds === null ? 'drain' : `drain?seconds=${seconds}`);
+  const command = seconds === null ? 'drain' : `drain?seconds=${seconds}`;
+  const reply = await runOnServer(ports, command, addressText(address));
   const count = Number(reply['clients']);
   if (!isJson) ports.out.line(`${toCountText(count)} clients move to other servers.`);
   ports.out.flush();

@@ -14,6 +14,7 @@ import type { Sighting } from '../../server/ensemble/sighting.ts';
 import { factsOf } from '../../server/ensemble/status-rows.ts';
 import type { Output } from '../command/environment.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
+import { oneServer } from '../command/one-server.ts';
 import { shellWord } from '../tool/shell-word.ts';
 
 /** What a rolling restart needs from the outside. */
@@ -63,8 +64,10 @@ export async function rollingRestart(
 ): Promise<void> {
   const { command, limitMs } = options;
   const { out } = ports;
-  let ensemble = await learnEnsemble(options.hints, ports.servers);
-  const targets = targetsOf(ensemble, options);
+  const servers = await Promise.all(options.hints.named.map((it) => oneServer(it, ports.servers)));
+  const given = { ...options.hints, named: servers };
+  let ensemble = await learnEnsemble(given, ports.servers);
+  const targets = targetsOf(ensemble, { ...options, hints: given });
   // The members are found again at the addresses that they have proven, whichever is restarted.
   const named = [...targets.map(({ seen }) => seen), ...ensemble.answers].map((it) => it.address);
   const hints = { ...options.hints, named, ...(ensemble.config && { config: ensemble.config }) };
@@ -239,10 +242,10 @@ async function whyNotReady(
 }
 
 function commandFor({ id, seen }: Target, command: string): string {
-  const { host, port } = seen.address;
+  const { host, port, address = host } = seen.address;
   const values = new Map([
     ['id', `${id}`],
-    ['host', host],
+    ['host', address],
     ['port', `${port}`],
   ]);
   return command.replace(/\{(\w+)\}/g, (text, name: string) => {

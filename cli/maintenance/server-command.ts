@@ -3,9 +3,11 @@ import { MEMBERS, notWhitelisted } from '../../server/admin/four-letter-word.ts'
 import { type Address, addressText } from '../../server/ensemble/address.ts';
 import { learnEnsemble } from '../../server/ensemble/learn-ensemble.ts';
 import { examineMember } from '../../server/ensemble/member-answer.ts';
+import { namedServers } from '../../server/ensemble/named-servers.ts';
 import type { CommandOption } from '../command/command.ts';
 import { DEFAULT_SERVER, type TargetPorts } from '../command/context.ts';
 import { CommandError } from '../command/exit.ts';
+import { oneServer } from '../command/one-server.ts';
 import { CLIENT_OPTIONS } from '../node/node-arguments.ts';
 
 /** Options of commands that change what a server does. */
@@ -37,13 +39,13 @@ class CommandRefusedError extends CommandError {
 /**
  * Makes a server execute a command of its AdminServer, and returns the fields of its reply.
  *
- * @param server as in `--server`; default that of the command line
+ * @param server as in `--server`
  * @throws CommandRefusedError, CommandError
  */
 export async function runOnServer(
   ports: Pick<TargetPorts, 'http'>,
   command: string,
-  server?: string,
+  server: string,
 ): Promise<Readonly<Record<string, unknown>>> {
   const { status, text } = await ports.http('POST', `/commands/${command}`, server);
   const fields = fieldsOf(text);
@@ -52,10 +54,16 @@ export async function runOnServer(
   throw new CommandRefusedError(String(error ?? (text.trim() || `HTTP status ${status}`)), fields);
 }
 
-/** Returns the server that receives a command: the first of `--server`. */
-export function addressedServer({ connectString }: Pick<TargetPorts, 'connectString'>): Address {
-  const [endpoint] = parseConnectString(connectString ?? DEFAULT_SERVER).endpoints;
-  return { host: endpoint!.host, port: endpoint!.port };
+/**
+ * Resolves with the server that receives a command: the first of `--server`.
+ *
+ * @throws InvocationError if that is the name of several
+ */
+export function addressedServer(
+  ports: Pick<TargetPorts, 'servers' | 'connectString'>,
+): Promise<Address> {
+  const [first] = parseConnectString(ports.connectString ?? DEFAULT_SERVER).endpoints;
+  return oneServer(first!, ports.servers);
 }
 
 /**
@@ -91,12 +99,13 @@ export async function runOnLeader(
 async function firstServing(
   ports: Pick<TargetPorts, 'servers' | 'connectString'>,
 ): Promise<Address> {
-  const { endpoints } = parseConnectString(ports.connectString ?? DEFAULT_SERVER);
+  const named = parseConnectString(ports.connectString ?? DEFAULT_SERVER).endpoints;
+  const endpoints = await namedServers(named, ports.servers);
   for (const address of endpoints.length > 1 ? endpoints : []) {
     const { kind } = await examineMember((word) => ports.servers.askWord(address, word));
     if (kind === 'serves') return address;
   }
-  return addressedServer(ports);
+  return endpoints[0]!;
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {

@@ -49,7 +49,7 @@ export class RunningEnsemble {
     const client = await ports.connect();
     const servers = ports.connectString;
     const given = servers === null ? [] : parseConnectString(servers).endpoints;
-    const named = [client.endpoint ?? [], given].flat().map(({ host, port }) => ({ host, port }));
+    const named = [client.endpoint ?? [], given].flat();
     return new RunningEnsemble(client, named, ports);
   }
 

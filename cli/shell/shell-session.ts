@@ -66,12 +66,12 @@ export class ShellSession {
     if (this.#hasGivenUp) this.renew();
     const client = this.#client;
     if (this.isConnected) return client;
-    let attemptsLeft = parseConnectString(this.#servers).endpoints.length;
+    let attemptCount = 0;
     let stop = (): void => {};
     const code = await new Promise<number>((resolve) => {
       stop = client.onConnectFailure(() => {
-        attemptsLeft -= 1;
-        if (attemptsLeft === 0) resolve(ErrorCode.CONNECTIONLOSS);
+        attemptCount += 1;
+        if (attemptCount >= client.roundLength) resolve(ErrorCode.CONNECTIONLOSS);
       });
       client.whenConnected().then(
         () => resolve(ErrorCode.OK),

@@ -1,3 +1,4 @@
+import { parseConnectString } from '../../client/connect-string.ts';
 import type { SystemProperties } from '../../server/config/config.ts';
 import type { Address } from '../../server/ensemble/address.ts';
 import type { Arguments } from '../command/arguments.ts';
@@ -75,6 +76,7 @@ function addressesOf(text: string): readonly Address[] {
 
 /** Returns null if the text is no address. A number is a port of this machine. */
 function addressOf(text: string): Address | null {
+  if (text.includes('=')) return parseConnectString(text).endpoints[0]!;
   const match = /^(?:\[([^\]]+)\]|([^:]*))(?::(\d{1,5}))?$/.exec(text);
   if (match === null || Number(match[3] ?? 0) > 65_535) return null;
   const name = match[1] ?? match[2]!;

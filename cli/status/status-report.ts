@@ -17,6 +17,7 @@ import {
   serverOf,
 } from '../../server/ensemble/learned-ensemble.ts';
 import { examineMember } from '../../server/ensemble/member-answer.ts';
+import { namedServers } from '../../server/ensemble/named-servers.ts';
 import { areDifferentLines } from '../../server/ensemble/same-ensemble.ts';
 import { anonymousSighting, roleOf } from '../../server/ensemble/sighting.ts';
 import { rowsOf, type StatusRow } from '../../server/ensemble/status-rows.ts';
@@ -40,10 +41,11 @@ const HIDDEN = 'The other members are unknown; name them, or add conf to 4lw.com
  * `showsAll` asks for its ensemble.
  */
 export async function askStatus(
-  hints: EnsembleHints,
+  given: EnsembleHints,
   { showsAll }: { readonly showsAll: boolean },
   ports: EnsemblePorts,
 ): Promise<StatusReport> {
+  const hints = { ...given, named: await namedServers(given.named, ports) };
   const [address, ...more] = hints.named;
   let ensemble: LearnedEnsemble;
   if (address === undefined || more.length > 0 || showsAll) {

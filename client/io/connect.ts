@@ -3,17 +3,19 @@ import { AbortError } from '../abort-error.ts';
 import { isRecord } from '../argument-checks.ts';
 import { withCallerStack } from '../caller-stack.ts';
 import { type ClientOptions, resolveOptions } from '../client-options.ts';
-import type { Servers } from '../connect-string.ts';
+import { isUnresolved, type Servers, serversAt } from '../connect-string.ts';
 import { addCredentials } from '../credentials.ts';
 import { isFinal, OkapiClient } from '../okapi-client.ts';
 import { CONNECT_OPTIONS, MAX_TIMEOUT_MS } from '../option-checks.ts';
 import type { ClientPorts } from '../ports.ts';
 import type { SaslOptions } from '../sasl-options.ts';
-import { SaslDialer } from '../session/sasl-dialer.ts';
+import { loginHostOf, SaslDialer } from '../session/sasl-dialer.ts';
 import { sessionTiming } from '../session/session-timing.ts';
 import { isZkError, ZkError } from '../zk-error.ts';
+import { elapsedTime } from './elapsed-time.ts';
 import { nodePorts } from './node-ports.ts';
 import { openLogin } from './open-login.ts';
+import { lookUp } from './resolve.ts';
 import type { Sockets } from './sockets.ts';
 import { socketsOf } from './tls-sockets.ts';
 
@@ -63,7 +65,6 @@ export async function connect(
   // The identities are added below, before a socket can open, so that their replies are awaited.
   const client = startClient({ ...given, auth: undefined });
   const timeoutMs = Math.min(given.connectTimeoutMs ?? client.sessionTimeoutMs, MAX_TIMEOUT_MS);
-  const { length: serverCount } = resolveOptions(given).session.endpoints;
   let attemptCount = 0;
   let lastPresentAttempt = 0;
   let timer: NodeJS.Timeout | undefined;
@@ -86,7 +87,8 @@ export async function connect(
     client.onConnectFailure((reason, isPresent) => {
       attemptCount += 1;
       if (isPresent) lastPresentAttempt = attemptCount;
-      if (given.retry === false && attemptCount - lastPresentAttempt >= serverCount) fail(reason);
+      const isRoundOver = attemptCount - lastPresentAttempt >= client.roundLength;
+      if (given.retry === false && isRoundOver) fail(reason);
     });
   });
   try {
@@ -117,7 +119,8 @@ export function startClient(
   options: ConnectOptions<Servers>,
   sockets: Sockets = socketsOf(options.tls),
 ): OkapiClient {
-  const ports = nodePorts(sockets);
+  const plain = nodePorts(sockets);
+  const ports = { ...plain, lookUp, clock: { ...plain.clock, monotonicMs: elapsedTime() } };
   const client =
     options.sasl === undefined
       ? new OkapiClient(options, ports)
@@ -136,7 +139,13 @@ function authenticatedClient(
   ports: ClientPorts,
 ): OkapiClient {
   const { endpoints, sessionTimeoutMs } = resolveOptions(options).session;
-  const hosts = [...new Set(endpoints.map(({ host }) => host))];
+  const found = new Map<string, readonly string[]>();
+  const hosts = (): readonly string[] => {
+    const servers = endpoints.flatMap((it) =>
+      isUnresolved(it) ? serversAt(it, found.get(it.host) ?? []) : it,
+    );
+    return [...new Set(servers.map(loginHostOf))];
+  };
   // The wait ends before the attempt and `connect` time out, so that the error names the KDC.
   const attemptMs = sessionTiming({
     sessionTimeoutMs,
@@ -146,8 +155,19 @@ function authenticatedClient(
   const ticketTimeoutMs = Math.ceil(Math.min(limitMs / 2, MAX_TICKET_TIMEOUT_MS));
   const closed = new AbortController();
   const login = openLogin(sasl, hosts, closed.signal);
-  const dialer = new SaslDialer({ login, hostCount: hosts.length, ticketTimeoutMs }, ports);
-  const client = new OkapiClient(options, { ...ports, dialer });
+  const dialer = new SaslDialer(
+    { login, countHosts: () => hosts().length, ticketTimeoutMs },
+    ports,
+  );
+  const client = new OkapiClient(options, {
+    ...ports,
+    dialer,
+    lookUp: async (host) => {
+      const addresses = await lookUp(host);
+      if (addresses !== null) found.set(host, addresses);
+      return addresses;
+    },
+  });
   client.onState((state) => {
     if (isFinal(state) && client.hasEnded) closed.abort();
   });

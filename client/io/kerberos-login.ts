@@ -24,7 +24,7 @@ import type { SaslKerberos } from '../sasl-options.ts';
  */
 export function openKerberosLogin(
   options: SaslKerberos,
-  hosts: readonly string[],
+  hosts: () => readonly string[],
   signal: AbortSignal,
 ): SaslLogin {
   const { keytab, principal, ticketCache, canonicalizeHostNames = true } = options;
@@ -36,9 +36,10 @@ export function openKerberosLogin(
     ticketCache: typeof ticketCache === 'string' ? ticketCache : null,
   };
   const service = options.serverPrincipal ?? `zookeeper/${HOST_PATTERN}`;
-  async function* namesOfHost(host: string): AsyncIterable<string> {
+  async function* namesOfHost(loginHost: string): AsyncIterable<string> {
+    const [host = '', address = host] = loginHost.split('=');
     yield host;
-    const canonical = canonicalizeHostNames ? await canonicalHost(host) : null;
+    const canonical = canonicalizeHostNames ? await canonicalHost(address) : null;
     if (canonical !== null && canonical !== host.toLowerCase()) yield canonical;
   }
   let fetch: TicketKeeperPorts['fetch'] | null = null;
@@ -52,9 +53,15 @@ export function openKerberosLogin(
       return fetch(host, previous);
     },
   });
-  if (!signal.aborted) tickets.keep(hosts);
+  if (!signal.aborted) tickets.keep(hosts());
   signal.addEventListener('abort', () => tickets.keep([]));
-  return gssapiLogin(tickets, SYSTEM_INITIATOR);
+  const gssapi = gssapiLogin(tickets, SYSTEM_INITIATOR);
+  return {
+    begin: (host) => {
+      tickets.keep(hosts());
+      return gssapi.begin(host);
+    },
+  };
 }
 
 /** @throws LoginError */

@@ -7,12 +7,12 @@ import { passwordLogin } from '../session/sasl-dialer.ts';
 /**
  * Returns the login for the option `sasl`. The code for Kerberos is loaded only if it is needed.
  *
- * @param hosts those of all servers
+ * @param hosts returns those of all known servers, as `loginHostOf` writes them
  * @param signal ends all activity of the login
  */
 export function openLogin(
   options: SaslOptions,
-  hosts: readonly string[],
+  hosts: () => readonly string[],
   signal: AbortSignal,
 ): SaslLogin {
   if (!isKerberos(options)) return passwordLogin(options, randomUUID);

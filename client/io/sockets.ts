@@ -26,9 +26,9 @@ export interface Sockets {
 export const PLAIN_SOCKETS: Sockets = {
   openEvent: 'connect',
   silentReasons: 'it has no leader yet, expects TLS, or rejects this client',
-  open: ({ host, port }, onread, localAddress) =>
+  open: ({ host, port, address = host }, onread, localAddress) =>
     connect({
-      host,
+      host: address,
       port,
       noDelay: true,
       ...sourceOption(localAddress),

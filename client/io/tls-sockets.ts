@@ -49,9 +49,13 @@ class TlsSockets implements Sockets {
     this.refusal = `${cause}, unless it has too many connections; ${remedy}`;
   }
 
-  open({ host, port }: Endpoint, onread?: OnReadOpts, localAddress?: string): Socket {
+  open(
+    { host, port, address = host }: Endpoint,
+    onread?: OnReadOpts,
+    localAddress?: string,
+  ): Socket {
     const socket = this.#tls.connect({
-      host,
+      host: address,
       port,
       // Servers with several certificates select one by this name, which cannot be an address.
       ...(isIP(host) === 0 ? { servername: host } : {}),

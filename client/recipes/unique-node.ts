@@ -108,16 +108,7 @@ export async function findNode(
   return stat === null ? null : { path, stat };
 }
 
-/**
- * Commits a transaction that changes nothing. Afterwards, reads show every write of this session
- * that will ever be executed. `sync` is not enough: Apache's leader answers its own clients without
- * waiting for proposals in flight, and a deposed leader answers, too.
- */
-export async function awaitEarlierWrites(client: OkapiClient): Promise<void> {
-  try {
-    await client.multi([{ kind: 'check', path: '/' }]);
-  } catch (error) {
-    // The leader commits a failed transaction like any other. A chroot can be missing.
-    if (!isZkError(error, ErrorCode.NOAUTH) && !isZkError(error, ErrorCode.NONODE)) throw error;
-  }
+/** Afterwards, reads show every write of this session that will ever be executed. */
+export function awaitEarlierWrites(client: OkapiClient): Promise<void> {
+  return client.confirmSession();
 }

@@ -23,11 +23,16 @@ const MAX_TOKEN_BYTES = 1 << 16;
 
 export type SaslDialerOptions = {
   readonly login: SaslLogin;
-  /** Number of distinct hosts among the servers. */
-  readonly hostCount: number;
+  /** Returns the number of distinct hosts among the servers. */
+  readonly countHosts: () => number;
   /** Time that an attempt to connect waits for a ticket. */
   readonly ticketTimeoutMs: number;
 };
+
+/** Returns `host`, or `host=address`: each address of a name can have a principal of its own. */
+export function loginHostOf({ host, address }: Endpoint): string {
+  return address === undefined ? host : `${host}=${address}`;
+}
 
 /**
  * Returns the login of a user with DIGEST-MD5.
@@ -62,7 +67,7 @@ export class SaslDialer implements Dialer {
 
   dial(endpoint: Endpoint, events: ConnectionEvents): Connection {
     const { login, ticketTimeoutMs } = this.#options;
-    const begun = login.begin(endpoint.host);
+    const begun = login.begin(loginHostOf(endpoint));
     if (!(begun instanceof Promise)) return this.#connect(endpoint, begun, events);
     let connection: Connection | null = null;
     let isWaiting = true;
@@ -85,7 +90,7 @@ export class SaslDialer implements Dialer {
         if (!endWait()) return;
         // An open session survives until the KDC is back, or `kinit` has run again.
         const isAway = error instanceof LoginError && error.code === 'KDC_UNREACHABLE';
-        const isFinal = !isAway && !this.#wasAccepted && this.#giveUp(endpoint.host);
+        const isFinal = !isAway && !this.#wasAccepted && this.#giveUp(loginHostOf(endpoint));
         events[isFinal ? 'onRejected' : 'onClosed'](`${what}: ${error.message}`);
       },
     );
@@ -107,7 +112,7 @@ export class SaslDialer implements Dialer {
         attempt.accepted();
       },
       onFailed: (why) => {
-        const { host } = endpoint;
+        const host = loginHostOf(endpoint);
         const { ticket } = attempt;
         if (ticket === null) return events.onRejected(why);
         const first = this.#rejectedTickets.get(host) ?? ticket;
@@ -126,7 +131,7 @@ export class SaslDialer implements Dialer {
 
   /** Returns whether all hosts have failed now. */
   #giveUp(host: string): boolean {
-    return this.#failedHosts.add(host).size >= this.#options.hostCount;
+    return this.#failedHosts.add(host).size >= this.#options.countHosts();
   }
 }
 

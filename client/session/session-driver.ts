@@ -11,7 +11,7 @@ import type {
 /** Outputs of the session that are for the user of the client, not for the network. */
 export type Delivery<R extends SessionRequest> = Exclude<
   SessionOutput<R>,
-  { readonly kind: 'openSocket' | 'closeSocket' | 'send' }
+  { readonly kind: 'lookUp' | 'openSocket' | 'closeSocket' | 'send' }
 >;
 
 /**
@@ -39,7 +39,7 @@ export class SessionDriver<R extends SessionRequest> {
     ports: ClientPorts,
     deliver: (delivery: Delivery<R>) => void,
   ) {
-    this.session = new Session(options, ports.random);
+    this.session = new Session({ ...options, looksUp: ports.lookUp !== undefined }, ports.random);
     this.#ports = ports;
     this.#deliver = deliver;
   }
@@ -47,6 +47,9 @@ export class SessionDriver<R extends SessionRequest> {
   step(input: SessionInput<R>): void {
     for (const output of this.session.step(this.#ports.clock.monotonicMs(), input)) {
       switch (output.kind) {
+        case 'lookUp':
+          void this.#lookUp(output.host);
+          break;
         case 'openSocket':
           this.#connection = this.#dial(output.endpoint);
           break;
@@ -64,6 +67,10 @@ export class SessionDriver<R extends SessionRequest> {
     }
     this.#setTimer();
     if (!this.#isDelivering) this.#deliverAll();
+  }
+
+  async #lookUp(host: string): Promise<void> {
+    this.step({ kind: 'resolved', host, addresses: await this.#ports.lookUp!(host) });
   }
 
   #dial(endpoint: Parameters<ClientPorts['dialer']['dial']>[0]): Connection {

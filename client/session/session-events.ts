@@ -40,6 +40,8 @@ export type SessionIdentity = {
 /** Options of a session. */
 export type SessionOptions = {
   readonly endpoints: readonly Endpoint[];
+  /** Whether the output `lookUp` is answered. Otherwise each name is one server. */
+  readonly looksUp?: boolean;
   /** Requested session timeout; the server replies with the granted one. */
   readonly sessionTimeoutMs: number;
   /**
@@ -86,6 +88,16 @@ export interface SessionRequest {
 
 export type SessionInput<R extends SessionRequest> =
   | { readonly kind: 'start' }
+  /** The result of a `lookUp`; null if it has failed. */
+  | {
+      readonly kind: 'resolved';
+      readonly host: string;
+      readonly addresses: readonly string[] | null;
+    }
+  /** Sets the time before which a server must have replied, or removes it; see `Haste`. */
+  | { readonly kind: 'hurry'; readonly deadlineMs: number | null }
+  /** Leaves a read-only server for this one. */
+  | { readonly kind: 'quorumFound'; readonly endpoint: Endpoint }
   /** The socket of the last `openSocket` is connected. */
   | { readonly kind: 'socketOpened' }
   /** The socket has received bytes; the session owns them from now on. */
@@ -109,6 +121,7 @@ export type SessionInput<R extends SessionRequest> =
   | { readonly kind: 'close' };
 
 export type SessionOutput<R extends SessionRequest> =
+  | { readonly kind: 'lookUp'; readonly host: string }
   | { readonly kind: 'openSocket'; readonly endpoint: Endpoint }
   /** Close the socket at once. No input from it may follow. */
   | { readonly kind: 'closeSocket' }

@@ -42,3 +42,26 @@ export function sessionTiming(facts: {
     expirationMs: Math.floor((facts.sessionTimeoutMs * 4) / 3),
   };
 }
+
+/** Many addresses of one name do not make an attempt shorter than five servers do. */
+const MAX_ADDRESS_COUNT = 5;
+/** Limit of the first attempts of a client, so that a silent server delays its start little. */
+const FIRST_ATTEMPT_MS = 3000;
+
+/** Returns the limit of the next attempt to connect. */
+export function attemptLimitMs(
+  { connectTimeoutMs }: SessionTiming,
+  facts: {
+    readonly sessionTimeoutMs: number;
+    /** With all known addresses of the names. */
+    readonly serverCount: number;
+    /** Number of failed attempts; null if the client has been connected. */
+    readonly failuresAtStart: number | null;
+  },
+): number {
+  const { sessionTimeoutMs, serverCount, failuresAtStart } = facts;
+  const shareMs = Math.ceil(sessionTimeoutMs / Math.min(serverCount, MAX_ADDRESS_COUNT));
+  // After as many failures as an ensemble tolerates, the servers may all be slow.
+  const isEarly = failuresAtStart !== null && failuresAtStart < Math.floor(serverCount / 2);
+  return Math.min(connectTimeoutMs, shareMs, isEarly ? FIRST_ATTEMPT_MS : shareMs);
+}

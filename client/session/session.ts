@@ -5,10 +5,11 @@ import { FrameReader } from '../../protocol/framing.ts';
 import { readReplyHeader, readWatcherEvent } from '../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { Xid } from '../../protocol/watch-event.ts';
-import type { Endpoint } from '../connect-string.ts';
+import { type Endpoint, endpointToString, isUnresolved } from '../connect-string.ts';
 import { watchEventTypeFromWire } from '../watch.ts';
 import { AuthList } from './auth-list.ts';
 import { ContactLog } from './contact-log.ts';
+import { Haste } from './haste.ts';
 import { HostList } from './host-list.ts';
 import { PendingRequests } from './pending-requests.ts';
 import { isWrite, retryDelayMs, selectRetries } from './retry-policy.ts';
@@ -22,15 +23,20 @@ import type {
 } from './session-events.ts';
 import { encodeConnectRequest, encodePing, isMultiRead } from './session-frames.ts';
 import { SessionLease } from './session-lease.ts';
+import { attemptLimitMs } from './session-timing.ts';
 import { encodeSetWatches } from './set-watches.ts';
 import { WatchRegistry } from './watch-registry.ts';
 
 /** A multiRead has many results, and its caller cannot know their length in advance. */
 const MAX_MULTI_READ_REPLY_BYTES = 128 << 20;
 
+/** After this time without an answer of DNS, the earlier addresses of a name are used. */
+const LOOKUP_WAIT_MS = 100;
+
 type Phase =
   | { readonly kind: 'idle' }
   | { readonly kind: 'waiting'; readonly untilMs: number }
+  | { readonly kind: 'resolving'; readonly endpoint: Endpoint; readonly deadlineMs: number }
   | { readonly kind: 'dialing'; readonly endpoint: Endpoint; readonly deadlineMs: number }
   | { readonly kind: 'handshaking'; readonly endpoint: Endpoint; readonly deadlineMs: number }
   | { readonly kind: 'connected'; readonly endpoint: Endpoint }
@@ -58,6 +64,9 @@ export class Session<R extends SessionRequest> {
   readonly contacts: ContactLog = new ContactLog();
   readonly #options: SessionOptions;
   readonly #hosts: HostList;
+  readonly #haste = new Haste();
+  /** Start of the last attempt to connect. */
+  #dialedMs = 0;
   readonly #random: () => number;
   #lease: SessionLease;
   readonly #reader: JuteReader;
@@ -118,6 +127,11 @@ export class Session<R extends SessionRequest> {
     return this.#pending;
   }
 
+  /** Number of attempts to connect in which every known server is tried. */
+  get roundLength(): number {
+    return this.#hosts.count;
+  }
+
   /** The server in use, or the one that is being tried. */
   get endpoint(): Endpoint | null {
     return 'endpoint' in this.#phase ? this.#phase.endpoint : null;
@@ -136,12 +150,14 @@ export class Session<R extends SessionRequest> {
       case 'waiting':
         due = Math.min(phase.untilMs, this.#lease.expiresAtMs);
         break;
+      case 'resolving':
       case 'dialing':
       case 'handshaking':
         due = Math.min(phase.deadlineMs, this.#lease.expiresAtMs);
         break;
       case 'connected':
         due = Math.min(this.#lease.silentUntilMs, this.#lease.pingAtMs);
+        if (this.#awaitsReply) due = Math.min(due, this.#haste.checkAtMs);
         break;
     }
     return Math.min(due, this.#pending.deadlineMs);
@@ -152,7 +168,16 @@ export class Session<R extends SessionRequest> {
     switch (input.kind) {
       case 'start':
         this.#lease.heard(this.#nowMs);
-        this.#dial();
+        this.#tryNext();
+        break;
+      case 'resolved':
+        this.#onResolved(input.host, input.addresses);
+        break;
+      case 'hurry':
+        this.#haste.setDeadline(input.deadlineMs);
+        break;
+      case 'quorumFound':
+        this.#onQuorumFound(input.endpoint);
         break;
       case 'socketOpened':
         this.#onSocketOpened();
@@ -195,13 +220,50 @@ export class Session<R extends SessionRequest> {
 
   // --- connecting
 
-  #dial(): void {
+  /** Each attempt resolves its name again: the addresses of containers change. */
+  #tryNext(): void {
     const endpoint = this.#hosts.next();
-    this.#phase = {
-      kind: 'dialing',
-      endpoint,
-      deadlineMs: this.#nowMs + this.#lease.timing.connectTimeoutMs,
-    };
+    const { serverCount } = this.#hosts;
+    const looksUp = this.#options.looksUp === true && isUnresolved(endpoint);
+    if (looksUp) this.#out.push({ kind: 'lookUp', host: endpoint.host });
+    // The dialer itself resolves the name of a single server.
+    if (!looksUp || serverCount === 1) {
+      this.#dial(this.#hosts.nextServer());
+      return;
+    }
+    this.#dialedMs = this.#nowMs;
+    const waitMs = serverCount === null ? this.#attemptLimitMs() : LOOKUP_WAIT_MS;
+    this.#phase = { kind: 'resolving', endpoint, deadlineMs: this.#nowMs + waitMs };
+  }
+
+  #onResolved(host: string, addresses: readonly string[] | null): void {
+    if (addresses !== null) this.#hosts.onResolved(host, addresses);
+    const phase = this.#phase;
+    // Without any address, the dialer gets the name, and explains the failure.
+    if (phase.kind === 'resolving' && phase.endpoint.host === host) {
+      this.#dial(this.#hosts.nextServer());
+    }
+  }
+
+  #onQuorumFound(endpoint: Endpoint): void {
+    if (this.#state !== 'connectedReadOnly' || this.#closing) return;
+    const reason = `the server is read-only, and ${endpointToString(endpoint)} has a quorum`;
+    this.#disconnect({ reason });
+    this.#dial(endpoint);
+  }
+
+  #attemptLimitMs(): number {
+    const limitMs = attemptLimitMs(this.#lease.timing, {
+      sessionTimeoutMs: this.timeoutMs,
+      serverCount: this.#hosts.count,
+      failuresAtStart: this.#wasConnected ? null : this.#hosts.failureCount,
+    });
+    return Math.min(limitMs, this.#haste.maxAttemptMs(this.#nowMs));
+  }
+
+  #dial(endpoint: Endpoint): void {
+    this.#dialedMs = this.#nowMs;
+    this.#phase = { kind: 'dialing', endpoint, deadlineMs: this.#nowMs + this.#attemptLimitMs() };
     this.#frames = new FrameReader(this.#options.maxFrameBytes);
     this.#out.push({ kind: 'openSocket', endpoint });
   }
@@ -225,7 +287,8 @@ export class Session<R extends SessionRequest> {
     this.#lease.grant(response);
     this.contacts.onConnected(this.#lease.minTimeoutMs);
     this.#wasConnected = true;
-    this.#hosts.onConnected();
+    this.#hosts.onConnected(endpoint);
+    this.#haste.onConnected(this.#nowMs, this.#nowMs - this.#dialedMs);
     this.#phase = { kind: 'connected', endpoint };
     this.#enter(response.readOnly === true ? 'connectedReadOnly' : 'connected', null);
     // Authentication comes first: events that setWatches catches up on require READ.
@@ -260,7 +323,7 @@ export class Session<R extends SessionRequest> {
     readonly isUnreadable?: true;
   }): void {
     const phase = this.#phase;
-    if (how.socketIsGone !== true) this.#out.push({ kind: 'closeSocket' });
+    if (how.socketIsGone !== true && this.#hasSocket()) this.#out.push({ kind: 'closeSocket' });
     const unanswered = this.#closing ? [] : this.#pending.unanswered;
     const candidates = how.isUnreadable === true ? unanswered.slice(1) : unanswered;
     const retries = selectRetries(candidates, this.#options);
@@ -270,11 +333,13 @@ export class Session<R extends SessionRequest> {
       this.#finish({ state: 'closed', reason: how.reason });
       return;
     }
-    const isPresent = phase.kind !== 'dialing';
-    const delayMs = Math.max(
+    const isPresent = phase.kind !== 'dialing' && phase.kind !== 'resolving';
+    const backoffMs = Math.max(
       this.#hosts.onDisconnected(isPresent ? 'present' : 'absent'),
       retryDelayMs(retries, { ...this.#options, sessionTimeoutMs: this.timeoutMs }, this.#random),
     );
+    const attemptMs = phase.kind === 'connected' ? 0 : this.#nowMs - this.#dialedMs;
+    const delayMs = Math.min(backoffMs, this.#haste.maxDelayMs(this.#nowMs, attemptMs));
     this.#phase = { kind: 'waiting', untilMs: this.#nowMs + delayMs };
     if (phase.kind === 'connected') this.#enter('disconnected', how.reason);
     else if ('endpoint' in phase) {
@@ -291,6 +356,9 @@ export class Session<R extends SessionRequest> {
       if (this.#nowMs >= this.#lease.silentUntilMs) {
         const reason = `nothing received for ${this.#lease.silenceMs(this.#nowMs)} ms`;
         this.#disconnect({ reason });
+      } else if (this.#awaitsReply && this.#haste.mustLeave(this.#nowMs)) {
+        const silenceMs = this.#haste.silenceMs(this.#nowMs);
+        this.#disconnect({ reason: `no reply for ${silenceMs} ms, and a lease must be renewed` });
       } else if (this.#nowMs >= this.#lease.pingAtMs) {
         this.contacts.onPingSent(this.#nowMs);
         this.#send(encodePing());
@@ -301,8 +369,13 @@ export class Session<R extends SessionRequest> {
       const reason = `no server has confirmed the session for ${this.#lease.timing.expirationMs} ms`;
       this.#finish({ state: 'expired', reason });
     } else if (phase.kind === 'waiting') {
-      if (this.#nowMs >= phase.untilMs) this.#dial();
-    } else if (this.#nowMs >= phase.deadlineMs) {
+      if (this.#nowMs >= phase.untilMs) this.#tryNext();
+    } else if (this.#nowMs < phase.deadlineMs) {
+      return;
+    } else if (phase.kind === 'resolving') {
+      if (this.#hosts.serverCount !== null) this.#dial(this.#hosts.nextServer());
+      else this.#disconnect({ reason: `${phase.endpoint.host}: no answer of DNS in time` });
+    } else {
       const what = phase.kind === 'dialing' ? 'not connected' : 'no reply to the handshake';
       this.#disconnect({ reason: `${what} in time` });
     }
@@ -326,6 +399,7 @@ export class Session<R extends SessionRequest> {
   #onClose(): void {
     if (this.#closing || (this.#phase.kind === 'over' && !this.awaitsReopen)) return;
     this.#closing = true;
+    this.#haste.setDeadline(null);
     if (this.#phase.kind === 'connected') this.#send(this.#pending.sendClose(this.#nowMs));
     else if (!this.#hasSocket()) this.#finish({ state: 'closed', reason: null });
     // Otherwise an attempt to connect is in progress. It ends with a closeSession, or it fails.
@@ -338,6 +412,7 @@ export class Session<R extends SessionRequest> {
     if (this.#hasSocket()) this.#out.push({ kind: 'closeSocket' });
     const code = end.state === 'authFailed' ? ErrorCode.AUTHFAILED : ErrorCode.SESSIONEXPIRED;
     this.#phase = { kind: 'over', code };
+    this.#haste.setDeadline(null);
     const reopens = end.state === 'expired' && this.#reopens;
     if (reopens) this.#out.push({ kind: 'expiring' });
     // It is unknown whether a request that was sent before `close` was executed.
@@ -366,6 +441,7 @@ export class Session<R extends SessionRequest> {
       this.#pending.queue(request, this.#nowMs);
       return;
     }
+    if (!this.#awaitsReply) this.#haste.onWaitBegun(this.#nowMs);
     this.contacts.onRequestSent(request, this.#nowMs);
     this.#send(this.#pending.send(request, this.#nowMs));
   }
@@ -410,9 +486,10 @@ export class Session<R extends SessionRequest> {
     this.#lease.heard(this.#nowMs);
     this.#frames.push(chunk);
     // A frame may close the connection; the bytes after it then have no meaning.
-    while (this.#hasSocket()) {
+    for (let isFirst = true; this.#hasSocket(); isFirst = false) {
       let found = this.#frames.next();
       if (found === 'invalid') found = this.#onLongFrame();
+      if (found === 'more' && isFirst && this.#awaitsReply) this.#haste.onProgress(this.#nowMs);
       if (found !== 'frame') return;
       this.#reader.reset(this.#frames.buffer, this.#frames.start, this.#frames.end);
       try {
@@ -507,6 +584,7 @@ export class Session<R extends SessionRequest> {
       this.#disconnect({ reason: `reply to xid ${header.xid}, but ${expected}` });
       return;
     }
+    this.#haste.onProgress(this.#nowMs);
     switch (sent.kind) {
       case 'setWatches':
         this.#pending.answered();
@@ -585,6 +663,10 @@ export class Session<R extends SessionRequest> {
   }
 
   // --- helpers
+
+  get #awaitsReply(): boolean {
+    return this.#pending.nextToAnswer !== undefined;
+  }
 
   /** Not before a connection: nobody would learn that a session to resume has expired. */
   get #reopens(): boolean {

@@ -1,4 +1,3 @@
-import assert from 'node:assert';
 import { type ACL, OPEN_ACL_UNSAFE, Permission } from '../../client/index.ts';
 import { type HedgedOptions, HedgedRequest } from './hedged-request.ts';
 import { ownerOf } from './node-owner.ts';
@@ -19,12 +18,15 @@ const ANYONE = { scheme: 'world', id: 'anyone' };
  * NEXT_SERVER_MS, and a slow ensemble gets each write once.
  */
 export class EnsembleSessions implements Ensemble {
+  /** Number of entries in the connect string. A name can stand for more servers. */
+  readonly serverCount: number;
   readonly #chroot: string;
   readonly #acl: readonly ACL[];
   readonly #requestLimitMs: number;
   readonly #clock: Clock;
   /** The server that replied first last time is the first one. */
-  #servers: readonly ServerSession[];
+  #servers: readonly ServerSession[] = [];
+  readonly #onClose: (() => void) | undefined;
   readonly #requests = new Set<{ onConnected(server: ServerSession): void }>();
   /** Latencies of the last two writes. */
   #latenciesMs: readonly [number, number] = [0, 0];
@@ -39,20 +41,30 @@ export class EnsembleSessions implements Ensemble {
       readonly password: string | null;
       /** Time after which a request without a reply ends as `unknown`. */
       readonly requestLimitMs: number;
+      readonly serverCount?: number;
+      readonly onClose?: () => void;
     },
     clock: Clock,
   ) {
-    assert(servers.length > 0, 'an ensemble has a server');
-    this.#servers = servers.map((open) => {
-      const server: ServerSession = new ServerSession(open, clock, () => {
-        for (const request of [...this.#requests]) request.onConnected(server);
-      });
-      return server;
-    });
+    this.serverCount = options.serverCount ?? servers.length;
+    this.#onClose = options.onClose;
     this.#chroot = options.chroot;
     this.#acl = options.password === null ? OPEN_ACL_UNSAFE : [ownerOf(options.password)];
     this.#requestLimitMs = options.requestLimitMs;
     this.#clock = clock;
+    for (const open of servers) this.add(open);
+  }
+
+  /** Adds a server, and returns the function that removes it. */
+  add(open: OpenConnection): () => void {
+    const server: ServerSession = new ServerSession(open, this.#clock, () => {
+      for (const request of [...this.#requests]) request.onConnected(server);
+    });
+    this.#servers = [...this.#servers, server];
+    return () => {
+      this.#servers = this.#servers.filter((other) => other !== server);
+      server.retire();
+    };
   }
 
   read(path: string, onResult: (result: ReadResult) => void, onChanged: () => void): void {
@@ -122,11 +134,8 @@ export class EnsembleSessions implements Ensemble {
 
   /** Number of servers that can be reached. */
   get connectedCount(): number {
-    return this.#servers.filter(({ isConnected }) => isConnected).length;
-  }
-
-  get serverCount(): number {
-    return this.#servers.length;
+    const connected = this.#servers.filter(({ isConnected }) => isConnected);
+    return new Set(connected.map((it) => it.serverId ?? it)).size;
   }
 
   /** Latency of the faster of the last two writes, so that one stall does not count. */
@@ -135,6 +144,7 @@ export class EnsembleSessions implements Ensemble {
   }
 
   async close(): Promise<void> {
+    this.#onClose?.();
     await Promise.all(this.#servers.map((it) => new Promise<void>((done) => it.close(done))));
   }
 

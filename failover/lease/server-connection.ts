@@ -11,6 +11,8 @@ export type ChangeResult = { readonly kind: 'done' | 'failed' | 'unknown' };
  */
 export interface ServerConnection {
   readonly isConnected: boolean;
+  /** Tells servers apart that are known only as addresses of a name; otherwise absent. */
+  readonly serverId?: number | undefined;
   /** Whether TCP waits for the reply to its SYN. */
   readonly isDialing: boolean;
   /** Sends a request that the server answers without its disk and without the leader. */

@@ -58,6 +58,10 @@ export class ServerSession {
     return !this.#isClosed && this.#active.isConnected;
   }
 
+  get serverId(): number | undefined {
+    return this.#active.serverId;
+  }
+
   /** Sends a probe and a request. Requires `isConnected`, so that no request waits in a queue. */
   send<T>(request: ServerRequest<T>, { onProbed, onResult }: RequestEvents<T>): void {
     assert(this.isConnected, 'a request is sent only to a connected server');
@@ -86,6 +90,12 @@ export class ServerSession {
     this.#isClosed = true;
     this.#endHanging();
     this.#active.close(onClosed);
+  }
+
+  /** Closes the session while the agent goes on: its requests and watches move to other servers. */
+  retire(): void {
+    this.close(() => {});
+    this.#abort();
   }
 
   #probe(onProbed: () => void): void {

@@ -1,6 +1,12 @@
-export type Address = { readonly host: string; readonly port: number };
+export type Address = {
+  readonly host: string;
+  readonly port: number;
+  /** The IP address that is meant, if the name in `host` stands for several servers. */
+  readonly address?: string;
+};
 
-/** Returns an address as people write it. */
-export function addressText({ host, port }: Address): string {
+/** Returns an address as it is written in a connect string. */
+export function addressText({ host, port, address }: Address): string {
+  if (address !== undefined) return `${host}=${addressText({ host: address, port })}`;
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }

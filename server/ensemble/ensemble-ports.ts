@@ -13,6 +13,8 @@ export type SessionFacts = {
 export interface EnsemblePorts {
   /** Whether servers are asked with TLS, so possibly at other ports than in plain text. */
   readonly usesTls: boolean;
+  /** Resolves with the addresses of a name, or with null. If absent, each name is one server. */
+  resolve?(name: Address): Promise<readonly Address[] | null>;
   /** Sends a four-letter word. */
   askWord(address: Address, word: string): Promise<string | NoReply>;
   /** Opens a session and closes it again. Resolves with null if there is none. */

@@ -4,6 +4,7 @@ import { conclude } from './conclude.ts';
 import type { EnsemblePorts } from './ensemble-ports.ts';
 import { Evidence } from './evidence.ts';
 import type { EnsembleHints, LearnedEnsemble } from './learned-ensemble.ts';
+import { namedServers } from './named-servers.ts';
 import { identifyBySession, type Sighting, sightServer } from './sighting.ts';
 
 /** The named servers, the leader that they name, the servers that it names, and one to spare. */
@@ -15,9 +16,10 @@ const MAX_ROUNDS = 4;
  * ensemble that it proves. Never rejects.
  */
 export async function learnEnsemble(
-  hints: EnsembleHints,
+  given: EnsembleHints,
   ports: EnsemblePorts,
 ): Promise<LearnedEnsemble> {
+  const hints = { ...given, named: await namedServers(given.named, ports) };
   const sightings: Sighting[] = [];
   let evidence = new Evidence(hints, sightings, ports);
   for (let round = 0; round < MAX_ROUNDS; round++) {

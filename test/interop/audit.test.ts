@@ -1,5 +1,5 @@
 /** The same operations on Apache ZooKeeper and on Okapi leave the same lines in the audit log. */
-import { deepEqual, match, ok, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -58,17 +58,34 @@ async function operate(server: TestServer): Promise<void> {
  * user.
  */
 async function auditLines(server: TestServer, line: RegExp): Promise<string[]> {
-  const end = performance.now() + PATIENCE_MS;
-  while (!server.log().includes('ephemeralZNodeDeletionOnSessionCloseOrExpire')) {
-    ok(performance.now() < end, `the audit log is complete:\n${server.log()}`);
-    await delay(50);
-  }
+  await untilLogged(server, 'ephemeralZNodeDeletionOnSessionCloseOrExpire');
   return [...server.log().matchAll(line)].map(([, text]) =>
     text!
       .replaceAll('\\t', '\t')
       .replace(/session=0x[0-9a-f]+/, 'session=ID')
       .trimEnd(),
   );
+}
+
+/** Resolves with the number of failures that are audited for three empty transactions. */
+async function failuresOfRenewals(server: TestServer): Promise<number> {
+  const count = (): number => server.log().split('operation=multiOperation').length;
+  const before = count();
+  const client = await connect(`127.0.0.1:${server.port}`);
+  await client.setACL('/', [{ perms: 30, id: WORLD }]);
+  for (let round = 0; round < 3; round++) await client.confirmSession();
+  await client.create('/last');
+  await client.close();
+  await untilLogged(server, 'znode=/last');
+  return count() - before;
+}
+
+async function untilLogged(server: TestServer, text: string): Promise<void> {
+  const end = performance.now() + PATIENCE_MS;
+  while (!server.log().includes(text)) {
+    ok(performance.now() < end, `the audit log is complete:\n${server.log()}`);
+    await delay(50);
+  }
 }
 
 const skip = skipWithoutOkapi() || skipWithoutApache();
@@ -88,6 +105,11 @@ test('Okapi writes the audit lines of Apache ZooKeeper when a client uses each o
   const expected = await auditLines(apache, /Slf4jAuditLogger (.*)/g);
   // Apache's server does not name the mode of a sequential node of a multi; there is none here.
   deepEqual(await auditLines(okapi, /"logger":"audit","msg":"(.*)"\}/g), expected);
+
+  for (const server of [apache, okapi]) {
+    const failures = await failuresOfRenewals(server);
+    equal(failures, 0, 'the renewals of a lease are not audited, also if / is unreadable');
+  }
 });
 
 test('Okapi writes the audit log to the directory of log.dir in the format of Apache ZooKeeper', {

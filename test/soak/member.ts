@@ -108,10 +108,14 @@ export class Member {
   }
 
   /** Suspends the process by SIGSTOP for a time. */
-  async freeze(ms: number): Promise<void> {
+  freeze(ms: number): Promise<void> {
+    return this.freezeDuring(() => delay(ms));
+  }
+
+  async freezeDuring(work: () => Promise<void>): Promise<void> {
     const child = this.#child;
     await child?.kill('SIGSTOP');
-    await delay(ms);
+    await work();
     await child?.kill('SIGCONT');
   }
 

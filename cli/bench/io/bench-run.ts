@@ -4,6 +4,8 @@ import path from 'node:path';
 import type { MemberAnswer } from '../../../server/ensemble/member-answer.ts';
 import type { Output } from '../../command/environment.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
+import { oneServer } from '../../command/one-server.ts';
+import { systemEnsemblePorts } from '../../ensemble/io/system-ensemble-ports.ts';
 import { type BenchPlan, planText, windowOf } from '../bench-plan.ts';
 import { type BenchCase, rowsOf } from '../cases.ts';
 import type { Sample } from '../figures.ts';
@@ -79,7 +81,14 @@ export class BenchRun {
 
   /** @throws CommandError if others use a server, and the user has not confirmed that */
   async #connect(): Promise<void> {
-    const { servers, isConfirmed } = this.#plan;
+    const { isConfirmed } = this.#plan;
+    const ports = systemEnsemblePorts(this.#access);
+    const servers = await Promise.all(
+      this.#plan.servers.map(async (it) => ({
+        ...it,
+        endpoint: await oneServer(it.endpoint, ports),
+      })),
+    );
     // All before the first session, and one by one: the server counts every connection.
     const members: MemberAnswer[] = [];
     for (const server of servers) members.push(await askMember(server, this.#access));

@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { openLogin } from '../../../client/io/open-login.ts';
 import { socketsOf } from '../../../client/io/tls-sockets.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { loginHostOf } from '../../../client/session/sasl-dialer.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
@@ -77,8 +78,8 @@ export class BenchTarget {
   ) {
     this.server = server;
     const { sasl, identity } = access.login;
-    const { host } = server.endpoint;
-    const login = sasl && openLogin(sasl, [host], this.#closed.signal);
+    const host = loginHostOf(server.endpoint);
+    const login = sasl && openLogin(sasl, () => [host], this.#closed.signal);
     // A ticket is for the name of the server, not for its address.
     this.address = { ...address, identity, beginSasl: login && (async () => login.begin(host)) };
     this.process = findServerProcess(address, server.pid);
@@ -216,7 +217,7 @@ function resolvedAddress(
   const isNamed = tls !== false && isIP(host) === 0;
   const sockets = socketsOf(isNamed ? { servername: host, ...tls } : tls);
   return new Promise((resolve, reject) => {
-    const socket = connectSocket(endpoint, () => {
+    const socket = connectSocket(endpoint.port, endpoint.address ?? host, () => {
       const { remoteAddress, remotePort } = socket;
       socket.destroy();
       resolve({ host: remoteAddress ?? host, port: remotePort ?? endpoint.port, sockets });

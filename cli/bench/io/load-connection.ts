@@ -162,7 +162,7 @@ export class LoadConnection {
         return { send: (bytes) => void socket.write(bytes), close: () => void socket.destroy() };
       },
     };
-    const options = { login: { begin: () => attempt }, hostCount: 1, ticketTimeoutMs: 0 };
+    const options = { login: { begin: () => attempt }, countHosts: () => 1, ticketTimeoutMs: 0 };
     const fail = (reason: string): void => void socket.destroy(new CommandError(reason));
     new SaslDialer(options, { ...nodePorts(), dialer }).dial(address, {
       onOpen: () => {},

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { parseConnectString } from '../../../client/connect-string.ts';
+import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
 import type { Login } from '../../login/login.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 import { CommandError } from '../exit.ts';
@@ -38,7 +38,7 @@ export async function askOverHttp(
   const authorization = await login.authorization();
   return new Promise((resolve, reject) => {
     const fail = (reason: string): void =>
-      reject(new CommandError(`cannot ask ${host}:${port}: ${reason}`));
+      reject(new CommandError(`cannot ask ${endpointToString(endpoint!)}: ${reason}`));
     const sent = request(
       {
         host,
@@ -46,7 +46,7 @@ export async function askOverHttp(
         method,
         path,
         timeout: timeoutMs,
-        createConnection: () => sockets.open({ host, port }),
+        createConnection: () => sockets.open(endpoint!),
         headers: {
           host: 'localhost',
           ...(authorization === null ? {} : { authorization }),

@@ -1,4 +1,5 @@
 import { connect } from '../../../client/io/connect.ts';
+import { resolveServers } from '../../../client/io/resolve.ts';
 import { type Address, addressText } from '../../../server/ensemble/address.ts';
 import type { EnsemblePorts, SessionFacts } from '../../../server/ensemble/ensemble-ports.ts';
 import { ask, whyRefused } from '../../status/io/status-client.ts';
@@ -12,6 +13,7 @@ export function systemEnsemblePorts(access: ServerAccess): EnsemblePorts {
   const { sockets, tls } = access;
   return {
     usesTls: tls !== false,
+    resolve: resolveServers,
     askWord: async (address, word) => {
       const options = { timeoutMs: TIMEOUT_MS, sockets };
       const reply = await ask(address, word, options);

@@ -1,3 +1,5 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { resolveServers } from '../../../client/io/resolve.ts';
 import { PLAIN_SOCKETS, type Sockets } from '../../../client/io/sockets.ts';
 import { LOADING, MEMBERS, NOT_SERVING } from '../../../server/admin/four-letter-word.ts';
 import {
@@ -6,8 +8,7 @@ import {
   type SrvrAnswer,
   statusReport,
 } from '../../../server/admin/srvr-answer.ts';
-
-type Address = { readonly host: string; readonly port: number };
+import { type Address, addressText } from '../../../server/ensemble/address.ts';
 
 export type AskOptions = {
   readonly timeoutMs: number;
@@ -38,14 +39,27 @@ export async function askServer(address: Address, options: AskOptions): Promise<
   return parseSrvrAnswer(answer);
 }
 
+/** Asks all addresses of a name. The first server that serves counts, or else the first of all. */
+async function askAnyServer(name: Address, options: AskOptions): Promise<SrvrAnswer> {
+  const { timeoutMs } = options;
+  const late = delay(timeoutMs, 'late' as const, { ref: false });
+  const servers = await Promise.race([resolveServers(name), late]);
+  if (servers === 'late') return { kind: 'timeout', afterMs: timeoutMs };
+  const answers = (servers ?? [name]).map((it) => askServer(it, options));
+  const serving = answers.map(async (it) =>
+    (await it).kind === 'serving' ? it : Promise.reject(),
+  );
+  return Promise.any(serving).catch(() => answers[0]!);
+}
+
 /** Prints the mode of one server, like `zkServer.sh status`. Resolves with the exit code. */
 export async function printMode(
-  { host, port }: Address,
+  address: Address,
   sockets: Sockets,
   out: { line(text: string): void },
 ): Promise<number> {
-  const answer = await askServer({ host, port }, { timeoutMs: STATUS_TIMEOUT_MS, sockets });
-  const { text, exitCode } = reportOn(answer, `${host}:${port}`, sockets);
+  const answer = await askAnyServer(address, { timeoutMs: STATUS_TIMEOUT_MS, sockets });
+  const { text, exitCode } = reportOn(answer, addressText(address), sockets);
   out.line(text);
   return exitCode;
 }

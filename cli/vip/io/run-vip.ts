@@ -99,8 +99,8 @@ async function runAgent(
   const agent = new VipAgent({ machine: await identifyMachine(), name }, ports);
   const ensemble = new EnsembleWatch(ports, (problem) => agent.setEnsembleProblem(problem));
   const metrics = new MetricsPort(() => {
-    const { spareCount } = ensemble;
-    return vipFamilies(agent.facts, { ...ports.countServers(), spareCount });
+    const { serverCounts, spareCount } = ensemble;
+    return vipFamilies(agent.facts, { ...serverCounts, spareCount });
   }, ports.log);
   const pidFile = new KeepalivedPidFile(args.text('p') ?? DEFAULT_PID_FILE);
   const standIn = ({ needsName }: AgentConfig): void => {

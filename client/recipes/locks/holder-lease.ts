@@ -1,5 +1,4 @@
 import type { OkapiClient, Timer } from '../../index.ts';
-import { awaitEarlierWrites } from '../unique-node.ts';
 
 // Periods as fractions of the session timeout; see docs/invariants.md, "Locks of the client".
 
@@ -14,6 +13,11 @@ const BACKOFF = 1 / 32;
 /** A contender does not become the holder with less than this. */
 const LEAST_TO_ENTER = 1 / 16;
 
+/** Timers stand still while a machine is suspended, so the clock is read at least this often. */
+const MAX_TIMER_MS = 250;
+/** A jump of the wall clock can be the only trace that a virtual machine was paused. */
+const WALL_JUMP_MS = 1000;
+
 const LEASES = new WeakMap<AbortSignal, HolderLease>();
 
 /**
@@ -22,6 +26,7 @@ const LEASES = new WeakMap<AbortSignal, HolderLease>();
  */
 export class HolderLease {
   readonly #client: OkapiClient;
+  readonly #session: AbortSignal;
   readonly #listeners = new Set<() => void>();
   /** The leader has heard of the session at this time or later. */
   #touchedMs = Number.NEGATIVE_INFINITY;
@@ -41,6 +46,7 @@ export class HolderLease {
 
   private constructor(client: OkapiClient) {
     this.#client = client;
+    this.#session = client.sessionSignal;
   }
 
   /** The session timeout on which the lease relies; known after the first renewal has started. */
@@ -74,6 +80,7 @@ export class HolderLease {
         if (state === 'connected') this.#renewAtMs = Number.NEGATIVE_INFINITY;
         this.#update();
       });
+      this.#hurry();
       this.#schedule();
     }
     return () => {
@@ -82,12 +89,20 @@ export class HolderLease {
       this.#timer?.cancel();
       this.#stopListening?.();
       this.#stopListening = null;
+      this.#hurry();
     };
   }
 
   get #endMs(): number {
     if (this.#touchedMs === Number.NEGATIVE_INFINITY) return this.#touchedMs;
     return this.#touchedMs + this.#timeoutMs * LEASE;
+  }
+
+  /** Tells the client when the lease ends, so that it leaves a silent server in time. */
+  #hurry(): void {
+    if (this.#session.aborted) return;
+    const isAtStake = this.#listeners.size > 0 && this.remainingMs > 0;
+    this.#client.setReplyDeadline(isAtStake ? this.#endMs : null);
   }
 
   #update(): void {
@@ -106,8 +121,19 @@ export class HolderLease {
       if (!this.#isRenewing && nowMs >= this.#renewAtMs) void this.#renew();
     }
     const dueMs = Math.min(...[this.#renewAtMs, this.#endMs].filter((atMs) => atMs > nowMs));
-    if (dueMs === Number.POSITIVE_INFINITY) return;
-    this.#timer = client.clock.setTimer(dueMs - nowMs, () => this.#update());
+    if (dueMs !== Number.POSITIVE_INFINITY) this.#updateAt(dueMs, nowMs);
+  }
+
+  #updateAt(dueMs: number, sinceMs: number): void {
+    const { clock } = this.#client;
+    const wallSinceMs = clock.wallMs?.() ?? 0;
+    this.#timer = clock.setTimer(Math.min(dueMs - sinceMs, MAX_TIMER_MS), () => {
+      const nowMs = clock.monotonicMs();
+      const hasJumped = (clock.wallMs?.() ?? 0) - wallSinceMs > nowMs - sinceMs + WALL_JUMP_MS;
+      if (hasJumped) this.#renewAtMs = Number.NEGATIVE_INFINITY;
+      if (hasJumped || nowMs >= dueMs) this.#update();
+      else this.#updateAt(dueMs, nowMs);
+    });
   }
 
   async #renew(): Promise<void> {
@@ -116,19 +142,20 @@ export class HolderLease {
     this.#isRenewing = true;
     this.#renewAtMs = Number.POSITIVE_INFINITY;
     const contactMs = client.lastContactMs(timeoutMs * REPORT);
-    let delayMs = 0;
+    let dueMs = Number.NEGATIVE_INFINITY;
     try {
       // The reply follows the leader's request for a report, and the write follows the report.
       await client.sync('/');
-      await awaitEarlierWrites(client);
+      const syncedMs = client.clock.monotonicMs();
+      await client.confirmSession();
       this.#touchedMs = Math.max(this.#touchedMs, contactMs);
+      this.#hurry();
       // The contact of a client that was idle can be old, and a later one is then proved soon.
-      const staleInMs = contactMs + timeoutMs / 2 - client.clock.monotonicMs();
-      delayMs = Math.min(timeoutMs * RENEWAL, staleInMs);
+      dueMs = Math.min(syncedMs + timeoutMs * RENEWAL, contactMs + timeoutMs / 2);
     } catch {
       // Whatever the reason, the lease ends unless a later renewal succeeds.
     }
-    const nextMs = client.clock.monotonicMs() + Math.max(delayMs, timeoutMs * BACKOFF);
+    const nextMs = Math.max(dueMs, client.clock.monotonicMs() + timeoutMs * BACKOFF);
     this.#renewAtMs = Math.min(this.#renewAtMs, nextMs);
     this.#isRenewing = false;
     this.#update();

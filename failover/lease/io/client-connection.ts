@@ -21,6 +21,12 @@ export class ClientConnection implements ServerConnection {
     return this.#client.state === 'connected';
   }
 
+  get serverId(): number | undefined {
+    const { endpoint, session } = this.#client;
+    // A session id begins with the id of the server that has created it.
+    return endpoint?.address === undefined || session === null ? undefined : session.id.hi >>> 24;
+  }
+
   get isDialing(): boolean {
     const socket = this.#socket();
     // A socket has no port while its host name is resolved.

@@ -1,12 +1,18 @@
 import type { Socket } from 'node:net';
-import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
+import {
+  endpointToString,
+  isUnresolved,
+  parseConnectString,
+} from '../../../client/connect-string.ts';
 import { startClient } from '../../../client/io/connect.ts';
 import { nodePorts } from '../../../client/io/node-ports.ts';
+import { lookUp } from '../../../client/io/resolve.ts';
 import { PLAIN_SOCKETS, type Sockets } from '../../../client/io/sockets.ts';
 import type { SaslOptions } from '../../../client/sasl-options.ts';
 import { EnsembleSessions } from '../ensemble-sessions.ts';
 import { DIGEST_USER } from '../node-owner.ts';
 import { connectionLimits, type OpenConnection } from '../server-connection.ts';
+import { followName } from '../server-names.ts';
 import { ClientConnection } from './client-connection.ts';
 
 export type EnsembleOptions = {
@@ -23,7 +29,7 @@ export type EnsembleOptions = {
 };
 
 /**
- * Opens a session with each server. Requests can be made at once.
+ * Opens a session with each server, also with each address of a name. Requests can be made at once.
  *
  * @param sockets opens each connection, also those after an interruption
  * @throws ConnectStringError
@@ -34,11 +40,21 @@ export function openEnsemble(
 ): EnsembleSessions {
   const { endpoints, chroot } = parseConnectString(options.servers);
   const { requestLimitMs } = connectionLimits(options.leaseMs ?? 0);
-  return new EnsembleSessions(
-    endpoints.map((it) => opener({ ...options, servers: endpointToString(it) }, sockets)),
-    { chroot, password: options.password, requestLimitMs },
-    nodePorts().clock,
-  );
+  const { clock } = nodePorts();
+  const lookups: (() => void)[] = [];
+  const onClose = (): void => {
+    for (const end of lookups) end();
+  };
+  const { password } = options;
+  const own = { chroot, password, requestLimitMs, serverCount: endpoints.length, onClose };
+  const sessions = new EnsembleSessions([], own, clock);
+  const open = (servers: string): (() => void) =>
+    sessions.add(opener({ ...options, servers }, sockets));
+  for (const endpoint of endpoints) {
+    if (isUnresolved(endpoint)) lookups.push(followName(endpoint, { clock, lookUp, open }));
+    else open(endpointToString(endpoint));
+  }
+  return sessions;
 }
 
 /** Returns the function that opens a session with the one server of `options`. */

@@ -50,11 +50,9 @@ export const SABOTAGES: Readonly<Record<string, Sabotage>> = {
       sessionTimeoutMs: 800,
     },
     inClient: (client) => {
-      const multi = client.multi.bind(client);
       const read = (): Promise<never[]> => client.exists('/').then(() => []);
       client.sync = async () => void (await read());
-      client.multi = (ops, options) =>
-        ops.every(({ kind }) => kind === 'check') ? read() : multi(ops, options);
+      client.confirmSession = async () => void (await read());
     },
   },
   'a create is repeated after a lost reply, without a search for its znode': {

@@ -178,6 +178,8 @@ const METHODS: Readonly<Record<string, readonly Argument[]>> = {
   start: [],
   whenConnected: [],
   lastContactMs: [['ageMs', 0, [-1, '1']]],
+  setReplyDeadline: [['deadlineMs', 0, [-1, '1']]],
+  confirmSession: [],
   transaction: [],
   whoAmI: [],
   explainAccess: [PATH],

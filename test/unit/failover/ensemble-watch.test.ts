@@ -64,3 +64,21 @@ test('EnsembleWatch logs the outages and slow writes, and warns without a spare 
   watch.stop();
   assert.equal(clock.timerCount, 0);
 });
+
+test('a name for the whole ensemble counts as all its voters, also if DNS omits one', async () => {
+  const { config } = await loadText('vrrp_instance VI_1 {\n virtual_router_id 1\n}');
+  const counts = { total: 1, connected: 3 };
+  const ports = {
+    clock: new SimClock(),
+    readFacts: async () => ({ voterCount: 3, tickMs: 200 }),
+    countServers: () => counts,
+    writeLatencyMs: () => 2,
+    log: () => {},
+  };
+  const watch = new EnsembleWatch(ports, () => {});
+  watch.apply(config);
+  await turn();
+  assert.equal(watch.spareCount, 1);
+  counts.connected = 2;
+  assert.deepEqual([watch.spareCount, watch.serverCounts.total], [0, 3]);
+});

@@ -79,6 +79,8 @@ test('all users of a session share one renewal, which ends with the last user', 
 test('answered pings do not extend the lease, which ends before an unreported contact', async () => {
   for (let phaseMs = 0; phaseMs < TIMEOUT_MS / 7; phaseMs += 4 * STEP_MS) {
     const scene = new Scene();
+    // The lease must not depend on the client leaving its server.
+    scene.client.setReplyDeadline = () => {};
     const lease = HolderLease.of(scene.client);
     let expiredMs = Number.POSITIVE_INFINITY;
     lease.retain(() => {
@@ -121,4 +123,20 @@ test('a session that is resumed with a longer timeout has a lease for its first 
     assert(lease.allowsEntry && lease.remainingMs < TIMEOUT_MS);
     await scene.run(STEP_MS);
   }
+});
+
+test('the end of a lease is reported soon after a suspend, in which timers stand still', async () => {
+  const scene = new Scene();
+  const lease = HolderLease.of(scene.client);
+  let isTold = false;
+  lease.retain(() => {
+    isTold = lease.hasExpired;
+  });
+  await scene.run(2 * STEP_MS);
+  const { clock } = scene.world.ports;
+  const { monotonicMs } = clock;
+  clock.monotonicMs = () => monotonicMs() + TIMEOUT_MS;
+  assert(lease.hasExpired && !isTold);
+  scene.world.advance(250);
+  assert(isTold);
 });

@@ -19,7 +19,7 @@ function open(password: string): {
   const world = new ScriptedWorld();
   const user = { username: 'müller', password };
   const login = passwordLogin(user, () => 'cnonce');
-  const dialer = new SaslDialer({ login, hostCount: 1, ticketTimeoutMs: 1000 }, world.ports);
+  const dialer = new SaslDialer({ login, countHosts: () => 1, ticketTimeoutMs: 1000 }, world.ports);
   const client = new OkapiClient({ servers: 'a:1' }, { ...world.ports, dialer });
   const states: string[] = [];
   client.onState((state) => states.push(state));

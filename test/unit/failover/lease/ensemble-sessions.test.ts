@@ -257,3 +257,18 @@ test('adopt bypasses a silent server, and returns the nodes that it could not ch
   world.two.reply({ kind: 'failed' });
   deepEqual(await failed, ['/y']);
 });
+
+test('the watch on a server that is removed fires', () => {
+  const world = new World();
+  let added!: FakeConnection;
+  const remove = world.sessions.add((onState) => {
+    added = new FakeConnection(onState, { isConnected: true });
+    return added;
+  });
+  world.read();
+  world.pass(120);
+  equal(added.calls.length, 1);
+  remove();
+  world.one.reply({ kind: 'missing' });
+  deepEqual([world.sessions.connectedCount, world.results], [2, ['missing', 'changed']]);
+});

@@ -1,0 +1,45 @@
+import { type Endpoint, endpointToString, serversAt } from '../../client/connect-string.ts';
+import type { Timer } from '../../lib/clock.ts';
+import type { Clock } from './ports.ts';
+
+/** Interval at which a name is resolved again. */
+const INTERVAL_MS = 5000;
+
+/**
+ * Keeps a session with each server that a name stands for. While DNS fails, the sessions remain.
+ * Returns a function that ends the lookups.
+ */
+export function followName(
+  name: Endpoint,
+  ports: {
+    readonly clock: Pick<Clock, 'setTimer'>;
+    readonly lookUp: (host: string) => Promise<readonly string[] | null>;
+    /** Opens a session, and returns the function that closes it. */
+    readonly open: (server: string) => () => void;
+  },
+): () => void {
+  const sessions = new Map<string, () => void>();
+  let timer: Timer | undefined;
+  let hasEnded = false;
+  const keep = (endpoints: readonly Endpoint[]): void => {
+    const servers = endpoints.map(endpointToString);
+    for (const it of servers) if (!sessions.has(it)) sessions.set(it, ports.open(it));
+    for (const [it, close] of sessions) if (!servers.includes(it) && sessions.delete(it)) close();
+  };
+  const look = async (): Promise<void> => {
+    const found = await ports.lookUp(name.host);
+    if (hasEnded) return;
+    if (found !== null) {
+      // A name that had several servers keeps the session with its last one.
+      const wasOne = sessions.has(endpointToString(name));
+      keep(wasOne ? serversAt(name, found) : found.map((address) => ({ ...name, address })));
+    }
+    timer = ports.clock.setTimer(INTERVAL_MS, () => void look());
+  };
+  keep([name]);
+  void look();
+  return () => {
+    hasEnded = true;
+    timer?.cancel();
+  };
+}

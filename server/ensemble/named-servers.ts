@@ -1,0 +1,39 @@
+import { type Address, addressText } from './address.ts';
+import type { EnsemblePorts } from './ensemble-ports.ts';
+import { identifyBySession, type Sighting, sightServer } from './sighting.ts';
+
+/**
+ * Replaces each name of a whole ensemble by an address for each of its servers. The name of one
+ * server remains one entry, however many addresses its machine has. Never rejects.
+ */
+export async function namedServers(
+  named: readonly Address[],
+  ports: EnsemblePorts,
+): Promise<readonly Address[]> {
+  const given = new Set(named.map(addressText));
+  const lists = named.map(async (name) =>
+    (await serversOf(name, ports)).filter((it) => it === name || !given.has(addressText(it))),
+  );
+  return (await Promise.all(lists)).flat();
+}
+
+async function serversOf(name: Address, ports: EnsemblePorts): Promise<readonly Address[]> {
+  const addresses = (await ports.resolve?.(name)) ?? [];
+  if (addresses.length < 2) return [name];
+  const seen = await Promise.all(
+    addresses.map(async (it) => identifyBySession(await sightServer(it, ports), ports)),
+  );
+  const running = seen.filter(({ answer }) => answer.kind === 'serves' || answer.isStarting);
+  const distinct = running.filter((it) => running.find(({ id }) => id === it.id) === it);
+  const [first, second] = distinct;
+  if (first === undefined) return [name];
+  if (second === undefined) return [first === seen[0] ? name : first.address];
+  // No server may listen in the other family.
+  const silent = seen.filter((it) => !running.includes(it) && isIpv6(it) === isIpv6(first));
+  const found = [...distinct, ...silent].map(({ address }) => address);
+  return found.sort((a, b) => (addressText(a) < addressText(b) ? -1 : 1));
+}
+
+function isIpv6({ address }: Sighting): boolean {
+  return address.address?.includes(':') === true;
+}

@@ -46,8 +46,8 @@ export class EnsembleWatch {
   #speed: keyof typeof SPEEDS = 'fast';
   #timer: Timer | null = null;
   /** Number of configurations so far. */
-  #hasSharedName = false;
   #configCount = 0;
+  #hasSharedName = false;
 
   /** @param onWarning called with each new warning, and with null when it has lost its reason */
   constructor(ports: EnsembleWatchPorts, onWarning: (warning: string | null) => void) {

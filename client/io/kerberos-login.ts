@@ -50,7 +50,7 @@ export function openKerberosLogin(
         const conf = await readConf(options.krb5Conf);
         fetch ??= openTickets({ login, conf, service, namesOfHost, signal });
       }
-      return fetch(host, previous);
+      return fetch(service.includes(HOST_PATTERN) ? host : host.split('=')[0]!, previous);
     },
   });
   if (!signal.aborted) tickets.keep(hosts());

@@ -1,24 +1,56 @@
-import dns from 'node:dns';
+import dns, { type LookupAddress } from 'node:dns';
+import type { LookupFunction } from 'node:net';
 import { type Endpoint, isUnresolved, serversAt } from '../connect-string.ts';
 
+type Answer = LookupAddress[] | NodeJS.ErrnoException;
+
+/** After this time without an answer of DNS, a socket gets the last addresses of its name. */
+const PATIENCE_MS = 200;
+const MAX_KNOWN_COUNT = 1000;
+
 /** A lookup that hangs blocks a thread of Node.js, so all clients share one for each name. */
-const LOOKUPS = new Map<string, Promise<readonly string[] | null>>();
+const PENDING = new Map<string, Promise<Answer>>();
+/** The last addresses of each name, until DNS says that it does not exist. */
+const KNOWN = new Map<string, LookupAddress[]>();
 
 /** Resolves with all addresses of a name, as the system orders them; null if that has failed. */
-export function lookUp(host: string): Promise<readonly string[] | null> {
-  const lookup =
-    LOOKUPS.get(host) ??
-    new Promise<readonly string[] | null>((resolve) => {
-      // The hints are those of `net.connect`.
-      const hints = process.platform === 'win32' ? 0 : dns.ADDRCONFIG;
-      dns.lookup(host, { all: true, hints }, (error, found) =>
-        resolve(error ? null : found.map(({ address }) => address)),
-      );
-    })
-      .catch(() => null)
-      .finally(() => LOOKUPS.delete(host));
-  LOOKUPS.set(host, lookup);
-  return lookup;
+export async function lookUp(host: string): Promise<readonly string[] | null> {
+  const answer = await ask(host);
+  return Array.isArray(answer) ? answer.map(({ address }) => address) : null;
+}
+
+/** The option `lookup` of a socket. It uses the last addresses while DNS is slow or fails. */
+export const lookUpOrRecall: LookupFunction = (host, { all }, done) => {
+  const known = KNOWN.get(host);
+  let timer: NodeJS.Timeout | undefined;
+  const recalled = new Promise<Answer>((resolve) => {
+    if (known !== undefined) timer = setTimeout(resolve, PATIENCE_MS, known);
+  });
+  void Promise.race([ask(host), recalled]).then((first) => {
+    clearTimeout(timer);
+    const answer = KNOWN.get(host) ?? first;
+    if (!Array.isArray(answer)) done(answer, []);
+    else if (all === true) done(null, answer);
+    else done(null, answer[0]!.address, answer[0]!.family);
+  });
+};
+
+function ask(host: string): Promise<Answer> {
+  const pending = PENDING.get(host) ?? askSystem(host).finally(() => PENDING.delete(host));
+  PENDING.set(host, pending);
+  return pending;
+}
+
+async function askSystem(host: string): Promise<Answer> {
+  const answer = await new Promise<Answer>((resolve) => {
+    // The hints are those of `net.connect`.
+    const hints = process.platform === 'win32' ? 0 : dns.ADDRCONFIG;
+    dns.lookup(host, { all: true, hints }, (error, found) => resolve(error ?? found));
+  }).catch((error: NodeJS.ErrnoException) => error);
+  if (KNOWN.size >= MAX_KNOWN_COUNT) KNOWN.clear();
+  if (Array.isArray(answer)) KNOWN.set(host, answer);
+  else if (answer.code === 'ENOTFOUND') KNOWN.delete(host);
+  return answer;
 }
 
 /** Resolves with the servers that an endpoint stands for; null if its name is unknown now. */

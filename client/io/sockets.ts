@@ -1,5 +1,6 @@
-import { connect, type OnReadOpts, type Socket } from 'node:net';
+import { connect, type OnReadOpts, type Socket, type TcpSocketConnectOpts } from 'node:net';
 import type { Endpoint } from '../connect-string.ts';
+import { lookUpOrRecall } from './resolve.ts';
 
 /** Opens sockets to servers, with TLS or in plain text. */
 export interface Sockets {
@@ -37,10 +38,12 @@ export const PLAIN_SOCKETS: Sockets = {
   explain: explainNetworkError,
 };
 
-/** Returns the options of `connect` for a source. A host name then resolves in its family only. */
-export function sourceOption(localAddress?: string): { localAddress?: string; family?: 4 | 6 } {
+/** Returns the options of `connect` for a source, in whose family a name resolves, or for none. */
+export function sourceOption(
+  localAddress?: string,
+): Pick<TcpSocketConnectOpts, 'localAddress' | 'family' | 'lookup'> {
   return localAddress === undefined
-    ? {}
+    ? { lookup: lookUpOrRecall }
     : { localAddress, family: localAddress.includes(':') ? 6 : 4 };
 }
 

@@ -2,6 +2,8 @@
 const SHARE = 1 / 3;
 /** The same at most, after slow replies. */
 const MAX_SHARE = 1 / 2;
+/** The same for the only server, which another one replaces only behind a load balancer. */
+const SOLE_SHARE = 2 / 3;
 /** Part of the remaining time that a delay between two attempts may take. */
 const DELAY_SHARE = 1 / 16;
 /** A shorter silence is usual on a busy machine. */
@@ -17,6 +19,7 @@ const LAST_WAIT_MS = 200;
  */
 export class Haste {
   #deadlineMs = Number.NEGATIVE_INFINITY;
+  #share = SHARE;
   /** If the next server is silent too, the ensemble is slow, and further moves only add work. */
   #hasLeft = false;
   /** Time since which a reply is awaited without progress. */
@@ -27,7 +30,8 @@ export class Haste {
   #earlierSlowestMs = 0;
   #fastestAttemptMs: number | null = null;
 
-  setDeadline(deadlineMs: number | null): void {
+  setDeadline(deadlineMs: number | null, serverCount: number = 0): void {
+    this.#share = serverCount === 1 ? SOLE_SHARE : SHARE;
     this.#deadlineMs = deadlineMs ?? Number.NEGATIVE_INFINITY;
     this.#hasLeft = false;
     this.#lastWaitEndMs = null;
@@ -40,7 +44,7 @@ export class Haste {
     const leftMs = this.#deadlineMs - this.#silentSinceMs;
     if (this.#hasLeft || leftMs <= MIN_SILENCE_MS) return Number.POSITIVE_INFINITY;
     const usualMs = Math.min(2 * this.#earlierSlowestMs, leftMs * MAX_SHARE);
-    const silenceMs = Math.max(leftMs * SHARE, usualMs, MIN_SILENCE_MS);
+    const silenceMs = Math.max(leftMs * this.#share, usualMs, MIN_SILENCE_MS);
     return this.#lastWaitEndMs ?? this.#silentSinceMs + silenceMs - LAST_WAIT_MS;
   }
 
@@ -86,7 +90,11 @@ export class Haste {
   }
 
   /** Without a deadline, and after it, the usual periods apply. */
+  applies(nowMs: number): boolean {
+    return nowMs < this.#deadlineMs;
+  }
+
   #leftMs(nowMs: number): number {
-    return nowMs < this.#deadlineMs ? this.#deadlineMs - nowMs : Number.POSITIVE_INFINITY;
+    return this.applies(nowMs) ? this.#deadlineMs - nowMs : Number.POSITIVE_INFINITY;
   }
 }

@@ -28,6 +28,8 @@ export class HostList {
   readonly #random: () => number;
   #nextIndex = 0;
   #entry: Entry;
+  /** Family of the last address that has accepted the client; null if it is unknown. */
+  #isIpv6: boolean | null = null;
   #failureCount = 0;
 
   /** @param random uniform in [0, 1) */
@@ -42,7 +44,8 @@ export class HostList {
 
   /** Number of attempts in which every known server is tried. */
   get count(): number {
-    const longest = Math.max(...this.#entries.map(({ servers }) => servers?.length ?? 1));
+    let longest = 1;
+    for (const { servers } of this.#entries) longest = Math.max(longest, servers?.length ?? 1);
     return this.#entries.length * longest;
   }
 
@@ -51,9 +54,9 @@ export class HostList {
     return this.#failureCount;
   }
 
-  /** Number of servers of the present entry; null before the first lookup of its name. */
-  get serverCount(): number | null {
-    return this.#entry.servers?.length ?? null;
+  /** Whether the present entry has been resolved or tried before. */
+  get isKnown(): boolean {
+    return this.#entry.servers !== null;
   }
 
   /** Returns the next entry of the connect string. */
@@ -63,12 +66,19 @@ export class HostList {
     return this.#entry.named;
   }
 
-  /** Returns the next server of the present entry. */
-  nextServer(): Endpoint {
+  /**
+   * Returns the next server of the present entry. For a round, it stays in the family of addresses
+   * that has worked: those of the other may be unreachable, and belong to the same machines.
+   *
+   * @param isHurried whether to stay in that family for longer
+   */
+  nextServer(isHurried: boolean): Endpoint {
     const entry = this.#entry;
-    const [first = entry.named, ...others] = entry.servers ?? [];
-    entry.servers = [...others, first];
-    return first;
+    const servers = entry.servers ?? [entry.named];
+    const stays = isHurried || this.#failureCount < this.count;
+    const next = servers.find((it) => stays && isIpv6(it.address) === this.#isIpv6) ?? servers[0]!;
+    entry.servers = [...servers.filter((it) => it !== next), next];
+    return next;
   }
 
   /** Replaces the addresses of a name. New ones come first, and the others keep their order. */
@@ -80,15 +90,14 @@ export class HostList {
       );
       const kept = (entry.servers ?? []).filter((it) => added.delete(endpointToString(it)));
       const mixed = shuffled([...added.values()], this.#random);
-      entry.servers = [...withFamilyFirst(mixed, addresses[0]), ...kept];
+      entry.servers = [...alternating(mixed, addresses[0]), ...kept];
     }
   }
 
   /** Resets the delays after a server has accepted the client. */
   onConnected(server?: Endpoint): void {
     this.#failureCount = 0;
-    // An address of the other family may be unreachable, or belong to the same machine.
-    this.#entry.servers &&= withFamilyFirst(this.#entry.servers, server?.address);
+    this.#isIpv6 = server?.address === undefined ? null : isIpv6(server.address);
   }
 
   /**
@@ -110,9 +119,11 @@ export class HostList {
   }
 }
 
-function withFamilyFirst(servers: readonly Endpoint[], like?: string): readonly Endpoint[] {
-  const rank = ({ address }: Endpoint): number => Number(isIpv6(address) !== isIpv6(like));
-  return servers.toSorted((a, b) => rank(a) - rank(b));
+/** Alternates between IPv4 and IPv6, beginning with the family of `first`. */
+function alternating(servers: readonly Endpoint[], first?: string): readonly Endpoint[] {
+  const same = servers.filter(({ address }) => isIpv6(address) === isIpv6(first));
+  const other = servers.filter((it) => !same.includes(it));
+  return servers.flatMap((_, at) => [same[at] ?? [], other[at] ?? []].flat());
 }
 
 /** Shuffles by Fisher and Yates: every order has the same probability. */

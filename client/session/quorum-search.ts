@@ -1,10 +1,11 @@
 import type { Endpoint } from '../connect-string.ts';
 import type { ClientPorts } from '../ports.ts';
 import { SessionDriver } from './session-driver.ts';
-import type { SessionOptions, SessionRequest } from './session-events.ts';
+import type { SessionOptions, SessionRequest, SessionState } from './session-events.ts';
 
 /** Limits the rate of moves if a load balancer leads back to the read-only server. */
 const START_DELAY_MS = 1000;
+const REJECTED_DELAY_MS = 30_000;
 
 /**
  * Looks for a server that has a quorum, for a client whose server is read-only. It asks for a
@@ -16,19 +17,26 @@ export function searchQuorum(
   ports: ClientPorts,
   onFound: (endpoint: Endpoint) => void,
 ): () => void {
-  const own = { ...options, readOnly: false, resume: null, reopens: false };
+  const writable = { ...options, readOnly: false, resume: null, reopens: false };
   let found: Endpoint | null = null;
-  const driver: SessionDriver<SessionRequest> = new SessionDriver(own, ports, (delivery) => {
-    if (delivery.kind !== 'state') return;
-    if (delivery.state === 'connected') {
-      found = driver.session.endpoint;
-      driver.step({ kind: 'close' });
-    } else if (delivery.state === 'closed' && found !== null) onFound(found);
-  });
-  const timer = ports.clock.setTimer(START_DELAY_MS, () => driver.step({ kind: 'start' }));
+  let driver: SessionDriver<SessionRequest> | undefined;
+  const start = (): void => {
+    driver = new SessionDriver(writable, ports, (it) => {
+      if (it.kind === 'state') onState(it.state, driver!);
+    });
+    driver.step({ kind: 'start' });
+  };
+  const onState = (state: SessionState, own: SessionDriver<SessionRequest>): void => {
+    if (state === 'connected') {
+      found = own.session.endpoint;
+      own.step({ kind: 'close' });
+    } else if (state === 'closed' && found !== null) onFound(found);
+    else if (state === 'authFailed') timer = ports.clock.setTimer(REJECTED_DELAY_MS, start);
+  };
+  let timer = ports.clock.setTimer(START_DELAY_MS, start);
   return () => {
     found = null;
     timer.cancel();
-    driver.step({ kind: 'abandon' });
+    driver?.step({ kind: 'abandon' });
   };
 }

@@ -65,6 +65,7 @@ export class Session<R extends SessionRequest> {
   readonly #options: SessionOptions;
   readonly #hosts: HostList;
   readonly #haste = new Haste();
+  #hasLookedUpAll = false;
   /** Start of the last attempt to connect. */
   #dialedMs = 0;
   readonly #random: () => number;
@@ -174,7 +175,7 @@ export class Session<R extends SessionRequest> {
         this.#onResolved(input.host, input.addresses);
         break;
       case 'hurry':
-        this.#haste.setDeadline(input.deadlineMs);
+        this.#onHurry(input.deadlineMs);
         break;
       case 'quorumFound':
         this.#onQuorumFound(input.endpoint);
@@ -223,17 +224,28 @@ export class Session<R extends SessionRequest> {
   /** Each attempt resolves its name again: the addresses of containers change. */
   #tryNext(): void {
     const endpoint = this.#hosts.next();
-    const { serverCount } = this.#hosts;
-    const looksUp = this.#options.looksUp === true && isUnresolved(endpoint);
-    if (looksUp) this.#out.push({ kind: 'lookUp', host: endpoint.host });
-    // The dialer itself resolves the name of a single server.
-    if (!looksUp || serverCount === 1) {
-      this.#dial(this.#hosts.nextServer());
+    if (!this.#lookUp(endpoint)) {
+      this.#dial();
       return;
     }
     this.#dialedMs = this.#nowMs;
-    const waitMs = serverCount === null ? this.#attemptLimitMs() : LOOKUP_WAIT_MS;
+    const waitMs = this.#hosts.isKnown ? LOOKUP_WAIT_MS : this.#attemptLimitMs();
     this.#phase = { kind: 'resolving', endpoint, deadlineMs: this.#nowMs + waitMs };
+  }
+
+  /** Returns whether there is a name to resolve. */
+  #lookUp(endpoint: Endpoint): boolean {
+    const isName = this.#options.looksUp === true && isUnresolved(endpoint);
+    if (isName) this.#out.push({ kind: 'lookUp', host: endpoint.host });
+    return isName;
+  }
+
+  #onHurry(deadlineMs: number | null): void {
+    this.#haste.setDeadline(deadlineMs, this.#hosts.count);
+    if (deadlineMs === null || this.#hasLookedUpAll) return;
+    // The machine that fails may run DNS, too.
+    this.#hasLookedUpAll = true;
+    for (const endpoint of this.#options.endpoints) this.#lookUp(endpoint);
   }
 
   #onResolved(host: string, addresses: readonly string[] | null): void {
@@ -241,7 +253,7 @@ export class Session<R extends SessionRequest> {
     const phase = this.#phase;
     // Without any address, the dialer gets the name, and explains the failure.
     if (phase.kind === 'resolving' && phase.endpoint.host === host) {
-      this.#dial(this.#hosts.nextServer());
+      this.#dial();
     }
   }
 
@@ -261,7 +273,7 @@ export class Session<R extends SessionRequest> {
     return Math.min(limitMs, this.#haste.maxAttemptMs(this.#nowMs));
   }
 
-  #dial(endpoint: Endpoint): void {
+  #dial(endpoint: Endpoint = this.#hosts.nextServer(this.#haste.applies(this.#nowMs))): void {
     this.#dialedMs = this.#nowMs;
     this.#phase = { kind: 'dialing', endpoint, deadlineMs: this.#nowMs + this.#attemptLimitMs() };
     this.#frames = new FrameReader(this.#options.maxFrameBytes);
@@ -373,7 +385,7 @@ export class Session<R extends SessionRequest> {
     } else if (this.#nowMs < phase.deadlineMs) {
       return;
     } else if (phase.kind === 'resolving') {
-      if (this.#hosts.serverCount !== null) this.#dial(this.#hosts.nextServer());
+      if (this.#hosts.isKnown) this.#dial();
       else this.#disconnect({ reason: `${phase.endpoint.host}: no answer of DNS in time` });
     } else {
       const what = phase.kind === 'dialing' ? 'not connected' : 'no reply to the handshake';

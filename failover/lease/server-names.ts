@@ -4,6 +4,8 @@ import type { Clock } from './ports.ts';
 
 /** Interval at which a name is resolved again. */
 const INTERVAL_MS = 5000;
+/** Kubernetes omits a server that is not ready, as during an election. Its session stays. */
+const MAX_MISS_COUNT = 2;
 
 /**
  * Keeps a session with each server that a name stands for. While DNS fails, the sessions remain.
@@ -18,25 +20,32 @@ export function followName(
     readonly open: (server: string) => () => void;
   },
 ): () => void {
-  const sessions = new Map<string, () => void>();
+  const sessions = new Map<string, { readonly close: () => void; missesLeft: number }>();
   let timer: Timer | undefined;
   let hasEnded = false;
-  const keep = (endpoints: readonly Endpoint[]): void => {
+  const keep = (endpoints: readonly Endpoint[], missesLeft: number = MAX_MISS_COUNT): void => {
     const servers = endpoints.map(endpointToString);
-    for (const it of servers) if (!sessions.has(it)) sessions.set(it, ports.open(it));
-    for (const [it, close] of sessions) if (!servers.includes(it) && sessions.delete(it)) close();
+    for (const it of servers) {
+      sessions.set(it, { close: sessions.get(it)?.close ?? ports.open(it), missesLeft });
+    }
+    for (const [it, session] of sessions) {
+      if (servers.includes(it) || session.missesLeft-- > 0) continue;
+      sessions.delete(it);
+      session.close();
+    }
   };
   const look = async (): Promise<void> => {
     const found = await ports.lookUp(name.host);
     if (hasEnded) return;
     if (found !== null) {
       // A name that had several servers keeps the session with its last one.
-      const wasOne = sessions.has(endpointToString(name));
+      const wasOne = sessions.size === 1 && sessions.has(endpointToString(name));
       keep(wasOne ? serversAt(name, found) : found.map((address) => ({ ...name, address })));
     }
     timer = ports.clock.setTimer(INTERVAL_MS, () => void look());
   };
-  keep([name]);
+  // Requests need not wait for the first lookup.
+  keep([name], 0);
   void look();
   return () => {
     hasEnded = true;

@@ -1,6 +1,7 @@
 import { type Address, addressText } from './address.ts';
 import type { EnsemblePorts } from './ensemble-ports.ts';
-import { identifyBySession, type Sighting, sightServer } from './sighting.ts';
+import { isSameHost } from './same-ensemble.ts';
+import { identifyBySession, roleOf, type Sighting, sightServer } from './sighting.ts';
 
 /**
  * Replaces each name of a whole ensemble by an address for each of its servers. The name of one
@@ -24,14 +25,31 @@ async function serversOf(name: Address, ports: EnsemblePorts): Promise<readonly 
     addresses.map(async (it) => identifyBySession(await sightServer(it, ports), ports)),
   );
   const running = seen.filter(({ answer }) => answer.kind === 'serves' || answer.isStarting);
-  const distinct = running.filter((it) => running.find(({ id }) => id === it.id) === it);
+  const distinct = running.filter((it) => running.find((other) => isSame(it, other)) === it);
   const [first, second] = distinct;
   if (first === undefined) return [name];
-  if (second === undefined) return [first === seen[0] ? name : first.address];
   // No server may listen in the other family.
   const silent = seen.filter((it) => !running.includes(it) && isIpv6(it) === isIpv6(first));
+  if (second === undefined && (silent.length === 0 || ownsName(first))) {
+    return [first === seen[0] ? name : first.address];
+  }
   const found = [...distinct, ...silent].map(({ address }) => address);
   return found.sort((a, b) => (addressText(a) < addressText(b) ? -1 : 1));
+}
+
+function isSame(a: Sighting, b: Sighting): boolean {
+  return a === b || (a.id === null ? [a, b].every(isStandalone) : a.id === b.id);
+}
+
+/** Whether the silent addresses of the name cannot be those of other members. */
+function ownsName(seen: Sighting): boolean {
+  const own = seen.id === null ? undefined : seen.config?.servers.get(seen.id);
+  const hosts = own?.addresses.map(({ host }) => host) ?? [];
+  return isStandalone(seen) || hosts.some((host) => isSameHost(host, seen.address.host));
+}
+
+function isStandalone(seen: Sighting): boolean {
+  return roleOf(seen) === 'standalone';
 }
 
 function isIpv6({ address }: Sighting): boolean {

@@ -1,7 +1,10 @@
 /** When the client leaves a server, and which address it tries next. */
 import assert from 'node:assert/strict';
+import dns from 'node:dns';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
+import { lookUpOrRecall } from '../../../client/io/resolve.ts';
 import { OkapiClient } from '../../../client/okapi-client.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { Random } from '../../support/random.ts';
@@ -78,7 +81,7 @@ test('a name is resolved for each attempt, and keeps its addresses while DNS fai
   const scene = new Scene('zk', null);
   assert.deepEqual(await scene.refuse(1), ['zk']);
   scene.dns = THREE;
-  assert.deepEqual((await scene.refuse(4)).slice(1).sort(), THREE);
+  assert.deepEqual((await scene.refuse(3)).sort(), THREE);
   const next = ['10.0.0.3', '10.0.0.4'];
   for (const dns of [next, null, 'silent' as const]) {
     scene.dns = dns;
@@ -89,10 +92,10 @@ test('a name is resolved for each attempt, and keeps its addresses while DNS fai
 test('one address of each family is one server, and the family that works comes first', async () => {
   assert.deepEqual(await new Scene('zk', ['::1', '127.0.0.1', '::1']).refuse(2), ['zk', 'zk']);
   const scene = new Scene('zk', ['fd00::1', 'fd00::2', ...THREE]);
-  assert.deepEqual((await scene.refuse(2)).sort(), ['fd00::1', 'fd00::2']);
-  await scene.refuse(2);
+  assert.match((await scene.refuse(3)).join(' '), /^fd\S+ 10\S+ fd\S+$/);
   await scene.accept();
-  assert.deepEqual((await scene.refuse(3)).sort(), THREE);
+  scene.client.setReplyDeadline(20_000);
+  assert.deepEqual([...new Set(await scene.refuse(9))].sort(), THREE);
 });
 
 test('a name with one of its addresses is not resolved', async () => {
@@ -124,6 +127,31 @@ test('a silent server gets a third of the time before a deadline, and the next o
   await scene.accept();
   scene.ask();
   assert.equal(scene.patienceMs(), 20_000);
+});
+
+test('the only server gets two thirds', async () => {
+  const scene = await new Scene('10.0.0.1').accept();
+  scene.client.setReplyDeadline(13_500);
+  scene.ask();
+  assert.equal(scene.patienceMs(), 9000);
+});
+
+test('a socket gets the last addresses of a name, until DNS says that it is gone', async (t) => {
+  const found = [{ address: '10.0.0.1', family: 4 }];
+  const gone = { code: 'ENOTFOUND' };
+  let answer: unknown[] | null = null;
+  t.mock.method(
+    dns,
+    'lookup',
+    (_host: string, _options: object, done: (...all: unknown[]) => void) => {
+      if (answer !== null) done(...answer);
+    },
+  );
+  const results = [];
+  for (answer of [[null, found], [{ code: 'EAI_AGAIN' }], [gone], [null, found], null]) {
+    results.push(await promisify(lookUpOrRecall)('zk.test', { all: true }).catch((it) => it));
+  }
+  assert.deepEqual(results, [found, found, gone, found, found]);
 });
 
 test('a server is not left early while it replies or owes nothing, or without a deadline', async () => {

@@ -5,7 +5,9 @@ import { continuations, ScriptedWorld } from '../../client/scripted-ports.ts';
 
 test('an agent has a session with each address that a name has at present', async () => {
   const world = new ScriptedWorld();
-  const answers = [['1.0.0.1'], ['1.0.0.1', '1.0.0.2'], null, ['1.0.0.3', '1.0.0.2'], ['1.0.0.3']];
+  const answers = ['1', '12', null, '32', '3', '32'].map((ids) =>
+    ids === null ? null : [...ids].map((id) => `1.0.0.${id}`),
+  );
   const changes: string[] = [];
   const open = (server: string) => {
     changes.push(`+${server}`);
@@ -15,10 +17,11 @@ test('an agent has a session with each address that a name has at present', asyn
   const end = followName({ host: 'zk', port: 1 }, { clock: world.ports.clock, lookUp, open });
   for (const expected of [
     '+zk:1',
-    '+zk=1.0.0.1:1 +zk=1.0.0.2:1 -zk:1',
+    '+zk=1.0.0.1:1 +zk=1.0.0.2:1',
     '',
-    '+zk=1.0.0.3:1 -zk=1.0.0.1:1',
-    '-zk=1.0.0.2:1',
+    '+zk=1.0.0.3:1',
+    '-zk:1',
+    '-zk=1.0.0.1:1',
   ]) {
     await continuations();
     assert.equal(changes.splice(0).join(' '), expected);

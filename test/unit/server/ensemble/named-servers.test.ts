@@ -8,8 +8,9 @@ import { namedServers } from '../../../../server/ensemble/named-servers.ts';
 import { linesOf, ModelNetwork } from '../../cli/ensemble/model-network.ts';
 
 const NAME = { host: 'all', port: 2181 };
+const OWN = { host: 'zk1', port: 2181 };
 
-/** Returns a network in which the addresses of NAME lead to these hosts. */
+/** Returns a network in which the addresses of both names lead to these hosts. */
 function portsWith(kind: 'okapi' | 'apache', hosts: Record<string, string>): EnsemblePorts {
   const network = new ModelNetwork();
   network.add(kind, linesOf(1, 2, 3));
@@ -17,7 +18,7 @@ function portsWith(kind: 'okapi' | 'apache', hosts: Record<string, string>): Ens
   return {
     usesTls: false,
     resolve: async (it) =>
-      it === NAME ? Object.keys(hosts).map((address) => ({ ...it, address })) : [it],
+      it === NAME || it === OWN ? Object.keys(hosts).map((address) => ({ ...it, address })) : [it],
     askWord: (address, word) => network.askWord(at(address), word),
     askSession: (address) => network.askSession(at(address)),
     askHttp: async () => null,
@@ -43,9 +44,10 @@ for (const kind of ['okapi', 'apache'] as const) {
   });
 
   test(`a machine of ${kind} with several addresses is one server`, async () => {
-    const find = (first: string) =>
-      oneServer(NAME, portsWith(kind, { '1.0.0.1': first, '2.0.0.1': 'zk1' }));
+    const find = (first: string, name = NAME) =>
+      oneServer(name, portsWith(kind, { '1.0.0.1': first, '2.0.0.1': 'zk1' }));
     assert.equal(await find('zk1'), NAME);
-    assert.deepEqual(await find('dead'), { ...NAME, address: '2.0.0.1' });
+    await assert.rejects(find('dead'), /several servers/);
+    assert.deepEqual(await find('dead', OWN), { ...OWN, address: '2.0.0.1' });
   });
 }

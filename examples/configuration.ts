@@ -3,9 +3,9 @@ import { connect } from 'okapi';
 import { TreeCache } from 'okapi/recipes';
 import { startServer } from 'okapi/testing';
 
-const address = process.env['OKAPI_SERVER'] || (await startServer()).address;
-await using operator = await connect(address);
-await using service = await connect(address);
+const servers = process.env['OKAPI_SERVER'] || (await startServer()).address;
+await using operator = await connect({ servers, reopenSession: true });
+await using service = await connect({ servers, reopenSession: true });
 
 await operator.deleteRecursive('/examples/config');
 await operator.create('/examples/config/log-level', 'info', { parents: true });

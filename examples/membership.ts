@@ -3,10 +3,10 @@ import { connect } from 'okapi';
 import { Election, ServiceRegistry } from 'okapi/recipes';
 import { startServer } from 'okapi/testing';
 
-const address = process.env['OKAPI_SERVER'] || (await startServer()).address;
+const servers = process.env['OKAPI_SERVER'] || (await startServer()).address;
 
 async function join(name: string) {
-  const client = await connect(address);
+  const client = await connect({ servers, reopenSession: true });
   const group = new ServiceRegistry(client, '/examples/groups');
   const membership = await group.register({ name: 'workers', id: name });
   return { name, client, group, membership };
@@ -16,13 +16,13 @@ const workers = await Promise.all(['ada', 'ben', 'cyd'].map(join));
 
 await Promise.all(
   workers.map(async ({ name, client, group, membership }) => {
-    const leadership = await new Election(client, '/examples/master').campaign();
-    // This signal aborts before another worker can become the master.
-    const members = await group.list('workers', { signal: leadership.signal });
-    console.log(`${name} is the master of ${members.map(({ id }) => id).join(', ')}, and leaves`);
+    // The function is called for each term, until the client is closed.
+    await new Election(client, '/examples/master').lead(async ({ signal }) => {
+      const members = await group.list('workers', { signal });
+      console.log(`${name} is the master of ${members.map(({ id }) => id).join(', ')}, and leaves`);
 
-    await membership.unregister();
-    await leadership.resign();
-    await client.close();
+      await membership.unregister();
+      await client.close();
+    });
   }),
 );

@@ -3,11 +3,11 @@ import { connect } from 'okapi';
 import { ServiceRegistry } from 'okapi/recipes';
 import { startServer } from 'okapi/testing';
 
-const address = process.env['OKAPI_SERVER'] || (await startServer()).address;
+const servers = process.env['OKAPI_SERVER'] || (await startServer()).address;
 
 /** The record lasts as long as the instance's session, so a crash removes it, too. */
 async function startInstance(host: string) {
-  const client = await connect(address);
+  const client = await connect({ servers, reopenSession: true });
   const registry = new ServiceRegistry(client, '/examples/services');
   await registry.register({ name: 'billing', id: host, address: host, port: 8080 });
   return client;
@@ -16,7 +16,7 @@ async function startInstance(host: string) {
 await using first = await startInstance('billing-1');
 await using _second = await startInstance('billing-2');
 
-await using caller = await connect(address);
+await using caller = await connect({ servers, reopenSession: true });
 await using billing = await new ServiceRegistry(caller, '/examples/services').watch('billing');
 await billing.sync();
 console.log(`billing runs on ${billing.instances.map((it) => it.address).join(' and ')}`);

@@ -3,19 +3,19 @@ import { connect } from 'okapi';
 import { Queue } from 'okapi/recipes';
 import { startServer } from 'okapi/testing';
 
-const address = process.env['OKAPI_SERVER'] || (await startServer()).address;
-await using producer = await connect(address);
+const servers = process.env['OKAPI_SERVER'] || (await startServer()).address;
+await using producer = await connect({ servers, reopenSession: true });
 await producer.deleteRecursive('/examples/jobs');
 
 const jobs = new Queue(producer, '/examples/jobs');
 for (const job of ['resize', 'upload', 'notify']) await jobs.put(job);
 
-const ada = await connect(address);
+const ada = await connect({ servers, reopenSession: true });
 const unfinished = await new Queue(ada, '/examples/jobs').take();
 await ada.close();
 console.log(`ada takes ${unfinished.data}, and ends before it is done`);
 
-await using ben = await connect(address);
+await using ben = await connect({ servers, reopenSession: true });
 for await (const job of new Queue(ben, '/examples/jobs')) {
   console.log(`ben does ${job.data}`);
   await job.ack(); // Only this removes a job.

@@ -93,6 +93,21 @@ stageTest('`run` holds the lock until the work ends, also after an abort', async
   assert.deepEqual([result, await lock.holder()], ['done', null]);
 });
 
+stageTest(
+  '`run` learns from its release that another client has ended the session',
+  async (stage) => {
+    const client = stage.client();
+    const running = new Lock(client, '/a').run(async ({ signal }) => {
+      await stage.pass(1);
+      const twin = stage.client({ resume: client.session! });
+      await twin.whenConnected();
+      await twin.close();
+      assert(!signal.aborted);
+    });
+    await assert.rejects(running, { name: 'LockLostError', reason: 'sessionEnded' });
+  },
+);
+
 stageTest('`run` succeeds if the session expires only after the work', async (stage) => {
   const cutOff = outages(stage);
   await new Lock(stage.client(), '/a').run(() => void cutOff(600_000));

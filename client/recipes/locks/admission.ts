@@ -13,14 +13,17 @@ export class Admission {
   /**
    * Waits until all earlier callers have entered, and fewer than `limit` are inside. Resolves with
    * the function by which the caller leaves; it can be called again.
+   *
+   * @param weight as how many the caller counts while it is inside
    */
-  enter(limit: number, signal: AbortSignal | undefined): Promise<() => void> {
+  enter(limit: number, signal: AbortSignal | undefined, weight: number = 1): Promise<() => void> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
-      if (this.#waiters.size === 0 && this.#insideCount < limit) return resolve(this.#occupy());
+      if (this.#waiters.size === 0 && this.#insideCount < limit)
+        return resolve(this.#occupy(weight));
       const admit = (): void => {
         stop();
-        resolve(this.#occupy());
+        resolve(this.#occupy(weight));
       };
       const waiter = { limit, admit };
       this.#waiters.add(waiter);
@@ -32,13 +35,13 @@ export class Admission {
     });
   }
 
-  #occupy(): () => void {
+  #occupy(weight: number): () => void {
     let isInside = true;
-    this.#insideCount++;
+    this.#insideCount += weight;
     return () => {
       if (!isInside) return;
       isInside = false;
-      this.#insideCount--;
+      this.#insideCount -= weight;
       this.#advance();
     };
   }

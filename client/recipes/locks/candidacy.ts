@@ -59,15 +59,20 @@ export async function contend(
   const { value: local, end } = LocalLine.use(client, rules.path);
   const join = async (onCreated: () => void): Promise<Grant | null> => {
     for (;;) {
-      const id = await uniqueName(client, signal);
-      signal?.throwIfAborted();
-      const candidacy = new Candidacy(client, rules, id, local);
+      const endCreation = rules.waits ? await local.beginCreation(rules, signal) : null;
       try {
-        return await candidacy.run(signal, onCreated);
+        const id = await uniqueName(client, signal);
+        signal?.throwIfAborted();
+        return await new Candidacy(client, rules, id, local).run(signal, () => {
+          endCreation?.();
+          onCreated();
+        });
       } catch (error) {
         signal?.throwIfAborted();
         if (client.hasEnded) throw client.sessionSignal.reason;
         if (!(error instanceof LockLostError) && !isSessionOver(error)) throw error;
+      } finally {
+        endCreation?.();
       }
     }
   };

@@ -30,6 +30,7 @@ export class LocalLine {
   readonly #client: OkapiClient;
   readonly #path: string;
   readonly #waiters = new Admission();
+  readonly #creations = new Admission();
   readonly #tries: { exclusive?: Tries; shared?: Tries } = {};
   #userCount = 0;
   /** Settles after the last listing that was asked for. */
@@ -58,7 +59,7 @@ export class LocalLine {
   }
 
   /**
-   * Calls `join` when the caller may create its znode. Holders do not count against the limit, so a
+   * Calls `join` when the caller may join the line. Holders do not count against the limit, so a
    * caller waits here only for those whom it could not overtake anyway.
    *
    * @param join calls its argument when the znode exists; resolves with null if it gives up
@@ -89,6 +90,20 @@ export class LocalLine {
     } finally {
       leave();
     }
+  }
+
+  /**
+   * Waits until a waiter may send its create; the resolved function reports that the znode exists.
+   * A create is repeated after a lost reply or for a missing parent, and a later one would overtake
+   * it. So only readers, whose order does not matter, create together.
+   */
+  beginCreation(
+    caller: { readonly isExclusive: boolean },
+    signal: AbortSignal | undefined,
+  ): Promise<() => void> {
+    return caller.isExclusive
+      ? this.#creations.enter(1, signal, BATCH)
+      : this.#creations.enter(BATCH, signal);
   }
 
   /** Resolves with a listing that is sent after this call. One is in flight at a time. */

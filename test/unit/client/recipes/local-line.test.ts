@@ -72,6 +72,18 @@ stageTest('callers keep their order and data, and another client waits for few',
   assert.equal(order.join(' '), '1 3 5 7 9 11 13 15 other 17 19 21 23');
 });
 
+stageTest('callers keep their order while the path is created', async (stage) => {
+  const client = stage.client();
+  const order: number[] = [];
+  const callers: Promise<unknown>[] = [];
+  for (let at = 0; at < 20; at++) {
+    callers.push(new Lock(client, '/a/b/c').run(() => order.push(at)));
+    if (at % 2) await client.exists('/');
+  }
+  await Promise.all(callers);
+  assert.deepEqual(order, [...callers.keys()]);
+});
+
 stageTest('closing the client rejects the callers that have no znode yet', async (stage) => {
   const client = stage.client();
   const lock = new Lock(client, '/a');

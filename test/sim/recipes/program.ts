@@ -1,4 +1,10 @@
-import { AbortError, ErrorCode, isZkError, type OkapiClient } from '../../../client/index.ts';
+import {
+  AbortError,
+  type ACL,
+  ErrorCode,
+  isZkError,
+  type OkapiClient,
+} from '../../../client/index.ts';
 import { isOutcomeUnknown } from '../../../client/recipes/requests.ts';
 import type { Random } from '../../support/random.ts';
 import type { World } from '../ensemble/world.ts';
@@ -13,10 +19,20 @@ const THINK_MS = 200;
 /** The same after the faults, where more steps would only cost time. */
 const CALM_THINK_MS = 2000;
 
+/** What a program does. The programs of one process have different workloads. */
+export type Task = {
+  readonly index: number;
+  readonly workload: Workload;
+  /** Options of its recipe. */
+  readonly options: { readonly acl: readonly ACL[] | undefined; readonly container: boolean };
+};
+
 /** An application that repeats the steps of a workload until it is stopped or its client ends. */
 export class Program {
-  /** Position among the programs of the run. A program that replaces another has the same. */
+  /** Position among the programs of its workload. One that replaces another has the same. */
   readonly index: number;
+  readonly workload: Workload;
+  readonly options: Task['options'];
   readonly process: ClientProcess;
   readonly client: OkapiClient;
   readonly random: Random;
@@ -32,8 +48,10 @@ export class Program {
   #isStopped = false;
   readonly #waits = new Set<AbortController>();
 
-  constructor(index: number, process: ClientProcess, world: World) {
+  constructor({ index, workload, options }: Task, process: ClientProcess, world: World) {
     this.index = index;
+    this.workload = workload;
+    this.options = options;
     this.process = process;
     this.client = process.client;
     this.random = process.random.fork();
@@ -48,9 +66,8 @@ export class Program {
     return this.process.isKilled || this.client.hasEnded;
   }
 
-  start(workload: Workload): void {
-    this.client.start();
-    this.#run(workload).catch((error) => this.#world.fail(error));
+  start(): void {
+    this.#run(this.workload).catch((error) => this.#world.fail(error));
   }
 
   /** Aborts the present waits, and starts no further step. */

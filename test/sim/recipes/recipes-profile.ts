@@ -2,6 +2,7 @@ import type { Random } from '../../support/random.ts';
 import { QUIET_ENSEMBLE } from '../ensemble/ensemble.ts';
 import { drawProfile, type Profile } from '../ensemble/profile.ts';
 import { CLIENT_FAULTS, type ClientFault } from './client-faults.ts';
+import { type Place, placesFor } from './sites.ts';
 
 export const RECIPES = [
   'lock',
@@ -16,6 +17,7 @@ export const RECIPES = [
   'tree cache',
   'service registry',
   'multi-lock',
+  'ephemeral node',
 ] as const;
 
 export type Recipe = (typeof RECIPES)[number];
@@ -23,6 +25,16 @@ export type Recipe = (typeof RECIPES)[number];
 /** Settings of a run of recipes, determined by its seed. */
 export type RecipesProfile = {
   readonly recipe: Recipe;
+  /** A second recipe, which the same clients use at the same time. */
+  readonly neighbour: { readonly recipe: Recipe; readonly place: Place } | null;
+  /** Missing at first; '' for none. */
+  readonly chroot: string;
+  /** Whether the znodes are only for the programs' user. */
+  readonly hasAcl: boolean;
+  /** The recipes' option `container`. */
+  readonly usesContainers: boolean;
+  /** Whether somebody deletes znodes of the recipes during the faults. */
+  readonly hasOperator: boolean;
   /** Servers and their faults. */
   readonly base: Partial<Profile>;
   /**
@@ -50,11 +62,17 @@ export function drawRecipesProfile(seed: number, random: Random): RecipesProfile
   const answersWithoutLease = random.chance(40);
   const { ensemble } = drawn;
   const recipe = RECIPES[seed % RECIPES.length]!;
+  // A counter has most to lose by its neighbours.
+  const other = random.chance(40) ? 'counter' : random.pick(RECIPES);
+  const neighbour = random.chance(40)
+    ? { recipe: other, place: random.pick(placesFor(recipe, other)) }
+    : null;
+  const hasLockDelay = [recipe, neighbour?.recipe].includes('lock with delay');
   const settings = { ...ensemble.settings, ...CONTAINERS };
   const base: Profile = {
     ...drawn,
     // A step of the leader's wall clock can shorten a lock-delay; see `lock-delay.ts`.
-    faults: drawn.faults.filter((it) => it !== 'wall clock' || recipe !== 'lock with delay'),
+    faults: drawn.faults.filter((it) => it !== 'wall clock' || !hasLockDelay),
     ensemble: answersWithoutLease
       ? // With this port, a leader announces no silence limit, and `syncLimit` applies.
         { ...ensemble, syncLimitTicks: 12, settings: { ...settings, observerMasterPort: 2191 } }
@@ -69,6 +87,11 @@ export function drawRecipesProfile(seed: number, random: Random): RecipesProfile
   };
   return {
     recipe,
+    neighbour,
+    chroot: random.pick(['', '/tenant', '/tenants/one']),
+    hasAcl: random.chance(50),
+    usesContainers: random.chance(60),
+    hasOperator: random.chance(40),
     base,
     answersWithoutLease,
     processCount: random.between(3, 4),
@@ -101,6 +124,11 @@ export function quietProfile(
       endsSessions: false,
       hasWitness: false,
     },
+    neighbour: null,
+    chroot: '',
+    hasAcl: false,
+    usesContainers: true,
+    hasOperator: false,
     answersWithoutLease: false,
     processCount: 3,
     sessionTimeoutMs: 400,

@@ -1,15 +1,18 @@
-import type { OkapiClient } from '../../../client/index.ts';
+import type { ClientOptions, OkapiClient } from '../../../client/index.ts';
 import { int64Key } from '../../../protocol/int64.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { Random } from '../../support/random.ts';
-import { drawDepth, drawNames, MAX_DEPTH, rareShapesOf } from '../../support/shapes.ts';
+import { rareShapesOf } from '../../support/shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { type Applications, EnsembleRun } from '../ensemble/ensemble-run.ts';
 import { CLIENT_PORT } from '../ensemble/sim-process.ts';
 import { ClientFaults } from './client-faults.ts';
 import { ClientProcess } from './client-process.ts';
+import { Operator } from './operator.ts';
 import { Program } from './program.ts';
+import { ProgramTree } from './program-tree.ts';
 import { drawRecipesProfile, type RecipesProfile } from './recipes-profile.ts';
+import { checkCreates, drawSites, LOGIN, PRIVATE_ACL, type Site } from './sites.ts';
 import type { Workload } from './workloads/workload.ts';
 import { WORKLOADS } from './workloads/workloads.ts';
 
@@ -70,12 +73,15 @@ class Programs implements Applications {
   readonly #profile: RecipesProfile;
   readonly #sabotage: RecipesRunOptions['sabotage'];
   readonly #random: Random;
-  readonly #workload: Workload;
+  readonly #tree: ProgramTree;
+  readonly #sites: readonly Site[];
+  readonly #workloads: readonly Workload[];
   readonly #faults: ClientFaults;
-  /** The present program of each index. */
+  /** The present program of each index, for one workload after the other. */
   readonly #programs: Program[] = [];
   /** All programs so far. */
   readonly #started: Program[] = [];
+  #operator: Operator | null = null;
   #phase: 'faulty' | 'calm' | 'stopped' = 'faulty';
 
   constructor(run: EnsembleRun, profile: RecipesProfile, sabotage: RecipesRunOptions['sabotage']) {
@@ -83,16 +89,24 @@ class Programs implements Applications {
     this.#profile = profile;
     this.#sabotage = sabotage;
     this.#random = run.world.random.fork();
-    const path = drawRecipePath(this.#random);
-    for (const shape of rareShapesOf(path, 0)) run.world.count(`recipe at a ${shape}`);
-    this.#workload = WORKLOADS[profile.recipe](run, path, profile);
+    this.#tree = new ProgramTree(run.checkers.tree, profile.chroot);
+    this.#sites = drawSites(this.#random, profile);
+    for (const shape of rareShapesOf(this.#sites[0]!.path, 0))
+      run.world.count(`recipe at a ${shape}`);
+    if (profile.neighbour !== null) run.world.count('recipe with a neighbour');
+    if (profile.chroot !== '') run.world.count('recipe in a chroot');
+    if (profile.hasAcl) run.world.count('recipe with an ACL');
+    const setting = { world: run.world, tree: this.#tree };
+    this.#workloads = this.#sites.map(({ recipe, path }) =>
+      WORKLOADS[recipe](setting, path, profile),
+    );
     this.#faults = new ClientFaults({
       run,
       faults: profile.clientFaults,
       faultMs: profile.clientFaultMs,
       processes: () => this.hosts,
       pickVictim: (random) => {
-        const targets = random.chance(70) ? this.#workload.targets?.() : undefined;
+        const targets = random.chance(70) ? this.#workloads[0]!.targets?.() : undefined;
         // While there is no holder, further faults would only keep it that way.
         return targets?.length === 0 ? null : random.pick(targets ?? this.#programs).process;
       },
@@ -100,12 +114,24 @@ class Programs implements Applications {
   }
 
   get hosts(): readonly ClientProcess[] {
-    return this.#programs.map(({ process }) => process);
+    return this.#programs.slice(0, this.#profile.processCount).map(({ process }) => process);
   }
 
   start(): void {
-    this.#run.world.tell('world', `runs the recipe ${this.#profile.recipe}`);
-    this.#run.checkers.onCommitted(() => this.#workload.check?.());
+    const { world, ensemble, checkers } = this.#run;
+    for (const { recipe, path } of this.#sites)
+      world.tell('world', `runs the recipe ${recipe} at ${path}`);
+    checkers.onCommitted(({ txn }) => {
+      this.#tree.onCommitted(txn, { isOperator: this.#operator?.hasSent(txn) === true });
+      checkCreates(txn, this.#sites, this.#profile);
+      this.#check();
+    });
+    if (this.#profile.hasOperator) {
+      const client = { ...this.#clientOptions(), reopenSession: true };
+      const options = { name: '10.0.2.1', clockRate: 1, client };
+      this.#operator = new Operator(new ClientProcess(options, world, ensemble.network));
+      this.#operator.run(world, this.#tree, this.#sites).catch((error) => world.fail(error));
+    }
     this.#supervise();
     this.#faults.start();
   }
@@ -113,6 +139,7 @@ class Programs implements Applications {
   endFaults(): void {
     this.#phase = 'calm';
     this.#faults.end();
+    this.#operator?.process.kill();
     for (const program of this.#programs) program.isCalm = true;
   }
 
@@ -131,10 +158,12 @@ class Programs implements Applications {
     const busy = (): Program[] => survivors.filter(({ isIdle }) => !isIdle);
     await this.#until('WaitsEnd', () => named(busy(), 'wait after an abort or the client’s end'));
     const living = (): Program[] => programs.filter(({ isOver }) => !isOver);
-    await this.#until('EqualsTree', () => this.#workload.difference?.(living()) ?? null);
+    for (const workload of this.#workloads) {
+      await this.#until('EqualsTree', () => workload.difference?.(living()) ?? null);
+    }
 
     const fail = (error: unknown): void => world.fail(error);
-    for (const program of living()) this.#workload.dispose?.(program).catch(fail);
+    for (const program of living()) program.workload.dispose?.(program).catch(fail);
     await this.#until('NoOrphans', () => this.#orphans(living()));
     for (const { client } of living()) client.close().catch(fail);
     const withTimers = (): Program[] => survivors.filter(({ process }) => process.timerCount > 0);
@@ -167,51 +196,66 @@ class Programs implements Applications {
 
   #supervise(): void {
     if (this.#phase === 'stopped') return;
-    this.#workload.check?.();
+    this.#check();
     for (let index = 0; index < this.#profile.processCount; index++) {
-      if (this.#programs[index]?.isOver !== false) this.#programs[index] = this.#launch(index);
+      if (this.#programs[index]?.isOver !== false) this.#launch(index);
     }
     this.#run.world.in(SUPERVISION_MS, () => this.#supervise());
   }
 
-  #launch(index: number): Program {
+  #launch(index: number): void {
     const { world, ensemble } = this.#run;
     const random = this.#random;
     const { sessionTimeoutMs, clockSkewPermille: skew, optionsPercent } = this.#profile;
     const options = {
-      name: `10.0.1.${this.#started.length + 1}`,
+      name: `10.0.1.${this.#started.length / this.#workloads.length + 1}`,
       clockRate: 1 + random.pick([-skew, 0, skew]) / 1000,
       client: {
-        servers: ensemble.members.map(({ name }) => `${name}:${CLIENT_PORT}`).join(),
-        sessionTimeoutMs,
-        // The sessions are much shorter than usual, and so are these delays.
-        reconnectMinMs: 20,
-        reconnectMaxMs: 200,
+        ...this.#clientOptions(),
         retryPolicy: random.chance(optionsPercent),
         reopenSession: random.chance(optionsPercent),
         ...(random.chance(optionsPercent / 4) ? { requestTimeoutMs: sessionTimeoutMs / 2 } : {}),
       },
     };
-    const program = new Program(index, new ClientProcess(options, world, ensemble.network), world);
-    program.client.onState((state) => {
+    const process = new ClientProcess(options, world, ensemble.network);
+    process.client.onState((state) => {
       if (state === 'expired') world.count('client saw its session expire');
     });
-    program.isCalm = this.#phase === 'calm';
-    this.#started.push(program);
-    this.#sabotage?.(program.client);
-    program.start(this.#workload);
-    return program;
+    this.#sabotage?.(process.client);
+    process.client.start();
+    const { hasAcl, usesContainers: container, processCount } = this.#profile;
+    for (const [at, workload] of this.#workloads.entries()) {
+      const task = {
+        index,
+        workload,
+        options: { acl: hasAcl ? PRIVATE_ACL : undefined, container },
+      };
+      const program = new Program(task, process, world);
+      program.isCalm = this.#phase === 'calm';
+      this.#programs[at * processCount + index] = program;
+      this.#started.push(program);
+      program.start();
+    }
+  }
+
+  #clientOptions(): ClientOptions {
+    const { sessionTimeoutMs, chroot, hasAcl } = this.#profile;
+    return {
+      servers:
+        this.#run.ensemble.members.map(({ name }) => `${name}:${CLIENT_PORT}`).join() + chroot,
+      sessionTimeoutMs,
+      // The sessions are much shorter than usual, and so are these delays.
+      reconnectMinMs: 20,
+      reconnectMaxMs: 200,
+      auth: hasAcl ? [LOGIN] : [],
+    };
+  }
+
+  #check(): void {
+    for (const workload of this.#workloads) workload.check?.();
   }
 }
 
 function named(programs: readonly Program[], what: string): string | null {
   return programs.length === 0 ? null : `${programs.map(({ name }) => name)} ${what}`;
-}
-
-/** Draws a path that the other clients do not use, with room for three names below it. */
-function drawRecipePath(random: Random): string {
-  const maxDepth = MAX_DEPTH - 4;
-  // A run has only one path, and the test has few runs.
-  const depth = random.chance(20) ? maxDepth : drawDepth(random, maxDepth);
-  return ['/programs', ...drawNames(random, depth)].join('/');
 }

@@ -9,7 +9,6 @@ const LEAST: Readonly<Record<string, number>> = {
   'lock shared': 5,
   'lock lost': 3,
   'run reported a loss': 1,
-  'elected again': 1,
   'crowd of callers': 2,
   'several locks acquired': 5,
   'holder vanished': 2,
@@ -20,6 +19,12 @@ const LEAST: Readonly<Record<string, number>> = {
   'client saw its session expire': 5,
   'client isolated with its server': 5,
   'item acknowledged': 2,
+  'item taken after its delay': 1,
+  'znode kept': 3,
+  'operator deleted a znode': 3,
+  'recipe with a neighbour': 2,
+  'recipe in a chroot': 2,
+  'recipe with an ACL': 2,
   'counter increased': 5,
   'barrier passed after waiting': 1,
   'double barrier left': 2,
@@ -45,6 +50,16 @@ test('holders abort in time if their servers answer without a leader', async () 
     answersWithoutLease: true,
   });
   await runUntilReached({ 'lock lost': 3, 'lock-delay kept': 2 }, (seed) => ({ seed, profile }));
+});
+
+test('a candidate leads again after the operator has deleted its znode', async () => {
+  const profile = quietProfile({
+    recipe: 'election',
+    clientFaults: [],
+    hasOperator: true,
+    processCount: 2,
+  });
+  await runUntilReached({ 'elected again': 1, 'lock lost': 1 }, (seed) => ({ seed, profile }));
 });
 
 test('the same seed produces the same events', async () => {

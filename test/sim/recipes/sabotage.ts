@@ -1,8 +1,17 @@
 /** Mistakes that are injected into the recipes from outside, by replacing methods. */
-import { ErrorCode, isZkError, type MultiOp, type OkapiClient } from '../../../client/index.ts';
+import {
+  CreateMode,
+  type CreateOptions,
+  ErrorCode,
+  isZkError,
+  type MultiOp,
+  type OkapiClient,
+  OPEN_ACL_UNSAFE,
+} from '../../../client/index.ts';
 import { TreeReader } from '../../../client/recipes/cache/tree-reader.ts';
-import { Barrier, type Held, Lock, Queue } from '../../../client/recipes/index.ts';
+import { Barrier, Counter, type Held, Lock, Queue } from '../../../client/recipes/index.ts';
 import { HolderLease } from '../../../client/recipes/locks/holder-lease.ts';
+import { ReleasedItems } from '../../../client/recipes/queue/released-items.ts';
 import type { RecipesProfile } from './recipes-profile.ts';
 
 export type Sabotage = {
@@ -127,6 +136,82 @@ export const SABOTAGES: Readonly<Record<string, Sabotage>> = {
         ops.map((op) => (op.path.includes('/receipt-') ? { kind: 'check', path: '/' } : op)),
       ),
   },
+  'a lock makes containers of its ancestors': {
+    properties: ['StateLasts'],
+    profile: { recipe: 'lock', clientFaults: [], chroot: '/tenant' },
+    inClient: (client) => changeCreates(client, { parents: { container: true } }),
+  },
+  'ancestors are open to everybody': {
+    properties: ['AclApplied'],
+    profile: { recipe: 'queue', clientFaults: [], hasAcl: true },
+    inClient: (client) => changeCreates(client, { parents: { acl: OPEN_ACL_UNSAFE } }),
+  },
+  'a counter takes a container for a persistent znode': {
+    properties: ['StateLasts'],
+    profile: {
+      recipe: 'counter',
+      neighbour: { recipe: 'lock', place: 'at' },
+      clientFaults: [],
+      processCount: 1,
+    },
+    inClient: (client) => {
+      // As if the lock were always the first.
+      changeCreates(client, { mode: CreateMode.CONTAINER });
+      client.getLifetimes = async () => [{ kind: 'persistent' }];
+    },
+  },
+  'a counter starts again in silence': {
+    properties: ['ResetReported'],
+    profile: { recipe: 'counter', clientFaults: [], hasOperator: true },
+    inClass: () => {
+      const { add } = Counter.prototype;
+      return replace(Counter.prototype, 'add', {
+        value(this: Counter, ...args: Parameters<Counter['add']>) {
+          this.forget();
+          return add.apply(this, args);
+        },
+      });
+    },
+  },
+  'a holder does not watch its own znode': {
+    properties: ['LossNoticed'],
+    profile: { recipe: 'lock', clientFaults: [], hasOperator: true, processCount: 1 },
+    inClient: (client) => {
+      const getChildren = client.getChildren.bind(client);
+      // A znode's own contender is the first to watch it.
+      const watched = new Set<string>();
+      client.getChildren = (path, options) => {
+        const isHolder = options?.watch !== undefined && !watched.has(path);
+        if (isHolder) watched.add(path);
+        return getChildren(path, isHolder ? {} : options);
+      };
+    },
+  },
+  'a delay ends by a clock that is ahead of the leader’s': {
+    properties: ['NeverEarly'],
+    profile: { recipe: 'queue', clientFaults: [] },
+    inClient: (client) => {
+      const create = client.createWithStat.bind(client);
+      client.createWithStat = async (...args) => {
+        const { path, stat } = await create(...args);
+        return { path, stat: { ...stat, ctimeMs: stat.ctimeMs + 500 } };
+      };
+    },
+  },
+  'a consumer takes the least urgent item': {
+    properties: ['UrgentFirst'],
+    profile: { recipe: 'queue', clientFaults: [], processCount: 2 },
+    inClass: () =>
+      replace(ReleasedItems.prototype, 'pick', { value: (free: readonly string[]) => free.at(-1) }),
+  },
+  'a kept znode is not watched': {
+    properties: ['EqualsTree'],
+    profile: { recipe: 'ephemeral node', clientFaults: [], hasOperator: true },
+    inClient: (client) => {
+      const exists = client.exists.bind(client);
+      client.exists = (path) => exists(path);
+    },
+  },
   'a barrier is passed when a wait is aborted': {
     properties: ['BarrierHolds'],
     profile: { recipe: 'barrier', clientFaults: [] },
@@ -175,6 +260,11 @@ function changeHeld(change: (held: Held) => Held): () => void {
 function changeMultis(client: OkapiClient, change: (ops: readonly MultiOp[]) => MultiOp[]): void {
   const multi = client.multi.bind(client);
   client.multi = (ops, options) => multi(change(ops), options);
+}
+
+function changeCreates(client: OkapiClient, changes: CreateOptions): void {
+  const create = client.create.bind(client);
+  client.create = (path, data, options) => create(path, data, { ...options, ...changes });
 }
 
 function parentOf(path: string): string {

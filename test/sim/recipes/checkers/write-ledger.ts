@@ -1,4 +1,4 @@
-import { OutcomeUnknownError } from '../../../../client/recipes/index.ts';
+import { CounterResetError, OutcomeUnknownError } from '../../../../client/recipes/index.ts';
 import { Violation } from '../../checkers/violation.ts';
 import type { Program } from '../program.ts';
 
@@ -20,7 +20,7 @@ export class WriteLedger {
         program.note('outcome unknown', `of write ${id}`);
         throw error.cause;
       }
-      if (error instanceof Violation) throw error;
+      if (error instanceof Violation || error instanceof CounterResetError) throw error;
       if (this.#writes.get(id) === 'committed') {
         throw new Violation('ExactlyOnce', `write ${id} is committed, and fails with ${error}`);
       }

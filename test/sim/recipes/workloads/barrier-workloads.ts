@@ -1,22 +1,22 @@
 import { Barrier, DoubleBarrier } from '../../../../client/recipes/index.ts';
 import { equalInt64 } from '../../../../protocol/int64.ts';
 import { Violation } from '../../checkers/violation.ts';
-import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
+import type { ProgramTree } from '../program-tree.ts';
 import { childrenOf, isOwnedBy, nodeOf, type Workload, wasEver } from './workload.ts';
 
 /** The first program sets and removes a barrier, and the others wait at it. */
 export class BarrierWorkload implements Workload {
-  readonly #tree: ReferenceTree;
+  readonly #tree: ProgramTree;
   readonly #path: string;
 
-  constructor(tree: ReferenceTree, path: string) {
+  constructor(tree: ProgramTree, path: string) {
     this.#tree = tree;
     this.#path = path;
   }
 
   async step(program: Program): Promise<void> {
-    const barrier = new Barrier(program.client, this.#path);
+    const barrier = new Barrier(program.client, this.#path, program.options);
     if (program.index === 0) {
       await this.#expect('set', true, () => barrier.set(program.waiting()));
       await program.work();
@@ -42,19 +42,34 @@ export class BarrierWorkload implements Workload {
 
 /** Programs enter and leave a double barrier in rounds. One program more than a round has runs. */
 export class DoubleBarrierWorkload implements Workload {
-  readonly #tree: ReferenceTree;
+  readonly #tree: ProgramTree;
   readonly #path: string;
   readonly #memberCount: number;
 
-  constructor(tree: ReferenceTree, path: string, programCount: number) {
+  constructor(tree: ProgramTree, path: string, programCount: number) {
     this.#tree = tree;
     this.#path = path;
     this.#memberCount = programCount - 1;
   }
 
   async step(program: Program): Promise<void> {
+    const since = this.#tree.count;
+    try {
+      await this.#round(program);
+    } catch (error) {
+      const isGone = /NONODE|znode of this member is gone/.test(String(error));
+      if (!isGone || !this.#tree.operatorDeletedAny(`${this.#path}/`, since)) throw error;
+    }
+  }
+
+  async #round(program: Program): Promise<void> {
     const tree = this.#tree;
-    const barrier = new DoubleBarrier(program.client, this.#path, this.#memberCount);
+    const barrier = new DoubleBarrier(
+      program.client,
+      this.#path,
+      this.#memberCount,
+      program.options,
+    );
     const since = tree.count;
     await barrier.enter(program.waiting());
     const isFull = (count: number): boolean =>

@@ -1,12 +1,12 @@
-import { ErrorCode, isZkError } from '../../../../client/index.ts';
+import { ErrorCode, isZkError, OPEN_ACL_UNSAFE } from '../../../../client/index.ts';
 import { TreeCache, type TreeEvent } from '../../../../client/recipes/index.ts';
 import { isTransient } from '../../../../client/recipes/requests.ts';
 import { zxidToString } from '../../../../protocol/zxid.ts';
 import type { Random } from '../../../support/random.ts';
-import { drawNames, pathsDownTo } from '../../../support/shapes.ts';
+import { drawNames } from '../../../support/shapes.ts';
 import { Violation } from '../../checkers/violation.ts';
-import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
+import type { ProgramTree } from '../program-tree.ts';
 import { differing, nodeOf, paddedValue, type Workload } from './workload.ts';
 
 const CONFLICTS: readonly number[] = [ErrorCode.NONODE, ErrorCode.NODEEXISTS, ErrorCode.NOTEMPTY];
@@ -16,7 +16,7 @@ type Follower = { readonly cache: TreeCache; readonly mirror: Map<string, string
 
 /** Each program changes a tree, and follows it with a cache. */
 export class CacheWorkload implements Workload {
-  readonly #tree: ReferenceTree;
+  readonly #tree: ProgramTree;
   readonly #root: string;
   /** Few paths, so that programs change the same znodes. */
   readonly #paths: readonly string[];
@@ -25,7 +25,7 @@ export class CacheWorkload implements Workload {
   readonly #followers = new Map<Program, Follower>();
   #writeCount = 0;
 
-  constructor(tree: ReferenceTree, root: string, random: Random) {
+  constructor(tree: ProgramTree, root: string, random: Random) {
     this.#tree = tree;
     this.#root = root;
     const [a, b, x, y] = drawNames(random, 4);
@@ -45,7 +45,7 @@ export class CacheWorkload implements Workload {
   }
 
   difference(programs: readonly Program[]): string | null {
-    const paths = this.#subtree(this.#root);
+    const paths = this.#tree.subtree(this.#root);
     const nodes = paths.map((path) => ({ path, ...nodeOf(this.#tree, path)! }));
     const expected = nodes.map(({ path, data, mzxid }) => `${path}=${data}@${zxidToString(mzxid)}`);
     const expectedData = nodes.map(({ path, data }) => `${path}=${data}`);
@@ -83,25 +83,17 @@ export class CacheWorkload implements Workload {
     const path = random.pick(this.#paths);
     const number = ++this.#writeCount;
     const data = paddedValue(program, number);
-    const missing = pathsDownTo(this.#root)
-      .slice(0, -1)
-      .filter((each) => nodeOf(this.#tree, each) === null);
+    const how = { acl: program.options.acl ?? OPEN_ACL_UNSAFE, parents: path === this.#root };
     try {
-      if (missing.length > 0) await client.multi(missing.map((path) => ({ kind: 'create', path })));
       // No later change of such a znode makes up for a missed event.
-      if (!isCalm && random.chance(10)) await client.create(`${this.#onceParent}/${number}`, data);
-      else if (nodeOf(this.#tree, path) === null) await client.create(path, data);
+      if (!isCalm && random.chance(10))
+        await client.create(`${this.#onceParent}/${number}`, data, how);
+      else if (nodeOf(this.#tree, path) === null) await client.create(path, data, how);
       else if (random.chance(50)) await client.setData(path, data);
       else await client.delete(path);
     } catch (error) {
       if (!isZkError(error) || !CONFLICTS.includes(error.code)) throw error;
     }
-  }
-
-  #subtree(path: string): string[] {
-    const node = nodeOf(this.#tree, path);
-    if (node === null) return [];
-    return [path, ...node.children.flatMap((name) => this.#subtree(`${path}/${name}`))];
   }
 }
 

@@ -2,10 +2,10 @@ import { ErrorCode, isZkError } from '../../../../client/index.ts';
 import { fenceOf } from '../../../../client/recipes/index.ts';
 import { isTransient } from '../../../../client/recipes/requests.ts';
 import { Violation } from '../../checkers/violation.ts';
-import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { World } from '../../ensemble/world.ts';
 import { Holds } from '../checkers/holds.ts';
 import { isExpected, type Program } from '../program.ts';
+import type { ProgramTree } from '../program-tree.ts';
 import { type Hold, isLost } from './lock-forms.ts';
 import { nodeOf, type Workload } from './workload.ts';
 
@@ -40,7 +40,7 @@ const CLOCK_TOLERANCE = 0.98;
  */
 export class LockWorkload implements Workload {
   readonly #world: World;
-  readonly #tree: ReferenceTree;
+  readonly #tree: ProgramTree;
   readonly #path: string;
   readonly #kind: LockKind;
   readonly #holds: Holds;
@@ -53,9 +53,11 @@ export class LockWorkload implements Workload {
   readonly #proven = new Set<Program>();
   #vanishedAtMs = Number.NEGATIVE_INFINITY;
   #lastHolder: Program | null = null;
+  /** The tree's count at the last two grants. A holder announces its delay before its grant. */
+  #lastGrantCounts = [0, 0];
   #writeCount = 0;
 
-  constructor(world: World, tree: ReferenceTree, path: string, kind: LockKind) {
+  constructor(world: World, tree: ProgramTree, path: string, kind: LockKind) {
     this.#path = path;
     this.#world = world;
     this.#tree = tree;
@@ -127,6 +129,8 @@ export class LockWorkload implements Workload {
     this.#holds.add({ program, signal, path, isExclusive });
     if (this.#holds.holders.length > 1) this.#world.count('lock shared');
 
+    // Such a holder can enter after its successor, which is what tokens are for.
+    if (this.#tree.operatorDeleted(path)) return;
     const last = this.#lastTokens;
     const least = isExclusive ? last.any : last.exclusive;
     if (!(token > least)) throw new Violation('TokensGrow', `token ${token} follows ${least}`);
@@ -135,7 +139,12 @@ export class LockWorkload implements Workload {
 
     const { lockDelayMs = 0 } = this.#kind;
     const freeMs = this.#world.nowMs - this.#vanishedAtMs;
-    if (freeMs < lockDelayMs * CLOCK_TOLERANCE) {
+    const isLifted = this.#tree.operatorDeletedAny(
+      `${this.#path}/delay-`,
+      this.#lastGrantCounts[0]!,
+    );
+    this.#lastGrantCounts = [this.#lastGrantCounts[1]!, this.#tree.count];
+    if (freeMs < lockDelayMs * CLOCK_TOLERANCE && !isLifted) {
       throw new Violation('LockDelay', `the lock was free for ${freeMs} of ${lockDelayMs} ms`);
     }
     if (lockDelayMs > 0 && freeMs < Number.POSITIVE_INFINITY) this.#world.count('lock-delay kept');
@@ -145,7 +154,7 @@ export class LockWorkload implements Workload {
 
   /** Writes without a look at the signal, so that only the fence protects the write. */
   async #write(program: Program, sequencer: string): Promise<void> {
-    const path = `/fenced-${++this.#writeCount}`;
+    const path = `/fenced-${++this.#writeCount}-${sequencer.split('/').at(-1)}`;
     this.#fenced.set(path, sequencer);
     try {
       await program.client.multi([fenceOf(sequencer), { kind: 'create', path }]);

@@ -3,8 +3,8 @@ import {
   ServiceRegistry,
   type ServiceWatch,
 } from '../../../../client/recipes/index.ts';
-import type { ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
+import type { ProgramTree } from '../program-tree.ts';
 import { childrenOf, differing, isOwnedBy, nodeOf, type Workload } from './workload.ts';
 
 type Member = {
@@ -15,14 +15,14 @@ type Member = {
 
 /** Each program registers, updates and unregisters an instance, and watches those of all others. */
 export class RegistryWorkload implements Workload {
-  readonly #tree: ReferenceTree;
+  readonly #tree: ProgramTree;
   readonly #path: string;
   /** Of the service. */
   readonly #name: string;
   readonly #members = new Map<Program, Member>();
   #port = 0;
 
-  constructor(tree: ReferenceTree, path: string, name: string) {
+  constructor(tree: ProgramTree, path: string, name: string) {
     this.#tree = tree;
     this.#path = path;
     this.#name = name;
@@ -30,7 +30,7 @@ export class RegistryWorkload implements Workload {
 
   async step(program: Program): Promise<void> {
     const member = this.#members.get(program) ?? {
-      registry: new ServiceRegistry(program.client, this.#path),
+      registry: new ServiceRegistry(program.client, this.#path, program.options),
       watch: null,
       registration: null,
     };

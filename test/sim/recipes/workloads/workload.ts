@@ -1,8 +1,9 @@
 import type { Int64 } from 'jute-ts';
 import { equalInt64 } from '../../../../protocol/int64.ts';
 import { drawValueBytes } from '../../../support/shapes.ts';
-import type { ReferenceNode, ReferenceTree } from '../../ensemble/checkers/reference-tree.ts';
+import type { ReferenceNode } from '../../ensemble/checkers/reference-tree.ts';
 import type { Program } from '../program.ts';
+import type { ProgramTree } from '../program-tree.ts';
 
 /** The use of one recipe by several programs, with its checkers. Violations are thrown. */
 export interface Workload {
@@ -24,12 +25,12 @@ export function paddedValue({ random }: Program, number: number): string {
 }
 
 /** Returns the committed state of a znode; null if it does not exist. */
-export function nodeOf(tree: ReferenceTree, path: string): ReferenceNode | null {
+export function nodeOf(tree: ProgramTree, path: string): ReferenceNode | null {
   return tree.nodeAt(path, tree.count);
 }
 
 /** Returns the committed children of a znode, by path. */
-export function childrenOf(tree: ReferenceTree, path: string): Map<string, ReferenceNode> {
+export function childrenOf(tree: ProgramTree, path: string): Map<string, ReferenceNode> {
   const paths = (nodeOf(tree, path)?.children ?? []).map((name) => `${path}/${name}`);
   return new Map(paths.map((child) => [child, nodeOf(tree, child)!]));
 }
@@ -40,7 +41,7 @@ export function isOwnedBy(node: ReferenceNode, sessionId: Int64 | undefined): bo
 
 /** Returns whether a state of the tree after `since` or more transactions satisfies `isSo`. */
 export function wasEver(
-  tree: ReferenceTree,
+  tree: ProgramTree,
   since: number,
   isSo: (count: number) => boolean,
 ): boolean {

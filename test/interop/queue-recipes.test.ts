@@ -320,6 +320,11 @@ for (const kind of SERVERS.slice(0, 2)) {
       await barrier.set();
       const passed = barrier.wait();
       const hasPassed = track(passed);
+      const stop = new AbortController();
+      const aborted = assert.rejects(barrier.wait(stop), { name: 'AbortError' });
+      await roundTrips(client);
+      stop.abort();
+      await aborted;
       await client.setData('/b/gate', 'no removal');
       await roundTrips(client);
       assert.equal(hasPassed(), false);

@@ -8,11 +8,12 @@ import {
   WatcherType,
 } from '../../index.ts';
 import { REMOVABLE, readLifetime } from '../lifetime.ts';
+import { SharedPerPath } from '../per-path.ts';
 import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { ensurePath, nullIf, repeat } from '../requests.ts';
+import { childPath, ensurePath, nullIf, repeat } from '../requests.ts';
 import { acrossSessions, repeatAcrossSessions } from '../sessions.ts';
 import { awaitEarlierWrites } from '../unique-node.ts';
-import type { WaitOptions } from '../waiting.ts';
+import { abortable, type WaitOptions } from '../waiting.ts';
 import { Watching } from '../watching.ts';
 
 export type BarrierOptions = {
@@ -21,6 +22,12 @@ export type BarrierOptions = {
 };
 
 const BARRIER_OPTIONS: Check = optionsOf({ acl: ACL_OPTION });
+
+/** The waiters of one client share the watch of a barrier, by its path and id. */
+const REMOVALS = new SharedPerPath<{
+  readonly stop: AbortController;
+  readonly done: Promise<void>;
+}>();
 
 /**
  * Blocks processes while a persistent znode exists, as Curator's `DistributedBarrier` and kazoo's
@@ -77,23 +84,32 @@ export class Barrier {
   async wait(options: WaitOptions = {}): Promise<void> {
     WAIT_OPTIONS(options, 'wait: options');
     const [client, path, { signal }] = [this.#client, this.#path, options];
-    const current = (): Promise<string | null> =>
-      repeat(client, () => this.#currentId('wait'), signal);
-    const first = await acrossSessions(client, current);
+    const first = await repeatAcrossSessions(client, () => this.#currentId('wait'), signal);
     if (first === null) return;
-    await acrossSessions(client, async () => {
-      const watching = new Watching(client, WatcherType.Data, signal);
-      try {
-        for (;;) {
-          const stat = await watching.read(path, (watch) => client.exists(path, watch));
-          // The server of a new session can be behind, and not have the barrier yet.
-          if (idOf(stat) === first) await watching.changed();
-          else if ((await current()) !== first) return;
-        }
-      } finally {
-        watching.close();
-      }
+    const { value: removal, end } = REMOVALS.use(client, childPath(path, first), () => {
+      const stop = new AbortController();
+      return { stop, done: acrossSessions(client, () => this.#awaitRemoval(first, stop.signal)) };
     });
+    try {
+      await abortable(removal.done, signal);
+    } finally {
+      if (end()) removal.stop.abort();
+    }
+  }
+
+  async #awaitRemoval(id: string, signal: AbortSignal): Promise<void> {
+    const [client, path] = [this.#client, this.#path];
+    const watching = new Watching(client, WatcherType.Data, signal);
+    try {
+      for (;;) {
+        const stat = await watching.read(path, (watch) => client.exists(path, watch));
+        // The server of a new session can be behind, and not have the barrier yet.
+        if (idOf(stat) === id) await watching.changed();
+        else if ((await repeat(client, () => this.#currentId('wait'), signal)) !== id) return;
+      }
+    } finally {
+      watching.close();
+    }
   }
 
   /** Identifies the barrier that is set, also if this client's server is behind; null for none. */

@@ -134,6 +134,8 @@ export class Candidacy {
     const { client, rules, signal } = this;
     const stopCaller = onAbort(callerSignal, () => this.#end(callerSignal?.reason, 'withdrawn'));
     this.#stops.push(onAbort(client.sessionSignal, () => this.#lose('sessionEnded')));
+    // Keeps the signal's one listener, which each request would otherwise add and remove.
+    const stopListening = onAbort(signal, () => {});
     try {
       signal.throwIfAborted();
       this.#stops.push(this.#lease.retain(() => this.#onLease()));
@@ -168,6 +170,7 @@ export class Candidacy {
       throw error;
     } finally {
       stopCaller();
+      stopListening();
     }
   }
 
@@ -281,22 +284,35 @@ export class Candidacy {
       this.#end(RELEASED, 'released');
       await abortable(this.#removal, options.signal);
     };
-    return {
-      get signal() {
-        return currentSignal();
-      },
+    const grant: Omit<Grant, 'signal'> & LazySignal = {
       fencingToken: risingTokenOf(this.client, this.rules.path, stat),
       fence: fenceOf(path),
       sequencer: path,
       release,
       [Symbol.asyncDispose]: () => release(),
+      [CURRENT_SIGNAL]: currentSignal,
       [FINISH]: async () => {
         await release();
         if (this.#lateLoss !== null) throw new LockLostError(this.rules.path, this.#lateLoss);
       },
     };
+    return Object.defineProperty(grant, 'signal', SIGNAL_GETTER) as Grant & LazySignal;
   }
 }
+
+const CURRENT_SIGNAL = Symbol('currentSignal');
+type LazySignal = { [CURRENT_SIGNAL](): AbortSignal };
+
+/**
+ * A getter of its own would give each holder a new shape in the engine, which slows a hand-over.
+ */
+const SIGNAL_GETTER: PropertyDescriptor = {
+  enumerable: true,
+  configurable: true,
+  get(this: LazySignal): AbortSignal {
+    return this[CURRENT_SIGNAL]();
+  },
+};
 
 /** `withdrawn` ends a candidacy that has not become the holder. */
 type Ending = 'released' | 'lost' | 'withdrawn';

@@ -35,7 +35,7 @@ const WRAPPED = /(2147483647|[-_]-\d{9,10})$/;
  * also as persistent znodes, which kazoo's `acquire(ephemeral=False)` creates.
  */
 const CERTAIN =
-  /(^([0-9a-f]{8,16}-[0-9a-f]+|[0-9a-f]{32}|_c_[0-9a-f-]+)-(lock|latch|lease)-|__(READ|WRIT|r?lock)__)-?\d+$/;
+  /^(?:(?:[0-9a-f]{8,16}-[0-9a-f]+|[0-9a-f]{32}|_c_[0-9a-f-]+)-(?:lock|latch|lease)-|.*__(?:READ|WRIT|r?lock)__)-?\d+$/;
 
 export function isReader(name: string): boolean {
   return READER.test(name);

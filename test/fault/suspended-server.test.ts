@@ -38,7 +38,7 @@ for (const socketThreads of ['0', String(USUAL_THREADS)]) {
     assert.doesNotMatch(server.log(), /session expired/);
     // Silent clients still lose their sessions.
     await Promise.allSettled(clients.map(({ closed }) => closed));
-    await server.stop();
+    await server.kill('SIGTERM');
     assert.match(server.log(), /session expired/);
   });
 }

@@ -84,6 +84,7 @@ async function openedBy(
     const { zk_znode_count, zk_ephemerals_count } = state.numbers;
     return { ...state, nodes, numbers: { zk_znode_count, zk_ephemerals_count } };
   } finally {
+    await server.kill('SIGKILL');
     await server.stop();
     await temp.remove();
   }

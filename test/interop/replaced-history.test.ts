@@ -97,6 +97,7 @@ describe('Apache ZooKeeper on a directory whose history is being replaced', {
         assert.ok(!names.includes(OLD) || !names.includes(NEW), names.join());
         found.push(names.includes(NEW) ? 'new' : 'old');
         await client.close();
+        await apache.kill('SIGKILL');
         await apache.stop();
       }
       assert.match(found.join(' '), /^old( old)*( new)+$/);

@@ -55,11 +55,12 @@ describe('okapi-client', { skip: skipWithoutKdc() || skipWithoutCertificates('pe
       '.package-lock.json',
       'okapi-client',
     ]);
-    // install.test.ts installs this package. Its bundle has all dependencies but one.
-    const okapi = `${project}/node_modules/okapi`;
-    await mkdir(okapi);
-    const packed = await pack(project, '--ignore-scripts');
-    await run('tar', ['-xzf', packed, '--strip-components=1', '-C', okapi]);
+    // install.test.ts packs this package, which can write the bundle that other tests run.
+    for (const part of ['package.json', 'client/dist', 'dist/cli/main.js', 'dist/cli/bundle']) {
+      await cp(`${REPOSITORY}/${part}`, `${project}/node_modules/okapi/${part}`, {
+        recursive: true,
+      });
+    }
     await symlink(`${REPOSITORY}/node_modules/lmdb`, `${tools}/lmdb`);
     ways = await startServers(temp.path, cleanups);
   });
@@ -93,7 +94,7 @@ describe('okapi-client', { skip: skipWithoutKdc() || skipWithoutCertificates('pe
     const { scripts, version } = JSON.parse(await read('package.json'));
     assert.deepEqual(Object.keys(scripts), ['prepack']);
     assert.equal(version, JSON.parse(await read('../okapi/package.json')).version);
-    assert.equal(await read('LICENSE'), await read('../okapi/LICENSE'));
+    assert.equal(await read('LICENSE'), await read(`${REPOSITORY}/LICENSE`));
     assert.match(await read('dist/types/client/zk-error.d.cts'), /\*\/\nexport declare class Zk/);
   });
 

@@ -8,6 +8,8 @@ export type Stage = {
   readonly concurrency: number;
   /** Further files. Of each list, only one runs at a time. They count for `concurrency`. */
   readonly lanes?: readonly (readonly TestFile[])[];
+  /** Files that mostly wait. When the lanes have ended, one runs in addition to `concurrency`. */
+  readonly waiting?: readonly TestFile[];
 };
 
 export type Plan = {
@@ -66,6 +68,19 @@ const NEEDS_SEVERAL_THREADS =
 const NEEDS_NO_THREADS =
   /\/(member-directories|recover|exchange|backup|sasl-ensemble|kerberos-ensemble|prometheus-alerts|teeth)\.test/;
 
+/** Files that use a third of a core or less, because they wait for sessions and timeouts. */
+const MOSTLY_WAITS =
+  /interop\/(apache-suite|client-sessions|console-members|kazoo|local-console|vip-lease)\.test/;
+
+/** Files of the layer `slow` that start no processes and read no real clock. */
+const ONLY_COMPUTES = [
+  /unit\/(lib\/(der|kerberos|sasl)|protocol|znodes\/past)\b/,
+  /unit\/cli\/(backup|container\/variable-table)\b/,
+  /unit\/server\/(blame|config|role|session|request\/large-sessions)\b/,
+  /unit\/storage\/(log|snapshot|timeline|recovery\/(load|replace|truncate)|tree\/data-tree)\b/,
+  /unit\/storage\/checkpoint\/checkpoint(-crash)?\./,
+];
+
 const SOME_SEEDS_WITHOUT_THREADS: TestFile = {
   layer: 'differential',
   source: 'test/differential/differential.test.ts',
@@ -95,16 +110,19 @@ export function planOf(files: readonly TestFile[]): Plan {
  * for about half of its time, so three run at once.
  */
 export function planOfAll(): Plan {
+  const waits = ({ source }: TestFile): boolean => MOSTLY_WAITS.test(source);
+  const computes = ({ source }: TestFile): boolean => ONLY_COMPUTES.some((it) => it.test(source));
   // The layer with the shortest files is last, so that no long file runs alone at the end.
   const files = [
     ...withThreads('differential'),
     ...withThreads('console'),
-    ...withThreads('interop'),
+    ...withThreads('interop').filter((file) => !waits(file)),
+    fileOf('package', 'client'),
     SOME_SEEDS_WITHOUT_THREADS,
     ...withoutThreads('differential'),
     ...withoutThreads('console'),
     ...withoutThreads('interop'),
-    ...filesOf('slow'),
+    ...filesOf('slow').filter((file) => !computes(file)),
   ];
   const lanes = [
     // These load servers to their limits.
@@ -114,17 +132,27 @@ export function planOfAll(): Plan {
   ];
   // `npm pack` can write the bundle that servers run, so only a clone is used beside it.
   const last = [
-    [fileOf('apps', 'clickhouse'), ...filesOf('package', '!from-git')],
+    [fileOf('apps', 'clickhouse'), fileOf('package', 'install')],
     [fileOf('package', 'from-git')],
   ];
   return {
     stages: [
-      { files: withoutControls(files), lanes: lanes.map(withoutControls), concurrency: 3 },
+      {
+        files: withoutControls(files),
+        lanes: lanes.map(withoutControls),
+        waiting: withoutControls(withThreads('interop').filter(waits)),
+        concurrency: 3,
+      },
       // The busy ensemble needs both cores.
       { files: filesOf('soak'), concurrency: 1 },
       { files: [], lanes: last, concurrency: 2 },
     ],
-    background: [...filesOf('cost'), ...filesOf('sim', '!main.test'), SIM_COMMAND],
+    background: [
+      ...filesOf('cost'),
+      ...filesOf('sim', '!main.test'),
+      SIM_COMMAND,
+      ...filesOf('slow').filter(computes),
+    ],
   };
 }
 

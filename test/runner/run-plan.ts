@@ -33,15 +33,18 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
   const foreground = async (): Promise<void> => {
     for (const stage of plan.stages) {
       const queue = queueOf(stage);
-      const work = async (_: unknown, index: number): Promise<void> => {
-        await run.work(queueOf({ files: stage.lanes?.[index] ?? [], concurrency: 1 }));
-        await run.work(queue);
-      };
-      await Promise.all(Array.from({ length: stage.concurrency }, work));
+      const waiting = queueOf({ files: stage.waiting ?? [], concurrency: 1 });
+      const lanes = Array.from({ length: stage.concurrency }, (_, index) =>
+        run.work(queueOf({ files: stage.lanes?.[index] ?? [], concurrency: 1 })),
+      );
+      await Promise.all([
+        ...lanes.map((lane) => lane.then(() => run.work(queue)).then(() => run.work(waiting))),
+        Promise.all(lanes).then(() => run.work(waiting)),
+      ]);
     }
-    await run.work(background);
   };
-  await Promise.all([run.work(background), foreground()]);
+  // One for each core, so that none is idle while all tests of servers wait.
+  await Promise.all([run.work(background), run.work(background), foreground()]);
 
   const times = [...run.results].flatMap(([job, result]) => timesOf(job, result));
   if (times.length > 1) say('the slowest files', slowestOf(times));
@@ -100,7 +103,7 @@ class Run {
     return runProcess(files, {
       env: variablesOf(job[0]),
       niceness: this.#background.length === 0 ? null : niceness,
-      timeoutMs: LAYERS[layer].timeoutMs,
+      timeoutMs: LAYERS[niceness === LOWEST_PRIORITY ? 'sim' : layer].timeoutMs,
       graceMs: GRACE_MS,
       onLine: (line) => this.#show(line),
     });

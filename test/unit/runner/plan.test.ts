@@ -6,7 +6,14 @@ import { variablesOf } from '../../runner/run-plan.ts';
 import { USUAL_THREADS } from '../../support/socket-threads.ts';
 
 function filesIn({ stages, background }: Plan): TestFile[] {
-  return [...stages.flatMap(({ files, lanes = [] }) => [...files, ...lanes.flat()]), ...background];
+  return [
+    ...stages.flatMap(({ files, lanes = [], waiting = [] }) => [
+      ...files,
+      ...waiting,
+      ...lanes.flat(),
+    ]),
+    ...background,
+  ];
 }
 
 const files = filesIn(planOfAll());
@@ -15,6 +22,13 @@ test('all has each layer except unit', () => {
   const layers = new Set(['unit', ...files.map(({ layer }) => layer)]);
   assert.deepEqual(layers, new Set(Object.keys(LAYERS)));
 });
+
+for (const layer of ['slow', 'package', 'sim', 'cost', 'soak'] as const) {
+  test(`all runs each file of ${layer} once`, () => {
+    const sources = (list: TestFile[]): string[] => list.map(({ source }) => source).sort();
+    assert.deepEqual(sources(files.filter((it) => it.layer === layer)), sources(filesOf(layer)));
+  });
+}
 
 test('each file of the gate exists, in its layer', () => {
   for (const { layer, source } of filesIn(planOfGate())) {

@@ -4,6 +4,8 @@
 // For `npm install -g git+…`, npm 10 and 11 run `npm install` in a temporary clone, and pass
 // `--global` on to it. That installs no compiler, and replaces the folder into which the package
 // will be unpacked by a link to the clone, which is then deleted. This script undoes both.
+// It relies on `bundleDependencies`: without any, npm unpacks the dependencies into that folder
+// while it is being replaced.
 import { execSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

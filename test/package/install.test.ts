@@ -68,7 +68,9 @@ describe('the packed package', () => {
     const files = await readdir(folder, { recursive: true });
     const others = files
       .filter((file) => /\.([cm]?[jt]s|map)$/.test(file))
-      .filter((file) => !/^(examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file));
+      .filter(
+        (file) => !/^(node_modules|examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file),
+      );
     assert.deepEqual(others.toSorted(), ['dist/cli/main.js', 'dist/server/main.js']);
     for (const [program, ...args] of [
       [process.execPath, path.join(folder, 'dist/server/main.js')],

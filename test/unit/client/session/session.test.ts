@@ -143,6 +143,7 @@ class Stage {
 
   #note(output: SessionOutput<TestRequest>): void {
     switch (output.kind) {
+      case 'lookUp':
       case 'expiring':
       case 'aborted':
         this.seen.push(output.kind);

@@ -1,13 +1,17 @@
 import { onAbort } from '../waiting.ts';
 
-type Waiter = { readonly limit: number; readonly admit: () => void };
+type Waiter = {
+  readonly limit: number;
+  readonly admit: () => void;
+  previous: Waiter | null;
+  next: Waiter | null;
+};
 
 /** Lets a limited number of callers proceed, strictly in the order of their arrival. */
 export class Admission {
-  readonly #waiters = new Set<Waiter>();
-  /** Stands behind `#first`. A new iterator would have to skip all deleted entries. */
-  readonly #cursor = this.#waiters.values();
-  #first: Waiter | undefined;
+  // A linked list. A Set's new iterator skips all deleted entries, and a kept one retains them.
+  #first: Waiter | null = null;
+  #last: Waiter | null = null;
   #insideCount = 0;
 
   /**
@@ -19,14 +23,15 @@ export class Admission {
   enter(limit: number, signal: AbortSignal | undefined, weight: number = 1): Promise<() => void> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
-      if (this.#waiters.size === 0 && this.#insideCount < limit)
-        return resolve(this.#occupy(weight));
+      if (this.#first === null && this.#insideCount < limit) return resolve(this.#occupy(weight));
       const admit = (): void => {
         stop();
         resolve(this.#occupy(weight));
       };
-      const waiter = { limit, admit };
-      this.#waiters.add(waiter);
+      const waiter: Waiter = { limit, admit, previous: this.#last, next: null };
+      if (this.#last === null) this.#first = waiter;
+      else this.#last.next = waiter;
+      this.#last = waiter;
       const stop = onAbort(signal, () => {
         this.#remove(waiter);
         reject(signal?.reason);
@@ -47,17 +52,17 @@ export class Admission {
   }
 
   #advance(): void {
-    while (this.#waiters.size > 0) {
-      const first = this.#first ?? this.#cursor.next().value;
-      this.#first = first;
-      if (first === undefined || this.#insideCount >= first.limit) return;
+    while (this.#first !== null && this.#insideCount < this.#first.limit) {
+      const first = this.#first;
       this.#remove(first);
       first.admit();
     }
   }
 
-  #remove(waiter: Waiter): void {
-    this.#waiters.delete(waiter);
-    if (this.#first === waiter) this.#first = undefined;
+  #remove({ previous, next }: Waiter): void {
+    if (previous === null) this.#first = next;
+    else previous.next = next;
+    if (next === null) this.#last = previous;
+    else next.previous = previous;
   }
 }

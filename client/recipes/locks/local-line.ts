@@ -32,6 +32,8 @@ export class LocalLine {
   readonly #waiters = new Admission();
   readonly #creations = new Admission();
   readonly #tries: { exclusive?: Tries; shared?: Tries } = {};
+  /** Callers that wait, with or without a znode. */
+  readonly #waiting = { exclusive: 0, shared: 0 };
   #userCount = 0;
   /** Settles after the last listing that was asked for. */
   #listed: Promise<unknown> = Promise.resolve();
@@ -71,12 +73,23 @@ export class LocalLine {
   ): Promise<T | null> {
     const { isExclusive, waits } = caller;
     const limit = isExclusive ? FEW : BATCH;
-    if (waits) {
-      const leave = await this.#waiters.enter(limit, signal);
-      // Readers that wait together enter together, however many they are.
-      return await join(isExclusive ? () => {} : leave).finally(leave);
-    }
     const kind = isExclusive ? 'exclusive' : 'shared';
+    const waiting = this.#waiting;
+    if (waits) {
+      let leave: (() => void) | undefined;
+      waiting[kind]++;
+      try {
+        leave = await this.#waiters.enter(limit, signal);
+        // Readers that wait together enter together, however many they are.
+        return await join(isExclusive ? () => {} : leave);
+      } finally {
+        waiting[kind]--;
+        leave?.();
+      }
+    }
+    signal?.throwIfAborted();
+    const isExcluded = waiting.exclusive > 0 || (isExclusive && waiting.shared > 0);
+    if (isExcluded && !this.#client.hasEnded) return null;
     this.#tries[kind] ??= new Tries();
     const tries = this.#tries[kind];
     const arrival = ++tries.count;

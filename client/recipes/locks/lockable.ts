@@ -5,7 +5,6 @@ import type { Grant } from './held.ts';
 
 export interface Lockable {
   readonly client: OkapiClient;
-  /** The parent of the holders' znodes. */
   readonly path: string;
   readonly kind: 'exclusive' | 'reader' | 'permit';
   acquire(options: WaitOptions): Promise<Grant>;

@@ -35,7 +35,7 @@ type MultiGrant = MultiHeld & Pick<Grant, typeof FINISH>;
 export class MultiLock {
   readonly #client: OkapiClient;
   /** As given, with duplicates. */
-  readonly #paths: readonly string[];
+  readonly #keys: readonly string[];
   /** In the order of acquisition. */
   readonly #parts: readonly Lockable[];
 
@@ -60,20 +60,20 @@ export class MultiLock {
     const given = Array.from(locks, (it, at) => toPart(client, it, `MultiLock: locks[${at}]`));
     const parts = new Map<string, Lockable>();
     for (const part of given) {
-      const known = parts.get(part.path);
-      if (known !== undefined && [known.kind, part.kind].includes('permit')) {
+      const known = parts.get(keyOf(part));
+      if (known !== undefined && part.kind === 'permit') {
         throw new TypeError(
           `MultiLock: two permits of ${part.path} can deadlock; give the semaphore once`,
         );
       }
       if (known === undefined || (known.kind === 'reader' && part.kind === 'exclusive')) {
-        parts.set(part.path, part);
+        parts.set(keyOf(part), part);
       }
     }
     this.#client = client;
-    this.#paths = given.map((it) => it.path);
+    this.#keys = given.map(keyOf);
     // A common prefix does not change the order of code units, so it is the same in every chroot.
-    this.#parts = [...parts.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
+    this.#parts = [...parts.values()].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
   }
 
   /** Calls `work` while it holds all locks, by the rules of {@link Lock.run}. */
@@ -117,11 +117,11 @@ export class MultiLock {
         for (const part of this.#parts) {
           const grant = await part[method]({ signal: attempt.signal });
           if (grant === null) return null;
-          grants.set(part.path, grant);
+          grants.set(keyOf(part), grant);
           stops.push(onAbort(grant.signal, () => attempt.abort()));
         }
         attempt.signal.throwIfAborted();
-        all = combine(this.#paths.flatMap((path) => grants.get(path) ?? []));
+        all = combine(this.#keys.flatMap((key) => grants.get(key) ?? []));
         return all;
       } catch (error) {
         callerSignal?.throwIfAborted();
@@ -138,6 +138,11 @@ export class MultiLock {
       }
     }
   }
+}
+
+/** Sorts like the path. A semaphore is independent of a lock with its path, and follows it. */
+function keyOf({ path, kind }: Lockable): string {
+  return kind === 'permit' ? `${path}\0` : path;
 }
 
 function toPart(client: OkapiClient, lock: string | LockSide, name: string): Lockable {

@@ -52,7 +52,7 @@ export class Semaphore {
     this.#gate = new Lock(client, childPath(path, 'locks'), this.#options);
     LOCKABLES.set(this, {
       client,
-      path: childPath(path, 'leases'),
+      path,
       kind: 'permit',
       acquire: (wait) => this.#acquire(wait),
       tryAcquire: (wait) => this.#tryAcquire(wait),

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { test } from 'node:test';
 import type { OkapiClient } from '../../../../client/index.ts';
 import { Lock, type LockSide, ReadWriteLock, Semaphore } from '../../../../client/recipes/index.ts';
+import { Admission } from '../../../../client/recipes/locks/admission.ts';
+import { usedHeapBytes } from '../../../support/used-heap.ts';
 import { stageTest } from './stage.ts';
 
 function together<T>(count: number, call: (at: number) => Promise<T>): Promise<T[]> {
@@ -91,4 +94,45 @@ stageTest('closing the client rejects the callers that have no znode yet', async
   const callers = together(30, () => assert.rejects(lock.acquire(), { name: 'SESSIONEXPIRED' }));
   await stage.pass(100);
   await Promise.all([callers, client.close()]);
+});
+
+stageTest('a try does not overtake a waiter that excludes it and has no znode', async (stage) => {
+  const { read, write } = new ReadWriteLock(stage.client(), '/a');
+  await write.run(() => {});
+  for (const first of [read, write]) {
+    for (const second of [read, write]) {
+      const waiting = first.acquire();
+      const tried = await second.tryAcquire();
+      assert.equal(tried !== null, first === read && second === read);
+      await tried?.release();
+      await (await waiting).release();
+    }
+  }
+});
+
+test('aborted waiters are forgotten, and the others keep their order', async () => {
+  const admission = new Admission();
+  const leave = await admission.enter(1, undefined);
+  const order: number[] = [];
+  const wait = async (id: number, signal?: AbortSignal): Promise<void> => {
+    (await admission.enter(1, signal))();
+    order.push(id);
+  };
+  const staying = [wait(0)];
+  const abortMany = async (id: number): Promise<WeakRef<AbortSignal>> => {
+    const stop = new AbortController();
+    const aborted = Array.from({ length: 100 }, () => wait(-1, stop.signal));
+    staying.push(wait(id));
+    aborted.push(wait(-1, stop.signal));
+    stop.abort();
+    await Promise.allSettled(aborted);
+    return new WeakRef(stop.signal);
+  };
+  const signals = [await abortMany(1), await abortMany(2)];
+  await new Promise(setImmediate);
+  usedHeapBytes();
+  assert(signals.every((it) => it.deref() === undefined));
+  leave();
+  await Promise.all(staying);
+  assert.deepEqual(order, [0, 1, 2]);
 });

@@ -246,3 +246,10 @@ stageTest('a MultiLock gives all locks or none, also if it loses one', async (st
   await assert.rejects(running, isFailure);
   assert.equal(await b.holder(), null);
 });
+
+stageTest('a MultiLock sorts a semaphore by its path, after a lock of that path', async (stage) => {
+  const client = stage.client();
+  const locks = ['/db-x', new Semaphore(client, '/db', 1), '/db'];
+  const { tokens } = await new MultiLock(client, locks).acquire();
+  assert(tokens[0]! > tokens[1]! && tokens[1]! > tokens[2]!, `${tokens}`);
+});

@@ -6,6 +6,7 @@ import { resolve } from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { GuardedProgram } from '../../cli/lock/io/guarded-program.ts';
+import { ProcessFamily } from '../../cli/lock/io/process-family.ts';
 import { connect, type OkapiClient } from '../../client/index.ts';
 import { Lock, ReadWriteLock } from '../../client/recipes/index.ts';
 import { SERVERS } from '../support/servers.ts';
@@ -140,6 +141,25 @@ for (const kind of SERVERS.slice(0, 2)) {
       },
     );
 
+    okapiTest('a loss that only the release shows is exit code 75', async (t) => {
+      const proxy = await TcpProxy.start(server);
+      t.after(() => proxy.stop());
+      const script = 'echo "$OKAPI_LOCK_SEQUENCER."; exec cat';
+      const run = okapi(t, ['/late', '--', 'sh', '-c', script], proxy.port);
+      const [, node] = await run.printed(/(.*)\.\n/);
+      proxy.stall();
+      await client.delete(node!);
+      run.child.stdin.end();
+      // The guard, which is the last child, is ended just before the release.
+      const family = new ProcessFamily({ pid: run.child.pid!, variable: 'NO_MARK', socket: '' });
+      family.follow();
+      while (family.running().length > 1) await pause(10);
+      proxy.resume();
+      const { code, errors } = await run.ended;
+      assert.equal(code, 75);
+      assert.match(errors, /was lost: the holder's znode was deleted; .* exited with 0/);
+    });
+
     okapiTest('arguments, input, the token and the exit code pass through', async (t) => {
       const words = ['-Dx=1', '--help', '--', '-n', '', '007', '1e3', '--version', '-Xmx1g', 'a b'];
       const script = 'echo $OKAPI_FENCING_TOKEN; printf "%s|" "$@"; cat; exit 42';
@@ -267,6 +287,17 @@ for (const kind of SERVERS.slice(0, 2)) {
     });
   });
 }
+
+test('a child without any mark stays in the family when its parent has ended', async (t) => {
+  const parent = start(t, 'sh', ['-c', 'sleep 60 >/dev/null 2>&1 & echo $!.; read x']);
+  const pid = Number((await parent.printed(/(\d+)\./))[1]);
+  t.after(() => process.kill(pid));
+  const family = new ProcessFamily({ pid: parent.child.pid!, variable: 'NO_MARK', socket: '' });
+  family.follow();
+  parent.child.stdin.end();
+  await parent.ended;
+  assert.deepEqual(family.running(), [pid]);
+});
 
 /** Runs a command under a lease that the test controls, and records the signals to it. */
 async function runGuarded(t: TestContext) {

@@ -100,7 +100,7 @@ export class GuardedProgram {
     const check = (): string | null => {
       if (lease.signal.aborted) {
         killAtMs = Math.min(killAtMs, nowMs() + LATE_GRACE_MS);
-        return (lease.signal.reason as Error).message.replace(/^lock .* is lost: |; [^;]*$/gs, '');
+        return causeOfLoss(lease.signal.reason);
       }
       // The guard has acted on the old deadline, whatever the lease says now.
       if (killAtMs > 0 && nowMs() >= killAtMs) return 'this process was paused for too long';
@@ -138,6 +138,7 @@ export class GuardedProgram {
     }
     this.#tell(`pid ${pid} ${socket}`);
     const family = new ProcessFamily({ pid, variable: this.#variable, socket });
+    family.follow();
 
     let code = null as number | null;
     let wake = (): void => {};
@@ -229,6 +230,11 @@ export class GuardedProgram {
   #tell(line: string): void {
     this.#guard.stdin?.write(`${line}\n`);
   }
+}
+
+/** Returns the part of a LockLostError's message that says why. */
+export function causeOfLoss(error: Error): string {
+  return error.message.replace(/^lock .* is lost: |; [^;]*$/gs, '');
 }
 
 /** Monotonic time that all processes of this machine share. */

@@ -37,8 +37,10 @@ async function guard(variable: string): Promise<void> {
   for await (const line of createInterface({ input: process.stdin })) {
     const [word, value, socket = ''] = line.split(' ');
     if (word === 'changed') family.running();
-    else if (word === 'pid') family = new ProcessFamily({ pid: Number(value), variable, socket });
-    else {
+    else if (word === 'pid') {
+      family = new ProcessFamily({ pid: Number(value), variable, socket });
+      family.follow();
+    } else {
       clearTimeout(timer);
       timer = setTimeout(onDeadline, Number(value) - Number(process.hrtime.bigint()) / 1e6);
     }

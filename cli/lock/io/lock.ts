@@ -1,6 +1,11 @@
 import { constants, hostname } from 'node:os';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
-import type { Held } from '../../../client/recipes/locks/held.ts';
+import {
+  FINISH,
+  type Grant,
+  type Held,
+  LockLostError,
+} from '../../../client/recipes/locks/held.ts';
 import { HolderLease } from '../../../client/recipes/locks/holder-lease.ts';
 import { Lock } from '../../../client/recipes/locks/lock.ts';
 import { MAX_LOCK_DELAY_MS } from '../../../client/recipes/locks/lock-delay.ts';
@@ -17,7 +22,7 @@ import { resolvePath } from '../../command/znode-path.ts';
 import { CLIENT_OPTIONS, PATH_OPERAND } from '../../node/node-arguments.ts';
 import { lineText } from '../../tool/value-text.ts';
 import { timeoutOption } from '../../write/io/lasting-session.ts';
-import { ENDING_SIGNALS, GuardedProgram } from './guarded-program.ts';
+import { causeOfLoss, ENDING_SIGNALS, GuardedProgram } from './guarded-program.ts';
 
 /** 1 is the default of flock(1), 75 is EX_TEMPFAIL, and 126 and 127 are those of shells. */
 const LockExit = { NOT_ACQUIRED: 1, LOST: 75, NOT_EXECUTABLE: 126, NOT_FOUND: 127 } as const;
@@ -91,8 +96,10 @@ export const lock: Command = {
       'this process, and the variables OKAPI_FENCING_TOKEN, a number that grows with each ' +
       'holder, and OKAPI_LOCK_SEQUENCER, the znode of this holder.\n\n' +
       'If the servers stop confirming the session, the command and its descendants get SIGTERM, ' +
-      'and an eighth of the session timeout later SIGKILL, before another process can have the ' +
-      'lock. They also get SIGKILL if this process is killed, or is stopped for that long.\n\n' +
+      'and an eighth of the session timeout later SIGKILL, before the session can expire. They ' +
+      'also get SIGKILL if this process is killed, or is stopped for that long. If the machine ' +
+      'is suspended, or an operator deletes the znode or ends the session, another process can ' +
+      'have the lock before they end; only the token protects against that.\n\n' +
       'The exit code is that of the command, or 128 plus the signal that has ended it; 1 if the ' +
       'lock was not acquired; 75 if it was lost; 126 if the command cannot be run, and 127 if it ' +
       'is not found.',
@@ -188,7 +195,16 @@ async function run(args: Arguments, context: Context): Promise<number> {
       onWaiting: (processes) => report(waitingText(path, processes)),
       onLost: (reason) => report(`${lineText(path)} is lost: ${reason}; ending the command`),
     });
-    if (end.kind === 'exited') return end.code;
+    if (end.kind === 'exited') {
+      program.close();
+      const loss = await release(held, client, report);
+      held = null;
+      if (loss === null) return end.code;
+      report(
+        `${lineText(path)} was lost: ${causeOfLoss(loss)}; check the work of the command, which has exited with ${end.code}`,
+      );
+      return LockExit.LOST;
+    }
     if (end.kind === 'lost') {
       // A release would cancel the lock-delay. The end of the session removes the znode.
       held = null;
@@ -234,18 +250,20 @@ async function awaitLease(
   }
 }
 
-/** Never rejects, so that the command's exit code stays. */
+/** Resolves with a loss that the reply proves. Other failures do not change the exit code. */
 async function release(
   held: Held,
   client: OkapiClient,
   report: (text: string) => void,
-): Promise<void> {
+): Promise<LockLostError | null> {
   try {
-    await held.release({ signal: AbortSignal.timeout(RELEASE_WAIT_MS) });
+    await abortable((held as Grant)[FINISH](), AbortSignal.timeout(RELEASE_WAIT_MS));
   } catch (error) {
+    if (error instanceof LockLostError) return error;
     const why = client.state === 'connected' ? (error as Error).message : 'there is no connection';
     report(`cannot release the lock: ${why}; it ends with the session`);
   }
+  return null;
 }
 
 function lockPath(args: Arguments, context: Context): string {

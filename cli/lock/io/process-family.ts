@@ -28,6 +28,9 @@ type ProcessRow = {
 const POLL_MS = 20;
 /** A process in an uninterruptible system call outlasts SIGKILL, but runs no more code. */
 const KILL_ROUNDS = 50;
+/** The pause between two samples of the children: `factor` times what the last one has taken. */
+const SAMPLE_PAUSE = { factor: 100, minMs: 100, maxMs: 1000 } as const;
+const HAS_CHILD_LISTS = existsSync('/proc/thread-self/children');
 
 /**
  * A program and the processes that it has started: its descendants, its process group if it leads
@@ -39,6 +42,8 @@ export class ProcessFamily {
   readonly #known = new Map<number, string>();
   /** Null once the system can give the program's id to another group. */
   #group: number | null;
+  /** Whether a known process has ended since the last search. */
+  #hasShrunk = false;
 
   /** The program must still be running, or not yet reaped. */
   constructor(marks: FamilyMarks) {
@@ -46,6 +51,25 @@ export class ProcessFamily {
     this.#group = marks.pid;
     const root = marks.pid === null ? undefined : listProcesses(marks.pid)[0];
     if (root !== undefined) this.#known.set(root.pid, root.start);
+  }
+
+  /** Samples the children from now on, because an orphan without a mark cannot be found. */
+  follow(): void {
+    const startMs = performance.now();
+    try {
+      const rows = HAS_CHILD_LISTS ? null : listProcesses();
+      this.#forgetEnded(rows);
+      // The iteration also visits what it adds.
+      for (const pid of this.#known.keys()) {
+        const children = rows?.filter(({ parent }) => parent === pid) ?? listChildren(pid);
+        for (const child of children) this.#known.set(child.pid, child.start);
+      }
+    } catch {
+      // `ps` could not be started, which must not end the program. The next sample tries again.
+    }
+    const { factor, minMs, maxMs } = SAMPLE_PAUSE;
+    const pauseMs = Math.min(maxMs, Math.max(minMs, factor * (performance.now() - startMs)));
+    setTimeout(() => this.follow(), pauseMs).unref();
   }
 
   /** Sends a signal once to each process. Returns whether there was any. */
@@ -70,11 +94,9 @@ export class ProcessFamily {
    * processes only if one that it knows has ended, so it can be called often.
    */
   running(): readonly number[] {
-    const known = [...this.#known];
-    if (
-      known.length === 0 ||
-      known.some(([pid, start]) => listProcesses(pid)[0]?.start !== start)
-    ) {
+    this.#forgetEnded(null);
+    if (this.#known.size === 0 || this.#hasShrunk) {
+      this.#hasShrunk = false;
       // A search misses the child of a process that forks and ends meanwhile.
       if (this.#members().length === 0) this.#members();
     }
@@ -92,6 +114,15 @@ export class ProcessFamily {
   /** Resolves when no process is left, or when `isOver` returns true. */
   async whenEnded(isOver: () => boolean): Promise<void> {
     while (!isOver() && this.#members().length > 0) await pause(POLL_MS);
+  }
+
+  /** @param rows all processes, if they have just been listed */
+  #forgetEnded(rows: readonly ProcessRow[] | null): void {
+    for (const [pid, start] of this.#known) {
+      if ((rows ?? listProcesses(pid)).some((it) => it.pid === pid && it.start === start)) continue;
+      this.#known.delete(pid);
+      this.#hasShrunk = true;
+    }
   }
 
   #members(): ProcessRow[] {
@@ -168,6 +199,17 @@ function listProcesses(only?: number): ProcessRow[] {
     if (start === undefined || (state === 'Z' && threadCount === '1')) return [];
     return [{ pid, parent: Number(parent), group: Number(group), start }];
   });
+}
+
+/** Linux lists the children of each thread. Returns none if the process has ended. */
+function listChildren(pid: number): ProcessRow[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`)
+      .flatMap((thread) => readProc(pid, `task/${thread}/children`).match(/\d+/g) ?? [])
+      .flatMap((child) => listProcesses(Number(child)));
+  } catch {
+    return [];
+  }
 }
 
 function listByPs(): ProcessRow[] {

@@ -15,7 +15,6 @@ import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from './recipe-checks.ts';
 import { childPath, ensurePath, nullIf, repeat } from './requests.ts';
 import { repeatAcrossSessions } from './sessions.ts';
 import { Turns } from './turns.ts';
-import { awaitEarlierWrites } from './unique-node.ts';
 import type { WaitOptions } from './waiting.ts';
 import { OutcomeUnknownError, type WriteOnceOptions, writeOnce } from './write-once.ts';
 
@@ -204,7 +203,7 @@ export class Counter {
     for (let isCurrent = method === 'get'; ; isCurrent = true) {
       const { seen } = memory;
       const attempt = async (): Promise<NodeData | null> => {
-        if (isCurrent) await awaitEarlierWrites(client);
+        if (isCurrent) await client.confirmSession();
         return await nullIf(ErrorCode.NONODE, client.getData(this.#path));
       };
       const node = await repeatAcrossSessions(client, attempt, signal);

@@ -12,7 +12,6 @@ import {
 } from '../index.ts';
 import { ensurePath, nullIf, removeWatch } from './requests.ts';
 import { isRecoverable } from './sessions.ts';
-import { awaitEarlierWrites } from './unique-node.ts';
 import { abortable, sleep, Wakeup } from './waiting.ts';
 
 /** Delay before the next attempt after a lost connection, and after the server's refusal. */
@@ -163,7 +162,7 @@ export class NodeKeeper<T extends object> {
     const how = { acl, mode: CreateMode.EPHEMERAL };
     for (;;) {
       const once = onceInSession(client);
-      if (this.#isUncertain) await awaitEarlierWrites(client);
+      if (this.#isUncertain) await client.confirmSession();
       const stat = await client.exists(path, { watch: this.#wakeup.notify });
       signal.throwIfAborted();
       const owner = stat === null ? null : this.#ownerOf(stat);
@@ -209,7 +208,7 @@ export class NodeKeeper<T extends object> {
     while (!client.hasEnded && (this.#written !== null || this.#isUncertain)) {
       try {
         const once = onceInSession(client);
-        if (this.#isUncertain) await awaitEarlierWrites(client);
+        if (this.#isUncertain) await client.confirmSession();
         const stat = await client.exists(path);
         if (stat === null || !this.#mayDelete(stat)) return;
         this.#isUncertain = true;

@@ -99,16 +99,11 @@ export async function findNode(
   parent: string,
   prefix: string,
 ): Promise<CreatedNode | null> {
-  await awaitEarlierWrites(client);
+  await client.confirmSession();
   const names = await nullIf(ErrorCode.NONODE, client.getChildren(parent));
   const name = names?.find((it) => it.startsWith(prefix));
   if (name === undefined) return null;
   const path = childPath(parent, name);
   const stat = await client.exists(path);
   return stat === null ? null : { path, stat };
-}
-
-/** Afterwards, reads show every write of this session that will ever be executed. */
-export function awaitEarlierWrites(client: OkapiClient): Promise<void> {
-  return client.confirmSession();
 }

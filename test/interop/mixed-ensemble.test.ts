@@ -8,7 +8,6 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
-import { awaitEarlierWrites } from '../../client/recipes/unique-node.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { findDebianApache, skipWithout, skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type MemberPlan } from '../support/ensemble.ts';
@@ -97,7 +96,7 @@ for (const { name, plans, absent } of MIXES) {
 
     /** On Apache's leader, a sync can overtake a commit that a follower has already applied. */
     const catchUp = (): Promise<unknown> =>
-      ensemble.member(LEADER).kind === 'okapi' ? client.sync('/') : awaitEarlierWrites(client);
+      ensemble.member(LEADER).kind === 'okapi' ? client.sync('/') : client.confirmSession();
 
     test('all members have the same data after all kinds of writes by clients of every member', async () => {
       for (const member of ensemble.running) {

@@ -12,7 +12,6 @@ import { SharedPerPath } from '../per-path.ts';
 import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
 import { childPath, ensurePath, nullIf, repeat } from '../requests.ts';
 import { acrossSessions, repeatAcrossSessions } from '../sessions.ts';
-import { awaitEarlierWrites } from '../unique-node.ts';
 import { abortable, type WaitOptions } from '../waiting.ts';
 import { Watching } from '../watching.ts';
 
@@ -114,7 +113,7 @@ export class Barrier {
 
   /** Identifies the barrier that is set, also if this client's server is behind; null for none. */
   async #currentId(method: string): Promise<string | null> {
-    await awaitEarlierWrites(this.#client);
+    await this.#client.confirmSession();
     return idOf(await this.#stat(method));
   }
 

@@ -21,7 +21,7 @@ import {
   nullIf,
   repeat,
 } from '../requests.ts';
-import { awaitEarlierWrites, uniqueName } from '../unique-node.ts';
+import { uniqueName } from '../unique-node.ts';
 import { abortable, awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
 import { Watching } from '../watching.ts';
 import { OutcomeUnknownError } from '../write-once.ts';
@@ -157,7 +157,7 @@ class Claim {
     const client = this.#client;
     let isRepeated = false;
     const attempt = async (): Promise<void> => {
-      if (isRepeated) await awaitEarlierWrites(client);
+      if (isRepeated) await client.confirmSession();
       isRepeated = true;
       if (await this.#isOwn()) await client.delete(this.paths.claim, -1, this.#inSession);
     };
@@ -207,7 +207,7 @@ class Claim {
     const ops: MultiOp[] = [{ kind: 'delete', path: this.paths.claim }, ...writes];
     let mayBeExecuted = false;
     const attempt = async (): Promise<boolean> => {
-      if (mayBeExecuted) await awaitEarlierWrites(client);
+      if (mayBeExecuted) await client.confirmSession();
       if (!(await this.#isOwn())) {
         return mayBeExecuted && (await wasExecuted());
       }

@@ -14,7 +14,7 @@ import { RememberedPerPath } from '../per-path.ts';
 import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
 import { childPath, ensurePath, isClosed, isSessionOver, repeat } from '../requests.ts';
 import { acrossSessions, repeatAcrossSessions } from '../sessions.ts';
-import { awaitEarlierWrites, uniqueName } from '../unique-node.ts';
+import { uniqueName } from '../unique-node.ts';
 import { abortable, onAbort, type WaitOptions } from '../waiting.ts';
 import { writeOnce } from '../write-once.ts';
 import { claimItem, type QueueItem } from './queue-item.ts';
@@ -201,7 +201,7 @@ export class Queue {
     WAIT_OPTIONS(options, 'length: options');
     const client = this.#client;
     const attempt = async (): Promise<number> => {
-      await awaitEarlierWrites(client);
+      await client.confirmSession();
       return (await client.exists(this.#layout.entries))?.numChildren ?? 0;
     };
     return await repeatAcrossSessions(client, attempt, options.signal);

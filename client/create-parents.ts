@@ -8,12 +8,14 @@ import * as operations from './operations.ts';
 import type { Request, RequestOptions } from './request.ts';
 import { isZkError, ZkError } from './zk-error.ts';
 
-/** How missing parents are created. They have no data; existing ones are not changed. */
+/** How missing parents are created. Existing ones are not changed. */
 export type ParentOptions = {
   /** Default: the ACL of the node itself. It must let the client create children. */
   readonly acl?: readonly ACL[] | undefined;
   /** Whether the server deletes them after their last child. Default false. */
   readonly container?: boolean | undefined;
+  /** Default null. */
+  readonly data?: string | undefined;
 };
 
 /** A node whose parents may be missing. */
@@ -44,6 +46,7 @@ export async function createWithParents<T>(
   const { path, facts } = node;
   const options = node.parents === true ? {} : node.parents;
   const acl = options.acl ?? facts.acl;
+  const data = options.data === undefined ? null : Buffer.from(options.data);
   checkNode(node, acl);
   /** Parents that are known to be missing, the nearest first. */
   const missing: string[] = [];
@@ -56,7 +59,7 @@ export async function createWithParents<T>(
       const isContainer = options.container === true && parent.length > chroot.prefix.length;
       const mode = isContainer ? CreateMode.CONTAINER : CreateMode.PERSISTENT;
       const to = { client: chroot.toClient(parent), server: parent };
-      await call(operations.create(to, { data: null, acl, mode, ttlMs: 0 }), requestOptions);
+      await call(operations.create(to, { data, acl, mode, ttlMs: 0 }), requestOptions);
     } catch (error) {
       if (isZkError(error, ErrorCode.NONODE)) {
         // On the way down, a parent was deleted again, for instance as an empty container.

@@ -96,7 +96,7 @@ const PARENTS_TYPE: Check = expecting(
   (value) => typeof value === 'boolean' || isRecord(value),
 );
 const PARENTS_FIELDS: Check = optionsOf(
-  { acl: optional(ACL_LIST), container: optional(BOOLEAN) },
+  { acl: optional(ACL_LIST), container: optional(BOOLEAN), data: optional(STRING) },
   new Map([['mode', 'container']]),
 );
 const PARENTS: Check = optional((value, name) => {

@@ -9,10 +9,10 @@ import {
   type OkapiClient,
   OPEN_ACL_UNSAFE,
 } from '../index.ts';
-import { createdChildCount, REMOVABLE, readLifetime } from './lifetime.ts';
+import { createdChildCount, pinContainer, REMOVABLE, readLifetime } from './lifetime.ts';
 import { RememberedPerPath } from './per-path.ts';
 import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from './recipe-checks.ts';
-import { childPath, ensurePath, nullIf, repeat } from './requests.ts';
+import { ensurePath, nullIf, repeat } from './requests.ts';
 import { repeatAcrossSessions } from './sessions.ts';
 import { Turns } from './turns.ts';
 import type { WaitOptions } from './waiting.ts';
@@ -49,9 +49,6 @@ type Memory = {
 };
 
 const MEMORIES = new RememberedPerPath<Memory>();
-
-/** The server deletes no znode that has a child. Curator's locks sort this name last. */
-const KEEPER_NAME = 'keep-counter';
 
 const BITS: Readonly<Record<CounterFormat, number>> = { text: 64, int64: 64, int32: 32 };
 
@@ -174,8 +171,8 @@ export class Counter {
   }
 
   /**
-   * Keeps the server from deleting the znode. Locks of Curator and of earlier releases make
-   * containers of their parents, and even one that never had a child would go after a receipt.
+   * Keeps the server from deleting the znode. Locks make containers of their paths, and even one
+   * that never had a child would go after a receipt.
    */
   async #makeLasting(method: string, stat: NodeStat): Promise<void> {
     const [client, path] = [this.#client, this.#path];
@@ -188,8 +185,7 @@ export class Counter {
     // A counter begins with a value, and has at most one child for each change.
     const mayBeParent = stat.dataLength === 0 || createdChildCount(stat) > stat.version >>> 0;
     if (kind === 'container' || (kind === 'unknown' && mayBeParent)) {
-      const keeper = client.create(childPath(path, KEEPER_NAME), '', { acl: this.#acl });
-      await nullIf(ErrorCode.NODEEXISTS, keeper);
+      await pinContainer(client, path, { name: 'keep-counter', acl: this.#acl });
     }
   }
 

@@ -1,11 +1,12 @@
 import {
+  type ACL,
   ErrorCode,
   isEphemeralNode,
   type NodeLifetime,
   type NodeStat,
   type OkapiClient,
 } from '../index.ts';
-import { nullIf } from './requests.ts';
+import { childPath, nullIf } from './requests.ts';
 
 /**
  * Resolves with what ends a znode besides a delete. A Stat shows only ephemeral znodes, so all
@@ -20,6 +21,15 @@ export async function readLifetime(
   if (!(await client.getFeatures()).hasLifetimes) return 'unknown';
   const lifetimes = await nullIf(ErrorCode.UNIMPLEMENTED, client.getLifetimes([path]));
   return lifetimes?.[0]?.kind ?? 'unknown';
+}
+
+/** Gives a container a child, so that it stays. Curator's locks sort these names last. */
+export async function pinContainer(
+  client: OkapiClient,
+  path: string,
+  { name, acl }: { readonly name: `keep-${string}`; readonly acl: readonly ACL[] },
+): Promise<void> {
+  await nullIf(ErrorCode.NODEEXISTS, client.create(childPath(path, name), '', { acl }));
 }
 
 /** Why a znode cannot hold lasting state, for the messages of errors. */

@@ -83,29 +83,29 @@ export type PathOptions = {
   readonly acl?: readonly ACL[] | undefined;
   /** Default PERSISTENT. A chroot is always persistent. */
   readonly mode?: CreateMode | undefined;
-  /** Default null, as in the ancestors: the znode is only a parent. */
+  /** Default empty, as in the ancestors: the znode is only a parent. */
   readonly data?: Data | undefined;
   readonly signal?: AbortSignal | undefined;
 };
 
 /** Returns the mode of a recipe's own znode for its option `container`. */
 export function modeOf(options: { readonly container?: boolean | undefined }): CreateMode {
-  return options.container === true ? CreateMode.CONTAINER : CreateMode.PERSISTENT;
+  return options.container === false ? CreateMode.PERSISTENT : CreateMode.CONTAINER;
 }
 
 /**
  * Creates a znode, its ancestors and the chroot, as far as they are missing. Resolves with false if
  * it finds the znode. Ancestors are persistent, because others may keep state in them. They get the
- * same ACL, because whoever may delete their children can replace the znode.
+ * same ACL, because a client that may delete their children can replace the znode.
  */
 export async function ensurePath(
   client: OkapiClient,
   path: string,
   options: PathOptions = {},
 ): Promise<boolean> {
-  const { acl = OPEN_ACL_UNSAFE, data = null, signal } = options;
+  const { acl = OPEN_ACL_UNSAFE, data = '', signal } = options;
   const mode = path === '/' ? CreateMode.PERSISTENT : (options.mode ?? CreateMode.PERSISTENT);
-  const parents = acl.some(({ perms }) => (perms & Permission.CREATE) !== 0);
+  const parents = acl.some(({ perms }) => (perms & Permission.CREATE) !== 0) && { data: '' };
   // A parent with such an ACL would be useless, and would stay.
   const refusal = (): ZkError => {
     const reason =
@@ -113,7 +113,7 @@ export async function ensurePath(
     return new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'create', reason });
   };
   try {
-    if (!parents && data === null) throw refusal();
+    if (!parents && options.data === undefined) throw refusal();
     await repeat(client, () => client.create(path, data, { acl, mode, parents, signal }), signal);
     return true;
   } catch (error) {

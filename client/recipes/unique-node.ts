@@ -46,8 +46,8 @@ export type UniqueNodeOptions = {
   readonly data?: Data | undefined;
   /** ACL of the znode and of missing ancestors. */
   readonly acl?: readonly ACL[] | undefined;
-  /** Mode of `parent` if it is missing; default PERSISTENT. */
-  readonly parentMode?: CreateMode | undefined;
+  /** Called if `parent` is missing. By default it is created as a persistent znode. */
+  readonly createParent?: () => Promise<unknown>;
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -72,7 +72,7 @@ export async function createUniqueNode(
 
 /** Observes the signal only while it is certain that no znode exists. */
 async function createOrFind(client: OkapiClient, options: UniqueNodeOptions): Promise<CreatedNode> {
-  const { parent, prefix, data = '', acl = OPEN_ACL_UNSAFE, parentMode, signal } = options;
+  const { parent, prefix, data = '', acl = OPEN_ACL_UNSAFE, createParent, signal } = options;
   const mode = CreateMode.EPHEMERAL_SEQUENTIAL;
   const attempt = async (): Promise<CreatedNode | null> => {
     signal?.throwIfAborted();
@@ -80,7 +80,7 @@ async function createOrFind(client: OkapiClient, options: UniqueNodeOptions): Pr
       return await client.createWithStat(childPath(parent, prefix), data, { mode, acl });
     } catch (error) {
       if (isZkError(error, ErrorCode.NONODE)) {
-        await ensurePath(client, parent, { acl, mode: parentMode, signal });
+        await (createParent?.() ?? ensurePath(client, parent, { acl, signal }));
         return null;
       }
       if (!isOutcomeUnknown(error)) throw error;

@@ -77,14 +77,6 @@ for (const kind of SERVERS.slice(0, 2)) {
     const okapi = (t: TestContext, args: readonly string[], port?: number) =>
       start(t, process.execPath, line(args, port));
 
-    okapiTest('--container makes a container of the path, and not of its ancestors', async (t) => {
-      await okapi(t, ['--container', '/users/7', '--', 'sh', '-c', 'echo held; exec cat']).printed(
-        /held/,
-      );
-      const lifetimes = await client.getLifetimes(['/users', '/users/7']);
-      assert.deepEqual(lifetimes, [{ kind: 'persistent' }, { kind: 'container' }]);
-    });
-
     test('a cut connection ends all processes before another client has the lock', async (t) => {
       const proxy = await TcpProxy.start(server);
       t.after(() => proxy.stop());

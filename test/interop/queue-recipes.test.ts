@@ -9,7 +9,14 @@ import {
   type OkapiClient,
   WatcherType,
 } from '../../client/index.ts';
-import { Barrier, Counter, DoubleBarrier, Queue, TreeCache } from '../../client/recipes/index.ts';
+import {
+  Barrier,
+  Counter,
+  DoubleBarrier,
+  Lock,
+  Queue,
+  TreeCache,
+} from '../../client/recipes/index.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
@@ -428,10 +435,15 @@ for (const kind of SERVERS.slice(0, 2)) {
       }
     });
 
-    test('a barrier refuses the parent that another recipe has made', async (t) => {
+    test('a counter and data on the path of a lock last, whichever is first', async (t) => {
       const client = await open(t);
-      await new Counter(client, '/b/parent/count').add();
-      await assert.rejects(new Barrier(client, '/b/parent').wait(), /a path of its own/);
+      await new Lock(client, '/k/lock').run(() => {});
+      for (const path of ['/k/lock', '/k/counter']) await new Counter(client, path).add();
+      await new Lock(client, '/k/counter').run(() => {});
+      await new Lock(client, '/k/data').run(() => client.setData('/k/data', 'x'));
+      assert.deepEqual(await client.getChildren('/k/lock'), ['keep-counter']);
+      assert.deepEqual(await client.getChildren('/k/counter'), []);
+      assert.deepEqual(await client.getChildren('/k/data'), ['keep-data']);
     });
 
     test('a counter has the bytes of its format, and refuses overflows and other data', async (t) => {

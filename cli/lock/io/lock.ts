@@ -62,11 +62,6 @@ const OPTIONS: readonly CommandOption[] = [
     describe: 'do not share it; the default',
   },
   {
-    name: 'container',
-    value: null,
-    describe: 'create the path as a container: deleted, with its data, when it is unused',
-  },
-  {
     name: 'close',
     short: 'o',
     value: null,
@@ -163,11 +158,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   for (const name of ENDING_SIGNALS) {
     process.on(name, () => giveUp.abort(128 + constants.signals[name]));
   }
-  const options = {
-    data: `${hostname()} ${process.pid}`,
-    lockDelayMs,
-    container: args.flag('container'),
-  };
+  const options = { data: `${hostname()} ${process.pid}`, lockDelayMs };
   const side = args.flag('shared')
     ? new ReadWriteLock(client, path, options).read
     : new Lock(client, path, options);

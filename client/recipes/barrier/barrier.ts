@@ -117,18 +117,11 @@ export class Barrier {
     return idOf(await this.#stat(method));
   }
 
-  /**
-   * Refuses the znode of another recipe: nobody would remove a parent, which has null as its data,
-   * and nobody must remove a counter. A barrier that was set, and has got children, is accepted.
-   */
+  /** Refuses a counter, which has had both children and changes, and must not be removed. */
   async #stat(method: string): Promise<NodeStat | null> {
     const [client, path] = [this.#client, this.#path];
     const stat = await client.exists(path);
-    if (stat === null || stat.cversion === 0) return stat;
-    if (stat.version === 0) {
-      const node = await nullIf(ErrorCode.NONODE, client.getData(path));
-      if (node?.data !== null) return stat;
-    }
+    if (stat === null || stat.cversion === 0 || stat.version === 0) return stat;
     throw new Error(
       `${method} ${path}: the znode is in use as a parent or a counter, so it always looks like a barrier that is set; give the barrier a path of its own, with nothing below it`,
     );

@@ -9,7 +9,7 @@ import {
 } from '../../index.ts';
 import { SharedPerPath } from '../per-path.ts';
 import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, deleteOwnNode, modeOf, nullIf, repeat } from '../requests.ts';
+import { childPath, deleteOwnNode, ensurePath, modeOf, nullIf, repeat } from '../requests.ts';
 import { acrossSessions } from '../sessions.ts';
 import { Turns } from '../turns.ts';
 import { createUniqueNode, uniqueName } from '../unique-node.ts';
@@ -20,7 +20,7 @@ import type { BarrierOptions } from './barrier.ts';
 export type DoubleBarrierOptions = BarrierOptions & {
   /**
    * Whether the path is created as a container, which the server deletes, with its data, some time
-   * after the last member. Default false.
+   * after the last member. Default true.
    */
   readonly container?: boolean | undefined;
 };
@@ -170,12 +170,12 @@ export class DoubleBarrier {
   async #enter(signal: AbortSignal): Promise<Membership> {
     const client = this.#client;
     const prefix = `member-${await uniqueName(client, signal)}-`;
-    const parent = this.#path;
+    const [parent, { acl }] = [this.#path, this.#options];
     const { path: node } = await createUniqueNode(client, {
       parent,
       prefix,
-      acl: this.#options.acl,
-      parentMode: modeOf(this.#options),
+      acl,
+      createParent: () => ensurePath(client, parent, { acl, mode: modeOf(this.#options), signal }),
       signal,
     });
     const watching = new Watching(client, WatcherType.Data, signal);

@@ -1,7 +1,6 @@
 import {
   type ACL,
   type CreatedNode,
-  type CreateMode,
   type Data,
   ErrorCode,
   isZkError,
@@ -25,6 +24,7 @@ import { FINISH, fenceOf, type Grant, LockLostError, type LossCause } from './he
 import { HolderLease } from './holder-lease.ts';
 import { type Listing, toListing } from './line.ts';
 import { LocalLine } from './local-line.ts';
+import type { LockPath } from './lock-path.ts';
 import { risingTokenOf } from './token-floor.ts';
 
 /** The marker in the names of Curator's `LeaderLatch`. */
@@ -38,7 +38,9 @@ export type LineRules = {
   readonly marker: string;
   readonly data: Data | undefined;
   readonly acl: readonly ACL[] | undefined;
-  readonly parentMode: CreateMode | undefined;
+  readonly lockPath: LockPath;
+  /** Whether the holder only goes on to another line, as in a semaphore. */
+  readonly isGate?: boolean;
   /** Whether the holder has nobody ahead of it, which its release tells the next contender. */
   readonly isExclusive: boolean;
   /** False for `tryAcquire`. */
@@ -100,6 +102,7 @@ export class Candidacy {
   /** The listing that was sent with the create; null if it has failed or has been used. */
   #firstListing: Promise<readonly string[] | null> | null = null;
   #watching: Promise<void> = Promise.resolve();
+  #isInNewPath = false;
   #isHolder = false;
   #hasEnded = false;
   /** A loss of which only the reply to the release has told. */
@@ -139,12 +142,14 @@ export class Candidacy {
     try {
       signal.throwIfAborted();
       this.#stops.push(this.#lease.retain(() => this.#onLease()));
-      const { path: parent, data, acl, parentMode } = rules;
+      const { path: parent, data, acl, lockPath } = rules;
       const prefix = this.id + rules.marker;
-      const options = { parent, prefix, data, acl, parentMode, signal };
+      const createParent = (): Promise<void> => lockPath.create(parent, signal);
+      const options = { parent, prefix, data, acl, createParent, signal };
       const creation = createUniqueNode(client, options);
       if (!this.local.isCrowded) this.#firstListing = client.getChildren(parent).catch(() => null);
       this.#node = await creation;
+      this.#isInNewPath = lockPath.isNew && !rules.isGate;
       onCreated();
       // The candidacy has ended without a znode to delete if the signal has aborted meanwhile.
       if (signal.aborted) this.#startRemoval('withdrawn');
@@ -248,6 +253,7 @@ export class Candidacy {
         }),
       );
     try {
+      if (this.#isInNewPath) await this.rules.lockPath.keepData();
       // Curator's LeaderLatch would wait forever: a change uses up its watch, and it sets no other.
       if (how === 'released' && this.rules.isExclusive && this.rules.marker !== LATCH_MARKER) {
         // A change and the deletion with one zxid tell the next contender that a holder has left.

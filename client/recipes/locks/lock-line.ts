@@ -10,13 +10,14 @@ import {
 } from '../../index.ts';
 import { DATA } from '../../request-checks.ts';
 import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, modeOf, nullIf, repeat } from '../requests.ts';
+import { childPath, nullIf, repeat } from '../requests.ts';
 import { onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
 import type { Grant } from './held.ts';
 import { isReader } from './line.ts';
 import { announceDelay, awaitDelays, MAX_LOCK_DELAY_MS } from './lock-delay.ts';
+import { LockPath } from './lock-path.ts';
 import type { Lockable } from './lockable.ts';
 import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
@@ -33,7 +34,7 @@ export type ContenderOptions = {
   readonly lockDelayMs?: number | undefined;
   /**
    * Whether the path is created as a container, which the server deletes, with its data, some time
-   * after the last contender. For paths that are many, such as one for each user. Default false.
+   * after the last contender. Default true, but false with `compatibleWith: 'kazoo'`.
    */
   readonly container?: boolean | undefined;
 };
@@ -52,17 +53,19 @@ export class LockLine implements Lockable {
   readonly path: string;
   readonly kind: 'exclusive' | 'reader';
   readonly #marker: string;
+  readonly #lockPath: LockPath;
+  readonly #isGate: boolean;
   readonly #options: ContenderOptions & { readonly compatibleWith?: string | undefined };
 
   /**
-   * @param recipe `name` is the class, for the messages of errors
+   * @param recipe `name` is the class, for the messages of errors; `gateOf` is a semaphore's path
    * @throws TypeError for a wrong argument
    */
   constructor(
     client: OkapiClient,
     path: string,
     options: ContenderOptions & { readonly compatibleWith?: string | undefined },
-    recipe: { readonly name: string; readonly markers: Markers },
+    recipe: { readonly name: string; readonly markers: Markers; readonly gateOf?: LockPath },
   ) {
     const peers = Object.keys(recipe.markers);
     CLIENT(client, `${recipe.name}: client`);
@@ -81,6 +84,10 @@ export class LockLine implements Lockable {
     this.#marker = recipe.markers[options.compatibleWith ?? peers[0] ?? ''] ?? '';
     this.kind = isReader(`${this.#marker}0`) ? 'reader' : 'exclusive';
     this.#options = { ...options };
+    // kazoo creates the parent once, and fails if the server has deleted it as a container.
+    const container = options.container ?? options.compatibleWith !== 'kazoo';
+    this.#lockPath = recipe.gateOf ?? new LockPath(client, path, { acl: options.acl, container });
+    this.#isGate = recipe.gateOf !== undefined;
   }
 
   async run<T>(work: LockedWork<T>, options: WaitOptions): Promise<T> {
@@ -112,7 +119,8 @@ export class LockLine implements Lockable {
       marker: this.#marker,
       data,
       acl,
-      parentMode: modeOf(this.#options),
+      lockPath: this.#lockPath,
+      isGate: this.#isGate,
       isExclusive: this.kind === 'exclusive',
       waits: how.waits,
       awaitTurn: async (candidacy: Candidacy): Promise<boolean> => {

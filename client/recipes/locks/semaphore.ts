@@ -2,15 +2,14 @@ import { type Check, expecting, omissible, optionsOf } from '../../argument-chec
 import { ErrorCode, type OkapiClient } from '../../index.ts';
 import { DATA } from '../../request-checks.ts';
 import { ACL_OPTION, CLIENT, FLAG, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
-import { childPath, ensurePath, modeOf, nullIf, repeat } from '../requests.ts';
-import { acrossSessions } from '../sessions.ts';
+import { childPath, nullIf, repeat } from '../requests.ts';
 import { awaitCleanup, type WaitOptions, Wakeup } from '../waiting.ts';
 import { WatchSet } from '../watching.ts';
 import { type Candidacy, contend } from './candidacy.ts';
 import type { Grant, Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
-import { Lock } from './lock.ts';
-import type { ContenderOptions } from './lock-line.ts';
+import { type ContenderOptions, LockLine } from './lock-line.ts';
+import { LockPath } from './lock-path.ts';
 import { LOCKABLES } from './lockable.ts';
 import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
@@ -37,7 +36,8 @@ export class Semaphore {
   readonly permits: number;
   readonly #client: OkapiClient;
   readonly #options: SemaphoreOptions;
-  readonly #gate: Lock;
+  readonly #lockPath: LockPath;
+  readonly #gate: LockLine;
 
   /** @param permits number of holders; all users of `path` must give the same */
   constructor(client: OkapiClient, path: string, permits: number, options: SemaphoreOptions = {}) {
@@ -48,8 +48,13 @@ export class Semaphore {
     this.path = path;
     this.permits = permits;
     this.#client = client;
-    this.#options = { data: options.data, acl: options.acl, container: options.container };
-    this.#gate = new Lock(client, childPath(path, 'locks'), this.#options);
+    this.#options = { data: options.data, acl: options.acl };
+    this.#lockPath = new LockPath(client, path, options);
+    this.#gate = new LockLine(client, childPath(path, 'locks'), this.#options, {
+      name: 'Semaphore',
+      markers: { curator: '-lock-' },
+      gateOf: this.#lockPath,
+    });
     LOCKABLES.set(this, {
       client,
       path,
@@ -75,7 +80,6 @@ export class Semaphore {
 
   async #acquire(options: WaitOptions): Promise<Grant> {
     WAIT_OPTIONS(options, 'acquire: options');
-    if (this.#options.container) await this.#createContainer(options.signal);
     const gate = await this.#gate.acquire(options);
     try {
       const held = await this.#contend({ waits: true }, options.signal);
@@ -96,7 +100,6 @@ export class Semaphore {
   }
 
   async #tryAcquire(options: WaitOptions): Promise<Grant | null> {
-    if (this.#options.container) await this.#createContainer(options.signal);
     return await this.#contend({ waits: false }, options.signal);
   }
 
@@ -110,12 +113,6 @@ export class Semaphore {
     });
   }
 
-  /** As a missing ancestor of `leases`, the path would become persistent. */
-  async #createContainer(signal: AbortSignal | undefined): Promise<void> {
-    const how = { acl: this.#options.acl, mode: modeOf(this.#options), signal };
-    await acrossSessions(this.#client, () => ensurePath(this.#client, this.path, how));
-  }
-
   #contend(
     { waits }: { readonly waits: boolean },
     signal: AbortSignal | undefined,
@@ -127,7 +124,7 @@ export class Semaphore {
       marker: '-lease-',
       data,
       acl,
-      parentMode: modeOf(this.#options),
+      lockPath: this.#lockPath,
       isExclusive: false,
     };
     const awaitTurn = (it: Candidacy): Promise<boolean> =>

@@ -24,7 +24,10 @@ export type Task = {
   readonly index: number;
   readonly workload: Workload;
   /** Options of its recipe. */
-  readonly options: { readonly acl: readonly ACL[] | undefined; readonly container: boolean };
+  readonly options: {
+    readonly acl: readonly ACL[] | undefined;
+    readonly container: boolean | undefined;
+  };
 };
 
 /** An application that repeats the steps of a workload until it is stopped or its client ends. */

@@ -223,12 +223,15 @@ class Programs implements Applications {
     });
     this.#sabotage?.(process.client);
     process.client.start();
-    const { hasAcl, usesContainers: container, processCount } = this.#profile;
+    const { hasAcl, usesContainers, processCount } = this.#profile;
     for (const [at, workload] of this.#workloads.entries()) {
       const task = {
         index,
         workload,
-        options: { acl: hasAcl ? PRIVATE_ACL : undefined, container },
+        options: {
+          acl: hasAcl ? PRIVATE_ACL : undefined,
+          container: usesContainers ? undefined : false,
+        },
       };
       const program = new Program(task, process, world);
       program.isCalm = this.#phase === 'calm';

@@ -60,7 +60,7 @@ export function drawSites(random: Random, { recipe, neighbour }: RecipesProfile)
 /**
  * Checks the znodes that a transaction creates for the recipes.
  *
- * - StateLasts: containers are only made on request, and not above a recipe's path.
+ * - StateLasts: no container is made with `container: false`, or above a recipe's path.
  * - AclApplied: each znode has the recipe's ACL.
  */
 export function checkCreates(txn: Txn, sites: readonly Site[], profile: RecipesProfile): void {
@@ -70,9 +70,9 @@ export function checkCreates(txn: Txn, sites: readonly Site[], profile: RecipesP
     if (!isContainer && op.type !== OpCode.create && op.type !== OpCode.create2) continue;
     const path = op.body.path ?? '';
     if (!isWithin(path, chroot + TOP) && !isWithin(chroot, path)) continue;
-    const isRequested =
+    const isAllowed =
       profile.usesContainers && sites.some((it) => isWithin(path, chroot + it.path));
-    if (isContainer && !isRequested) throw new Violation('StateLasts', `${path} is a container`);
+    if (isContainer && !isAllowed) throw new Violation('StateLasts', `${path} is a container`);
     if (profile.hasAcl && !isDeepStrictEqual(op.body.acl, PRIVATE_ACL)) {
       throw new Violation('AclApplied', `${path} has the ACL ${JSON.stringify(op.body.acl)}`);
     }

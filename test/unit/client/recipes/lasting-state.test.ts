@@ -22,7 +22,7 @@ import { stageTest } from './stage.ts';
 const COLLECTION_MS = 400_000;
 const RESET = { name: 'CounterResetError' };
 
-type Use = (client: OkapiClient, path: string, options: { container?: true }) => Promise<unknown>;
+type Use = (client: OkapiClient, path: string, options: { container?: false }) => Promise<unknown>;
 
 const USES: Readonly<Record<string, Use>> = {
   Lock: (...args) => new Lock(...args).acquire(),
@@ -35,22 +35,43 @@ const USES: Readonly<Record<string, Use>> = {
 };
 
 for (const [name, use] of Object.entries(USES)) {
-  stageTest(`${name}: only its own path is a container, and only if asked for`, async (stage) => {
+  stageTest(`${name}: only its own path is a container, unless it opts out`, async (stage) => {
     const [client, admin] = [stage.client({}, '/ch/root'), stage.client()];
-    await use(client, '/a/short', { container: true });
-    await use(client, '/a/long', {});
+    await use(client, '/a/short', {});
+    await use(client, '/a/long', { container: false });
     await client.close();
     await stage.pass(COLLECTION_MS);
     assert.deepEqual(await admin.getChildren('/ch/root/a'), ['long']);
     for (const it of await admin.getLifetimes(['/ch', '/ch/root', '/ch/root/a'])) {
       assert.equal(it?.kind, 'persistent');
     }
+    for (const path of ['/ch', '/ch/root', '/ch/root/a', '/ch/root/a/long']) {
+      assert.equal(String((await admin.getData(path)).data), '');
+    }
   });
 }
 
+stageTest('data of the first hold stays, and later holds do not look for any', async (stage) => {
+  const client = stage.client();
+  for (const name of ['data', 'empty']) {
+    for (const it of [new Lock(client, `/a/${name}1`), new Semaphore(client, `/a/${name}2`, 2)]) {
+      await it.run(async () => {
+        await stage.pass(10);
+        if (name === 'data') await client.setData(it.path, 'x');
+      });
+      const spies = [mock.method(client, 'exists'), mock.method(client, 'create')];
+      await it.run(() => {});
+      for (const spy of spies) assert.equal(spy.mock.callCount(), 0);
+    }
+  }
+  await new Lock(client, '/a/kazoo', { compatibleWith: 'kazoo' }).run(() => {});
+  await stage.pass(COLLECTION_MS);
+  assert.deepEqual((await client.getChildren('/a')).toSorted(), ['data1', 'data2', 'kazoo']);
+});
+
 stageTest('a chroot is no container, even if it is the path of the lock', async (stage) => {
   const client = stage.client({}, '/app');
-  await new Lock(client, '/', { container: true }).acquire();
+  await new Lock(client, '/').acquire();
   assert.deepEqual(await client.getLifetimes(['/']), [{ kind: 'persistent' }]);
 });
 
@@ -66,7 +87,7 @@ for (const path of ['/n', '/n/lock']) {
   stageTest(`the counter /n outlasts a container lock at ${path}`, async (stage) => {
     for (const expected of [1n, 2n]) {
       const client = stage.client();
-      await new Lock(client, path, { container: true }).acquire();
+      await new Lock(client, path).acquire();
       assert.equal(await new Counter(client, '/n').add(), expected);
       await client.close();
       await stage.pass(COLLECTION_MS);
@@ -90,23 +111,17 @@ stageTest(
   { extendedTypesEnabled: true },
 );
 
-stageTest(
-  'a barrier refuses the znode of a lock or a counter, but may have children',
-  async (stage) => {
-    const client = stage.client();
-    await (await new Lock(client, '/lock').acquire()).release();
-    await new Counter(client, '/counter').add();
-    for (const path of ['/lock', '/counter']) {
-      for (const method of ['set', 'wait', 'remove'] as const) {
-        await assert.rejects(new Barrier(client, path)[method](), /a path of its own/);
-      }
-    }
-    const barrier = new Barrier(client, '/gate');
-    await barrier.set();
-    await client.delete(await client.create('/gate/seen'));
-    await Promise.all([barrier.wait(), barrier.remove()]);
-  },
-);
+stageTest('a barrier refuses the znode of a counter, but may have children', async (stage) => {
+  const client = stage.client();
+  await new Counter(client, '/counter').add();
+  for (const method of ['set', 'wait', 'remove'] as const) {
+    await assert.rejects(new Barrier(client, '/counter')[method](), /a path of its own/);
+  }
+  const barrier = new Barrier(client, '/gate');
+  await barrier.set();
+  await client.delete(await client.create('/gate/seen'));
+  await Promise.all([barrier.wait(), barrier.remove()]);
+});
 
 stageTest('a counter that was deleted is an error until set or forget', async (stage) => {
   const client = stage.client();

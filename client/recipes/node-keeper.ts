@@ -5,6 +5,7 @@ import {
   ErrorCode,
   int64ToHex,
   isZkError,
+  type MultiOp,
   type NodeStat,
   type OkapiClient,
   type RequestOptions,
@@ -12,7 +13,7 @@ import {
 } from '../index.ts';
 import { ensurePath, nullIf, removeWatch } from './requests.ts';
 import { isRecoverable } from './sessions.ts';
-import { abortable, sleep, Wakeup } from './waiting.ts';
+import { onAbort, sleep, Wakeup } from './waiting.ts';
 
 /** Delay before the next attempt after a lost connection, and after the server's refusal. */
 const BACKOFF_MS = 50;
@@ -20,6 +21,12 @@ const REFUSAL_BACKOFF_MS = 1000;
 
 /** Errors of a write that show that the znode has changed since it was read. */
 const CONFLICTS: readonly number[] = [ErrorCode.NONODE, ErrorCode.NODEEXISTS, ErrorCode.BADVERSION];
+
+/**
+ * A predecessor's write in flight names the version of the replaced znode. If that is below this
+ * number, the new znode begins above it; otherwise far below it.
+ */
+const LOW_VERSIONS = 16;
 
 type Waiter = { readonly resolve: () => void; readonly reject: (error: unknown) => void };
 
@@ -91,9 +98,19 @@ export class NodeKeeper<T extends object> {
       // `stop` reports a failed removal.
       this.#stopped.catch(() => undefined);
     }
-    const written = new Promise<void>((resolve, reject) => this.#waiters.add({ resolve, reject }));
+    let waiter!: Waiter;
+    const written = new Promise<void>((resolve, reject) => {
+      waiter = { resolve, reject };
+    });
+    this.#waiters.add(waiter);
     this.#wakeup.notify();
-    await abortable(abortable(written, this.#life.signal), signal);
+    const stops = [signal, this.signal].map((it) => onAbort(it, () => waiter.reject(it?.reason)));
+    try {
+      await written;
+    } finally {
+      this.#waiters.delete(waiter);
+      for (const stop of stops) stop();
+    }
   }
 
   /** Resolves when the present session has the znode no more. */
@@ -177,13 +194,20 @@ export class NodeKeeper<T extends object> {
         else if (owner === 'thisSession') await client.setData(path, data, stat.version, once);
         else {
           // In one transaction, so that no reader misses the znode.
-          await client.multi(
-            [
-              { kind: 'delete', path, version: stat.version },
-              { kind: 'create', path, data, ...how },
-            ],
-            once,
-          );
+          const remove: MultiOp = { kind: 'delete', path, version: stat.version };
+          const replace = ([first = data, ...later]: readonly Data[]) =>
+            client.multi(
+              [
+                remove,
+                { kind: 'create', path, data: first, ...how },
+                ...later.map((it): MultiOp => ({ kind: 'setData', path, data: it })),
+              ],
+              once,
+            );
+          const stepCount = stat.version >>> 0 < LOW_VERSIONS ? stat.version + 1 : 0;
+          const raised = replace([...Array<Data>(stepCount).fill(''), data]);
+          // The ACL can forbid changes.
+          if ((await nullIf(ErrorCode.NOAUTH, raised)) === null) await replace([data]);
         }
         this.#written = value;
         this.#isUncertain = false;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import type { OkapiClient } from '../../../../client/index.ts';
+import { getEventListeners } from 'node:events';
+import { type OkapiClient, READ_ACL_UNSAFE } from '../../../../client/index.ts';
 import { EphemeralNode } from '../../../../client/recipes/index.ts';
 import { stageTest } from './stage.ts';
 
@@ -84,4 +85,44 @@ stageTest('wrong calls are refused, and refused data is not kept', async (stage)
   await client.delete('/a/me');
   await node.whenCreated();
   await expectNode(client, 'one');
+});
+
+stageTest("a predecessor's late write misses the znode that has taken over", async (stage) => {
+  const first = stage.client();
+  await new EphemeralNode(first, '/a/me').start();
+  for (const data of ['second', 'third']) {
+    const [client, { stat }] = [stage.client(), await first.getData('/a/me')];
+    await new EphemeralNode(client, '/a/me', { data, takeOver: true }).start();
+    for (const version of [0, stat.version]) {
+      await assert.rejects(first.setData('/a/me', 'late', version), { name: 'BADVERSION' });
+    }
+    await expectNode(client, data);
+  }
+  const last = stage.client();
+  await new EphemeralNode(last, '/a/me', {
+    data: 'fixed',
+    takeOver: true,
+    acl: READ_ACL_UNSAFE,
+  }).start();
+  await expectNode(last, 'fixed');
+});
+
+stageTest('aborted calls leave no listener', async (stage) => {
+  const node = await new EphemeralNode(stage.client(), '/me').start();
+  await new EphemeralNode(stage.client(), '/me', { takeOver: true }).start();
+  const listenerCount = async (): Promise<number> => {
+    await stage.pass(10);
+    // The recipes share one listener of a signal.
+    const [shared] = getEventListeners(node.signal, 'abort');
+    return (shared as unknown as { calls: Set<unknown> }).calls.size;
+  };
+  const [before, stop] = [await listenerCount(), new AbortController()];
+  const calls = [
+    node.setData('x', { signal: stop.signal }),
+    node.whenCreated({ signal: stop.signal }),
+  ];
+  assert.equal(await listenerCount(), before + 2);
+  stop.abort();
+  await Promise.all(calls.map((it) => assert.rejects(it, { name: 'AbortError' })));
+  assert.equal(await listenerCount(), before);
 });

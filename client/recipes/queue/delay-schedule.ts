@@ -1,4 +1,4 @@
-import { type ACL, ErrorCode, type MultiOp, type OkapiClient } from '../../index.ts';
+import { type ACL, ErrorCode, isZkError, type MultiOp, type OkapiClient } from '../../index.ts';
 import { childPath, deleteOwnNode, nullIf, repeat } from '../requests.ts';
 import { createUniqueNode, uniqueName } from '../unique-node.ts';
 import { DELAY_PREFIX, type Delay, decodeDelay, type QueueLayout } from './queue-layout.ts';
@@ -7,6 +7,8 @@ import { DELAY_PREFIX, type Delay, decodeDelay, type QueueLayout } from './queue
 const BATCH_COUNT = 256;
 /** The leader's clock is read again after this time, because it can be set, or be another's. */
 const CLOCK_VALID_MS = 600_000;
+/** Time for which a busy consumer leaves a delay alone after NOAUTH. */
+const REFUSAL_BACKOFF_MS = 5000;
 
 /** `dueMs` is a time of the leader's wall clock. */
 type Scheduled = Delay & { readonly dueMs: number };
@@ -20,7 +22,10 @@ export class DelaySchedule {
   readonly #layout: QueueLayout;
   readonly #unread = new Set<string>();
   readonly #delays = new Map<string, Scheduled>();
-  /** A time of the leader, and a time of the client's clock just after it. */
+  /** The records that are set aside until `#retryMs`, with their errors. */
+  readonly #refused = new Map<string, unknown>();
+  #retryMs = 0;
+  /** A time of the leader, and a time of the client's clock just before it. */
   #reading: { readonly leaderMs: number; readonly ownMs: number } | null = null;
 
   constructor(client: OkapiClient, layout: QueueLayout) {
@@ -38,6 +43,11 @@ export class DelaySchedule {
     return Math.max(0, ownMs + leastMs - this.#client.clock.monotonicMs());
   }
 
+  /** Returns the names of the items whose records have been read. */
+  items(): Set<string> {
+    return new Set([...this.#delays.values()].map((it) => it.item));
+  }
+
   /** Notes a child of `delays`. */
   add(name: string): void {
     if (name.startsWith(DELAY_PREFIX)) this.#unread.add(name);
@@ -46,31 +56,58 @@ export class DelaySchedule {
   delete(name: string): void {
     this.#unread.delete(name);
     this.#delays.delete(name);
+    this.#refused.delete(name);
   }
 
   clear(): void {
     this.#unread.clear();
     this.#delays.clear();
+    this.#refused.clear();
   }
 
   /** Frees the items whose delays are over. */
   async endDue(acl: readonly ACL[], signal: AbortSignal | undefined): Promise<void> {
+    if (this.#client.clock.monotonicMs() >= this.#retryMs) this.#retry();
     await this.#forEach([...this.#unread], (name) => this.#read(name), signal);
     if (this.waitMs > 0) return;
-    const delays = [...this.#delays];
-    const leaderMs = await this.#readClock(acl, signal);
-    const due = delays.filter(([, { dueMs }]) => dueMs <= leaderMs);
-    await this.#forEach(due, ([name, delay]) => this.#end(name, delay), signal);
+    const delays = new Map(this.#delays);
+    const names = [...delays.keys()];
+    const leaderMs = await this.#readClock(acl, signal).catch((it) => this.#setAside(names, it));
+    if (leaderMs === null) return;
+    const due = names.filter((name) => delays.get(name)!.dueMs <= leaderMs);
+    await this.#forEach(due, (name) => this.#end(name, delays.get(name)!), signal);
   }
 
-  async #forEach<T>(
-    all: readonly T[],
-    work: (each: T) => Promise<void>,
+  /** Throws the NOAUTH that keeps a delay from ending. The next `endDue` then tries again. */
+  throwIfRefused(): void {
+    const [error] = this.#refused.values();
+    this.#retry();
+    if (error !== undefined) throw error;
+  }
+
+  #retry(): void {
+    for (const name of this.#refused.keys()) this.add(name);
+    this.#refused.clear();
+  }
+
+  #setAside(names: readonly string[], error: unknown): null {
+    if (!isZkError(error, ErrorCode.NOAUTH)) throw error;
+    this.#retryMs = this.#client.clock.monotonicMs() + REFUSAL_BACKOFF_MS;
+    for (const name of names) {
+      if (this.#unread.delete(name) || this.#delays.delete(name)) this.#refused.set(name, error);
+    }
+    return null;
+  }
+
+  async #forEach(
+    all: readonly string[],
+    work: (name: string) => Promise<void>,
     signal: AbortSignal | undefined,
   ): Promise<void> {
+    const attempt = (name: string) => work(name).catch((it) => this.#setAside([name], it));
     for (let at = 0; at < all.length; at += BATCH_COUNT) {
       const batch = all.slice(at, at + BATCH_COUNT);
-      await repeat(this.#client, () => Promise.all(batch.map(work)), signal);
+      await repeat(this.#client, () => Promise.all(batch.map(attempt)), signal);
     }
   }
 
@@ -89,8 +126,9 @@ export class DelaySchedule {
     const client = this.#client;
     const prefix = `clock-${await uniqueName(client, signal)}-`;
     const parent = this.#layout.receipts;
+    const ownMs = client.clock.monotonicMs();
     const { path, stat } = await createUniqueNode(client, { parent, prefix, acl, signal });
-    this.#reading = { leaderMs: stat.ctimeMs, ownMs: client.clock.monotonicMs() };
+    this.#reading = { leaderMs: stat.ctimeMs, ownMs };
     // If an ACL forbids it, the znode ends with the session.
     deleteOwnNode(client, path).catch(() => {});
     return stat.ctimeMs;

@@ -54,7 +54,8 @@ export interface QueueItem {
   /**
    * Gives the item back; this client then takes the other waiting items first. Has no effect after
    * `ack`. Without a connection it resolves at once, and the item is free after the reconnect or
-   * with the end of the session. With `delayMs` it waits and fails as `ack` does.
+   * with the end of the session. With `delayMs` the item keeps its position, and the call waits and
+   * fails as `ack` does.
    */
   release(options?: ReleaseOptions): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
@@ -247,8 +248,8 @@ class Claim {
   }
 
   async #isOwn(): Promise<boolean> {
-    const read = this.#client.getData(this.paths.claim, this.#inSession);
-    return String((await nullIf(ErrorCode.NONODE, read))?.data) === this.#owner;
+    const read = nullIf(ErrorCode.NONODE, this.#client.getData(this.paths.claim, this.#inSession));
+    return String((await nullIf(ErrorCode.NOAUTH, read))?.data) === this.#owner;
   }
 }
 
@@ -304,13 +305,13 @@ class ClaimedItem implements QueueItem {
     RELEASE_OPTIONS(options, 'release: options');
     const delayMs = options.delayMs ?? 0;
     if (delayMs === 0 || this.#acknowledgement !== null) {
+      if (this.#removal === null) this.#options.onReleased();
       this.#giveBack('it was given back');
       await abortable(awaitCleanup(this.#client, this.#removal!), options.signal);
       return;
     }
     this.signal.throwIfAborted();
     const postponed = this.#finish(this.#claim.postpone(delayMs));
-    this.#options.onReleased();
     this.#end.abort(this.#lost('it was given back'));
     await abortable(postponed, options.signal);
   }
@@ -337,7 +338,6 @@ class ClaimedItem implements QueueItem {
     if (this.#removal !== null) return;
     // If an ACL forbids the delete, the claim ends with the session.
     this.#removal = this.#claim.remove().catch(() => {});
-    this.#options.onReleased();
     this.#end.abort(this.#lost(why, cause));
   }
 

@@ -1,8 +1,16 @@
-import { type ACL, ErrorCode, isZkError, type OkapiClient, type WatchEvent } from '../../index.ts';
+import {
+  type ACL,
+  ErrorCode,
+  isZkError,
+  type OkapiClient,
+  type WatchEvent,
+  WatcherType,
+} from '../../index.ts';
 import { SharedPerPath } from '../per-path.ts';
-import { ensurePath, nullIf, removeRecursiveWatch, repeat } from '../requests.ts';
+import { childPath, ensurePath, nullIf, removeRecursiveWatch, repeat } from '../requests.ts';
 import { Turns } from '../turns.ts';
 import { Wakeup } from '../waiting.ts';
+import { WatchSet } from '../watching.ts';
 import { DelaySchedule } from './delay-schedule.ts';
 import type { QueueLayout } from './queue-layout.ts';
 
@@ -25,10 +33,14 @@ export class QueueView {
   readonly #layout: QueueLayout;
   readonly #delays: DelaySchedule;
   readonly #wakeup = new Wakeup();
+  readonly #childWatch: WatchSet;
   readonly #stopListening: () => void;
   #entries = new Set<string>();
   #taken = new Set<string>();
   #free: string[] = [];
+  /** Claims of the last listing, which this client may be unable to read. */
+  #unprobed: readonly string[] = [];
+  #hasHiddenClaims = false;
   #isStale = true;
   #eventCount = 0;
   /** The events during a listing, which can be older or newer than it; otherwise null. */
@@ -40,6 +52,7 @@ export class QueueView {
     this.#client = client;
     this.#layout = layout;
     this.#delays = new DelaySchedule(client, layout);
+    this.#childWatch = new WatchSet(client, this.#wakeup.notify, WatcherType.Children);
     this.#stopListening = client.onState((state) => {
       if (state !== 'connected') this.invalidate();
       if (client.hasEnded) this.#endLinger?.();
@@ -86,12 +99,34 @@ export class QueueView {
     await this.#delays.endDue(acl, signal);
   }
 
-  /** Resolves when another `refresh` may find a free item. */
+  /** Resolves when another `refresh` may find a free item. Rejects if a delay cannot be ended. */
   async changed(signal: AbortSignal | undefined): Promise<void> {
     const client = this.#client;
+    this.#delays.throwIfRefused();
+    await repeat(client, () => this.#watchHiddenClaims(), signal);
     const waitMs = Math.ceil(Math.min(this.#delays.waitMs, RECOUNT_MS));
     const timer = client.clock.setTimer(waitMs, this.#wakeup.notify);
     await this.#wakeup.wait(signal, client.sessionSignal).finally(() => timer.cancel());
+  }
+
+  /** Only a child watch reports the end of a claim that this client may not read. */
+  async #watchHiddenClaims(): Promise<void> {
+    const [{ taken }, unprobed] = [this.#layout, this.#unprobed];
+    if (!this.#hasHiddenClaims && unprobed.length > 0) {
+      const delayed = this.#delays.items();
+      const probe = async (name: string): Promise<void> => {
+        const read = nullIf(ErrorCode.NONODE, this.#client.getData(childPath(taken, name)));
+        const node = await nullIf(ErrorCode.NOAUTH, read);
+        this.#hasHiddenClaims ||= node === null && this.#taken.has(name);
+      };
+      await Promise.all(
+        unprobed.filter((it) => this.#taken.has(it) && !delayed.has(it)).map(probe),
+      );
+      if (this.#unprobed === unprobed) this.#unprobed = [];
+    }
+    if (!this.#hasHiddenClaims) return;
+    const names = new Set(await nullIf(ErrorCode.NONODE, this.#childWatch.getChildren(taken)));
+    if ([...this.#taken].some((it) => !names.has(it))) this.invalidate();
   }
 
   async #load(signal: AbortSignal | undefined): Promise<void> {
@@ -109,6 +144,7 @@ export class QueueView {
       const [entries = [], taken = [], delays = []] = await repeat(client, attempt, signal);
       this.#entries = new Set(entries);
       this.#taken = new Set(taken);
+      this.#unprobed = taken;
       this.#free = entries.filter((name) => !this.#taken.has(name)).sort();
       this.#delays.clear();
       for (const name of delays) this.#delays.add(name);
@@ -160,6 +196,7 @@ export class QueueView {
 
   async #close(): Promise<void> {
     this.#stopListening();
+    void this.#childWatch.remove();
     await this.#watching;
     await Promise.all(
       WATCHED.map((it) => removeRecursiveWatch(this.#client, this.#layout[it], this.#onEvent)),

@@ -88,6 +88,8 @@ export class Queue {
   readonly #maxLength: number;
   /** The read of the length in flight. Concurrent puts share it, and so keep their order. */
   #counting: Promise<Count> | null = null;
+  /** Resolves when all puts so far are ready to write. One with a delay needs longer. */
+  #ready: Promise<unknown> = Promise.resolve();
 
   constructor(client: OkapiClient, path: string, options: QueueOptions = {}) {
     CLIENT(client, 'Queue: client');
@@ -129,6 +131,10 @@ export class Queue {
     }
     count.length++;
     const number = count.next++;
+    const preparing = delayMs > 0 ? this.#prepareDelay(signal) : null;
+    this.#ready = Promise.allSettled([this.#ready, preparing]).then(() => {});
+    await abortable(this.#ready, signal ?? NEVER_ABORTED);
+    const id = await preparing;
     const create = (name: string, mode: CreateMode): MultiOp => ({
       kind: 'create',
       path: childPath(layout.entries, name),
@@ -137,12 +143,8 @@ export class Queue {
       mode,
     });
     let writes = [create(entryPrefix(priority), CreateMode.PERSISTENT_SEQUENTIAL)];
-    if (delayMs > 0) {
-      await acrossSessions(client, () =>
-        Promise.all([layout.taken, layout.delays].map((path) => this.#statOrCreate(path, signal))),
-      );
+    if (id !== null) {
       const item = delayedEntryName({ priority, number, random: client.random() });
-      const id = await uniqueName(client, signal);
       writes = [
         ...delayOps(layout, { item, delayMs, id }, acl),
         create(item, CreateMode.PERSISTENT),
@@ -211,6 +213,15 @@ export class Queue {
     const { entries, receipts } = this.#layout;
     const [stat] = await Promise.all([this.#statOrCreate(entries), this.#statOrCreate(receipts)]);
     return { length: stat?.numChildren ?? 0, next: stat === null ? 0 : createdChildCount(stat) };
+  }
+
+  /** Resolves with the id of a new delay. */
+  async #prepareDelay(signal: AbortSignal | undefined): Promise<string> {
+    const { taken, delays } = this.#layout;
+    await acrossSessions(this.#client, () =>
+      Promise.all([taken, delays].map((path) => this.#statOrCreate(path, signal))),
+    );
+    return await uniqueName(this.#client, signal);
   }
 
   /** Resolves with null if the znode was missing. */

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { CreateMode, Permission, WatcherType } from '../../../../client/index.ts';
+import { mock, test } from 'node:test';
+import { CreateMode, OPEN_ACL_UNSAFE, Permission, WatcherType } from '../../../../client/index.ts';
 import { Queue } from '../../../../client/recipes/index.ts';
 import { decodeDelay } from '../../../../client/recipes/queue/queue-layout.ts';
 import { Random } from '../../../support/random.ts';
 import { stageTest } from './stage.ts';
+
+function allBut(permission: number) {
+  return [{ perms: Permission.ALL & ~permission, id: { scheme: 'world', id: 'anyone' } }];
+}
 
 async function consume(queue: Queue): Promise<string> {
   const item = await queue.take();
@@ -62,11 +66,10 @@ for (const shiftMs of [0, -3000]) {
 
 stageTest('after their delays, items have the positions of their puts', async (stage) => {
   const queue = new Queue(stage.client(), '/q');
-  await queue.put('a');
-  await Promise.all([queue.put('b', { delayMs: 20 }), queue.put('c', { delayMs: 10 })]);
-  await queue.put('d');
+  const delays = { a: 0, b: 20, c: 0, d: 10, e: 5, f: 0 };
+  await Promise.all(Object.entries(delays).map(([it, delayMs]) => queue.put(it, { delayMs })));
   await stage.pass(100);
-  for (const it of 'abcd') assert.equal(await consume(queue), it);
+  for (const it of 'abcdef') assert.equal(await consume(queue), it);
 });
 
 stageTest('a delay is stored in version 1, and one of another version stays', async (stage) => {
@@ -120,13 +123,75 @@ stageTest(
   },
 );
 
-stageTest('a consumer notices the end of a claim that it may not read', async (stage) => {
-  const [queue, other] = [new Queue(stage.client(), '/q'), stage.client()];
-  await queue.put('x');
-  await other.create('/q/taken');
-  const acl = [{ perms: Permission.WRITE, id: { scheme: 'world', id: 'anyone' } }];
-  await other.create('/q/taken/entry-100-0000000000', '', { acl, mode: CreateMode.EPHEMERAL });
-  await Promise.all([consume(queue), stage.pass(10).then(() => other.close())]);
+stageTest(
+  'a consumer passes claims that it may not read, and sees their end at once',
+  async (stage) => {
+    const [queue, other] = [new Queue(stage.client(), '/q'), stage.client()];
+    for (const it of 'abc') await queue.put(it);
+    await other.create('/q/taken');
+    const how = { acl: allBut(Permission.READ), mode: CreateMode.EPHEMERAL };
+    const first = await other.create('/q/taken/entry-100-0000000000', '', how);
+    assert.equal(await consume(queue), 'b');
+    // The number of claims stays the same.
+    await other.delete(first);
+    await other.create('/q/taken/entry-100-0000000002', '', how);
+    assert.equal(await consume(queue), 'a');
+    const startMs = stage.nowMs;
+    const newcomer = new Queue(stage.client(), '/q');
+    await Promise.all([consume(newcomer), stage.pass(10).then(() => other.close())]);
+    assert.equal(stage.nowMs - startMs, 10);
+  },
+);
+
+for (const [path, permission] of [
+  ['/q/delays/v1-0000000000', Permission.READ],
+  ['/q/receipts', Permission.CREATE],
+  ['/q/delays', Permission.DELETE],
+] as const) {
+  stageTest(`NOAUTH for ${path} is reported only when no item is free`, async (stage) => {
+    const client = stage.client();
+    const queue = new Queue(client, '/q');
+    await queue.put('late', { delayMs: 1 });
+    for (const it of 'ab') await queue.put(it);
+    await client.setACL(path, allBut(permission));
+    await stage.pass(10);
+    const reads = mock.method(client, 'getData').mock;
+    for (const it of 'ab') assert.equal(await consume(queue), it);
+    assert.equal(reads.calls.filter((it) => it.arguments[0].includes('/delays/')).length, 1);
+    await assert.rejects(queue.take(), { name: 'NOAUTH' });
+    await client.setACL(path, OPEN_ACL_UNSAFE);
+    assert.equal(await consume(queue), 'late');
+  });
+}
+
+stageTest('an item keeps its position after a delay and after a lost claim', async (stage) => {
+  const client = stage.client();
+  const queue = new Queue(client, '/q');
+  for (const it of 'abcd') await queue.put(it);
+  await (await queue.take()).release({ delayMs: 1 });
+  await stage.pass(10);
+  const item = await queue.take();
+  await client.delete(`/q/taken/${item.id}`);
+  await stage.pass(10);
+  await item.release();
+  assert.deepEqual([String(item.data), await consume(queue)], ['a', 'a']);
+});
+
+stageTest('a slow reply with the time of the leader does not prolong a delay', async (stage) => {
+  const client = stage.client();
+  const queue = new Queue(client, '/q');
+  await queue.put('x', { delayMs: 5000 });
+  const slow = mock.method(
+    client,
+    'createWithStat',
+    async (...args: Parameters<typeof client.createWithStat>) => {
+      slow.mock.restore();
+      return await client.createWithStat(...args).finally(() => stage.pass(3000));
+    },
+  );
+  const startMs = stage.nowMs;
+  await queue.take();
+  assert.equal(stage.nowMs - startMs, 5001);
 });
 
 stageTest('wrong priorities and delays are refused', async (stage) => {

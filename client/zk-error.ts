@@ -73,6 +73,7 @@ const EXPLANATIONS: ReadonlyMap<number, string> = new Map([
     ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH,
     'the server requires authentication (SESSIONCLOSEDREQUIRESASLAUTH)',
   ],
+  [ErrorCode.NOTREADONLY, 'the server has no quorum, and serves only reads (NOTREADONLY)'],
   [ErrorCode.INVALIDACL, 'the ACL is not valid'],
   [ErrorCode.NOCHILDRENFOREPHEMERALS, 'an ephemeral node cannot have children'],
   [ErrorCode.BADARGUMENTS, 'the arguments are not valid'],

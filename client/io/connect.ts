@@ -15,6 +15,7 @@ import { isZkError, ZkError } from '../zk-error.ts';
 import { elapsedTime } from './elapsed-time.ts';
 import { nodePorts } from './node-ports.ts';
 import { openLogin } from './open-login.ts';
+import { clearTimeout, setTimeout } from './real-timers.ts';
 import { lookUp } from './resolve.ts';
 import type { Sockets } from './sockets.ts';
 import { socketsOf } from './tls-sockets.ts';

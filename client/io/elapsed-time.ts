@@ -1,4 +1,5 @@
 import os from 'node:os';
+import { performance } from 'node:perf_hooks';
 
 /** The clocks of a machine, in ms. */
 export type MachineClocks = {

@@ -1,6 +1,8 @@
 import type { Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
 import { type Endpoint, endpointToString } from '../connect-string.ts';
 import type { ClientPorts, Clock, Connection, ConnectionEvents, Dialer } from '../ports.ts';
+import { clearTimeout, setImmediate, setTimeout } from './real-timers.ts';
 import { PLAIN_SOCKETS, type Sockets } from './sockets.ts';
 
 /** Returns the clock, the network and the random numbers of this process. */

@@ -1,6 +1,7 @@
 import dns, { type LookupAddress } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { type Endpoint, isUnresolved, serversAt } from '../connect-string.ts';
+import { clearTimeout, setTimeout } from './real-timers.ts';
 
 type Answer = LookupAddress[] | NodeJS.ErrnoException;
 

@@ -389,7 +389,7 @@ export class Session<R extends SessionRequest> {
       else this.#disconnect({ reason: `${phase.endpoint.host}: no answer of DNS in time` });
     } else {
       const what = phase.kind === 'dialing' ? 'not connected' : 'no reply to the handshake';
-      this.#disconnect({ reason: `${what} in time` });
+      this.#disconnect({ reason: `${endpointToString(phase.endpoint)}: ${what} in time` });
     }
   }
 

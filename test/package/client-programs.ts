@@ -69,6 +69,10 @@ exercise().then(() => console.log('done'));
 
 const TESTS = `
 test('exercise', exercise, 60000);
+test('fake timers', () => {
+  vi.useFakeTimers();
+  return exercise().finally(() => vi.useRealTimers());
+}, 60000);
 test('expiry', expiry, 60000);
 `;
 
@@ -105,10 +109,11 @@ export const PROGRAMS: Readonly<Record<string, string>> = {
   'esm/main.ts': MAIN,
   'both-forms.mjs': BOTH_FORMS,
   'jest/lock.test.js': `
+const vi = jest;
 const { exercise } = require('./exercise');
 const { expiry } = require('./expiry');${TESTS}`,
   'esm/lock.test.ts': `
-import { test } from 'vitest';
+import { test, vi } from 'vitest';
 import { exercise } from './exercise';
 import { expiry } from './expiry';${TESTS}`,
 };

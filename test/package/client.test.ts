@@ -145,12 +145,12 @@ describe('okapi-client', { skip: skipWithoutKdc() || skipWithoutCertificates('pe
   test('works under Jest, with okapi/testing, and leaves nothing open', async () => {
     await esbuild('--format=cjs --outdir=jest exercise.ts expiry.ts');
     const output = await outputOf(`${tools}/.bin/jest`, '--detectOpenHandles jest/lock');
-    assert.match(output, /Tests: +2 passed/);
+    assert.match(output, /Tests: +3 passed/);
     assert.doesNotMatch(output, /open handle|torn down/);
   });
 
   test('works under Vitest, with okapi/testing', async () => {
-    assert.match(await outputOf(`${tools}/.bin/vitest`, 'run esm/lock'), /Tests +2 passed/);
+    assert.match(await outputOf(`${tools}/.bin/vitest`, 'run esm/lock'), /Tests +3 passed/);
   });
 
   for (const options of ['cjs', 'esm', 'cjs --minify', 'esm --minify']) {

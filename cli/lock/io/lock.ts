@@ -30,6 +30,7 @@ const LockExit = { NOT_ACQUIRED: 1, LOST: 75, NOT_EXECUTABLE: 126, NOT_FOUND: 12
 const GRACE = 1 / 8;
 /** Without a connection, the command leaves the release to the session's expiry after this time. */
 const RELEASE_WAIT_MS = 5000;
+const CLOSE_WAIT_MS = 2000;
 const MOST_NAMED_PROCESSES = 5;
 
 const OPTIONS: readonly CommandOption[] = [
@@ -44,7 +45,7 @@ const OPTIONS: readonly CommandOption[] = [
     name: 'timeout',
     short: 'w',
     value: 'duration',
-    describe: 'fail if the lock is not free within this time, as in 10, 0.5 or 5m',
+    describe: 'fail if the lock is not free within this time after connecting, as in 10, 0.5 or 5m',
   },
   {
     name: 'conflict-exit-code',
@@ -213,6 +214,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
   } finally {
     program?.close();
     if (held !== null) await release(held, client, report);
+    await client.close({ signal: AbortSignal.timeout(CLOSE_WAIT_MS) });
   }
 }
 

@@ -287,7 +287,7 @@ test('an attempt to connect has a share of the session timeout, including the ha
     stage.take();
     assert.equal(stage.waitForDeadline(), isOpen ? 1900 : 2000);
     const reason = isOpen ? 'no reply to the handshake in time' : 'not connected in time';
-    assert.deepEqual(stage.take(), ['close', `failed at a: ${reason}`]);
+    assert.deepEqual(stage.take(), ['close', `failed at a: a:1: ${reason}`]);
   }
 });
 

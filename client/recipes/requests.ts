@@ -12,7 +12,7 @@ import {
   type WatchListener,
   ZkError,
 } from '../index.ts';
-import { abortable, sleep } from './waiting.ts';
+import { abortable, type Signal, sleep } from './waiting.ts';
 
 /** Returns whether a request has failed in a way that leaves open whether it was executed. */
 export function isOutcomeUnknown(error: unknown): boolean {
@@ -46,7 +46,7 @@ const BACKOFF_MS = 50;
 export async function repeat<T>(
   client: OkapiClient,
   attempt: () => Promise<T>,
-  signal?: AbortSignal,
+  signal?: Signal,
 ): Promise<T> {
   for (;;) {
     signal?.throwIfAborted();

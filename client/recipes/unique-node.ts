@@ -18,7 +18,7 @@ import {
   nullIf,
   repeat,
 } from './requests.ts';
-import { abortable, awaitCleanup } from './waiting.ts';
+import { abortable, awaitCleanup, LightSignal, type Signal } from './waiting.ts';
 
 const NAME_COUNTERS = new WeakMap<OkapiClient, number>();
 
@@ -48,7 +48,7 @@ export type UniqueNodeOptions = {
   readonly acl?: readonly ACL[] | undefined;
   /** Called if `parent` is missing. By default it is created as a persistent znode. */
   readonly createParent?: () => Promise<unknown>;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: Signal | undefined;
 };
 
 /**
@@ -80,7 +80,8 @@ async function createOrFind(client: OkapiClient, options: UniqueNodeOptions): Pr
       return await client.createWithStat(childPath(parent, prefix), data, { mode, acl });
     } catch (error) {
       if (isZkError(error, ErrorCode.NONODE)) {
-        await (createParent?.() ?? ensurePath(client, parent, { acl, signal }));
+        const real = signal instanceof LightSignal ? signal.toAbortSignal() : signal;
+        await (createParent?.() ?? ensurePath(client, parent, { acl, signal: real }));
         return null;
       }
       if (!isOutcomeUnknown(error)) throw error;

@@ -7,8 +7,38 @@ export type WaitOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
+/** A signal and its controller for a hot path: an AbortSignal costs as much as a request. */
+export class LightSignal {
+  aborted = false;
+  reason: unknown;
+  /** For {@link onAbort}. */
+  readonly calls: Set<() => void> = new Set();
+  #controller: AbortController | null = null;
+
+  /** Returns an AbortSignal that aborts with this one; always the same. */
+  toAbortSignal(): AbortSignal {
+    this.#controller ??= new AbortController();
+    if (this.aborted) this.#controller.abort(this.reason);
+    return this.#controller.signal;
+  }
+
+  throwIfAborted(): void {
+    if (this.aborted) throw this.reason;
+  }
+
+  /** Must be called at most once. */
+  abort(reason: unknown): void {
+    this.aborted = true;
+    this.reason = reason;
+    for (const call of this.calls) call();
+    this.#controller?.abort(reason);
+  }
+}
+
+export type Signal = AbortSignal | LightSignal;
+
 /** Settles like `promise`, unless `signal` aborts first. A later rejection counts as handled. */
-export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+export function abortable<T>(promise: Promise<T>, signal: Signal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise<T>((resolve, reject) => {
     const stop = onAbort(signal, () => reject(signal.reason));
@@ -29,18 +59,22 @@ export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefine
  * Calls `listener` when `signal` aborts, or at once if it has. Returns a function that stops this.
  * Node.js warns about more than ten listeners of a signal, so all callers share one.
  */
-export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
+export function onAbort(signal: Signal | undefined, listener: () => void): () => void {
   if (signal === undefined) return () => {};
   if (signal.aborted) {
     listener();
     return () => {};
+  }
+  const call = (): void => listener();
+  if (signal instanceof LightSignal) {
+    signal.calls.add(call);
+    return () => void signal.calls.delete(call);
   }
   const shared = ABORT_LISTENERS.get(signal) ?? new AbortListeners();
   if (shared.calls.size === 0) {
     ABORT_LISTENERS.set(signal, shared);
     signal.addEventListener('abort', shared);
   }
-  const call = (): void => listener();
   shared.calls.add(call);
   return () => {
     if (shared.calls.delete(call) && shared.calls.size === 0) {
@@ -60,11 +94,7 @@ class AbortListeners {
 const ABORT_LISTENERS = new WeakMap<AbortSignal, AbortListeners>();
 
 /** Resolves after `delayMs` of the client's clock. */
-export async function sleep(
-  client: OkapiClient,
-  delayMs: number,
-  signal?: AbortSignal,
-): Promise<void> {
+export async function sleep(client: OkapiClient, delayMs: number, signal?: Signal): Promise<void> {
   const wakeup = new Wakeup();
   const timer = client.clock.setTimer(delayMs, wakeup.notify);
   try {
@@ -86,7 +116,7 @@ export class Wakeup {
   };
 
   /** Consumes a notification, and waits for it if necessary. */
-  async wait(...signals: readonly (AbortSignal | undefined)[]): Promise<void> {
+  async wait(...signals: readonly (Signal | undefined)[]): Promise<void> {
     if (!this.#isNotified) {
       const stops: (() => void)[] = [];
       await new Promise<void>((resolve) => {

@@ -19,7 +19,14 @@ import {
   repeat,
 } from '../requests.ts';
 import { createUniqueNode, uniqueName } from '../unique-node.ts';
-import { abortable, awaitCleanup, onAbort, type WaitOptions, Wakeup } from '../waiting.ts';
+import {
+  abortable,
+  awaitCleanup,
+  LightSignal,
+  onAbort,
+  type WaitOptions,
+  Wakeup,
+} from '../waiting.ts';
 import { FINISH, fenceOf, type Grant, LockLostError, type LossCause } from './held.ts';
 import { HolderLease } from './holder-lease.ts';
 import { type Listing, toListing } from './line.ts';
@@ -94,7 +101,8 @@ export class Candidacy {
   readonly local: LocalLine;
   /** A persistent znode that is deleted by a release, but remains if the lock is lost. */
   delayNode: string | null = null;
-  readonly #ended = new AbortController();
+  /** Aborts when the candidacy ends, for whatever reason. */
+  readonly signal: LightSignal = new LightSignal();
   readonly #lease: HolderLease;
   readonly #leaseChanged = new Wakeup();
   readonly #stops: (() => void)[] = [];
@@ -117,11 +125,6 @@ export class Candidacy {
     this.#lease = HolderLease.of(client);
   }
 
-  /** Aborts when the candidacy ends, for whatever reason. */
-  get signal(): AbortSignal {
-    return this.#ended.signal;
-  }
-
   get node(): CreatedNode {
     if (this.#node === null) throw new Error('the candidate must have its znode');
     return this.#node;
@@ -137,14 +140,12 @@ export class Candidacy {
     const { client, rules, signal } = this;
     const stopCaller = onAbort(callerSignal, () => this.#end(callerSignal?.reason, 'withdrawn'));
     this.#stops.push(onAbort(client.sessionSignal, () => this.#lose('sessionEnded')));
-    // Keeps the signal's one listener, which each request would otherwise add and remove.
-    const stopListening = onAbort(signal, () => {});
     try {
       signal.throwIfAborted();
       this.#stops.push(this.#lease.retain(() => this.#onLease()));
       const { path: parent, data, acl, lockPath } = rules;
       const prefix = this.id + rules.marker;
-      const createParent = (): Promise<void> => lockPath.create(parent, signal);
+      const createParent = (): Promise<void> => lockPath.create(parent, signal.toAbortSignal());
       const options = { parent, prefix, data, acl, createParent, signal };
       const creation = createUniqueNode(client, options);
       if (!this.local.isCrowded) this.#firstListing = client.getChildren(parent).catch(() => null);
@@ -175,7 +176,6 @@ export class Candidacy {
       throw error;
     } finally {
       stopCaller();
-      stopListening();
     }
   }
 
@@ -228,7 +228,7 @@ export class Candidacy {
     for (const stop of this.#stops) stop();
     // A listener of the signal can call `release`, which awaits the removal.
     this.#startRemoval(how);
-    this.#ended.abort(reason);
+    this.signal.abort(reason);
   }
 
   /** Sends its first request after the present call has returned. */
@@ -283,24 +283,27 @@ export class Candidacy {
     const currentSignal = (): AbortSignal => {
       // After a pause of the process, the holder's code can run before the lease's timer.
       this.#onLease();
-      return checkedSignal(this.signal, () => this.#onLease());
+      return checkedSignal(this.signal.toAbortSignal(), () => this.#onLease());
     };
     const release = async (options: WaitOptions = {}): Promise<void> => {
       WAIT_OPTIONS(options, 'release: options');
       this.#end(RELEASED, 'released');
       await abortable(this.#removal, options.signal);
     };
+    // Within the literal, the engine would derive their names from the symbols for each holder.
+    const dispose = (): Promise<void> => release();
+    const finish = async (): Promise<void> => {
+      await release();
+      if (this.#lateLoss !== null) throw new LockLostError(this.rules.path, this.#lateLoss);
+    };
     const grant: Omit<Grant, 'signal'> & LazySignal = {
       fencingToken: risingTokenOf(this.client, this.rules.path, stat),
       fence: fenceOf(path),
       sequencer: path,
       release,
-      [Symbol.asyncDispose]: () => release(),
+      [Symbol.asyncDispose]: dispose,
       [CURRENT_SIGNAL]: currentSignal,
-      [FINISH]: async () => {
-        await release();
-        if (this.#lateLoss !== null) throw new LockLostError(this.rules.path, this.#lateLoss);
-      },
+      [FINISH]: finish,
     };
     return Object.defineProperty(grant, 'signal', SIGNAL_GETTER) as Grant & LazySignal;
   }

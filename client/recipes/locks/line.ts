@@ -8,6 +8,7 @@ import {
 } from '../../index.ts';
 import { childPath, nullIf, repeat } from '../requests.ts';
 import { acrossSessions } from '../sessions.ts';
+import type { Signal } from '../waiting.ts';
 
 /** A process that holds a lock or waits for it, as others see it. */
 export type Contender = {
@@ -84,7 +85,7 @@ export class Listing {
 export async function listChildren(
   client: OkapiClient,
   path: string,
-  signal: AbortSignal | undefined,
+  signal: Signal | undefined,
 ): Promise<readonly string[]> {
   const list = (): Promise<readonly string[]> => client.getChildren(path);
   return (await nullIf(ErrorCode.NONODE, repeat(client, list, signal))) ?? [];
@@ -100,7 +101,7 @@ type Entry = { readonly name: string; rank: number };
 export async function toListing(
   client: OkapiClient,
   line: { readonly path: string; readonly children: readonly string[] },
-  signal: AbortSignal | undefined,
+  signal: Signal | undefined,
 ): Promise<Listing> {
   let entries: Entry[] = [];
   const doubtful: Entry[] = [];
@@ -135,7 +136,7 @@ async function confirm(
     readonly certain: readonly Entry[];
     readonly doubtful: readonly Entry[];
   },
-  signal: AbortSignal | undefined,
+  signal: Signal | undefined,
 ): Promise<readonly Entry[]> {
   const statOf = (path: string): Promise<NodeStat | null> =>
     repeat(client, () => client.exists(path), signal);

@@ -253,3 +253,12 @@ stageTest('a MultiLock sorts a semaphore by its path, after a lock of that path'
   const { tokens } = await new MultiLock(client, locks).acquire();
   assert(tokens[0]! > tokens[1]! && tokens[1]! > tokens[2]!, `${tokens}`);
 });
+
+stageTest('a signal that is first read after the loss has its reason', async (stage) => {
+  const client = stage.client();
+  const held = await new Lock(client, '/a').acquire();
+  await client.delete(held.sequencer);
+  await held.release();
+  assert(held.signal instanceof AbortSignal);
+  assert.equal(held.signal.reason.reason, 'deleted');
+});

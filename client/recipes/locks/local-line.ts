@@ -1,5 +1,6 @@
 import type { CreatedNode, OkapiClient } from '../../index.ts';
 import { SharedPerPath, type Use } from '../per-path.ts';
+import { sleep } from '../waiting.ts';
 import { Admission } from './admission.ts';
 import { type Listing, listChildren, sequenceOf, tokenOf, toListing } from './line.ts';
 
@@ -87,9 +88,12 @@ export class LocalLine {
         leave?.();
       }
     }
-    signal?.throwIfAborted();
     const isExcluded = waiting.exclusive > 0 || (isExclusive && waiting.shared > 0);
-    if (isExcluded && !this.#client.hasEnded) return null;
+    if (isExcluded && !this.#client.hasEnded) {
+      // A loop of tries must not block the event loop.
+      await sleep(this.#client, 1, signal);
+      return null;
+    }
     this.#tries[kind] ??= new Tries();
     const tries = this.#tries[kind];
     const arrival = ++tries.count;

@@ -136,3 +136,10 @@ test('aborted waiters are forgotten, and the others keep their order', async () 
   await Promise.all(staying);
   assert.deepEqual(order, [0, 1, 2]);
 });
+
+stageTest('a loop of tries lets the waiter that it yields to proceed', async (stage) => {
+  const lock = new Lock(stage.client(), '/a');
+  const waiter = lock.run(() => {});
+  for (let count = 0; (await lock.tryAcquire()) === null; count++) assert(count < 10_000);
+  await waiter;
+});

@@ -361,9 +361,10 @@ export class Session<R extends SessionRequest> {
   }
 
   #onTimeout(): void {
-    if (this.#phase.kind === 'idle' || this.#phase.kind === 'over') return;
+    // This can end a session that is being closed.
     this.#failOverdue();
     const phase = this.#phase;
+    if (phase.kind === 'idle' || phase.kind === 'over') return;
     if (phase.kind === 'connected') {
       if (this.#nowMs >= this.#lease.silentUntilMs) {
         const reason = `nothing received for ${this.#lease.silenceMs(this.#nowMs)} ms`;

@@ -172,3 +172,15 @@ test('a server is not left early while it replies or owes nothing, or without a 
   scene.ask();
   assert.equal(scene.patienceMs(), 20_000);
 });
+
+test('a close that gets no reply ends with requestTimeoutMs', async () => {
+  const world = new ScriptedWorld();
+  const client = new OkapiClient({ servers: 'a:1', requestTimeoutMs: 100 }, world.ports);
+  client.start();
+  world.connection.events.onOpen();
+  world.connection.send(connectResponse({ timeOut: 30_000 }));
+  const closed = client.close();
+  world.advance(100);
+  await closed;
+  assert.deepEqual([client.state, world.pendingTimerCount], ['closed', 0]);
+});

@@ -75,8 +75,9 @@ export class HostList {
   nextServer(isHurried: boolean): Endpoint {
     const entry = this.#entry;
     const servers = entry.servers ?? [entry.named];
-    const stays = isHurried || this.#failureCount < this.count;
-    const next = servers.find((it) => stays && isIpv6(it.address) === this.#isIpv6) ?? servers[0]!;
+    const family = servers.filter((it) => isIpv6(it.address) === this.#isIpv6);
+    const stays = family.length > 1 && (isHurried || this.#failureCount < this.count);
+    const next = (stays ? family : servers)[0]!;
     entry.servers = [...servers.filter((it) => it !== next), next];
     return next;
   }

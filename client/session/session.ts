@@ -32,6 +32,8 @@ const MAX_MULTI_READ_REPLY_BYTES = 128 << 20;
 
 /** After this time without an answer of DNS, the earlier addresses of a name are used. */
 const LOOKUP_WAIT_MS = 100;
+/** A holder resolves all names this often, because the machine that fails may run DNS, too. */
+const REFRESH_MS = 30_000;
 
 type Phase =
   | { readonly kind: 'idle' }
@@ -65,7 +67,7 @@ export class Session<R extends SessionRequest> {
   readonly #options: SessionOptions;
   readonly #hosts: HostList;
   readonly #haste = new Haste();
-  #hasLookedUpAll = false;
+  #refreshAtMs = Number.NEGATIVE_INFINITY;
   /** Start of the last attempt to connect. */
   #dialedMs = 0;
   readonly #random: () => number;
@@ -242,9 +244,8 @@ export class Session<R extends SessionRequest> {
 
   #onHurry(deadlineMs: number | null): void {
     this.#haste.setDeadline(deadlineMs, this.#hosts.count);
-    if (deadlineMs === null || this.#hasLookedUpAll) return;
-    // The machine that fails may run DNS, too.
-    this.#hasLookedUpAll = true;
+    if (deadlineMs === null || this.#nowMs < this.#refreshAtMs) return;
+    this.#refreshAtMs = this.#nowMs + REFRESH_MS;
     for (const endpoint of this.#options.endpoints) this.#lookUp(endpoint);
   }
 

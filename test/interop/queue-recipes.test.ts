@@ -246,8 +246,8 @@ for (const kind of SERVERS.slice(0, 2)) {
       for (const it of ['a', 'b']) await producer.put(it);
       const a = await queue.take();
       await producer.put('urgent', { priority: 1 });
-      await a.release({ delayMs: 20 });
       for (const expected of ['urgent', 'b', 'a']) {
+        if (expected === 'a') await a.release({ delayMs: 20 });
         const item = await queue.take();
         assert.equal(String(item.data), expected);
         await item.ack();
@@ -437,8 +437,9 @@ for (const kind of SERVERS.slice(0, 2)) {
 
     test('a counter and data on the path of a lock last, whichever is first', async (t) => {
       const client = await open(t);
-      await new Lock(client, '/k/lock').run(() => {});
+      await new Lock(client, '/k/lock').run(() => client.create('/k/lock/meanwhile'));
       for (const path of ['/k/lock', '/k/counter']) await new Counter(client, path).add();
+      await client.delete('/k/lock/meanwhile');
       await new Lock(client, '/k/counter').run(() => {});
       await new Lock(client, '/k/data').run(() => client.setData('/k/data', 'x'));
       assert.deepEqual(await client.getChildren('/k/lock'), ['keep-counter']);

@@ -143,8 +143,9 @@ export function planOfAll(): Plan {
         waiting: withoutControls(withThreads('interop').filter(waits)),
         concurrency: 3,
       },
-      // The busy ensemble needs both cores.
-      { files: filesOf('soak'), concurrency: 1 },
+      // These have a light load, and mostly wait. The full load needs both cores.
+      { files: filesOf('soak', '!soak.test'), concurrency: 2 },
+      { files: [fileOf('soak', 'soak')], concurrency: 1 },
       { files: [], lanes: last, concurrency: 2 },
     ],
     background: [

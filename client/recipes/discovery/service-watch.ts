@@ -103,7 +103,7 @@ export class ServiceWatch<Payload = unknown> implements AsyncIterable<Instances<
     if (this.#isEmitDue) return;
     // The events of one reply become one list, so a replaced record is never seen as missing.
     this.#isEmitDue = true;
-    if (!this.stale) queueMicrotask(() => this.#emit());
+    if (!this.stale) void Promise.resolve().then(() => this.#emit());
   }
 
   #emit(): void {

@@ -253,7 +253,7 @@ export class Candidacy {
         }),
       );
     try {
-      if (this.#isInNewPath) await this.rules.lockPath.keepData();
+      if (this.#isInNewPath) await this.rules.lockPath.keepData(how !== 'withdrawn');
       // Curator's LeaderLatch would wait forever: a change uses up its watch, and it sets no other.
       if (how === 'released' && this.rules.isExclusive && this.rules.marker !== LATCH_MARKER) {
         // A change and the deletion with one zxid tell the next contender that a holder has left.

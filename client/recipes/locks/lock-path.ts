@@ -4,7 +4,7 @@ import { ensurePath, isSessionOver, modeOf, repeat } from '../requests.ts';
 
 /** Creates the path of a lock or semaphore, and saves the data that a first holder writes there. */
 export class LockPath {
-  /** Whether the container was missing, and no contender has left since. */
+  /** Whether the container was missing, and no holder has left since. */
   isNew = false;
   readonly #client: OkapiClient;
   readonly #path: string;
@@ -37,9 +37,9 @@ export class LockPath {
   }
 
   /** Keeps the server from deleting the container if it has data. */
-  async keepData(): Promise<void> {
+  async keepData(isHolder: boolean): Promise<void> {
     const [client, path] = [this.#client, this.#path];
-    this.isNew = false;
+    if (isHolder) this.isNew = false;
     try {
       await repeat(client, async () => {
         const stat = await client.exists(path);

@@ -312,6 +312,8 @@ class ClaimedItem implements QueueItem {
     }
     this.signal.throwIfAborted();
     const postponed = this.#finish(this.#claim.postpone(delayMs));
+    // Without its delay, the item would block the head of the queue.
+    postponed.catch(this.#options.onReleased);
     this.#end.abort(this.#lost('it was given back'));
     await abortable(postponed, options.signal);
   }

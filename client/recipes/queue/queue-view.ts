@@ -117,7 +117,7 @@ export class QueueView {
       const probe = async (name: string): Promise<void> => {
         const read = nullIf(ErrorCode.NONODE, this.#client.getData(childPath(taken, name)));
         const node = await nullIf(ErrorCode.NOAUTH, read);
-        this.#hasHiddenClaims ||= node === null && this.#taken.has(name);
+        this.#hasHiddenClaims ||= node === null && this.#taken.has(name) && !this.#isStale;
       };
       await Promise.all(
         unprobed.filter((it) => this.#taken.has(it) && !delayed.has(it)).map(probe),

@@ -98,6 +98,12 @@ test('one address of each family is one server, and the family that works comes 
   assert.deepEqual([...new Set(await scene.refuse(9))].sort(), THREE);
 });
 
+test('a holder does not stay with the only address of a family', async () => {
+  const scene = await new Scene('zk', ['fd00::1', ...THREE]).accept();
+  scene.client.setReplyDeadline(20_000);
+  assert.deepEqual((await scene.refuse(4)).sort(), [...THREE, 'fd00::1']);
+});
+
 test('a name with one of its addresses is not resolved', async () => {
   assert.deepEqual(await new Scene('zk=10.9.9.9').refuse(2), ['10.9.9.9', '10.9.9.9']);
   for (const text of ['zk.a=10.0.0.1:7', 'zk=[fd00::1]:7']) {

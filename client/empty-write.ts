@@ -1,7 +1,8 @@
 import { ErrorCode } from '../protocol/error-code.ts';
+import { CONFIG_PATH, parentPath } from '../protocol/path.ts';
 import { Chroot } from './chroot.ts';
 import { MultiError, multi } from './multi.ts';
-import { CONFIG_PATH, getEphemerals } from './operations.ts';
+import { getEphemerals } from './operations.ts';
 import type { Request } from './request.ts';
 
 type Send = <T>(request: Request<T>) => Promise<T>;
@@ -34,7 +35,7 @@ export class EmptyWrite {
   async #choosePath(send: Send, failed: string): Promise<void> {
     this.#path = this.#root;
     const own = await send(getEphemerals({ client: '/', server: this.#root }));
-    const parents = own.map((path) => path.slice(0, path.lastIndexOf('/')) || '/');
+    const parents = own.map(parentPath);
     const paths = [...new Set([...parents.sort(), this.#root])];
     this.#path = paths[(paths.indexOf(failed) + 1) % paths.length]!;
   }

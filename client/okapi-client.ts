@@ -8,6 +8,7 @@ import { FEATURES_PATH, type Features, featuresFromAcl } from '../protocol/featu
 import type { ACL, ClientInfo } from '../protocol/generated/data.ts';
 import { INT64_MINUS_ONE, INT64_ZERO } from '../protocol/int64.ts';
 import type { NodeLifetime } from '../protocol/lifetimes.ts';
+import { CONFIG_PATH } from '../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
 import { AddWatchMode, WatcherType } from '../protocol/watch-event.ts';
 import { AbortError } from './abort-error.ts';
@@ -819,12 +820,10 @@ export class OkapiClient {
   async getConfig(options?: WatchOptions): Promise<operations.NodeData> {
     checkNoCallback(arguments, 1, 'getConfig');
     WATCH_OPTIONS(options, 'getConfig: options');
-    const to = { client: operations.CONFIG_PATH, server: operations.CONFIG_PATH };
+    const to = { client: CONFIG_PATH, server: CONFIG_PATH };
     const listener = options?.watch ?? null;
     const watch: WatchRegistration | null =
-      listener === null
-        ? null
-        : { path: operations.CONFIG_PATH, listener, kind: 'data', kindIfMissing: null };
+      listener === null ? null : { path: CONFIG_PATH, listener, kind: 'data', kindIfMissing: null };
     try {
       return await this.#call(operations.getData(to, watch), options);
     } catch (error) {

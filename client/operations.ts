@@ -16,9 +16,6 @@ import {
   type WatchRemoval,
 } from './request.ts';
 
-/** The znode with the members of the ensemble. */
-export const CONFIG_PATH = '/zookeeper/config';
-
 /** Path of a request, as the caller gave it and as the server uses it. */
 export type RequestPath = { readonly client: string; readonly server: string };
 

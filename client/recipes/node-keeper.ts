@@ -164,8 +164,7 @@ export class NodeKeeper<T extends object> {
         this.#waiters.clear();
       }
       const delayMs = recovers ? BACKOFF_MS : REFUSAL_BACKOFF_MS;
-      const timer = this.#client.clock.setTimer(delayMs, this.#wakeup.notify);
-      await this.#wakeup.wait(this.#life.signal).finally(() => timer.cancel());
+      await this.#wakeup.waitAtMost(this.#client, delayMs, this.#life.signal);
       this.#wakeup.notify();
     }
   }

@@ -94,14 +94,8 @@ class AbortListeners {
 const ABORT_LISTENERS = new WeakMap<AbortSignal, AbortListeners>();
 
 /** Resolves after `delayMs` of the client's clock. */
-export async function sleep(client: OkapiClient, delayMs: number, signal?: Signal): Promise<void> {
-  const wakeup = new Wakeup();
-  const timer = client.clock.setTimer(delayMs, wakeup.notify);
-  try {
-    await wakeup.wait(signal);
-  } finally {
-    timer.cancel();
-  }
+export function sleep(client: OkapiClient, delayMs: number, signal?: Signal): Promise<void> {
+  return new Wakeup().waitAtMost(client, delayMs, signal);
 }
 
 /** A notification for one waiter. It is not lost if it comes before the wait. */
@@ -128,6 +122,20 @@ export class Wakeup {
     }
     for (const signal of signals) signal?.throwIfAborted();
     this.#isNotified = false;
+  }
+
+  /** Like `wait`, but also resolves after `limitMs` of the client's clock. */
+  async waitAtMost(
+    client: OkapiClient,
+    limitMs: number,
+    ...signals: readonly (Signal | undefined)[]
+  ): Promise<void> {
+    const timer = client.clock.setTimer(limitMs, this.notify);
+    try {
+      await this.wait(...signals);
+    } finally {
+      timer.cancel();
+    }
   }
 }
 

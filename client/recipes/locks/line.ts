@@ -2,6 +2,7 @@
 import {
   ErrorCode,
   int64ToNumber,
+  isEphemeralNode,
   isZkError,
   type NodeStat,
   type OkapiClient,
@@ -150,8 +151,8 @@ async function confirm(
   const numbered = line.doubtful.filter((it) => !(it.rank > last));
   const isEphemeral = async ({ name }: Entry): Promise<boolean> => {
     try {
-      const owner = (await statOf(childPath(line.path, name)))?.ephemeralOwner;
-      return owner !== undefined && (owner.hi !== 0 || owner.lo !== 0);
+      const stat = await statOf(childPath(line.path, name));
+      return stat !== null && isEphemeralNode(stat);
     } catch (error) {
       // A child that this client may not read can be a holder.
       if (isZkError(error, ErrorCode.NOAUTH)) return true;

@@ -19,7 +19,6 @@ import { isReader } from './line.ts';
 import { announceDelay, awaitDelays, MAX_LOCK_DELAY_MS } from './lock-delay.ts';
 import { LockPath } from './lock-path.ts';
 import type { Lockable } from './lockable.ts';
-import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
 
 /** Options of all locks and elections. */
 export type ContenderOptions = {
@@ -88,14 +87,6 @@ export class LockLine implements Lockable {
     const container = options.container ?? options.compatibleWith !== 'kazoo';
     this.#lockPath = recipe.gateOf ?? new LockPath(client, path, { acl: options.acl, container });
     this.#isGate = recipe.gateOf !== undefined;
-  }
-
-  async run<T>(work: LockedWork<T>, options: WaitOptions): Promise<T> {
-    checkRun(work, options);
-    const grant = await this.acquire(options);
-    return await runAndRelease(this.client, grant, options.signal, (signal) =>
-      work(toHolding(grant, signal)),
-    );
   }
 
   /** Resolves as the holder. `method` is the caller's name, for the messages of errors. */

@@ -5,7 +5,7 @@ import type { Held } from './held.ts';
 import { type Contender, readContenders } from './line.ts';
 import { type ContenderOptions, LockLine } from './lock-line.ts';
 import { LOCKABLES } from './lockable.ts';
-import type { LockedWork } from './run.ts';
+import { type LockedWork, runLocked } from './run.ts';
 
 export type LockOptions = ContenderOptions & {
   /**
@@ -41,7 +41,7 @@ export class Lock {
    * @throws LockLostError if `work` has succeeded, but the lock was lost meanwhile
    */
   run<T>(work: LockedWork<T>, options: WaitOptions = {}): Promise<T> {
-    return this.#line.run(work, options);
+    return runLocked(this.#line, work, options);
   }
 
   /** Waits for the lock, across lost connections. Rejects when the client has ended. */

@@ -6,6 +6,7 @@ import { type Contender, readContenders } from './line.ts';
 import type { Lock, LockOptions } from './lock.ts';
 import { LockLine, type Markers } from './lock-line.ts';
 import { LOCKABLES } from './lockable.ts';
+import { runLocked } from './run.ts';
 
 /** The readers' or the writers' side of a {@link ReadWriteLock}. */
 export type LockSide = Pick<Lock, 'run' | 'acquire' | 'tryAcquire'>;
@@ -25,7 +26,7 @@ export class ReadWriteLock {
     const side = (markers: Markers): LockSide => {
       const line = new LockLine(client, path, options, { name: 'ReadWriteLock', markers });
       const methods: LockSide = {
-        run: (work, wait = {}) => line.run(work, wait),
+        run: (work, wait = {}) => runLocked(line, work, wait),
         acquire: (wait: WaitOptions = {}): Promise<Held> => line.acquire(wait),
         tryAcquire: (wait: WaitOptions = {}): Promise<Held | null> => line.tryAcquire(wait),
       };

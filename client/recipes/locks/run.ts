@@ -5,6 +5,7 @@ import { anySignal } from '../checked-signal.ts';
 import { WAIT_OPTIONS } from '../recipe-checks.ts';
 import { abortable, awaitCleanup, type WaitOptions } from '../waiting.ts';
 import { FINISH, type Grant } from './held.ts';
+import type { Lockable } from './lockable.ts';
 
 /** What `run` passes to its function. */
 export type Holding = {
@@ -39,6 +40,19 @@ export function signalOfWork(
 
 export function toHolding(grant: Grant, signal: AbortSignal): Holding {
   return { signal, token: grant.fencingToken, fence: grant.fence, sequencer: grant.sequencer };
+}
+
+/** The method `run` of a single lock or permit. */
+export async function runLocked<T>(
+  lock: Pick<Lockable, 'client' | 'acquire'>,
+  work: LockedWork<T>,
+  options: WaitOptions,
+): Promise<T> {
+  checkRun(work, options);
+  const grant = await lock.acquire(options);
+  return await runAndRelease(lock.client, grant, options.signal, (signal) =>
+    work(toHolding(grant, signal)),
+  );
 }
 
 /**

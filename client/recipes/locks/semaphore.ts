@@ -11,7 +11,7 @@ import { type Contender, readContenders } from './line.ts';
 import { type ContenderOptions, LockLine } from './lock-line.ts';
 import { LockPath } from './lock-path.ts';
 import { LOCKABLES } from './lockable.ts';
-import { checkRun, type LockedWork, runAndRelease, toHolding } from './run.ts';
+import { type LockedWork, runLocked } from './run.ts';
 
 export type SemaphoreOptions = Pick<ContenderOptions, 'data' | 'acl' | 'container'>;
 
@@ -65,12 +65,8 @@ export class Semaphore {
   }
 
   /** Calls `work` while it holds a permit, by the rules of {@link Lock.run}. */
-  async run<T>(work: LockedWork<T>, options: WaitOptions = {}): Promise<T> {
-    checkRun(work, options);
-    const grant = await this.#acquire(options);
-    return await runAndRelease(this.#client, grant, options.signal, (signal) =>
-      work(toHolding(grant, signal)),
-    );
+  run<T>(work: LockedWork<T>, options: WaitOptions = {}): Promise<T> {
+    return runLocked({ client: this.#client, acquire: (it) => this.#acquire(it) }, work, options);
   }
 
   /** Waits for a permit, across lost connections. Rejects when the client has ended. */

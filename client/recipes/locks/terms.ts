@@ -67,14 +67,11 @@ async function rest(
   untilMs: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const { clock } = client;
   const wakeup = new Wakeup();
-  const timer = clock.setTimer(Math.max(0, untilMs - clock.monotonicMs()), wakeup.notify);
   const stop = onAbort(client.sessionSignal, wakeup.notify);
   try {
-    await wakeup.wait(signal);
+    await wakeup.waitAtMost(client, Math.max(0, untilMs - client.clock.monotonicMs()), signal);
   } finally {
-    timer.cancel();
     stop();
   }
 }

@@ -105,8 +105,7 @@ export class QueueView {
     this.#delays.throwIfRefused();
     await repeat(client, () => this.#watchHiddenClaims(), signal);
     const waitMs = Math.ceil(Math.min(this.#delays.waitMs, RECOUNT_MS));
-    const timer = client.clock.setTimer(waitMs, this.#wakeup.notify);
-    await this.#wakeup.wait(signal, client.sessionSignal).finally(() => timer.cancel());
+    await this.#wakeup.waitAtMost(client, waitMs, signal, client.sessionSignal);
   }
 
   /** Only a child watch reports the end of a claim that this client may not read. */

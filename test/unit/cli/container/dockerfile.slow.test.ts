@@ -5,27 +5,12 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { assertServesConsole } from '../../../support/console-check.ts';
+import { IGNORED, type Instruction, readStages } from '../../../support/dockerfile.ts';
 import { freePort } from '../../../support/free-port.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { ContainerScripts, connectTo } from './container-process.ts';
 
 const CLONE = path.resolve(import.meta.dirname, '../../../../..');
-/** Folders that `Dockerfile.dockerignore` excludes. */
-const IGNORED: ReadonlySet<string> = new Set(['node_modules', 'dist', '.git']);
-
-type Instruction = { readonly name: string; readonly text: string };
-
-/** Returns the instructions of each stage. */
-function readStages(dockerfile: string): readonly (readonly Instruction[])[] {
-  const stages: Instruction[][] = [];
-  const text = dockerfile.replace(/^\s*#.*\n/gm, '').replace(/\\\n/g, ' ');
-  for (const line of text.split('\n')) {
-    const [, name, rest = ''] = /^([A-Z]+)\s+(.*)$/.exec(line) ?? [];
-    if (name === 'FROM') stages.push([]);
-    if (name !== undefined) stages.at(-1)?.push({ name, text: rest });
-  }
-  return stages;
-}
 
 /** Executes the COPY instructions of a stage in folders that stand for `/`. */
 async function copyFiles(

@@ -65,11 +65,19 @@ export async function readOwnAddress(
   { systemProperties, usesTls = false }: HintOptions,
   ports: ConfigPorts,
 ): Promise<Address> {
-  const content = await contentOf(file, ports);
-  const config = await configOf({ file, content, systemProperties }, ports);
+  const config = await readOwnConfig(file, { systemProperties }, ports);
   const { host, port } = ownPortOf(config, usesTls);
   if (port <= 0) throw noPortError(config, file);
   return { host: host ?? LOCAL_HOST, port };
+}
+
+/** Reads a zoo.cfg without the secrets that it names. @throws CommandError, ConfigError */
+export async function readOwnConfig(
+  file: string,
+  { systemProperties }: HintOptions,
+  ports: ConfigPorts,
+): Promise<Config> {
+  return configOf({ file, content: await contentOf(file, ports), systemProperties }, ports);
 }
 
 async function contentOf(file: string, ports: ConfigPorts): Promise<DecodedText> {

@@ -35,6 +35,11 @@ export const statusText: CommandText = {
     },
     { name: 'all', value: null, describe: 'show the whole ensemble of a single server' },
     {
+      name: 'own',
+      value: null,
+      describe: 'ask only the server that okapi start starts with this zoo.cfg, like zkServer.sh',
+    },
+    {
       name: 'watch',
       value: 'seconds',
       isValueOptional: true,

@@ -54,7 +54,8 @@ export async function findOwnAddress(
   }
 }
 
-function configPorts(): ConfigPorts {
+/** Returns the files and the variables of this process. */
+export function configPorts(): ConfigPorts {
   return {
     disk: new FileDisk(),
     readText: readTextFile,

@@ -11,6 +11,7 @@ export const status: Command = { text: statusText, endsProcess: true, run };
 
 async function run(args: Arguments, context: Context): Promise<number> {
   const { out, environmentVariable } = context;
+  if (args.flag('own')) return (await import('./own-status.ts')).printOwnStatus(args, out);
   const options = statusOptions(args, environmentVariable(SERVER_VARIABLE)?.trim() || null);
   const { servers, showsAll, isJson, watchMs } = options;
   const access = await findServerAccess(args.text('client-configuration'));

@@ -5,15 +5,14 @@
  * Their folder is as deep as `dist/cli/io`, and has the entry files of threads and processes, so
  * that `new URL(..., import.meta.url)` finds the same as in a module.
  */
-import { copyFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { build, type InputOptions, type OutputOptions } from 'rolldown';
 import { writeCodeCache } from '../cli/io/code-cache.ts';
+import { readLicenses } from './licenses.ts';
 import { moduleToScript } from './module-to-script.ts';
 import { writeLibrary } from './write-library.ts';
 
 const FOLDER = 'dist/cli/bundle';
-/** Packages that the bundle contains, and that npm does not install beside it. */
-const BUNDLED_ONLY = ['diff', 'fast-string-width', 'fast-string-truncated-width'];
 
 const input: InputOptions = {
   platform: 'node',
@@ -37,7 +36,7 @@ const consoleRoutes = await build({
   input: 'server/io/http/console-entry.ts',
   output: { ...output, entryFileNames: '[name]-[hash].js', codeSplitting: false },
 });
-await build([
+const bundles = await build([
   // One file for the server: it loads fastest, and the server misses nothing if the package is
   // replaced while it runs. It is a script, because Node.js 20 has no code cache for modules.
   {
@@ -109,8 +108,7 @@ await writeLibrary(FOLDER, { testing: 'cli/testing/index.ts' });
 const script = `${FOLDER}/server-script.js`;
 await writeFile(script, moduleToScript(await readFile(script, 'utf8')));
 writeCodeCache(script);
-for (const name of BUNDLED_ONLY) {
-  const folder = `node_modules/${name}`;
-  const license = (await readdir(folder)).find((file) => /^licen[sc]e/i.test(file));
-  await copyFile(`${folder}/${license}`, `${FOLDER}/${name}.LICENSE`);
-}
+const modules = [consoleRoutes, ...bundles]
+  .flatMap((bundle) => bundle.output)
+  .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
+await writeFile(`${FOLDER}/LICENSES.txt`, await readLicenses(modules));

@@ -8,7 +8,8 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
-import { build, type OutputChunk } from 'rolldown';
+import { build } from 'rolldown';
+import { readLicenses } from './licenses.ts';
 
 const SOURCE = 'console';
 const FOLDER = 'dist/ui';
@@ -46,7 +47,7 @@ const head = [
 ];
 const page = await readFile(`${SOURCE}/index.html`, 'utf8');
 await write('index.html', page.replace('<!-- files -->', head.join('\n    ')));
-await write('LICENSES.txt', await readLicenses(chunks));
+await write('LICENSES.txt', await readLicenses(chunks.flatMap((chunk) => chunk.moduleIds)));
 
 async function write(name: string, text: string): Promise<void> {
   await writeFile(`${FOLDER}/${name}`, text);
@@ -75,18 +76,4 @@ async function readStyles(): Promise<string> {
     .join('\n')
     .replace(/\/\*.*?\*\//gs, '')
     .replace(/\s*\n\s*/g, '\n');
-}
-
-/** Returns the licence of every package that has code in `bundled`. */
-async function readLicenses(bundled: readonly OutputChunk[]): Promise<string> {
-  const folders = bundled
-    .flatMap((chunk) => chunk.moduleIds)
-    .flatMap((id) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(id.replaceAll('\\', '/'))?.[0] ?? []);
-  const sections = [...new Set(folders)].sort().map(async (folder) => {
-    const { name, version } = JSON.parse(await readFile(`${folder}/package.json`, 'utf8'));
-    const license = (await readdir(folder)).find((file) => /^licen[sc]e/i.test(file));
-    assert(license !== undefined, `${name} has a licence file`);
-    return `== ${name} ${version} ==\n\n${await readFile(`${folder}/${license}`, 'utf8')}`;
-  });
-  return (await Promise.all(sections)).join('\n');
 }

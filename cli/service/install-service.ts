@@ -62,7 +62,9 @@ export async function installService(plan: ServicePlan, machine: ServiceMachine)
 export async function uninstallService(name: string, machine: ServiceMachine): Promise<string> {
   const path = await checkedPath(name, 'uninstall', machine);
   if ((await machine.read(path)) === null) {
-    throw new CommandError(`there is no service ${name}: ${path} does not exist; see --name`);
+    throw new CommandError(
+      `there is no service ${name} of okapi service install: ${path} does not exist; see --name, or stop the service of a package with systemctl disable --now ${name}`,
+    );
   }
   await run(machine, 'disable', '--now', name);
   await machine.remove(path);

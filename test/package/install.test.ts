@@ -72,6 +72,8 @@ describe('the packed package', () => {
         (file) => !/^(node_modules|examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file),
       );
     assert.deepEqual(others.toSorted(), ['dist/cli/main.js', 'dist/server/main.js']);
+    // Only the Node.js that has packed it could use its bytecode.
+    assert(!files.some((file) => file.endsWith('.cache')));
     for (const [program, ...args] of [
       [process.execPath, path.join(folder, 'dist/server/main.js')],
       [path.join(folder, 'cli/container/bin/zkServer.sh')],
@@ -120,15 +122,6 @@ describe('the packed package', () => {
     } finally {
       await server.end();
     }
-  });
-
-  test('has a code cache of the server that V8 accepts', async () => {
-    const file = path.join(project, 'node_modules/okapi/dist/cli/bundle/server-script.js');
-    // A cache holds for one set of V8's flags, and this process has others than a server.
-    const ask = `import { compileWithCache } from '${import.meta.resolve('../../cli/io/code-cache.js')}';
-      console.log('rejected: ' + compileWithCache(process.argv[1]).cachedDataRejected);`;
-    const { stdout } = await run(process.execPath, ['--input-type=module', '-e', ask, file]);
-    assert.equal(stdout, 'rejected: false\n');
   });
 
   test('loads a few files of its own to start a server, and neither LMDB nor other packages', async () => {

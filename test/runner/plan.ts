@@ -118,6 +118,7 @@ export function planOfAll(): Plan {
     ...withThreads('console'),
     ...withThreads('interop').filter((file) => !waits(file)),
     fileOf('package', 'client'),
+    fileOf('package', 'release'),
     SOME_SEEDS_WITHOUT_THREADS,
     ...withoutThreads('differential'),
     ...withoutThreads('console'),

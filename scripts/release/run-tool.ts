@@ -1,0 +1,26 @@
+import { spawnSync } from 'node:child_process';
+
+/** A release cannot be made on this machine, or with these options. */
+export class ReleaseError extends Error {}
+
+/** Runs a program, and returns its output. @throws ReleaseError if it is missing or fails */
+export function runTool(
+  program: string,
+  args: readonly string[],
+  { cwd = '.' }: { readonly cwd?: string } = {},
+): string {
+  // Bytecode is valid only for the options of V8 with which it was made.
+  const env = { ...process.env, NODE_OPTIONS: undefined };
+  const { error, status, stdout, stderr } = spawnSync(program, args, {
+    cwd,
+    env,
+    encoding: 'utf8',
+  });
+  if (error !== undefined) {
+    throw new ReleaseError(
+      `cannot run ${program}: ${error.message}; see "Making a release" in docs/install.md`,
+    );
+  }
+  if (status !== 0) throw new ReleaseError(`${program} ${args.join(' ')} failed:\n${stderr}`);
+  return stdout;
+}

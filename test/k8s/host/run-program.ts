@@ -17,8 +17,10 @@ export function runProgram(command: readonly string[], options: RunOptions = {})
     child.stdout.on('data', (bytes) => output.push(bytes));
     child.stderr.on('data', (bytes) => errors.push(bytes));
     child.stdin.on('error', (error) => errors.push(Buffer.from(`${error.message}\n`)));
-    child.on('error', reject);
+    // An aborted program is awaited, so that the caller can remove its files.
+    child.on('error', (error) => options.signal?.aborted || reject(error));
     child.on('close', (code, signal) => {
+      if (options.signal?.aborted) return reject(options.signal.reason);
       if (code === 0) return resolve(Buffer.concat(output).toString());
       const printed = Buffer.concat([...output, ...errors]).toString();
       const what = command.join(' ').slice(0, 300);

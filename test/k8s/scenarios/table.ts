@@ -1,0 +1,24 @@
+import type { Scenario } from '../stage/run-scenario.ts';
+import { backUpAndRestore } from './backup.ts';
+import { deleteLeader, deleteVolume, evict } from './disruptions.ts';
+import { anyUser, install } from './install.ts';
+import { scale, scaleOldRelease } from './scale.ts';
+import { upgrade } from './upgrade.ts';
+
+/** These run without and with TLS. */
+const PLAYS = Object.entries<Scenario['play']>({
+  install,
+  leader: deleteLeader,
+  upgrade,
+  evict,
+  scale,
+  volume: deleteVolume,
+  backup: backUpAndRestore,
+});
+
+export const SCENARIOS: readonly Scenario[] = [
+  ...PLAYS.map(([name, play]) => ({ name, play, hasTls: false })),
+  ...PLAYS.map(([name, play]) => ({ name: `${name}-tls`, play, hasTls: true })),
+  { name: 'scale-old', play: scaleOldRelease, hasTls: false },
+  { name: 'any-user', play: anyUser, hasTls: true },
+];

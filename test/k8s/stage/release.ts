@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { type Namespace, PATIENCE_SECONDS } from './namespace.ts';
+
+/** The name of the release, and so of its Service and StatefulSet. */
+export const NAME = 'zk';
+
+/** The folder of a chart, and the tag of the image that belongs to it. */
+export type Version = { readonly chart: string; readonly tag: string };
+
+export type Pod = {
+  readonly metadata: { name: string; uid: string; deletionTimestamp?: string };
+  readonly spec: { containers: { image: string }[] };
+  readonly status: {
+    podIP: string;
+    containerStatuses?: { ready: boolean; restartCount: number }[];
+  };
+};
+
+/** A release of the chart. Settings are arguments of `--set`. */
+export class Release {
+  readonly #namespace: Namespace;
+  readonly #settings: readonly string[];
+
+  /** @param settings apply to each install and upgrade */
+  constructor(namespace: Namespace, settings: readonly string[]) {
+    this.#namespace = namespace;
+    this.#settings = settings;
+  }
+
+  async install(version: Version, ...settings: readonly string[]): Promise<void> {
+    await this.#namespace.helm(['install', ...this.#arguments(version, settings)]);
+  }
+
+  async upgrade(version: Version, ...settings: readonly string[]): Promise<void> {
+    await this.#namespace.helm([
+      'upgrade',
+      '--reuse-values',
+      ...this.#arguments(version, settings),
+    ]);
+  }
+
+  async members(): Promise<readonly Pod[]> {
+    const selector = '--selector=statefulset.kubernetes.io/pod-name';
+    return (await this.#namespace.get<{ items: Pod[] }>('pods', selector)).items;
+  }
+
+  /** Waits until the rollout has ended, and exactly the wanted members exist and are ready. */
+  async untilReady(): Promise<void> {
+    const set = `statefulset/${NAME}`;
+    await this.#namespace.kubectl(['rollout', 'status', set, `--timeout=${PATIENCE_SECONDS}s`]);
+    const { spec } = await this.#namespace.get<{ spec: { replicas: number } }>(set);
+    await this.#namespace.until('all members are ready', async () => {
+      const members = await this.members();
+      return members.length === spec.replicas && members.every(isReady);
+    });
+  }
+
+  /** Returns the names of the pods by their roles. Rejects unless there is exactly one leader. */
+  async roles(): Promise<{ readonly leader: string; readonly followers: readonly string[] }> {
+    const leaders: string[] = [];
+    const followers: string[] = [];
+    for (const { metadata } of await this.members()) {
+      const status = await this.exec(metadata.name, ['zkServer.sh', 'status']);
+      assert.match(status, /Mode: (leader|follower)/);
+      (status.includes('Mode: leader') ? leaders : followers).push(metadata.name);
+    }
+    assert.equal(leaders.length, 1, `the leaders are [${leaders}]`);
+    return { leader: leaders[0]!, followers };
+  }
+
+  exec(pod: string, command: readonly string[]): Promise<string> {
+    return this.#namespace.kubectl(['exec', pod, '--', ...command]);
+  }
+
+  /** Returns name and uid of objects. An object that was created again has another uid. */
+  identities(kinds: string): Promise<string> {
+    const columns = 'KIND:.kind,NAME:.metadata.name,UID:.metadata.uid';
+    return this.#namespace.kubectl(['get', kinds, `--output=custom-columns=${columns}`]);
+  }
+
+  #arguments({ chart, tag }: Version, settings: readonly string[]): readonly string[] {
+    const all = [...this.#settings, ...settings].map((it) => `--set=${it}`);
+    return [NAME, chart, '--wait', `--set-string=image.tag=${tag}`, ...all];
+  }
+}
+
+function isReady({ metadata, status }: Pod): boolean {
+  return metadata.deletionTimestamp === undefined && status.containerStatuses?.[0]?.ready === true;
+}

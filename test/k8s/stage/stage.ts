@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import type { Namespace } from './namespace.ts';
+import { Release, type Version } from './release.ts';
+import { type Ack, Writer } from './writer.ts';
+
+/** Writes must not pause for so long while members stop in order, and a quorum remains. */
+const PAUSE_LIMIT_MS = 2000;
+
+export type StageOptions = {
+  readonly current: Version;
+  /** The release from which the upgrade is tested. */
+  readonly old: Version;
+  readonly print: (line: string) => void;
+};
+
+export type StepOptions = {
+  /** Number of members after the step. Default 3. */
+  readonly size?: number;
+  /** Whether the step takes the quorum away, so that the pause has no limit. */
+  readonly losesQuorum?: boolean;
+};
+
+/** What a scenario works with, and the checks after each of its steps. */
+export class Stage {
+  readonly namespace: Namespace;
+  readonly release: Release;
+  readonly writer: Writer;
+  readonly current: Version;
+  readonly old: Version;
+  /** Steps with too long a pause. They fail the scenario, but it continues. */
+  readonly slowSteps: string[] = [];
+  /** Records of an earlier writer that a restore must bring back, and that it must not. */
+  restored: { readonly present: readonly Ack[]; readonly absent: readonly Ack[] } = {
+    present: [],
+    absent: [],
+  };
+  readonly #print: (line: string) => void;
+  /** Time of the last record of the previous step. No pause falls between two steps. */
+  #measuredUntilMs = 0;
+
+  constructor(namespace: Namespace, settings: readonly string[], options: StageOptions) {
+    this.namespace = namespace;
+    this.release = new Release(namespace, settings);
+    this.writer = new Writer(namespace, options.current.tag);
+    this.current = options.current;
+    this.old = options.old;
+    this.#print = options.print;
+  }
+
+  /** The first step of a scenario. */
+  install(version: Version = this.current, ...settings: readonly string[]): Promise<void> {
+    return this.step(`install okapi:${version.tag}`, async () => {
+      await this.release.install(version, ...settings);
+      await this.release.untilReady();
+      await this.writer.start();
+    });
+  }
+
+  /** Does something, waits for the members, checks them, and prints a line. */
+  async step(title: string, act: () => Promise<unknown>, options: StepOptions = {}): Promise<void> {
+    const startMs = performance.now();
+    try {
+      await act();
+      await this.release.untilReady();
+      const acks = await this.writer.acks();
+      const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
+      await this.#checkMembers(acks, options.size ?? 3);
+      const pause = longestPause(acks.filter(({ epochMs }) => epochMs >= this.#measuredUntilMs));
+      this.#measuredUntilMs = acks.at(-1)!.epochMs;
+      const figures = `${seconds.padStart(4)} s ${`${acks.length}`.padStart(6)} records`;
+      this.#print(`  ${title.padEnd(44)}${figures}, longest pause ${pause.ms} ms`);
+      if (pause.ms >= PAUSE_LIMIT_MS && !options.losesQuorum) {
+        const from = new Date(pause.fromMs).toISOString();
+        this.slowSteps.push(`${title}: no write for ${pause.ms} ms after ${from}`);
+      }
+    } catch (cause) {
+      throw new Error(`${title}: ${(cause as Error).message}`, { cause });
+    }
+  }
+
+  async #checkMembers(acks: readonly Ack[], size: number): Promise<void> {
+    const members = await this.release.members();
+    assert.equal(members.length, size, `there are ${members.length} members, not ${size}`);
+    const contents = await this.writer.read(members.map(({ status }) => status.podIP));
+    for (const [at, { metadata, status }] of members.entries()) {
+      const { name } = metadata;
+      const { records, voterCount } = contents[at]!;
+      const has = new Set(records);
+      const lost = [...this.restored.present, ...acks].filter(({ record }) => !has.has(record));
+      assert(
+        lost.length === 0,
+        `${name} lacks ${lost.length} acknowledged records, from ${lost[0]?.record}`,
+      );
+      assert(
+        !this.restored.absent.some(({ record }) => has.has(record)),
+        `${name} has records that are newer than the backup`,
+      );
+      assert(voterCount === size, `${name} knows ${voterCount} voters, not ${size}`);
+      assert(status.containerStatuses?.[0]?.restartCount === 0, `${name} has crashed`);
+    }
+    await this.release.roles();
+  }
+}
+
+function longestPause(acks: readonly Ack[]): { ms: number; fromMs: number } {
+  let longest = { ms: 0, fromMs: 0 };
+  for (const [at, { epochMs }] of acks.entries()) {
+    const fromMs = acks[at - 1]?.epochMs ?? epochMs;
+    if (epochMs - fromMs > longest.ms) longest = { ms: epochMs - fromMs, fromMs };
+  }
+  return longest;
+}

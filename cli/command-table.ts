@@ -289,6 +289,11 @@ export const COMMAND_TABLE: CommandTable = {
           () => import('./snapshot/snapshot-export.ts'),
         ),
         row(
+          'snapshot save',
+          'copy the state of a running server over the network',
+          () => import('./snapshot/snapshot-save.ts'),
+        ),
+        row(
           'txnlog dump',
           'print the transactions of a log',
           () => import('./txnlog/txnlog-dump.ts'),

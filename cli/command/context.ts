@@ -68,6 +68,12 @@ export type Target = {
     server?: string,
   ): Promise<{ readonly status: number; readonly text: string }>;
   /**
+   * Gets a reply of any size from a server, and passes it to `read` while it arrives.
+   *
+   * @throws CommandError if there is no reply
+   */
+  download<T>(path: string, server: string, read: (reply: Download) => Promise<T>): Promise<T>;
+  /**
    * Opens the API of an Okapi server, with the identities of a session.
    *
    * @param session stays open while the API is used; default: a new one, as from `connect`
@@ -78,6 +84,14 @@ export type Target = {
   openApiOf(server: string): Promise<ApiClient>;
   /** Asks servers about themselves, without credentials. */
   readonly servers: EnsemblePorts;
+};
+
+/** An HTTP reply. Read either `body` or `text`; both throw CommandError if it is cut off. */
+export type Download = {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, unknown>>;
+  readonly body: AsyncIterable<Buffer>;
+  text(): Promise<string>;
 };
 
 /** A target with the environment, for commands that pass both to many steps. */

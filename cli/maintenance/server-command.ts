@@ -49,9 +49,13 @@ export async function runOnServer(
 ): Promise<Readonly<Record<string, unknown>>> {
   const { status, text } = await ports.http('POST', `/commands/${command}`, server);
   const fields = fieldsOf(text);
-  const error = fields['error'] ?? null;
-  if (status === 200 && error === null) return fields;
-  throw new CommandRefusedError(String(error ?? (text.trim() || `HTTP status ${status}`)), fields);
+  if (status === 200 && (fields['error'] ?? null) === null) return fields;
+  throw new CommandRefusedError(refusalText({ status, text }), fields);
+}
+
+/** Returns the reason in the reply of a server that has not executed a command. */
+export function refusalText({ status, text }: Awaited<ReturnType<TargetPorts['http']>>): string {
+  return String(fieldsOf(text)['error'] ?? (text.trim() || `HTTP status ${status}`));
 }
 
 /**
@@ -96,7 +100,7 @@ export async function runOnLeader(
 }
 
 /** Returns the first server of `--server` that serves clients, or else the first of all. */
-async function firstServing(
+export async function firstServing(
   ports: Pick<TargetPorts, 'servers' | 'connectString'>,
 ): Promise<Address> {
   const named = parseConnectString(ports.connectString ?? DEFAULT_SERVER).endpoints;

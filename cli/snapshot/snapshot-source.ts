@@ -70,7 +70,8 @@ function zxidOfName(path: string): Int64 | null {
   return parseSnapshotFileName(baseName(path))?.zxid ?? null;
 }
 
-async function compressionOf(
+/** Returns the compression of a file, by its first bytes. */
+export async function compressionOf(
   path: string,
   { disk }: Pick<DiskPorts, 'disk'>,
 ): Promise<SnapshotCompression> {

@@ -20,6 +20,8 @@ export type SystemTarget = Target & {
 };
 
 const REQUEST_TIMEOUT_MS = 30_000;
+/** A server writes a whole snapshot to its disk before it sends the first byte. */
+const DOWNLOAD_TIMEOUT_MS = 30 * 60_000;
 
 /**
  * Finds servers, TLS settings and credentials in the options, the environment and the client
@@ -69,6 +71,10 @@ export async function openTarget(
     openApiOf: async (server) => openApi(await connect(server)),
     http: async (method, path, server = servers) =>
       (await import('./http-client.ts')).askOverHttp(server, { method, path, access, login }),
+    download: async (path, server, read) => {
+      const question = { method: 'GET', path, access, login, timeoutMs: DOWNLOAD_TIMEOUT_MS };
+      return (await import('./http-client.ts')).readOverHttp(server, question, read);
+    },
     servers: systemEnsemblePorts(access),
   };
 }

@@ -122,6 +122,7 @@ export async function planContainer(
   const isPrepared = !isNamed || isKnown(layout.dataDir);
   const logDirs = [isKnown(dataLogDir) ? dataLogDir : usual.dataLogDir];
   const storedId = isPrepared ? ((await readId(dataDir))?.trim() ?? null) : null;
+  if (config !== null) checkPod(facts, keys, { file: `${dataDir}/myid`, id: storedId });
   const id = isPrepared && storedId === null ? newIdOf(facts, keys) : null;
   warnings.push(...checkId(facts, keys, { file: `${dataDir}/myid`, id: storedId ?? id?.value }));
   if (config !== null) checkZooCfg(config, systemProperties, id);
@@ -224,6 +225,41 @@ function newIdOf(facts: ContainerFacts, keys: ActualConfig['keys']): ServerId {
   throw new VariableError(
     `${variable} is not set: the number of this server is unknown; set it to its position in ZOOKEEPER_SERVERS, from 1`,
   );
+}
+
+/**
+ * Checks a pod of a StatefulSet, whose number only its host name gives. One that `kubectl scale`
+ * has added would otherwise become a second server 1, or a standalone server behind the Service.
+ *
+ * @throws VariableError if no server line has the pod, or its volume has another number
+ */
+function checkPod(
+  { variables, hostname }: ContainerFacts,
+  keys: ActualConfig['keys'],
+  { file, id }: { readonly file: string; readonly id: string | null },
+): void {
+  if (namesOf('id').some((name) => variables.has(name))) return;
+  const setOf = (host: string): string | undefined => /^(.+)-\d+$/.exec(host)?.[1];
+  const pods = [...keys]
+    .filter(([key]) => /^server\.\d+$/.test(key))
+    .map(([key, line]) => ({ key, name: line.split(/[.:]/)[0]! }));
+  const set = setOf(hostname);
+  if (set === undefined || pods.length === 0 || pods.some(({ name }) => setOf(name) !== set))
+    return;
+  const own = pods.filter(({ name }) => name === hostname);
+  const other = pods.find(({ key }) => key === `server.${id}`);
+  // A member that `reconfig` has added has its line in the stored members.
+  const mayBeAdded = id !== null && other === undefined && keys.get('reconfigEnabled') === 'true';
+  if (own.length === 0 && !mayBeAdded) {
+    throw new VariableError(
+      `${hostname} is no member: no server line names it; add its line on all members, or remove it. With Helm, change replicaCount and do not use kubectl scale`,
+    );
+  }
+  if (other !== undefined && !own.includes(other)) {
+    throw new VariableError(
+      `${file} is ${id}, but ${other.key} is ${other.name} and not ${hostname}: two servers would have one number; correct the numbers of the server lines (minServerId of the chart), or mount the right volume or an empty one`,
+    );
+  }
 }
 
 /**

@@ -1,12 +1,9 @@
 /** The chart as Helm renders it, and servers that start with its variables and Secrets. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { chmod, cp, mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
-import { createRequire } from 'node:module';
-import path from 'node:path';
 import { describe, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { until } from '../support/ensemble.ts';
@@ -14,39 +11,18 @@ import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { ContainerScripts } from '../unit/cli/container/container-process.ts';
+import {
+  CLONE,
+  DEPLOY,
+  helm,
+  type Manifest,
+  manifestsOf,
+  render,
+  skipWithoutHelm,
+} from './helm.ts';
 import { runProgram } from './program.ts';
 
-const { parseAllDocuments } = createRequire(import.meta.url)('yaml');
-
-const CLONE = path.resolve(import.meta.dirname, '../../..');
-const DEPLOY = path.join(CLONE, 'deploy');
 const SECURE = 'tls.secret=zk,token.secret=zk,jaas.secret=users,jaas.required=true';
-
-type Manifest = ReturnType<typeof JSON.parse>;
-
-function skipWithoutHelm(): string | false {
-  const isThere = spawnSync('helm', ['version']).status === 0;
-  return isThere || process.env['CI'] === 'true' ? false : 'helm is not installed';
-}
-
-function helm(values: string) {
-  const args = ['template', 'zookeeper', `${DEPLOY}/helm`, '--set', values];
-  return runProgram({ command: 'helm', args, timeoutMs: 60_000 });
-}
-
-function manifestsOf(text: string) {
-  const all: Manifest[] = parseAllDocuments(text).map((it: Manifest) => it.toJS());
-  const named = (kind: string, name = 'zookeeper'): Manifest =>
-    all.find((it) => it.kind === kind && it.metadata.name === name);
-  const pod = named('StatefulSet').spec.template.spec;
-  return { all, named, pod, container: pod.containers[0] };
-}
-
-async function render(values: string) {
-  const { exitCode, stdout, stderr } = await helm(values);
-  assert.equal(exitCode, 0, stderr);
-  return manifestsOf(stdout);
-}
 
 async function okapi(...args: string[]): Promise<string> {
   const program = { command: process.execPath, args: [OKAPI_MAIN, ...args], timeoutMs: 60_000 };
@@ -65,6 +41,22 @@ async function mountSecret(source: string, target: string, version: number, mode
   for (const name of names) await symlink(`..data/${name}`, `${target}/${name}`);
 }
 
+/** Runs the script of a container below a root, with one server. Returns its output. */
+async function runJob(container: Manifest, { root, server }: { root: string; server: string }) {
+  const adapted = (text: string): string =>
+    text
+      .replace(/\/(secrets|conf|backup|data|datalog)\b/g, `${root}$&`)
+      .replace(/(okapi.servers=).*/, `$1${server}`);
+  const program = `okapi() { '${process.execPath}' '${OKAPI_MAIN}' "$@"; }\n`;
+  const { exitCode, stdout, stderr } = await runProgram({
+    command: container.command[0],
+    args: [...container.command.slice(1), program + adapted(container.args[0])],
+    env: Object.fromEntries(container.env.map((it: Manifest) => [it.name, adapted(it.value)])),
+    timeoutMs: 60_000,
+  });
+  return exitCode === 0 ? stdout : `failed: ${stderr}`;
+}
+
 function statusOf(port: number, route: string, token = ''): Promise<number | undefined> {
   const headers = token === '' ? {} : { authorization: `Bearer ${token.trim()}` };
   return new Promise((resolve) => {
@@ -79,7 +71,8 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
     const plain = manifestsOf(await readFile(`${DEPLOY}/kubernetes/ensemble.yaml`, 'utf8'));
     for (const values of ['replicas=3', 'tls=null,jaas=null,token=null,serviceMonitor=null']) {
       const { all, pod, container } = await render(values);
-      assert.equal(all.length, plain.all.length);
+      const lasting = all.filter((it) => !it.metadata.annotations?.['helm.sh/hook']);
+      assert.equal(lasting.length, plain.all.length);
       const { name: _name, env: _env, ...expected } = plain.container;
       assert.deepEqual({ ...container, ...expected }, container);
       const { containers: _containers, affinity: _affinity, ...ofPod } = plain.pod;
@@ -124,6 +117,9 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
   test('refuses values with which a protection would be missing', async () => {
     assert.match((await helm('jaas.required=true')).stderr, /set jaas.secret/);
     assert.match((await helm('tls.secretName=zk')).stderr, /secretName/);
+    assert.match((await helm('tls.certManager.issuerRef.name=ca')).stderr, /has no effect/);
+    assert.match((await helm('tls.certManager.enabled=true,tls.crl=a')).stderr, /has no effect/);
+    assert.match((await helm('readinessProbe.enabled=false')).stderr, /readinessProbe/);
   });
 
   test('starts members on the files of okapi secure, and they read changed Secrets', async (t) => {
@@ -140,11 +136,14 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
     const writeUsers = (user: string) =>
       writeFile(
         `${temp.path}/users/jaas.conf`,
-        `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_${user}="pw"; };`,
+        `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_${user}="pw"; };
+Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="${user}" password="pw"; };`,
       );
     await writeUsers('bob');
 
-    const { pod, container } = await render(`${SECURE},replicas=2,config.stopDelayMs=0`);
+    const { pod, container, named } = await render(
+      `${SECURE},replicas=2,config.stopDelayMs=0,backup.enabled=true,backup.keep=2`,
+    );
     const sources: Record<string, string> = { zk: `${made}/server-1`, users: `${temp.path}/users` };
     const mountAll = async (version: number): Promise<void> => {
       for (const { name, secret } of pod.volumes.filter((it: Manifest) => it.secret)) {
@@ -201,6 +200,25 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
     const status = await scripts.run(['zkServer.sh', 'status'], running[0]!.variables);
     assert.match(status, /leader|follower/);
 
+    const jobs = { root: temp.path, server: `localhost:${secure}` };
+    for (const folder of ['conf', 'backup/20200101T000000Z', 'backup/20210101T000000Z']) {
+      await mkdir(`${temp.path}/${folder}`, { recursive: true });
+    }
+    assert.match(await runJob(named('Pod', 'zookeeper-test').spec.containers[0], jobs), /^wrote/);
+    await okapi('create', '/kept', '-s', jobs.server, ...client, '--auth', 'sasl:bob:pw');
+    const { jobTemplate } = named('CronJob', 'zookeeper-backup').spec;
+    assert.match(
+      await runJob(jobTemplate.spec.template.spec.containers[0], jobs),
+      /verified: checksums and digest\nbackups:\n20210101T000000Z\n\w+\n$/,
+    );
+    const restore = async (claim: string) =>
+      runJob((await render(`replicaCount=1,restore.claim=${claim}`)).pod.initContainers[0], jobs);
+    assert.match(await restore('saved'), /^restored \w+Z$/m);
+    const restored = await okapi('snapshot', 'dump', `${temp.path}/data`);
+    assert.match(restored, /\/kept/);
+    assert.equal(await restore('saved'), '');
+    assert.match(await restore('other'), /^failed: cannot restore: .* have data/);
+
     await okapi('secure', 'renew', 'server-1', '--dir', made);
     const token = 'a-new-token-of-the-operator-0123456789';
     await writeFile(`${made}/server-1/token`, token);
@@ -217,6 +235,6 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
       socket.destroy();
       return shown === new X509Certificate(pem!).serialNumber;
     }, logs);
-    await until(async () => (await list('--auth', 'sasl:carol:pw')) === 'zookeeper\n', logs);
+    await until(async () => (await list('--auth', 'sasl:carol:pw')) === 'kept\nzookeeper\n', logs);
   });
 });

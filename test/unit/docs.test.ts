@@ -153,7 +153,8 @@ const OTHER_KEYS = [
   /^(okapi|zookeeper)\./, // The client configuration.
   /^(user_\w+|username|password|principal)$/, // JAAS.
   /^(net\.|arp_)/, // sysctl.
-  /^(tls|global|prometheus)\./, // Values of Helm charts.
+  /^(tls|global|prometheus|config|backup|persistence|changeCheck)\./, // Values of Helm charts.
+  /^(podAntiAffinityPreset|minServerId|fullnameOverride)$/,
   /^area$/, // A label of Prometheus.
 ];
 

@@ -1,6 +1,11 @@
-{{- /* the keys of zoo.cfg that the values tls, jaas, token and serviceMonitor stand for */}}
+{{- /* The keys of zoo.cfg that other values than `config` stand for. */}}
 {{- define "okapi.config" -}}
-{{- with .Values.tls }}
+# The name of a new pod cannot be resolved at once.
+quorumListenOnAllIPs: true
+{{- $names := list }}
+{{- range .domains }}{{ $names = append $names (print $.name .) }}{{ end }}
+http.allowedHosts: {{ join "," $names | quote }}
+{{- with .tls }}
 {{- if .secret }}
 secureClientPort: 2281
 ssl.trustStore.location: /secrets/tls/{{ .trustStore }}
@@ -11,29 +16,91 @@ ssl.quorum.hostnameVerification: true
 ssl.quorum.allowAnyMemberAddress: true
 sslQuorumReloadCertFiles: true
 {{- range $prefix := list "ssl" "ssl.quorum" }}
-{{ $prefix }}.keyStore.location: /secrets/tls/{{ $.Values.tls.keyStore }}
-{{- with $.Values.tls.crl }}
+{{ $prefix }}.keyStore.location: /secrets/tls/{{ $.tls.keyStore }}
+{{- with $.tls.crl }}
 {{ $prefix }}.crl.location: /secrets/tls/{{ . }}
 {{- end }}
-{{- with $.Values.tls.keyStorePassword }}
+{{- with $.tls.keyStorePassword }}
 {{ $prefix }}.keyStore.passwordPath: /secrets/tls/{{ . }}
 {{- end }}
-{{- with $.Values.tls.trustStorePassword }}
+{{- with $.tls.trustStorePassword }}
 {{ $prefix }}.trustStore.passwordPath: /secrets/tls/{{ . }}
 {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if (.Values.jaas).secret }}
+{{- if .jaas.secret }}
 authProvider.sasl: org.apache.zookeeper.server.auth.SASLAuthenticationProvider
-sessionRequireClientSASLAuth: {{ .Values.jaas.required }}
-{{- else if (.Values.jaas).required }}
+sessionRequireClientSASLAuth: {{ .jaas.required }}
+{{- else if .jaas.required }}
 {{- fail "jaas.required=true: no client could authenticate; set jaas.secret" }}
 {{- end }}
-{{- if (.Values.token).secret }}
-http.tokenFile: /secrets/token/{{ .Values.token.key }}
+{{- if .token.secret }}
+http.tokenFile: /secrets/token/{{ .token.key }}
 {{- end }}
-{{- if include "okapi.hasMetricsPort" . }}
+{{- if .hasMetricsPort }}
 metricsProvider.httpPort: 7000
+{{- end }}
+{{- if .restore.claim }}
+standaloneEnabled: false
+{{- end }}
+{{- end }}
+
+{{- /* The variables of a member. */}}
+{{- define "okapi.variables" -}}
+{{- /* Helm 4 refuses a pod that has a variable twice. */}}
+{{- $config := dict }}
+{{- range list (include "okapi.config" . | fromYaml) .config }}
+{{- range $key, $value := . }}{{ $_ := set $config (regexReplaceAll "[.-]" $key "_" | print "ZOO_CFG_") $value }}{{ end }}
+{{- end }}
+{{- range concat .extraEnvVars (.env | default list) }}{{ $_ := unset $config .name }}{{ end }}
+{{- $servers := list }}
+{{- range $at, $host := .hosts }}
+{{- $servers = append $servers (printf "server.%d=%s:2888:3888%s" (add $at $.minServerId) $host (ternary ";2181" "" $.hasPlainPort)) }}
+{{- end -}}
+# A member finds its number by its host name.
+- { name: ZOO_SERVERS, value: {{ join " " $servers | quote }} }
+{{- if ne .persistence.dataDir "/data" }}
+- { name: ZOO_DATA_DIR, value: {{ .persistence.dataDir }} }
+{{- end }}
+- { name: ZOO_DATA_LOG_DIR, value: {{ .dataLogDir | empty | ternary .persistence.dataDir "/datalog" }} }
+# HTTP is available on the client port.
+{{- /* With a key for port 8080, only admin.enableServer decides whether it is open. */}}
+{{- $hasAdminKey := keys $config | join " " | regexMatch "admin_(server|force|port|need)" }}
+- { name: ZOO_ADMINSERVER_ENABLED, value: {{ ternary "false" "client-port" $hasAdminKey | quote }} }
+{{- range $name, $value := $config }}
+- name: {{ $name }}
+  {{- /* Helm would write 4194304 as 4.194304e+06. */}}
+  value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+{{- end }}
+{{- if .jaas.secret }}
+- name: SERVER_JVMFLAGS
+  value: -Djava.security.auth.login.config=/secrets/jaas/{{ .jaas.key }}
+{{- end }}
+{{- with .logLevel }}
+- { name: OKAPI_LOG_LEVEL, value: {{ lower . }} }
+{{- end }}
+{{- with .env }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{- /* The client configuration of a job. With TLS, it shows the certificate of the members. */}}
+{{- define "okapi.clientConfig" -}}
+{{- with .tls }}
+{{- if .secret }}
+okapi.servers={{ join ":2281," $.hosts }}:2281
+zookeeper.client.secure=true
+zookeeper.ssl.keyStore.location=/secrets/tls/{{ .keyStore }}
+zookeeper.ssl.trustStore.location=/secrets/tls/{{ .quorumTrustStore }}
+{{- with .keyStorePassword }}
+zookeeper.ssl.keyStore.passwordPath=/secrets/tls/{{ . }}
+{{- end }}
+{{- with .trustStorePassword }}
+zookeeper.ssl.trustStore.passwordPath=/secrets/tls/{{ . }}
+{{- end }}
+{{- else }}
+okapi.servers={{ $.name }}:{{ $.service.ports.client }}
+{{- end }}
 {{- end }}
 {{- end }}

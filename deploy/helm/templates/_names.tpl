@@ -1,40 +1,53 @@
-{{- /* Parentheses, as in (.Values.tls).secret: `helm upgrade --reuse-values` omits newer values. */}}
-
-{{- define "okapi.labels" -}}
-app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+{{- /*
+The name of the Service and of the StatefulSet. A chart that depends on this one writes
+{{ include "okapi.fullname" .Subcharts.okapi }}.
+*/}}
+{{- define "okapi.fullname" -}}
+{{- $name := .Release.Name }}
+{{- if .Values.fullnameOverride }}
+{{- $name = .Values.fullnameOverride }}
+{{- else if or .Values.nameOverride (not .Chart.IsRoot) }}
+{{- $app := .Values.nameOverride | default .Chart.Name }}
+{{- /* A dependency that was installed under the bare name keeps it, since its volumes have it. */}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $isOwn := eq (dig "metadata" "labels" "app.kubernetes.io/name" "" $installed) $app }}
+{{- if not $isOwn }}
+{{- $name = printf "%s-%s" $name $app | lower | replace "_" "-" }}
+{{- $name = include "okapi.shortName" $name }}
+{{- end }}
+{{- end }}
+{{- $name }}
 {{- end }}
 
-{{- /* server lines, such as server.1=okapi-0.okapi-members:2888:3888;2181 */}}
-{{- define "okapi.servers" -}}
-{{- range $at := until (int .Values.replicas) }}
-{{- if $at }} {{ end -}}
-server.{{ add1 $at }}={{ $.Release.Name }}-{{ $at }}.{{ $.Release.Name }}-members:2888:3888
-{{- if include "okapi.hasPlainPort" $ }};2181{{ end }}
-{{- end }}
+{{- /* Kubernetes appends 11 characters to the names of StatefulSets and CronJobs, and allows 63. */}}
+{{- define "okapi.shortName" -}}
+{{- if gt (len .) 52 }}{{ trunc 43 . }}-{{ sha256sum . | trunc 8 }}{{ else }}{{ . }}{{ end }}
 {{- end }}
 
-{{- /* a value as text; Helm would write 4194304 as 4.194304e+06 */}}
-{{- define "okapi.value" -}}
-{{- if and (kindIs "float64" .) (eq (floor .) .) }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
+{{- /* The address for clients, such as shop-okapi.default:2181; also for a dependent chart. */}}
+{{- define "okapi.connectString" -}}
+{{- $v := include "okapi.values" . | fromJson }}
+{{- $v.name }}.{{ .Release.Namespace }}:{{ ternary $v.service.ports.client $v.service.ports.tls (empty $v.tls.secret) }}
 {{- end }}
 
-{{- /* not empty if clients can connect without TLS */}}
-{{- define "okapi.hasPlainPort" -}}
-{{- if or (not (.Values.tls).secret) .Values.tls.plainPort }}true{{ end }}
+{{- /* `metadata` of an object. Takes the values, and any of name, namespace, labels, annotations. */}}
+{{- define "okapi.metadata" -}}
+metadata:
+  name: {{ .name | default .v.name }}
+  {{- with .namespace }}
+  namespace: {{ quote . }}
+  {{- end }}
+  labels: {{- merge dict (.labels | default dict) .v.selector .v.commonLabels | toYaml | nindent 4 }}
+  {{- with merge dict (.annotations | default dict) .v.commonAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 {{- end }}
 
-{{- /* not empty if port 7000 is open: for scrapes, and for probes, which have no certificate */}}
-{{- define "okapi.hasMetricsPort" -}}
-{{- if or (.Values.serviceMonitor).enabled (not (include "okapi.hasPlainPort" .)) }}true{{ end }}
+{{- /* The fields of a map that are not empty, as YAML. */}}
+{{- define "okapi.fields" -}}
+{{- range $key, $value := . }}
+{{- if $value }}
+{{ dict $key $value | toYaml }}
 {{- end }}
-
-{{- /* the ports of a Service for clients */}}
-{{- define "okapi.clientPorts" -}}
-{{- if include "okapi.hasPlainPort" . }}
-- { name: client, port: 2181, targetPort: client }
-{{- end }}
-{{- if (.Values.tls).secret }}
-- { name: secure, port: 2281, targetPort: secure }
 {{- end }}
 {{- end }}

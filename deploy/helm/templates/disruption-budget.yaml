@@ -1,9 +1,17 @@
+{{- $v := include "okapi.values" . | fromJson }}
+{{- if $v.pdb.create }}
+{{- $limit := dict }}
+{{- range $key, $value := omit $v.pdb "create" }}
+{{- if toString $value }}{{ $_ := set $limit $key $value }}{{ end }}
+{{- end }}
+{{- if gt (len $limit) 1 }}
+{{- fail "pdb.minAvailable contradicts pdb.maxUnavailable: a budget has one limit; remove the other" }}
+{{- end }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "okapi.labels" . | nindent 4 }}
+{{ include "okapi.metadata" (dict "v" $v) }}
 spec:
-  maxUnavailable: 1
+  {{ $limit | default (dict "maxUnavailable" 1) | toYaml }}
   selector:
-    matchLabels: {{- include "okapi.labels" . | nindent 6 }}
+    matchLabels: {{- toYaml $v.selector | nindent 6 }}
+{{- end }}

@@ -1,27 +1,35 @@
+{{- $v := include "okapi.values" . | fromJson }}
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "okapi.labels" . | nindent 4 }}
+{{ include "okapi.metadata" (dict "v" $v "annotations" $v.service.annotations) }}
 spec:
-  selector: {{- include "okapi.labels" . | nindent 4 }}
+  {{- include "okapi.fields" (pick $v.service "type" "loadBalancerSourceRanges") | trim | nindent 2 }}
+  selector: {{- toYaml $v.selector | nindent 4 }}
   ports:
-    {{- include "okapi.clientPorts" . | trim | nindent 4 }}
+    {{- if $v.hasPlainPort }}
+    - { name: client, port: {{ $v.service.ports.client }}, targetPort: client }
+    {{- end }}
+    {{- if $v.tls.secret }}
+    - { name: secure, port: {{ $v.service.ports.tls }}, targetPort: secure }
+    {{- end }}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ .Release.Name }}-members
-  labels: {{- include "okapi.labels" . | nindent 4 }}
+{{ include "okapi.metadata" (dict "v" $v "name" $v.headless "labels" (dict "okapi/job" $v.metrics.serviceMonitor.job) "annotations" $v.service.headless.annotations) }}
 spec:
   clusterIP: None
   # Members have to find each other before they are ready.
   publishNotReadyAddresses: true
-  selector: {{- include "okapi.labels" . | nindent 4 }}
+  selector: {{- toYaml $v.selector | nindent 4 }}
   ports:
-    {{- include "okapi.clientPorts" . | trim | nindent 4 }}
+    {{- if $v.hasPlainPort }}
+    - { name: client, port: 2181, targetPort: client }
+    {{- end }}
+    {{- if $v.tls.secret }}
+    - { name: secure, port: 2281, targetPort: secure }
+    {{- end }}
     - { name: quorum, port: 2888, targetPort: quorum }
     - { name: election, port: 3888, targetPort: election }
-    {{- if (.Values.serviceMonitor).enabled }}
+    {{- if $v.metrics.enabled }}
     - { name: metrics, port: 7000, targetPort: metrics }
     {{- end }}

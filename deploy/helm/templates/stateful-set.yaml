@@ -1,144 +1,125 @@
-{{- $config := mergeOverwrite (include "okapi.config" . | fromYaml) .Values.config -}}
-{{- $probed := include "okapi.hasPlainPort" . | empty | ternary "metrics" "client" -}}
-{{- $secrets := dict "tls" (.Values.tls).secret "jaas" (.Values.jaas).secret "token" (.Values.token).secret -}}
+{{- $v := include "okapi.values" . | fromJson }}
+{{- $annotations := include "okapi.checkChange" (list . $v) | fromYaml }}
+{{- $secrets := pick $v "tls" "jaas" "token" }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $v.name }}
+{{- $mounts := list (dict "name" "data" "mountPath" "/data") }}
+{{- if $v.dataLogDir }}{{ $mounts = append $mounts (dict "name" "data-log" "mountPath" "/datalog") }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "okapi.labels" . | nindent 4 }}
+{{ include "okapi.metadata" (dict "v" $v "annotations" $annotations) }}
 spec:
-  serviceName: {{ .Release.Name }}-members
-  replicas: {{ .Values.replicas }}
+  serviceName: {{ $v.headless }}
+  replicas: {{ $v.replicaCount }}
   # One member alone does not become ready, so the others must not wait for it.
   podManagementPolicy: Parallel
+  revisionHistoryLimit: {{ $v.revisionHistoryLimit }}
+  {{- with include "okapi.fields" (pick $v "updateStrategy" "minReadySeconds") }}
+  {{- trim . | nindent 2 }}
+  {{- end }}
   selector:
-    matchLabels: {{- include "okapi.labels" . | nindent 6 }}
+    matchLabels: {{- toYaml $v.selector | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "okapi.labels" . | nindent 8 }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+    {{- include "okapi.podMetadata" (list $v $v.selector) | nindent 4 }}
     spec:
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      enableServiceLinks: false
-      automountServiceAccountToken: false
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{- include "okapi.labels" . | nindent 18 }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{- include "okapi.labels" . | nindent 20 }}
-          {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
+      terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
+      {{- include "okapi.account" $v | nindent 6 }}
+      {{- include "okapi.podFields" $v | nindent 6 }}
+      {{- include "okapi.placement" $v | nindent 6 }}
+      {{- if or $v.initContainers $v.restore.claim }}
+      initContainers:
+        {{- with $v.initContainers }}
+        {{- tpl (toYaml .) $ | nindent 8 }}
+        {{- end }}
+        {{- if $v.restore.claim }}
+        - name: restore
+          {{- include "okapi.containerFields" $v | nindent 10 }}
+          command: [bash, -c]
+          args:
+            - {{ .Files.Get "scripts/restore.sh" | toYaml | indent 12 | trim }}
+          env:
+            - { name: CLAIM, value: {{ quote $v.restore.claim }} }
+            - { name: FOLDER, value: {{ quote $v.restore.folder }} }
+            - { name: DATA, value: {{ $v.persistence.dataDir }} }
+          resources: {{ $v.resources | default dict | toJson }}
+          volumeMounts:
+            {{- toYaml $mounts | nindent 12 }}
+            - { name: backup, mountPath: /backup, readOnly: true }
+        {{- end }}
       {{- end }}
       containers:
         - name: okapi
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- include "okapi.containerFields" $v | nindent 10 }}
           env:
-            # A member finds its number by its host name.
-            - { name: ZOO_SERVERS, value: {{ include "okapi.servers" . | quote }} }
-            - { name: ZOO_DATA_LOG_DIR, value: /data }
-            # HTTP is available on the client port.
-            {{- /* With a key for port 8080, only admin.enableServer decides whether it is open. */}}
-            {{- $hasAdminKey := keys $config | join " " | regexMatch "admin[._](server|force|port|need)" }}
-            - { name: ZOO_ADMINSERVER_ENABLED, value: {{ ternary "false" "client-port" $hasAdminKey | quote }} }
-            # The name of a new pod cannot be resolved at once.
-            - { name: ZOO_CFG_quorumListenOnAllIPs, value: "true" }
-            {{- range $key, $value := $config }}
-            - name: ZOO_CFG_{{ $key | replace "." "_" | replace "-" "_" }}
-              value: {{ include "okapi.value" $value | quote }}
+            {{- include "okapi.variables" $v | nindent 12 }}
+            {{- with $v.extraEnvVars }}
+            {{- tpl (toYaml .) $ | nindent 12 }}
             {{- end }}
-            {{- if (.Values.jaas).secret }}
-            - name: SERVER_JVMFLAGS
-              value: -Djava.security.auth.login.config=/secrets/jaas/{{ .Values.jaas.key }}
+          {{- if or $v.extraEnvVarsCM $v.extraEnvVarsSecret }}
+          envFrom:
+            {{- with $v.extraEnvVarsCM }}
+            - configMapRef: { name: {{ tpl . $ | quote }} }
             {{- end }}
-            {{- with .Values.env }}
-            {{- toYaml . | nindent 12 }}
+            {{- with $v.extraEnvVarsSecret }}
+            - secretRef: { name: {{ tpl . $ | quote }} }
             {{- end }}
+          {{- end }}
           ports:
-            {{- if include "okapi.hasPlainPort" . }}
+            {{- if $v.hasPlainPort }}
             - { name: client, containerPort: 2181 }
             {{- end }}
-            {{- if (.Values.tls).secret }}
+            {{- if $v.tls.secret }}
             - { name: secure, containerPort: 2281 }
             {{- end }}
-            {{- if include "okapi.hasMetricsPort" . }}
+            {{- if $v.hasMetricsPort }}
             - { name: metrics, containerPort: 7000 }
             {{- end }}
             - { name: quorum, containerPort: 2888 }
             - { name: election, containerPort: 3888 }
-          startupProbe:
-            httpGet: { path: /livez, port: {{ $probed }} }
-            periodSeconds: 2
-            failureThreshold: 150
-          livenessProbe:
-            httpGet: { path: /livez, port: {{ $probed }} }
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: {{ $probed }} }
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 2
-          {{- with .Values.resources }}
+          {{- range $probe, $path := dict "startupProbe" "/livez" "livenessProbe" "/livez" "readinessProbe" "/readyz" }}
+          {{- if (get $v $probe).enabled }}
+          {{ $probe }}:
+            httpGet: { path: {{ $path }}, port: {{ ternary "client" "metrics" $v.hasPlainPort }} }
+            {{- omit (get $v $probe) "enabled" | toYaml | nindent 12 }}
+          {{- end }}
+          {{- end }}
+          {{- with $v.resources }}
           resources: {{- toYaml . | nindent 12 }}
           {{- end }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
-            - { name: data, mountPath: /data }
-            - { name: conf, mountPath: /conf }
-            {{- /* Whole volumes: Kubernetes does not update a file that is mounted by subPath. */}}
-            {{- range $name, $secret := $secrets }}
-            {{- if $secret }}
-            - { name: {{ $name }}, mountPath: /secrets/{{ $name }}, readOnly: true }
+            {{- toYaml $mounts | nindent 12 }}
+            {{- include "okapi.mounts" $secrets | nindent 12 }}
+            {{- with $v.extraVolumeMounts }}
+            {{- tpl (toYaml .) $ | nindent 12 }}
             {{- end }}
-            {{- end }}
+        {{- with $v.sidecars }}
+        {{- tpl (toYaml .) $ | nindent 8 }}
+        {{- end }}
       volumes:
-        - name: conf
-          emptyDir: {}
-        {{- range $name, $secret := $secrets }}
-        {{- if $secret }}
-        - name: {{ $name }}
-          # Mode 0440: the files belong to root, and to the group of fsGroup.
-          secret: { secretName: {{ $secret | quote }}, defaultMode: 288 }
+        {{- include "okapi.volumes" $secrets | nindent 8 }}
+        {{- if not $v.persistence.enabled }}
+        {{- range $mounts }}
+        - { name: {{ .name }}, emptyDir: {} }
         {{- end }}
         {{- end }}
+        {{- with $v.restore.claim }}
+        - { name: backup, persistentVolumeClaim: { claimName: {{ quote . }} } }
+        {{- end }}
+        {{- with $v.extraVolumes }}
+        {{- tpl (toYaml .) $ | nindent 8 }}
+        {{- end }}
+  {{- if $v.persistence.enabled }}
+  {{- /* Kubernetes refuses a change of the claims, so a global class is only for new ones. */}}
+  {{- range dig "spec" "volumeClaimTemplates" list $installed }}
+  {{- if not (hasKey .spec "storageClassName") }}{{ $v = omit $v "global" }}{{ end }}
+  {{- end }}
   volumeClaimTemplates:
+    {{- range $mounts }}
+    {{- $volume := $v.persistence }}
+    {{- if eq .name "data-log" }}
+    {{- $volume = merge dict $volume.dataLogDir (pick $volume "storageClass" "accessModes") }}
+    {{- end }}
     - metadata:
-        name: data
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.storage.size }}
+        {{- include "okapi.fields" (merge (pick . "name") (pick $v.persistence "labels" "annotations")) | trim | nindent 8 }}
+      spec: {{- include "okapi.claim" (list $v $volume) | nindent 8 }}
+    {{- end }}
+  {{- end }}

@@ -1,13 +1,36 @@
-# Number of members: 3 tolerate one failure, 5 tolerate two. Change it by one at a time, and let each
-# update end before the next; otherwise the old and the new members could both have a majority.
-replicas: 3
+# docs/helm.md has the tasks, and the names that other charts have for these values.
+
+# For `condition: okapi.enabled` in a chart that depends on this one.
+enabled: true
+
+# Number of members: 3 tolerate one failure, 5 tolerate two. An upgrade can change it by one.
+replicaCount: 3
+# Number of the first member, as in its file myid.
+minServerId: 1
+# A Job that refuses a rollback, or a sync of Argo CD, with an unsafe change of the members. It
+# comes with a Role that lists pods, StatefulSets and claims.
+changeCheck:
+  enabled: true
+
+# The objects have the name of the release, and in a dependency <release>-<chart or alias>.
+# nameOverride gives <release>-<nameOverride>. The name cannot change later.
+nameOverride: ""
+fullnameOverride: ""
+clusterDomain: cluster.local
+commonLabels: {}
+commonAnnotations: {}
 
 image:
+  # global.imageRegistry takes precedence.
+  registry: ""
   repository: okapi
   # Default: the appVersion of the chart.
   tag: ""
+  # As in sha256:…; takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
-imagePullSecrets: []
+  # Names of Secrets, in addition to global.imagePullSecrets.
+  pullSecrets: []
 
 # Keys of zoo.cfg, as in docs/configuration.md. They take precedence over those that the chart sets.
 config:
@@ -16,9 +39,51 @@ config:
   syncLimit: 5
   # Time in which clients can leave a member that stops.
   stopDelayMs: 5000
+# Default: info.
+logLevel: ""
 
-# Further environment variables, as in a pod.
-env: []
+# -- Volumes. Kubernetes does not let an upgrade change them. --------------------------------------
+
+persistence:
+  # Without volumes, the data ends with the pods.
+  enabled: true
+  size: 10Gi
+  # Default: global.defaultStorageClass, or that of the cluster. "-" stands for no class.
+  storageClass: ""
+  accessModes: [ReadWriteOnce]
+  labels: {}
+  annotations: {}
+  selector: {}
+  # The volume is at /data. A volume of Bitnami's chart needs /data/data.
+  dataDir: /data
+  # The volume of dataLogDir.
+  dataLogDir:
+    size: 10Gi
+    # Default: the class of the other volume.
+    storageClass: ""
+    selector: {}
+# /datalog gives the transaction log a volume of its own.
+dataLogDir: ""
+
+# A CronJob that saves a snapshot on a volume, and verifies it.
+backup:
+  enabled: false
+  schedule: "17 */6 * * *"
+  # Number of backups that are kept.
+  keep: 28
+  # Default: a new claim <name>-backup, which stays when the release is uninstalled.
+  existingClaim: ""
+  size: 10Gi
+  storageClass: ""
+
+# Starts a new ensemble of one member from a backup.
+restore:
+  # The claim with the backups.
+  claim: ""
+  # A folder in it; default: the newest.
+  folder: ""
+
+# -- Security --------------------------------------------------------------------------------------
 
 # TLS for clients and between the members. The names of the files are those of `okapi secure`.
 tls:
@@ -35,6 +100,13 @@ tls:
   trustStorePassword: ""
   # Whether clients can also connect without TLS, on port 2181.
   plainPort: false
+  # A certificate of cert-manager 1.15 or later, in place of the Secret and its keys.
+  certManager:
+    enabled: false
+    # An issuer that writes ca.crt. Default: a new authority, as the Issuer <name>.
+    issuerRef: {}
+    # Further names by which clients connect.
+    dnsNames: []
 
 # Users of SASL. A keytab and a krb5.conf can be in the same Secret, which is at /secrets/jaas.
 jaas:
@@ -46,24 +118,108 @@ jaas:
 
 # The token for HTTP requests that change something, such as those of `okapi drain`.
 token:
-  # Name of a Secret with the token; empty for none.
+  # Name of a Secret with the token. Without one, backups make the Secret <name>-token.
   secret: ""
   key: token
 
-# Scrapes by the Prometheus Operator, of port 7000, which has neither TLS nor authentication. Its
-# metrics name the children of /.
-serviceMonitor:
+# On OpenShift the cluster chooses user and groups, so the chart omits them; see
+# global.compatibility.openshift.adaptSecurityContext (auto, force or disabled).
+podSecurityContext:
+  enabled: true
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+containerSecurityContext:
+  enabled: true
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+  automountServiceAccountToken: false
+automountServiceAccountToken: false
+
+# -- Network ---------------------------------------------------------------------------------------
+
+service:
+  type: ClusterIP
+  ports:
+    client: 2181
+    tls: 2281
+  annotations: {}
+  loadBalancerSourceRanges: []
+  headless:
+    annotations: {}
+    # Default: <name>-members.
+    servicenameOverride: ""
+
+# Lets only the members reach the ports for elections and data.
+networkPolicy:
+  enabled: true
+  # If false, clients need the label <name>-client: "true".
+  allowExternal: true
+  extraIngress: []
+
+# -- Monitoring ------------------------------------------------------------------------------------
+
+metrics:
+  # Opens port 7000, which has neither TLS nor authentication. Its metrics name the children of /.
   enabled: false
-  interval: 30s
-  # Labels by which Prometheus selects the ServiceMonitor.
-  labels: {}
   # Who may reach the port, as `from` in a NetworkPolicy; empty for all.
   from: []
+  # Scrapes by the Prometheus Operator; also opens the port.
+  serviceMonitor:
+    enabled: false
+    # Label `job` of the metrics. The dashboard shows each job as one ensemble.
+    job: okapi
+    interval: 30s
+    scrapeTimeout: ""
+    # Default: that of the release.
+    namespace: ""
+    # Labels by which Prometheus selects the ServiceMonitor.
+    additionalLabels: {}
+    relabelings: []
+    metricRelabelings: []
+  # Okapi's alerts for this release; also enables the ServiceMonitor.
+  prometheusRule:
+    enabled: false
+    namespace: ""
+    additionalLabels: {}
+    # Further rules.
+    rules: []
+  # A ConfigMap for the sidecar of Grafana's chart. One serves all releases.
+  dashboard:
+    enabled: false
+    namespace: ""
+    labels: { grafana_dashboard: "1" }
+    annotations: {}
 
-storage:
-  size: 10Gi
-  # Default: the default class of the cluster.
-  className: ""
+# -- Placement -------------------------------------------------------------------------------------
+
+# Default: evenly over the zones, as far as they have room. A constraint without labelSelector gets
+# that of the members.
+topologySpreadConstraints: []
+# Whether two members can run on one node: soft (if there is no other), hard (never), or "".
+podAntiAffinityPreset: soft
+# A podAntiAffinity in it replaces the preset.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+schedulerName: ""
+pdb:
+  create: true
+  # Default: one member can be unavailable.
+  maxUnavailable: ""
+  minAvailable: ""
+
+# -- Pods ------------------------------------------------------------------------------------------
 
 # A quarter of the memory limit is for V8's heap, and most of the rest for znodes. A member has
 # a socket thread for each 512 MiB, unless the node or a CPU limit has fewer than three processors.
@@ -73,12 +229,38 @@ resources:
     memory: 1Gi
   limits:
     memory: 1Gi
-
-# Whether two members can run on one node: preferred (if there is no other) or required (never).
-antiAffinity: preferred
-nodeSelector: {}
-tolerations: []
-podAnnotations: {}
+# For the pods of backups, checks and `helm test`.
+jobResources:
+  requests:
+    cpu: 50m
+    memory: 128Mi
+  limits:
+    memory: 512Mi
 
 # Time in which a member has to stop: at least stopDelayMs, stopTimeoutMs (8 s) and 2 s.
 terminationGracePeriodSeconds: 60
+# Time for which a member is ready before an upgrade restarts the next one.
+minReadySeconds: 0
+updateStrategy: {}
+revisionHistoryLimit: 10
+startupProbe: { enabled: true, periodSeconds: 2, failureThreshold: 150 }
+livenessProbe: { enabled: true, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
+# Cannot be disabled: upgrades and evictions rely on it.
+readinessProbe: { enabled: true, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 2 }
+
+podLabels: {}
+podAnnotations: {}
+hostAliases: []
+dnsPolicy: ""
+dnsConfig: {}
+# Names of a ConfigMap and of a Secret with further variables.
+extraEnvVarsCM: ""
+extraEnvVarsSecret: ""
+# These lists can contain templates, such as {{ .Release.Name }}.
+extraEnvVars: []
+extraVolumes: []
+extraVolumeMounts: []
+initContainers: []
+sidecars: []
+# Further objects.
+extraDeploy: []

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -62,20 +62,42 @@ test('the manifest describes members that find each other', async () => {
   }
 });
 
-test('the chart has a schema and a default for each value that its templates use', async () => {
-  const values = parse(await readFile(`${CHART}/values.yaml`, 'utf8'));
-  const schema = JSON.parse(await readFile(`${CHART}/values.schema.json`, 'utf8'));
-  const { global: _, ...properties } = schema.properties;
-  assert.deepEqual(Object.keys(values).sort(), Object.keys(properties).sort());
-  for (const name of ['image', 'storage', 'tls', 'jaas', 'token', 'serviceMonitor']) {
-    assert.deepEqual(Object.keys(values[name]), Object.keys(properties[name].properties));
-  }
-  const names = await readdir(`${CHART}/templates`);
-  for (const name of names) {
-    const template = await readFile(`${CHART}/templates/${name}`, 'utf8');
-    for (const [, used = ''] of template.replace(/[()]/g, '').matchAll(/\.Values\.([\w.]+)/g)) {
-      const value = used.split('.').reduce((found, key) => found?.[key], values);
-      assert.notEqual(value, undefined, `${name}: ${used}`);
+test('a pod does not start without its server line, or with the number of another pod', async () => {
+  const lines = (count: number) => ({
+    ZOO_SERVERS: Array.from(
+      { length: count },
+      (_, at) => `server.${at + 1}=zk-${at}.zk-members:2888:3888;2181`,
+    ).join(' '),
+  });
+  await assert.rejects(planOf(lines(3), [], 'zk-3'), /zk-3 is no member/);
+  await assert.rejects(planOf(lines(1), ['data/myid: 2'], 'zk-1'), /zk-1 is no member/);
+  await assert.rejects(planOf(lines(3), ['data/myid: 1'], 'zk-1'), /server.1 is zk-0 and not zk-1/);
+  assert.equal((await planOf(lines(3), ['data/myid: 2'], 'zk-1')).newId, null);
+  assert.equal((await planOf({ ...lines(3), ZOO_MY_ID: '3' }, [], 'zk-7')).newId, '3');
+  assert.equal((await planOf(lines(3), [], 'machine-7')).newId, '1');
+  const changeable = { ...lines(3), ZOO_CFG_reconfigEnabled: 'true' };
+  assert.equal((await planOf(changeable, ['data/myid: 4'], 'zk-3')).newId, null);
+});
+
+test('the schema of the chart has its values and their other names, and no more', async () => {
+  const read = async (name: string) => parse(await readFile(`${CHART}/${name}`, 'utf8'));
+  const values = await read('values.yaml');
+  const others: Record<string, string[]> = await read('other-names.yaml');
+  const withoutDefault = ({ properties }: Manifest, value: Manifest, at: string): string[] => {
+    if (properties === undefined || JSON.stringify(value) === '{}') {
+      return value === undefined ? [at.slice(1)] : [];
     }
+    for (const key of Object.keys(value ?? {})) assert.ok(key in properties, `${at}.${key}`);
+    return Object.keys(properties).flatMap((key) =>
+      withoutDefault(properties[key], value?.[key], `${at}.${key}`),
+    );
+  };
+  assert.deepEqual(
+    withoutDefault(await read('values.schema.json'), values, '').sort(),
+    [...Object.keys(others), 'env', 'global'].sort(),
+  );
+  for (const keys of Object.values(others).filter(([first]) => first !== 'config')) {
+    const value = keys.reduce((found, key) => found[key], values);
+    assert.notEqual(value, undefined, keys.join('.'));
   }
 });

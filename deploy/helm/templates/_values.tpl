@@ -1,0 +1,103 @@
+{{- /*
+The values as all other templates use them, as JSON: with defaults, under the names of values.yaml,
+and with what follows from them, such as `name`.
+*/}}
+{{- define "okapi.values" -}}
+{{- $defaults := .Files.Get "copies/values.yaml" | fromYaml }}
+{{- $given := deepCopy .Values | toJson | fromJson }}
+
+{{- /* `helm upgrade --reuse-values` omits the defaults of newer values. */}}
+{{- $v := omit (deepCopy $defaults) "resources" }}
+{{- $_ := set $v "config" dict }}
+{{- range $key := list "podSecurityContext" "containerSecurityContext" }}
+{{- if hasKey (get $given $key | default dict) "enabled" }}{{ $_ := unset $v $key }}{{ end }}
+{{- end }}
+{{- include "okapi.overlay" (list $v $given) }}
+
+{{- with $given.antiAffinity }}
+{{- $_ := set $given "antiAffinity" (eq . "required" | ternary "hard" "soft") }}
+{{- end }}
+{{- range $other, $path := .Files.Get "other-names.yaml" | fromYaml }}
+{{- $from := $given }}
+{{- range splitList "." $other | initial }}{{ $from = get $from . | default dict }}{{ end }}
+{{- $value := index $from (splitList "." $other | last) }}
+{{- $to := $v }}
+{{- $usual := $defaults }}
+{{- range initial $path }}{{ $to = get $to . }}{{ $usual = get $usual . }}{{ end }}
+{{- $default := index $usual (last $path) | toJson }}
+{{- if not (has (toJson $value) (list "null" $default)) }}
+{{- $own := index $to (last $path) | toJson }}
+{{- if not (has $own (list "null" $default (toJson $value))) }}
+{{- fail (printf "%s=%s contradicts %s=%s: they are two names of one value; set only one, or both to the same" $other (toJson $value) (join "." $path) $own) }}
+{{- end }}
+{{- $_ := set $to (last $path) $value }}
+{{- end }}
+{{- end }}
+
+{{- $name := include "okapi.fullname" . }}
+{{- $_ := set $v "name" $name }}
+{{- $_ := set $v "headless" ($v.service.headless.servicenameOverride | default (print $name "-members")) }}
+{{- $hosts := list }}
+{{- range until (int $v.replicaCount) }}{{ $hosts = append $hosts (printf "%s-%d.%s" $name . $v.headless) }}{{ end }}
+{{- $_ := set $v "hosts" $hosts }}
+{{- $inNamespace := print "." .Release.Namespace }}
+{{- $_ := set $v "domains" (list "" $inNamespace (print $inNamespace ".svc") (print $inNamespace ".svc." $v.clusterDomain)) }}
+
+{{- $app := $v.nameOverride | default .Chart.Name }}
+{{- $_ := set $v "selector" (dict "app.kubernetes.io/name" $app "app.kubernetes.io/instance" .Release.Name) }}
+{{- /* Services, the budget and the StatefulSet must not select the pods of jobs. */}}
+{{- $_ := set $v "jobSelector" (merge (dict "app.kubernetes.io/name" (print (trunc 59 $app) "-job")) $v.selector) }}
+
+{{- if $v.tls.certManager.enabled }}
+{{- $files := omit $defaults.tls "plainPort" "certManager" }}
+{{- range $key, $default := $files }}
+{{- if and (get $v.tls $key) (ne (get $v.tls $key) $default) }}
+{{- fail (printf "tls.%s has no effect: cert-manager writes the files; remove it, or tls.certManager.enabled" $key) }}
+{{- end }}
+{{- end }}
+{{- include "okapi.overlay" (list $v.tls (dict "secret" (print $name "-tls") "keyStore" "tls-combined.pem" "trustStore" "ca.crt" "quorumTrustStore" "ca.crt" "crl" "")) }}
+{{- else if $v.tls.certManager.issuerRef }}
+{{- fail "tls.certManager.issuerRef has no effect: there would be no certificate; set tls.certManager.enabled=true" }}
+{{- end }}
+{{- if and $v.backup.enabled (not $v.token.secret) }}
+{{- $_ := set $v.token "secret" (print $name "-token") }}
+{{- $_ := set $v.token "isOwn" true }}
+{{- end }}
+{{- if $v.metrics.prometheusRule.enabled }}{{ $_ := set $v.metrics.serviceMonitor "enabled" true }}{{ end }}
+{{- if $v.metrics.serviceMonitor.enabled }}{{ $_ := set $v.metrics "enabled" true }}{{ end }}
+{{- $_ := set $v "hasPlainPort" (or (not $v.tls.secret) $v.tls.plainPort) }}
+{{- /* Probes have no certificate. */}}
+{{- $_ := set $v "hasMetricsPort" (or $v.metrics.enabled (not $v.hasPlainPort)) }}
+
+{{- $adapts := dig "global" "compatibility" "openshift" "adaptSecurityContext" "auto" $v }}
+{{- $isOpenShift := or (eq $adapts "force") (and (eq $adapts "auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}
+{{- range $key := list "podSecurityContext" "containerSecurityContext" }}
+{{- $context := get $v $key }}
+{{- if $isOpenShift }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end }}
+{{- $_ := set $v $key (ternary (omit $context "enabled") dict $context.enabled) }}
+{{- end }}
+
+{{- $registry := dig "global" "imageRegistry" "" $v | default $v.image.registry }}
+{{- /* A repository such as registry.example.org/okapi names its registry itself. */}}
+{{- if regexMatch "^([^/]*[.:][^/]*|localhost)/" $v.image.repository }}{{ $registry = $v.image.registry }}{{ end }}
+{{- $version := empty $v.image.digest | ternary (print ":" ($v.image.tag | default .Chart.AppVersion)) (print "@" $v.image.digest) }}
+{{- $_ := set $v.image "name" (print (list $registry $v.image.repository | compact | join "/") $version) }}
+
+{{- if not $v.enabled }}
+{{- fail (printf "enabled=false has no effect: only a chart that depends on this one can omit it; write `condition: %s.enabled` into its Chart.yaml" .Chart.Name) }}
+{{- end }}
+{{- toJson $v }}
+{{- end }}
+
+{{- /* Writes the second map over the first. Unlike mergeOverwrite, it skips null and nothing else. */}}
+{{- define "okapi.overlay" -}}
+{{- $to := first . }}
+{{- range $key, $value := last . }}
+{{- if kindIs "map" $value }}
+{{- if not (kindIs "map" (get $to $key)) }}{{ $_ := set $to $key dict }}{{ end }}
+{{- include "okapi.overlay" (list (get $to $key) $value) }}
+{{- else if not (kindIs "invalid" $value) }}
+{{- $_ := set $to $key $value }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,4 @@
+{{- range (include "okapi.values" . | fromJson).extraDeploy }}
+---
+{{ tpl (kindIs "string" . | ternary . (toYaml .)) $ }}
+{{- end }}

@@ -1,0 +1,32 @@
+# Other names of values, each with its path in values.yaml. values.schema.json has them, too.
+
+# Earlier versions of this chart. _values.tpl converts `antiAffinity`, and `env` has no templates.
+replicas: [replicaCount]
+antiAffinity: [podAntiAffinityPreset]
+imagePullSecrets: [image, pullSecrets]
+storage.size: [persistence, size]
+storage.className: [persistence, storageClass]
+serviceMonitor.enabled: [metrics, serviceMonitor, enabled]
+serviceMonitor.interval: [metrics, serviceMonitor, interval]
+serviceMonitor.labels: [metrics, serviceMonitor, additionalLabels]
+serviceMonitor.from: [metrics, from]
+
+# Bitnami's chart.
+tickTime: [config, tickTime]
+initLimit: [config, initLimit]
+syncLimit: [config, syncLimit]
+preAllocSize: [config, preAllocSize]
+snapCount: [config, snapCount]
+maxClientCnxns: [config, maxClientCnxns]
+maxSessionTimeout: [config, maxSessionTimeout]
+fourlwCommandsWhitelist: [config, 4lw.commands.whitelist]
+autopurge.purgeInterval: [config, autopurge.purgeInterval]
+autopurge.snapRetainCount: [config, autopurge.snapRetainCount]
+
+# CloudPirates' chart.
+serverIdOffset: [minServerId]
+image.imagePullPolicy: [image, pullPolicy]
+podDisruptionBudget.enabled: [pdb, create]
+podDisruptionBudget.maxUnavailable: [pdb, maxUnavailable]
+podDisruptionBudget.minAvailable: [pdb, minAvailable]
+extraObjects: [extraDeploy]

@@ -1,0 +1,102 @@
+// The rules of templates/_check-change.tpl, for changes that Helm does not render with a view of
+// the cluster: a rollback, or a sync of Argo CD. It needs only Node.js, so any image of Okapi does.
+import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+
+const { env } = process;
+const wanted = JSON.parse(env.WANTED);
+const { name } = wanted;
+const ofAccount = (file) => readFileSync(`${dirname(env.NODE_EXTRA_CA_CERTS)}/${file}`, 'utf8');
+const namespace = ofAccount('namespace');
+
+const refusal = await findRefusal().catch(
+  (error) => `cannot check the change: ${error.cause ?? error}; let this pod reach the API server`,
+);
+if (refusal !== null) {
+  process.stderr.write(
+    `${refusal}\nNothing was changed. If helm history shows pending-rollback, roll back to the revision that it shows as deployed.\n`,
+  );
+  process.exitCode = 1;
+}
+
+async function findRefusal() {
+  const sets = await list('apis/apps/v1', 'statefulsets');
+  const other = [...sets.values()].find((set) => set.metadata.name !== name && isOwn(set));
+  if (other !== undefined) {
+    return `cannot rename the ensemble ${other.metadata.name} to ${name}: it would start on other volumes; set fullnameOverride=${other.metadata.name}`;
+  }
+  const names = Array.from({ length: 9 }, (_, at) => `${name}-${at}`);
+  const claims = await list('api/v1', 'persistentvolumeclaims');
+  const volumeCount = names.findLastIndex((pod) => claims.has(`data-${pod}`)) + 1;
+  if (!wanted.hasLogVolume && volumeCount > 0 && claims.has(`data-log-${name}-0`)) {
+    return `cannot start without the volume data-log-${name}-0: it has the latest writes; set dataLogDir=/datalog`;
+  }
+  const pods = await list('api/v1', `pods?labelSelector=statefulset.kubernetes.io/pod-name`);
+  const members = [sets.get(name)?.spec.template, ...names.map((pod) => pods.get(pod))]
+    .filter((pod) => pod !== undefined)
+    .map(memberOf);
+  if (members.length === 0) {
+    if (volumeCount === 0 || volumeCount === wanted.size) return null;
+    return `cannot start ${wanted.size} members on the volumes of ${volumeCount}: a majority could lack the latest writes; set replicaCount to the number that the ensemble had last, and delete the claims data-${name}-N of members that were removed before`;
+  }
+  const [{ size, firstId }] = members;
+  if (size === 0) {
+    return `cannot take over ${name}: its pods are those of another chart; see "From another chart" in docs/helm.md`;
+  }
+  const staying = names.slice(0, Math.min(size, wanted.size));
+  const unready = staying.filter((pod) => !isReady(pods.get(pod)));
+  if (firstId !== wanted.firstId && unready.length < size) {
+    return `cannot change the numbers of the members: their volumes have them; set minServerId=${firstId}`;
+  }
+  const reason = size === wanted.size ? null : reasonAgainstSize(members, unready);
+  return reason && `cannot change the number of members from ${size} to ${wanted.size}${reason}`;
+}
+
+function reasonAgainstSize(members, unready) {
+  const [{ size }] = members;
+  const change = wanted.size - size;
+  if (Math.abs(change) > 1) {
+    const step = (_, at) => `replicaCount=${size + (at + 1) * Math.sign(change)}`;
+    const steps = Array.from({ length: Math.abs(change) }, step).join(', then with ');
+    return ` at once: the old and the new members could each have a majority. Upgrade with ${steps}, and let each rollout end`;
+  }
+  const wait = `Wait for kubectl -n ${namespace} rollout status statefulset/${name}`;
+  const third = members.find((it) => it.size !== size && it.size !== wanted.size);
+  if (third !== undefined) return ` yet: a pod still runs with ${third.size} members. ${wait}`;
+  if ([...members, wanted].some((it) => it.size === 1 && it.mayStandAlone)) {
+    return ': a standalone server is no member. The single server needs config.standaloneEnabled=false';
+  }
+  const isUndo = members.some((it) => it.size === wanted.size);
+  if (isUndo || unready.length === 0) return null;
+  return ` yet: members that are not ready may lack writes (${unready.join(', ')}). ${wait}`;
+}
+
+function isOwn({ metadata: { labels = {}, annotations = {} } }) {
+  return (
+    labels['app.kubernetes.io/instance'] === wanted.release &&
+    (annotations['okapi/chart'] ?? labels['app.kubernetes.io/name']) === wanted.chart &&
+    (annotations['okapi/path'] ?? wanted.path) === wanted.path
+  );
+}
+
+function memberOf({ spec }) {
+  const variables = spec.containers.find((it) => it.name === 'okapi')?.env ?? [];
+  const variable = (key) => variables.find((it) => it.name === key)?.value ?? '';
+  const ids = variable('ZOO_SERVERS').match(/(?<=server\.)\d+(?==)/g) ?? [];
+  const mayStandAlone = variable('ZOO_CFG_standaloneEnabled') !== 'false';
+  return { size: ids.length, firstId: Number(ids[0]), mayStandAlone };
+}
+
+function isReady(pod) {
+  const ready = pod?.status?.conditions?.find(({ type }) => type === 'Ready');
+  return ready?.status === 'True' && pod.metadata.deletionTimestamp === undefined;
+}
+
+/** Returns objects of the namespace by their names. */
+async function list(api, resource) {
+  const host = env.KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$&]');
+  const url = `https://${host}:${env.KUBERNETES_SERVICE_PORT}/${api}/namespaces/${namespace}/${resource}`;
+  const reply = await fetch(url, { headers: { authorization: `Bearer ${ofAccount('token')}` } });
+  if (!reply.ok) throw new Error(await reply.text());
+  return new Map((await reply.json()).items.map((it) => [it.metadata.name, it]));
+}

@@ -1,0 +1,151 @@
+/** What the values of the chart do, alone and in the chart of an application. */
+import assert from 'node:assert/strict';
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { after, describe, test } from 'node:test';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { DEPLOY, helm, type Manifest, render, skipWithoutHelm, writeParent } from './helm.ts';
+
+const temp = await makeTempDir('values');
+after(() => temp.remove());
+
+const ON = { enabled: true };
+const EXTRAS = {
+  backup: ON,
+  dataLogDir: '/datalog',
+  tls: { certManager: ON },
+  metrics: { prometheusRule: ON, dashboard: ON },
+  serviceAccount: { create: true },
+};
+
+function podsOf(all: Manifest[]): Manifest[] {
+  return all.flatMap((it) =>
+    it.kind === 'Pod' ? it : ((it.spec?.jobTemplate ?? it).spec?.template ?? []),
+  );
+}
+
+describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
+  test('two dependencies have names, pods and alerts of their own, also with a long name', async () => {
+    const chart = await writeParent(`${temp.path}/shop`, ['zk', 'Second_one']);
+    const global = { imageRegistry: 'r.example', imagePullSecrets: ['a'], storageClass: 'fast' };
+    for (const release of ['shop', 'x'.repeat(53)]) {
+      const values = { global, zk: EXTRAS, Second_one: EXTRAS };
+      const { all, named } = await render(values, { chart, release, args: ['-n', 'sales'] });
+      assert.equal(new Set(all.map((it) => it.kind + it.metadata.name)).size, all.length);
+      for (const { kind, metadata } of all) {
+        assert.match(
+          metadata.name,
+          /Set|Cron/.test(kind) ? /^[a-z\d-]{1,52}$/ : /^[a-z\d-]{1,63}$/,
+        );
+      }
+      const { data } = named('ConfigMap', 'shop');
+      if (release === 'shop') assert.equal(data.zk, 'shop-zk.sales:2281');
+      for (const address of Object.values<string>(data)) {
+        const [name] = address.split('.');
+        const { spec } = named('StatefulSet', name);
+        const selector = Object.entries(named('Service', name).spec.selector);
+        const isSelected = (pod: Manifest) =>
+          selector.every(([key, value]) => pod.metadata.labels[key] === value);
+        assert.deepEqual(podsOf(all).filter(isSelected), [spec.template]);
+        const classes = spec.volumeClaimTemplates.map((it: Manifest) => it.spec.storageClassName);
+        assert.deepEqual(classes, ['fast', 'fast']);
+        const { jobLabel } = named('ServiceMonitor', name).spec;
+        assert.equal(named('Service', spec.serviceName).metadata.labels[jobLabel], 'okapi');
+        for (const { expr } of named('PrometheusRule', name).spec.groups[0].rules) {
+          for (const labels of expr.match(/\{.*?\}/g)) {
+            assert.ok(labels.includes(`job="okapi",namespace="sales",service="${name}-members"`));
+          }
+        }
+      }
+      for (const { spec } of podsOf(all)) {
+        assert.match(spec.containers[0].image, /^r\.example\/okapi:/);
+        assert.deepEqual(spec.imagePullSecrets, [{ name: 'a' }]);
+      }
+    }
+  });
+
+  test('each text, list and map of the schema reaches an object', async () => {
+    const schema = JSON.parse(await readFile(`${DEPLOY}/helm/values.schema.json`, 'utf8'));
+    // Other names, and values that exclude others.
+    const apart =
+      /^\.(global|storage|serviceMonitor|imagePullSecrets|extraObjects|extraDeploy|backup.existingClaim|image.digest|logLevel|persistence.dataDir|tls.(?!certManager).*)$/;
+    const marks = new Map<string, string>();
+    const fill = (node: Manifest, at: string, given: Manifest): unknown => {
+      const kind = node.$ref?.split('/').at(-1) ?? node.type;
+      if (apart.test(at) || /size|duration|probe/.test(kind)) return given;
+      if (node.properties !== undefined) {
+        const entries = Object.entries(node.properties);
+        return Object.fromEntries(
+          entries.map(([k, it]) => [k, fill(it, `${at}.${k}`, given?.[k])]),
+        );
+      }
+      const mark = `m${marks.size}m`;
+      const value = [
+        [/^(string|name|secretName|\w+Key)$/, mark],
+        [/^(object|texts|context)$/, { [mark]: 'x' }],
+        [/^(array|objects)$/, [{ name: mark }]],
+        [/^names$/, [mark]],
+      ].find(([kinds]) => (kinds as RegExp).test(kind))?.[1];
+      if (value !== undefined) marks.set(at, mark);
+      return value ?? given;
+    };
+    const values = fill(schema, '', { ...EXTRAS, replicaCount: 1 }) as object;
+    const text = JSON.stringify((await render(values)).all);
+    assert.ok(marks.size > 60, `${marks.size}`);
+    assert.deepEqual(
+      [...marks].filter(([, mark]) => !text.includes(mark)),
+      [],
+    );
+  });
+
+  test('members spread over zones, and the cluster can choose the user of all pods', async () => {
+    const args = ['--api-versions', 'security.openshift.io/v1'];
+    const { all, set, pod } = await render(EXTRAS, { args });
+    assert.deepEqual(pod.topologySpreadConstraints, [
+      {
+        maxSkew: 1,
+        topologyKey: 'topology.kubernetes.io/zone',
+        whenUnsatisfiable: 'ScheduleAnyway',
+        labelSelector: set.spec.selector,
+      },
+    ]);
+    assert.doesNotMatch(JSON.stringify(all), /"(runAsUser|runAsGroup|fsGroup)"/);
+    for (const { spec } of podsOf(all)) assert.equal(spec.securityContext.runAsNonRoot, true);
+    const own = await render(
+      'podSecurityContext.runAsUser=null,podSecurityContext.fsGroup=1000770000',
+    );
+    const { runAsUser, fsGroup } = own.pod.securityContext;
+    assert.deepEqual([runAsUser, fsGroup], [undefined, 1000770000]);
+  });
+
+  test('other names give the same objects, also without the defaults, as with --reuse-values', async () => {
+    const config = { tickTime: 2000, initLimit: 10, syncLimit: 5, stopDelayMs: 5000 };
+    const expected = await render({
+      replicaCount: 5,
+      resources: null,
+      config: { snapCount: 4194304 },
+      persistence: { size: '1Gi', storageClass: 'fast' },
+      podAntiAffinityPreset: 'hard',
+      image: { pullSecrets: ['a'] },
+      extraEnvVars: [{ name: 'ZOO_CFG_http_allowedHosts', value: 'b' }],
+      metrics: { serviceMonitor: { enabled: true, additionalLabels: { a: 'b' } } },
+    });
+    const { env } = expected.container;
+    assert.equal(new Set(env.map((it: Manifest) => it.name)).size, env.length);
+    assert.ok(env.some((it: Manifest) => it.value === '4194304'));
+    const earlier = {
+      replicas: 5,
+      snapCount: 4194304,
+      storage: { size: '1Gi', className: 'fast' },
+      antiAffinity: 'required',
+      imagePullSecrets: [{ name: 'a' }],
+      env: [{ name: 'ZOO_CFG_http_allowedHosts', value: 'b' }],
+      serviceMonitor: { enabled: true, labels: { a: 'b' } },
+    };
+    assert.deepEqual((await render({ ...earlier, resources: null })).all, expected.all);
+    const chart = `${temp.path}/reused`;
+    await cp(`${DEPLOY}/helm`, chart, { recursive: true });
+    await writeFile(`${chart}/values.yaml`, JSON.stringify({ config }));
+    assert.deepEqual((await render(earlier, { chart })).all, expected.all);
+    assert.match((await helm('replicas=5,replicaCount=4')).stderr, /two names of one value/);
+  });
+});

@@ -33,7 +33,7 @@ import type { HistoryPorts, HistoryStart } from './history/history-ports.ts';
 import { StopLimit } from './history/stop-limit.ts';
 import type { WitnessPosition } from './history/witness-position.ts';
 import type { HttpBackend } from './http/http-backend.ts';
-import { readinessOf } from './http/readiness.ts';
+import { ReadyDelay, readinessOf } from './http/readiness.ts';
 import type { Users } from './http/users.ts';
 import type { ConsoleParts } from './management/console-parts.ts';
 import { type ReportedMember, reportMember } from './management/report-member.ts';
@@ -152,6 +152,7 @@ export class QuorumPeer {
   readonly #reporter: StatusReporter;
   readonly #traffic = new RecentTraffic();
   readonly #longNodes: LongNodeLog;
+  readonly #readyDelay: ReadyDelay;
   #isStopped = false;
   #isStopAnnounced = false;
 
@@ -191,6 +192,11 @@ export class QuorumPeer {
     const throttle = new ConnectionThrottle(config.connectionThrottle, clock.monotonicMs(), random);
     const markOfSessions = config.ensemble === null ? STANDALONE_SERVER_ID : (config.serverId ?? 0);
     this.requestIds = new RequestIds(markOfSessions, clock.wallMs());
+    this.#readyDelay = new ReadyDelay(config.readyDelayMs, clock);
+    const onMode = (mode: ServerMode | null): void => {
+      this.#readyDelay.onMode(mode, this.history);
+      ports.onMode?.(mode);
+    };
     this.#clientPort = new ClientPort({
       config,
       access: this.#access,
@@ -202,7 +208,7 @@ export class QuorumPeer {
       newNonce: ports.newNonce,
       saslCredentials: ports.saslCredentials ?? null,
       render: (word, argument) => this.#commands.executeWord(word, argument),
-      server: { isStopping: () => this.#isStopped, onMode: (mode) => ports.onMode?.(mode) },
+      server: { isStopping: () => this.#isStopped, onMode },
       openFileLimit: system.maxFileDescriptorCount(),
     });
     this.#clients = this.#clientPort.clients;
@@ -293,6 +299,7 @@ export class QuorumPeer {
           mode: this.mode,
           acceptsClients: this.#clients.serving,
           logPausedMs: this.history.pausedMs,
+          delayMs: this.#readyDelay.remainingMs,
         }),
       metrics: this.#prometheus,
       insecureAdminCount: this.metrics.insecureAdminCount,

@@ -112,6 +112,8 @@ spec:
             # The name of a new pod cannot be resolved at once.
             - { name: ZOO_CFG_quorumListenOnAllIPs, value: "true" }
             - { name: ZOO_CFG_stopDelayMs, value: "5000" }
+            # DNS can answer with the previous address of a pod for this time.
+            - { name: ZOO_CFG_readyDelayMs, value: "30000" }
           ports:
             - { name: client, containerPort: 2181 }
             - { name: quorum, containerPort: 2888 }

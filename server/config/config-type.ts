@@ -205,6 +205,8 @@ export type Config = {
   readonly fourLetterWords: ReadonlySet<string>;
   /** Whether `4lw.commands.whitelist` is given, so that the operator has chosen these words. */
   readonly hasWordWhitelist: boolean;
+  /** Time after the start in which a learner is not ready, for caches of DNS to expire. */
+  readonly readyDelayMs: number;
   /** Time between the signal to stop and the stop, for load balancers to notice. */
   readonly stopDelayMs: number;
   /** Time after `stopDelayMs` at which the process ends, whatever the stop waits for. */

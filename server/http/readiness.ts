@@ -1,3 +1,4 @@
+import type { Clock } from '../ports.ts';
 import type { ServerMode } from '../server-mode.ts';
 import type { HealthCheck } from './health.ts';
 
@@ -12,7 +13,34 @@ export type ReadinessFacts = {
   readonly acceptsClients: boolean;
   /** Time for which the transaction log has been waiting for its disk, in ms; 0 if it is not. */
   readonly logPausedMs: number;
+  /** What remains of {@link ReadyDelay}, in ms. */
+  readonly delayMs: number;
 };
+
+/**
+ * Keeps a restarted member from being ready while DNS can still answer with its previous address.
+ * If the leader were restarted in that time, the others could not reach this member as the next
+ * one. A leader is ready at once, so an ensemble with a quorum always has a ready member.
+ */
+export class ReadyDelay {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  #endMs: number;
+
+  constructor(delayMs: number, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#clock = clock;
+    this.#endMs = clock.monotonicMs() + delayMs;
+  }
+
+  get remainingMs(): number {
+    return Math.max(0, this.#endMs - this.#clock.monotonicMs());
+  }
+
+  /** Ends the delay of a leader, and of a new ensemble, whose clients would all go to the leader. */
+  onMode(mode: ServerMode | null, history: { readonly hasZnodes: boolean }): void {
+    if (mode === null || mode === 'read-only') return;
+    if (mode === 'leader' || mode === 'standalone' || !history.hasZnodes) this.#endMs = 0;
+  }
+}
 
 /**
  * Returns the conditions under which clients should be sent to a server. A follower or observer
@@ -34,9 +62,12 @@ function quorumProblem({ mode }: ReadinessFacts): string | null {
 }
 
 function clientsProblem(facts: ReadinessFacts): string | null {
-  const { isStopping, isDraining, mode, acceptsClients } = facts;
+  const { isStopping, isDraining, mode, acceptsClients, delayMs } = facts;
   if (isStopping) return 'the server is stopping';
   if (isDraining) return 'its clients are moved to other servers; okapi drain --undo ends this';
+  if (acceptsClients && delayMs > 0) {
+    return `the server has just started, and waits for ${Math.ceil(delayMs / 1000)} s (readyDelayMs)`;
+  }
   if (acceptsClients) return null;
   if (mode === 'witness') return 'this server is a witness: it votes, and accepts no clients';
   return mode === 'leader' ? 'the leader accepts no clients (leaderServes=no)' : 'no sessions yet';

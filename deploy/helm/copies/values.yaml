@@ -39,6 +39,8 @@ config:
   syncLimit: 5
   # Time in which clients can leave a member that stops.
   stopDelayMs: 5000
+  # Time for which the DNS of the cluster can answer with the previous address of a pod.
+  readyDelayMs: 30000
 # Default: info.
 logLevel: ""
 

@@ -2,6 +2,8 @@
 {{- define "okapi.config" -}}
 # The name of a new pod cannot be resolved at once.
 quorumListenOnAllIPs: true
+# Also for `--reuse-values`, which keeps the `config` of an earlier chart.
+readyDelayMs: 30000
 {{- $names := list }}
 {{- range .domains }}{{ $names = append $names (print $.name .) }}{{ end }}
 http.allowedHosts: {{ join "," $names | quote }}

@@ -26,6 +26,11 @@ const ADMIN_PORT_KEYS: readonly string[] = [
 /** Keys of operations, and flags that the scripts of Apache ZooKeeper pass to the JVM. */
 export const OPERATION_KEYS: readonly ConfigKey[] = [
   own(
+    'readyDelayMs',
+    integer(0, { min: 0, max: 3_600_000 }),
+    'ms after its start in which a follower or observer fails /readyz, so that DNS has its new address before the next member restarts; not in an ensemble without znodes',
+  ),
+  own(
     'stopDelayMs',
     integer(0, { min: 0, max: 3_600_000 }),
     'ms after SIGTERM in which the server still serves clients, but /readyz reports the stop',

@@ -64,6 +64,7 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
       quorum === null ? null : readEnsemble(file, { ...members, quorum }, settings, findings),
     fourLetterWords: readFourLetterWords(settings, findings),
     hasWordWhitelist: settings.get('4lw.commands.whitelist') !== undefined,
+    readyDelayMs: settings.number('readyDelayMs'),
     stopDelayMs: settings.number('stopDelayMs'),
     stopTimeoutMs: settings.number('stopTimeoutMs'),
     slowRequestMs: settings.limit('slowRequestThresholdMs'),

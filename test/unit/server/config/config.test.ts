@@ -164,6 +164,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
       'dirs',
     ]),
     hasWordWhitelist: false,
+    readyDelayMs: 0,
     stopDelayMs: 0,
     stopTimeoutMs: 8000,
     slowRequestMs: 1000,

@@ -14,6 +14,7 @@ const READY: ReadinessFacts = {
   mode: 'follower',
   acceptsClients: true,
   logPausedMs: 0,
+  delayMs: 0,
 };
 
 type Given = { readonly words?: readonly string[]; readonly facts?: Partial<ReadinessFacts> };

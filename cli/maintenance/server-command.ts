@@ -100,7 +100,7 @@ export async function runOnLeader(
 }
 
 /** Returns the first server of `--server` that serves clients, or else the first of all. */
-export async function firstServing(
+async function firstServing(
   ports: Pick<TargetPorts, 'servers' | 'connectString'>,
 ): Promise<Address> {
   const named = parseConnectString(ports.connectString ?? DEFAULT_SERVER).endpoints;

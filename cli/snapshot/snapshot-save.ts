@@ -1,20 +1,24 @@
+import { parseConnectString } from '../../client/connect-string.ts';
 import { compareInt64, int64FromHex } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { addressText } from '../../server/ensemble/address.ts';
+import { examineMember } from '../../server/ensemble/member-answer.ts';
+import { namedServers } from '../../server/ensemble/named-servers.ts';
 import { removeIfThere, syncDirectoryOf } from '../../storage/disk/disk-promises.ts';
 import { writeNewFile } from '../../storage/disk/new-file.ts';
 import { temporaryPath } from '../../storage/disk/replace-file.ts';
 import { snapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
-import { type Context, type Download, openTargetPorts } from '../command/context.ts';
-import { CommandError, Exit } from '../command/exit.ts';
 import {
-  firstServing,
-  NEEDS_AUTHORIZATION,
-  refusalText,
-  SERVER_OPTIONS,
-} from '../maintenance/server-command.ts';
+  type Context,
+  DEFAULT_SERVER,
+  type Download,
+  openTargetPorts,
+  type Target,
+} from '../command/context.ts';
+import { CommandError, Exit } from '../command/exit.ts';
+import { NEEDS_AUTHORIZATION, refusalText, SERVER_OPTIONS } from '../maintenance/server-command.ts';
 import type { DiskPorts } from '../tool/disk-ports.ts';
 import { checkIsFree } from '../tool/new-data-directory.ts';
 import { toBytesText, toPlural } from '../tool/text-table.ts';
@@ -28,7 +32,7 @@ export const snapshotSave: Command = {
     description:
       'Copies the present state of a running Okapi server over the network into a new data ' +
       'directory. It reads the copy again, and verifies its checksums and its digest. Of several ' +
-      'servers, it takes the first that serves clients. okapi restore accepts the directory as a ' +
+      'servers, it takes the first that has a quorum. okapi restore accepts the directory as a ' +
       `backup.\n\n${NEEDS_AUTHORIZATION}`,
     operands: [
       { name: 'directory', describe: 'the new data directory; it must be empty or not exist' },
@@ -46,7 +50,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const directory = args.operand(0);
   await checkIsFree(directory, ports);
   const target = await openTargetPorts(args, context);
-  const server = addressText(await firstServing(target));
+  const server = await firstWithQuorum(target);
   const { zxid, file, scan } = await target.download(
     '/commands/snapshot',
     server,
@@ -69,6 +73,22 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ports.out.line(`saved zxid ${hexText(zxid)} of ${server}: ${content}, ${toBytesText(bytes!)}`);
   ports.out.line(`verified: checksums${hasDigest ? ' and digest' : '; it has no digest'}`);
   return Exit.FINE;
+}
+
+/** A read-only server would send an old state, and a witness an empty one. */
+async function firstWithQuorum({ connectString, servers }: Target): Promise<string> {
+  const named = parseConnectString(connectString ?? DEFAULT_SERVER).endpoints;
+  const reasons: string[] = [];
+  for (const address of await namedServers(named, servers)) {
+    const answer = await examineMember((word) => servers.askWord(address, word));
+    const role = answer.kind === 'serves' ? answer.facts.role : null;
+    if (role !== null && role !== 'read-only' && role !== 'witness') return addressText(address);
+    const reason = answer.kind === 'serves' ? `has the mode ${role}` : answer.why;
+    reasons.push(`${addressText(address)} ${reason}`);
+  }
+  throw new CommandError(
+    `cannot save a snapshot: ${reasons.join(', ')}; name a server with data and a quorum`,
+  );
 }
 
 /** Writes a snapshot, which gets its name when it is verified. Leaves no file after an error. */

@@ -4,11 +4,12 @@
 enabled: true
 
 # Number of members: 3 tolerate one failure, 5 tolerate two. An upgrade can change it by one.
-replicaCount: 3
+# Default: 3.
+replicaCount:
 # Number of the first member, as in its file myid.
 minServerId: 1
 # A Job that refuses a rollback, or a sync of Argo CD, with an unsafe change of the members. It
-# comes with a Role that lists pods, StatefulSets and claims.
+# comes with a Role that reads pods, StatefulSets, claims and one ConfigMap.
 changeCheck:
   enabled: true
 
@@ -21,7 +22,7 @@ commonLabels: {}
 commonAnnotations: {}
 
 image:
-  # global.imageRegistry takes precedence.
+  # global.imageRegistry takes precedence, unless the repository names a host.
   registry: ""
   repository: okapi
   # Default: the appVersion of the chart.
@@ -102,10 +103,11 @@ tls:
   trustStorePassword: ""
   # Whether clients can also connect without TLS, on port 2181.
   plainPort: false
-  # A certificate of cert-manager 1.15 or later, in place of the Secret and its keys.
+  # Certificates of cert-manager 1.15 or later, in place of the Secret and its keys.
   certManager:
     enabled: false
-    # An issuer that writes ca.crt. Default: a new authority, as the Issuer <name>.
+    # Issuer for the port of the clients, which must write ca.crt.
+    # Default: a new authority, as the Issuer <name>.
     issuerRef: {}
     # Further names by which clients connect.
     dnsNames: []

@@ -111,6 +111,7 @@ spec:
             - { name: ZOO_ADMINSERVER_ENABLED, value: client-port }
             # The name of a new pod cannot be resolved at once.
             - { name: ZOO_CFG_quorumListenOnAllIPs, value: "true" }
+            - { name: ZOO_CFG_fastleader_maxNotificationInterval, value: "2000" }
             - { name: ZOO_CFG_stopDelayMs, value: "5000" }
             # DNS can answer with the previous address of a pod for this time.
             - { name: ZOO_CFG_readyDelayMs, value: "30000" }

@@ -98,6 +98,7 @@ const CASES: [cluster: string, size: string, expected: RegExp][] = [
   ['none: - - -', '3', ACCEPTED],
   ['3: 3 3 3', '3,fullnameOverride=other', /set fullnameOverride=zookeeper/],
   ['3: 3 3 3', '3,minServerId=0', /set minServerId=1/],
+  ['3: 3 3 3', '3,nameOverride=x,fullnameOverride=zookeeper', /set nameOverride=okapi/],
 ];
 
 describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => {
@@ -181,6 +182,25 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     await assertBoth(sized('1'), /those of another chart/);
     objects.push({ kind: 'PersistentVolumeClaim', metadata: { name: 'data-log-zookeeper-0' } });
     await assertBoth(sized('1'), /set dataLogDir/);
+  });
+
+  test('does not count the claims of removed members', async () => {
+    const record = (await renderOnce(sized('1'))).all.find((it) => it.kind === 'ConfigMap');
+    objects = [...(await clusterOf('none: - - -')), record];
+    await assertBoth(sized('3'), /begin with replicaCount=1/);
+    await assertBoth(sized('1'), ACCEPTED);
+  });
+
+  test('starts no empty ensemble in place of one under another alias or chart', async () => {
+    const { set } = await renderOnce(sized('3'));
+    const { labels } = set.metadata;
+    const claim = { kind: 'PersistentVolumeClaim', metadata: { name: 'data-before-0', labels } };
+    set.metadata = { name: 'before', labels, annotations: { 'okapi/chart': 'alias' } };
+    for (const object of [set, claim]) {
+      objects = [object];
+      await assertBoth(sized('3'), /its data, set fullnameOverride=before,/);
+    }
+    await assertBoth('fullnameOverride=zookeeper', ACCEPTED);
   });
 
   test('keeps the name and the claims of a dependency that an earlier chart has installed', async () => {

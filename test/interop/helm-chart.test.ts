@@ -71,7 +71,9 @@ describe('the Helm chart', { skip: skipWithoutHelm() }, () => {
     const plain = manifestsOf(await readFile(`${DEPLOY}/kubernetes/ensemble.yaml`, 'utf8'));
     for (const values of ['replicas=3', 'tls=null,jaas=null,token=null,serviceMonitor=null']) {
       const { all, pod, container } = await render(values);
-      const lasting = all.filter((it) => !it.metadata.annotations?.['helm.sh/hook']);
+      const lasting = all.filter(
+        (it) => it.kind !== 'ConfigMap' && !it.metadata.annotations?.['helm.sh/hook'],
+      );
       assert.equal(lasting.length, plain.all.length);
       const { name: _name, env: _env, ...expected } = plain.container;
       assert.deepEqual({ ...container, ...expected }, container);

@@ -145,7 +145,10 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     const chart = `${temp.path}/reused`;
     await cp(`${DEPLOY}/helm`, chart, { recursive: true });
     await writeFile(`${chart}/values.yaml`, JSON.stringify({ config }));
-    assert.deepEqual((await render(earlier, { chart })).all, expected.all);
-    assert.match((await helm('replicas=5,replicaCount=4')).stderr, /two names of one value/);
+    const reused = await render({ ...earlier, podSecurityContext: ON }, { chart });
+    assert.deepEqual(reused.all, expected.all);
+    const off = { ...earlier, metrics: { serviceMonitor: { enabled: false } } };
+    assert.match((await helm(off, { chart })).stderr, /two names of one value/);
+    assert.match((await helm('replicas=4,replicaCount=3')).stderr, /two names of one value/);
   });
 });

@@ -3,6 +3,10 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
+const APP = 'app.kubernetes.io/name';
+const RELEASE = 'app.kubernetes.io/instance';
+const SERVERS = ['okapi', 'zookeeper'];
+
 const { env } = process;
 const wanted = JSON.parse(env.WANTED);
 const { name } = wanted;
@@ -36,12 +40,17 @@ async function findRefusal() {
     .filter((pod) => pod !== undefined)
     .map(memberOf);
   if (members.length === 0) {
-    if (volumeCount === 0 || volumeCount === wanted.size) return null;
-    return `cannot start ${wanted.size} members on the volumes of ${volumeCount}: a majority could lack the latest writes; set replicaCount to the number that the ensemble had last, and delete the claims data-${name}-N of members that were removed before`;
+    return volumeCount === 0
+      ? refusalOfNewVolumes(sets, claims)
+      : refusalOfKeptVolumes(volumeCount);
   }
   const [{ size, firstId }] = members;
   if (size === 0) {
     return `cannot take over ${name}: its pods are those of another chart; see "From another chart" in docs/helm.md`;
+  }
+  const { serviceName, selector } = sets.get(name)?.spec ?? {};
+  if (selector && (serviceName !== wanted.headless || selector.matchLabels[APP] !== wanted.app)) {
+    return `cannot change the labels or the Service of the members: Kubernetes keeps those of a StatefulSet; set nameOverride=${selector.matchLabels[APP]} and service.headless.servicenameOverride=${serviceName}`;
   }
   const staying = names.slice(0, Math.min(size, wanted.size));
   const unready = staying.filter((pod) => !isReady(pods.get(pod)));
@@ -50,6 +59,31 @@ async function findRefusal() {
   }
   const reason = size === wanted.size ? null : reasonAgainstSize(members, unready);
   return reason && `cannot change the number of members from ${size} to ${wanted.size}${reason}`;
+}
+
+function refusalOfNewVolumes(sets, claims) {
+  const find = (objects, matches) =>
+    [...objects.values()].find(
+      (it) => it.metadata.labels?.[RELEASE] === wanted.release && matches(it),
+    )?.metadata.name;
+  const hasData = ({ metadata }) =>
+    /^data-.*-0$/.test(metadata.name) && [...SERVERS, wanted.chart].includes(metadata.labels[APP]);
+  const other =
+    find(sets, ({ spec }) => SERVERS.includes(spec.template.spec.containers[0].name)) ??
+    find(claims, hasData)?.replace(/^data-(log-)?|-0$/g, '');
+  if (other === undefined || wanted.mayBeSecond) return null;
+  return `cannot start ${name} on new, empty volumes: this release has the ensemble ${other}; to go on with its data, set fullnameOverride=${other}, or for a second ensemble fullnameOverride=${name}`;
+}
+
+async function refusalOfKeptVolumes(volumeCount) {
+  const records = await list('api/v1', `configmaps?fieldSelector=metadata.name=${name}-ensemble`);
+  const last = records.get(`${name}-ensemble`)?.data.replicaCount;
+  if (Number(last ?? volumeCount) === wanted.size) return null;
+  const remedy =
+    last === undefined
+      ? `set replicaCount to the number that the ensemble had last, and delete the claims data-${name}-N of members that were removed before`
+      : `begin with replicaCount=${last}`;
+  return `cannot start ${wanted.size} members on the volumes of ${last ?? volumeCount}: a majority could lack the latest writes; ${remedy}`;
 }
 
 function reasonAgainstSize(members, unready) {
@@ -73,8 +107,8 @@ function reasonAgainstSize(members, unready) {
 
 function isOwn({ metadata: { labels = {}, annotations = {} } }) {
   return (
-    labels['app.kubernetes.io/instance'] === wanted.release &&
-    (annotations['okapi/chart'] ?? labels['app.kubernetes.io/name']) === wanted.chart &&
+    labels[RELEASE] === wanted.release &&
+    (annotations['okapi/chart'] ?? labels[APP]) === wanted.chart &&
     (annotations['okapi/path'] ?? wanted.path) === wanted.path
   );
 }

@@ -2,6 +2,7 @@
 {{- define "okapi.config" -}}
 # The name of a new pod cannot be resolved at once.
 quorumListenOnAllIPs: true
+fastleader.maxNotificationInterval: 2000
 # Also for `--reuse-values`, which keeps the `config` of an earlier chart.
 readyDelayMs: 30000
 {{- $names := list }}
@@ -9,16 +10,17 @@ readyDelayMs: 30000
 http.allowedHosts: {{ join "," $names | quote }}
 {{- with .tls }}
 {{- if .secret }}
+{{- $peer := empty $.peer | ternary "tls" "peer" }}
 secureClientPort: 2281
 ssl.trustStore.location: /secrets/tls/{{ .trustStore }}
 client.certReload: true
 sslQuorum: true
-ssl.quorum.trustStore.location: /secrets/tls/{{ .quorumTrustStore }}
+ssl.quorum.trustStore.location: /secrets/{{ $peer }}/{{ .quorumTrustStore }}
 ssl.quorum.hostnameVerification: true
 ssl.quorum.allowAnyMemberAddress: true
 sslQuorumReloadCertFiles: true
-{{- range $prefix := list "ssl" "ssl.quorum" }}
-{{ $prefix }}.keyStore.location: /secrets/tls/{{ $.tls.keyStore }}
+{{- range $prefix, $secret := dict "ssl" "tls" "ssl.quorum" $peer }}
+{{ $prefix }}.keyStore.location: /secrets/{{ $secret }}/{{ $.tls.keyStore }}
 {{- with $.tls.crl }}
 {{ $prefix }}.crl.location: /secrets/tls/{{ . }}
 {{- end }}
@@ -55,7 +57,16 @@ standaloneEnabled: false
 {{- range list (include "okapi.config" . | fromYaml) .config }}
 {{- range $key, $value := . }}{{ $_ := set $config (regexReplaceAll "[.-]" $key "_" | print "ZOO_CFG_") $value }}{{ end }}
 {{- end }}
-{{- range concat .extraEnvVars (.env | default list) }}{{ $_ := unset $config .name }}{{ end }}
+{{- if .jaas.secret }}
+{{- $_ := set $config "SERVER_JVMFLAGS" (print "-Djava.security.auth.login.config=/secrets/jaas/" .jaas.key) }}
+{{- end }}
+{{- with .logLevel }}{{ $_ := set $config "OKAPI_LOG_LEVEL" (lower .) }}{{ end }}
+{{- range concat .extraEnvVars (.env | default list) }}
+{{- if and $.jaas.secret (eq .name "SERVER_JVMFLAGS") .value (not (contains "auth.login.config=" (toString .value))) }}
+{{- fail "jaas.secret has no effect: your variable SERVER_JVMFLAGS replaces its flag; name the variable JVMFLAGS" }}
+{{- end }}
+{{- $_ := unset $config .name }}
+{{- end }}
 {{- $servers := list }}
 {{- range $at, $host := .hosts }}
 {{- $servers = append $servers (printf "server.%d=%s:2888:3888%s" (add $at $.minServerId) $host (ternary ";2181" "" $.hasPlainPort)) }}
@@ -74,13 +85,6 @@ standaloneEnabled: false
 - name: {{ $name }}
   {{- /* Helm would write 4194304 as 4.194304e+06. */}}
   value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
-{{- end }}
-{{- if .jaas.secret }}
-- name: SERVER_JVMFLAGS
-  value: -Djava.security.auth.login.config=/secrets/jaas/{{ .jaas.key }}
-{{- end }}
-{{- with .logLevel }}
-- { name: OKAPI_LOG_LEVEL, value: {{ lower . }} }
 {{- end }}
 {{- with .env }}
 {{ toYaml . }}

@@ -9,7 +9,7 @@ The name of the Service and of the StatefulSet. A chart that depends on this one
 {{- else if or .Values.nameOverride (not .Chart.IsRoot) }}
 {{- $app := .Values.nameOverride | default .Chart.Name }}
 {{- /* A dependency that was installed under the bare name keeps it, since its volumes have it. */}}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | default (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-ensemble")) }}
 {{- $isOwn := eq (dig "metadata" "labels" "app.kubernetes.io/name" "" $installed) $app }}
 {{- if not $isOwn }}
 {{- $name = printf "%s-%s" $name $app | lower | replace "_" "-" }}
@@ -41,6 +41,12 @@ metadata:
   {{- with merge dict (.annotations | default dict) .v.commonAnnotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- end }}
+
+{{- /* Annotations of an object that outlives the release. */}}
+{{- define "okapi.kept" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
 {{- end }}
 
 {{- /* The fields of a map that are not empty, as YAML. */}}

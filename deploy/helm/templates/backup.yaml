@@ -35,6 +35,7 @@ spec:
               env:
                 - { name: CLIENT_CONFIG, value: {{ include "okapi.clientConfig" $v | trim | quote }} }
                 - { name: TOKEN_FILE, value: /secrets/token/{{ $v.token.key }} }
+                - { name: ENSEMBLE, value: {{ quote $v.name }} }
                 - { name: KEEP, value: {{ int $v.backup.keep | quote }} }
               resources: {{ toJson $v.jobResources }}
               terminationMessagePolicy: FallbackToLogsOnError
@@ -50,7 +51,7 @@ spec:
 apiVersion: v1
 kind: PersistentVolumeClaim
 {{- /* Without the labels of the members' claims, which are deleted by them before a restore. */}}
-{{ include "okapi.metadata" (dict "v" $v "name" $name "labels" $v.jobSelector "annotations" (dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false")) }}
+{{ include "okapi.metadata" (dict "v" $v "name" $name "labels" $v.jobSelector "annotations" (include "okapi.kept" . | fromYaml)) }}
 spec: {{- include "okapi.claim" (list $v (merge dict $v.backup (pick $v.persistence "storageClass"))) | nindent 2 }}
 {{- if ne (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name | dig "status" "phase" "") "Bound" }}
 {{- $pod := include "okapi.bindingPod" (list $v $name) }}

@@ -1,11 +1,14 @@
 {{- $v := include "okapi.values" . | fromJson }}
-{{- with $v.tls.certManager }}
-{{- if .enabled }}
+{{- $own := $v.tls.certManager }}
+{{- if $own.enabled }}
+{{- /* The members have an authority of their own: the certificate of a client must not make a member. */}}
+{{- range $name, $side := dict $v.name $own (print $v.name "-peer") dict }}
+---
 apiVersion: cert-manager.io/v1
 kind: Certificate
-{{ include "okapi.metadata" (dict "v" $v) }}
+{{ include "okapi.metadata" (dict "v" $v "name" $name) }}
 spec:
-  secretName: {{ $v.tls.secret }}
+  secretName: {{ $name }}-tls
   commonName: {{ $v.name }}
   # The wildcards also cover members that are added later.
   dnsNames:
@@ -14,39 +17,39 @@ spec:
     - {{ $v.headless }}{{ . }}
     - "*.{{ $v.headless }}{{ . }}"
     {{- end }}
-    {{- range .dnsNames }}
+    {{- range $side.dnsNames }}
     - {{ quote . }}
     {{- end }}
   usages: [digital signature, server auth, client auth]
   privateKey: { algorithm: ECDSA, size: 256, encoding: PKCS8, rotationPolicy: Always }
   # Key and certificate in one file, which changes at once.
   additionalOutputFormats: [{ type: CombinedPEM }]
-  issuerRef: {{ .issuerRef | default (dict "name" $v.name) | toJson }}
-{{- if not .issuerRef }}
+  issuerRef: {{ $side.issuerRef | default (dict "name" $name) | toJson }}
+{{- if not $side.issuerRef }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Issuer
-{{ include "okapi.metadata" (dict "v" $v) }}
+{{ include "okapi.metadata" (dict "v" $v "name" $name) }}
 spec:
-  ca: { secretName: {{ $v.name }}-ca }
+  ca: { secretName: {{ $name }}-ca }
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
-{{ include "okapi.metadata" (dict "v" $v "name" (print $v.name "-ca")) }}
+{{ include "okapi.metadata" (dict "v" $v "name" (print $name "-ca")) }}
 spec:
   isCA: true
-  secretName: {{ $v.name }}-ca
-  commonName: {{ $v.name }} authority
+  secretName: {{ $name }}-ca
+  commonName: {{ $name }} CA
   duration: 87600h
-  # With another key, the members would not trust the certificates of the previous one.
+  # With another key, nobody would trust the certificates of the previous one.
   privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Never }
-  issuerRef: { name: {{ $v.name }}-ca }
+  issuerRef: { name: {{ $v.name }}-root }
+{{- end }}
+{{- end }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Issuer
-{{ include "okapi.metadata" (dict "v" $v "name" (print $v.name "-ca")) }}
+{{ include "okapi.metadata" (dict "v" $v "name" (print $v.name "-root")) }}
 spec:
   selfSigned: {}
-{{- end }}
-{{- end }}
 {{- end }}

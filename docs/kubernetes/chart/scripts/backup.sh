@@ -2,6 +2,11 @@
 set -euo pipefail
 printf '%s\n' "$CLIENT_CONFIG" > /conf/client.cfg
 cd /backup
+[ -s ensemble ] || echo "$ENSEMBLE" > ensemble
+if [ "$(cat ensemble)" != "$ENSEMBLE" ]; then
+  echo "cannot back up $ENSEMBLE: the claim has the backups of $(cat ensemble); use another one" >&2
+  exit 1
+fi
 # What killed runs have left.
 find . -maxdepth 1 -name 'unfinished-*' -mmin +120 -exec rm -rf {} +
 unfinished=unfinished-$HOSTNAME

@@ -9,7 +9,7 @@ fi
 folders=$(ls /backup | grep -E '^[0-9]{8}T[0-9]{6}Z$' || true)
 folder=${FOLDER:-$(tail -n 1 <<< "$folders")}
 if [ -z "$folder" ] || [ ! -d "/backup/$folder" ]; then
-  fail "$CLAIM has no backup $folder; set restore.folder to one of: $(ls -m /backup)"
+  fail "$CLAIM has no backup $folder; uninstall, delete the claims of this member, and install with one of these as restore.folder: ${folders:-none}"
 fi
 rm -rf "$DATA/unfinished"
 okapi restore "/backup/$folder" "$DATA/unfinished" --without-ephemerals --json

@@ -12,6 +12,8 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- $wanted := int $v.replicaCount }}
 
 {{- $set := dict }}
+{{- /* Another ensemble of this release, which may be this one under an earlier alias or chart. */}}
+{{- $other := "" }}
 {{- range (lookup "apps/v1" "StatefulSet" $namespace "").items }}
 {{- $labels := .metadata.labels | default dict }}
 {{- $chart := dig "annotations" "okapi/chart" (get $labels "app.kubernetes.io/name") .metadata }}
@@ -19,6 +21,8 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- $set = . }}
 {{- else if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (eq $chart $.Chart.Name) (eq (dig "annotations" "okapi/path" $.Template.BasePath .metadata) $.Template.BasePath) }}
 {{- fail (printf "cannot rename the ensemble %s to %s: it would start on new, empty volumes; set fullnameOverride=%[1]s" .metadata.name $v.name) }}
+{{- else if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (has (first .spec.template.spec.containers).name (list "okapi" "zookeeper")) }}
+{{- $other = .metadata.name }}
 {{- end }}
 {{- end }}
 
@@ -38,11 +42,19 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- end }}
 {{- end }}
 
+{{- $claims := list }}
+{{- range (lookup "v1" "PersistentVolumeClaim" $namespace "").items }}
+{{- $claims = append $claims .metadata.name }}
+{{- $labels := .metadata.labels | default dict }}
+{{- if and (regexMatch "^data-.*-0$" .metadata.name) (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (has (get $labels "app.kubernetes.io/name") (list "okapi" "zookeeper" $.Chart.Name)) }}
+{{- $other = $other | default (regexReplaceAll "^data-(log-)?|-0$" .metadata.name "") }}
+{{- end }}
+{{- end }}
 {{- $volumeCount := 0 }}
 {{- range $at := until 9 }}
-{{- if lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-%s-%d" $v.name $at) }}{{ $volumeCount = add1 $at }}{{ end }}
+{{- if has (printf "data-%s-%d" $v.name $at) $claims }}{{ $volumeCount = add1 $at }}{{ end }}
 {{- end }}
-{{- if and (not $v.dataLogDir) $volumeCount (lookup "v1" "PersistentVolumeClaim" $namespace (printf "data-log-%s-0" $v.name)) }}
+{{- if and (not $v.dataLogDir) $volumeCount (has (printf "data-log-%s-0" $v.name) $claims) }}
 {{- fail (printf "cannot start without the volume data-log-%s-0: it has the latest writes; set dataLogDir=/datalog" $v.name) }}
 {{- end }}
 
@@ -58,11 +70,22 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- end }}
 
 {{- if not $members }}
-{{- if and $volumeCount (ne $wanted (int $volumeCount)) }}
+{{- $last := lookup "v1" "ConfigMap" $namespace (print $v.name "-ensemble") | dig "data" "replicaCount" 0 | int }}
+{{- if not $volumeCount }}
+{{- if and $other (not $v.fullnameOverride) (not $restores) }}
+{{- fail (printf "cannot start %s on new, empty volumes: this release has the ensemble %s; to go on with its data, set fullnameOverride=%[2]s, or for a second ensemble fullnameOverride=%[1]s" $v.name $other) }}
+{{- end }}
+{{- else if $last }}
+{{- if ne $wanted $last }}
+{{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; begin with replicaCount=%[2]d" $wanted $last) }}
+{{- end }}
+{{- else if ne $wanted (int $volumeCount) }}
 {{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; set replicaCount to the number that the ensemble had last, and delete the claims data-%s-N of members that were removed before" $wanted $volumeCount $v.name) }}
 {{- end }}
 {{- else if not $size }}
 {{- fail (printf "cannot take over %s: its pods are those of another chart; see \"From another chart\" in docs/helm.md, or choose another name" $v.name) }}
+{{- else if and $set (not (deepEqual (list $set.spec.serviceName $set.spec.selector.matchLabels) (list $v.headless $v.selector))) }}
+{{- fail (printf "cannot change the labels or the Service of the members: Kubernetes keeps those of a StatefulSet; set nameOverride=%s and service.headless.servicenameOverride=%s" (get $set.spec.selector.matchLabels "app.kubernetes.io/name") $set.spec.serviceName) }}
 {{- else if ne (int $present.firstId) (int $v.minServerId) }}
 {{- if lt (len $unready) $size }}
 {{- fail (printf "cannot change the numbers of the members: their volumes have them; set minServerId=%v" $present.firstId) }}
@@ -73,7 +96,7 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- $refusal := printf "cannot change the number of members from %d to %d" $size $wanted }}
 {{- $steps := splitList " " (seq $size $wanted) | rest }}
 {{- if gt (len $steps) 1 }}
-{{- $key := hasKey $.Values "replicas" | ternary "replicas" "replicaCount" }}
+{{- $key := empty $.Values.replicas | ternary "replicaCount" "replicas" }}
 {{- fail (printf "%s at once: the old and the new members could each have a majority. Nothing was changed. Run `helm upgrade --wait` with %s=%s" $refusal $key (join (printf ", then with %s=" $key) $steps)) }}
 {{- end }}
 {{- $isUndo := false }}

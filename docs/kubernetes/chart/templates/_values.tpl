@@ -9,8 +9,11 @@ and with what follows from them, such as `name`.
 {{- /* `helm upgrade --reuse-values` omits the defaults of newer values. */}}
 {{- $v := omit (deepCopy $defaults) "resources" }}
 {{- $_ := set $v "config" dict }}
-{{- range $key := list "podSecurityContext" "containerSecurityContext" }}
-{{- if hasKey (get $given $key | default dict) "enabled" }}{{ $_ := unset $v $key }}{{ end }}
+{{- $hasDefaults := and (hasKey $given "changeCheck") (hasKey $given "restore") (hasKey $given "minServerId") }}
+{{- if $hasDefaults }}
+{{- /* In these, null removes a default. */}}
+{{- range list "podSecurityContext" "containerSecurityContext" }}{{ $_ := set $v . (dict "enabled" true) }}{{ end }}
+{{- $_ := set $v "jobResources" dict }}
 {{- end }}
 {{- include "okapi.overlay" (list $v $given) }}
 
@@ -23,16 +26,20 @@ and with what follows from them, such as `name`.
 {{- $value := index $from (splitList "." $other | last) }}
 {{- $to := $v }}
 {{- $usual := $defaults }}
-{{- range initial $path }}{{ $to = get $to . }}{{ $usual = get $usual . }}{{ end }}
+{{- $written := $given }}
+{{- range initial $path }}{{ $to = get $to . }}{{ $usual = get $usual . }}{{ $written = get $written . | default dict }}{{ end }}
 {{- $default := index $usual (last $path) | toJson }}
 {{- if not (has (toJson $value) (list "null" $default)) }}
-{{- $own := index $to (last $path) | toJson }}
-{{- if not (has $own (list "null" $default (toJson $value))) }}
-{{- fail (printf "%s=%s contradicts %s=%s: they are two names of one value; set only one, or both to the same" $other (toJson $value) (join "." $path) $own) }}
+{{- $own := index $written (last $path) | toJson }}
+{{- $mayBeDefault := and (eq $own $default) (or $hasDefaults (has (first $path) (list "config" "image"))) }}
+{{- if not (or $mayBeDefault (has $own (list "null" (toJson $value)))) }}
+{{- fail (printf "%s=%s contradicts %s=%s: they are two names of one value; set only %[1]s, or add %[1]s=null" $other (toJson $value) (join "." $path) $own) }}
 {{- end }}
 {{- $_ := set $to (last $path) $value }}
 {{- end }}
 {{- end }}
+{{- /* A default in values.yaml could not be told from replicaCount=3 beside replicas=4. */}}
+{{- $_ := set $v "replicaCount" ($v.replicaCount | default 3) }}
 
 {{- $name := include "okapi.fullname" . }}
 {{- $_ := set $v "name" $name }}
@@ -56,6 +63,7 @@ and with what follows from them, such as `name`.
 {{- end }}
 {{- end }}
 {{- include "okapi.overlay" (list $v.tls (dict "secret" (print $name "-tls") "keyStore" "tls-combined.pem" "trustStore" "ca.crt" "quorumTrustStore" "ca.crt" "crl" "")) }}
+{{- $_ := set $v "peer" (dict "secret" (print $name "-peer-tls")) }}
 {{- else if $v.tls.certManager.issuerRef }}
 {{- fail "tls.certManager.issuerRef has no effect: there would be no certificate; set tls.certManager.enabled=true" }}
 {{- end }}
@@ -79,10 +87,16 @@ and with what follows from them, such as `name`.
 
 {{- $registry := dig "global" "imageRegistry" "" $v | default $v.image.registry }}
 {{- /* A repository such as registry.example.org/okapi names its registry itself. */}}
-{{- if regexMatch "^([^/]*[.:][^/]*|localhost)/" $v.image.repository }}{{ $registry = $v.image.registry }}{{ end }}
+{{- with regexFind "^([^/]*[.:][^/]*|localhost)/" $v.image.repository }}
+{{- $registry = $v.image.registry | default (trimSuffix "/" .) }}
+{{- $_ := set $v.image "repository" (trimPrefix . $v.image.repository) }}
+{{- end }}
 {{- $version := empty $v.image.digest | ternary (print ":" ($v.image.tag | default .Chart.AppVersion)) (print "@" $v.image.digest) }}
 {{- $_ := set $v.image "name" (print (list $registry $v.image.repository | compact | join "/") $version) }}
 
+{{- if and (not $v.dataLogDir) (not (deepEqual $v.persistence.dataLogDir $defaults.persistence.dataLogDir)) }}
+{{- fail "persistence.dataLogDir has no effect: the log has no volume of its own; set dataLogDir=/datalog, or remove it" }}
+{{- end }}
 {{- if not $v.enabled }}
 {{- fail (printf "enabled=false has no effect: only a chart that depends on this one can omit it; write `condition: %s.enabled` into its Chart.yaml" .Chart.Name) }}
 {{- end }}

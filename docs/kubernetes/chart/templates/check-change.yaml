@@ -7,6 +7,7 @@
 {{- $metadata := include "okapi.metadata" (dict "v" $v "name" $name "annotations" (merge (dict "helm.sh/hook-weight" "-101") $hook)) }}
 {{- $mayStandAlone := and (not $v.restore.claim) (ne (toString $v.config.standaloneEnabled) "false") }}
 {{- $wanted := dict "name" $v.name "release" .Release.Name "chart" .Chart.Name "path" .Template.BasePath "size" $v.replicaCount "firstId" $v.minServerId "mayStandAlone" $mayStandAlone "hasLogVolume" (not (empty $v.dataLogDir)) }}
+{{- $_ := merge $wanted (dict "headless" $v.headless "app" (get $v.selector "app.kubernetes.io/name") "mayBeSecond" (or $v.fullnameOverride $v.restore.claim | empty | not)) }}
 apiVersion: v1
 kind: ServiceAccount
 {{ $metadata }}
@@ -18,6 +19,7 @@ kind: Role
 {{ $metadata }}
 rules:
   - { apiGroups: [""], resources: [pods, persistentvolumeclaims], verbs: [list] }
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $v.name }}-ensemble], verbs: [list] }
   - { apiGroups: [apps], resources: [statefulsets], verbs: [list] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,6 +1,6 @@
 {{- $v := include "okapi.values" . | fromJson }}
 {{- $annotations := include "okapi.checkChange" (list . $v) | fromYaml }}
-{{- $secrets := pick $v "tls" "jaas" "token" }}
+{{- $secrets := pick $v "tls" "peer" "jaas" "token" }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $v.name }}
 {{- $mounts := list (dict "name" "data" "mountPath" "/data") }}
 {{- if $v.dataLogDir }}{{ $mounts = append $mounts (dict "name" "data-log" "mountPath" "/datalog") }}{{ end }}

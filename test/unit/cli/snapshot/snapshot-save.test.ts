@@ -14,8 +14,11 @@ after(() => dir.remove());
 await runOkapiTool(['restore', `${VECTORS}/apache-3.9.5/data`, `${dir.path}/source`]);
 const snapshot = await readFile(`${dir.path}/source/version-2/snapshot.45`);
 
-async function save(name: string, answer: (reply: ServerResponse) => void) {
+async function save(name: string, answer: (reply: ServerResponse) => void, mode = 'follower') {
   const server = createServer((_request, reply) => answer(reply)).listen(0, '127.0.0.1');
+  server.on('clientError', (_error, socket) =>
+    socket.end(`Zookeeper version: 3.9.7\nZxid: 0x45\nMode: ${mode}\n`),
+  );
   await once(server, 'listening');
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const run = await runOkapiTool(['snapshot', 'save', `${dir.path}/${name}`, '-s', address]);
@@ -43,6 +46,13 @@ test('okapi snapshot save writes a folder that okapi restore accepts', async () 
       `${dir.path}/${name}`,
     ]);
     assert.match(restored.out.join(), /restored zxid 0x45: 31 znodes/);
+  }
+});
+
+test('okapi snapshot save refuses a server that is cut off, and a witness', async () => {
+  for (const mode of ['read-only', 'witness']) {
+    const { exitCode, errors } = await save('old', sending(snapshot), mode);
+    assert.match(`${exitCode} ${errors}`, new RegExp(`^1 .*has the mode ${mode}`));
   }
 });
 

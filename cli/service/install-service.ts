@@ -38,7 +38,7 @@ export async function installService(plan: ServicePlan, machine: ServiceMachine)
   const other = isActive ? null : await plan.findOther();
   if (other !== null) {
     throw new CommandError(
-      `${other}, and the service could not start beside it; stop that server first, for example with systemctl disable --now zookeeper`,
+      `${other}, and the service could not start beside it; stop that server first, for example with systemctl stop zookeeper && systemctl disable zookeeper`,
     );
   }
   if ((await plan.examine()) !== 0) {

@@ -10,7 +10,7 @@ if [ $# -lt 2 ] || [ "$1" != --disposable ]; then
   echo "usage, on a machine that you will throw away: $0 --disposable OKAPI.deb [ZOOKEEPERD.deb]" >&2
   exit 2
 fi
-for path in /etc/okapi /var/lib/okapi /var/lib/zookeeper/version-2; do
+for path in /etc/okapi /var/lib/okapi {/var/lib,/tmp}/zookeeper/version-2; do
   [ ! -e $path ] || { echo "$path exists; use a new machine" >&2 && exit 2; }
 done
 package=$(realpath "$2") zookeeperd=${3:+$(realpath "$3")}
@@ -71,7 +71,9 @@ await_server
 okapi create /of-apache value
 
 step 'nor beside one that systemd does not know'
-systemctl disable --now zookeeper
+# disable --now does not stop the service of an init script.
+systemctl stop zookeeper
+systemctl disable zookeeper
 runuser -u zookeeper -- okapi start /etc/zookeeper/conf/zoo.cfg
 systemctl start okapi
 is_off

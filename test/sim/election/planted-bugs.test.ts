@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { Clock, Link, Network } from '../../../election/ports.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { Violation } from '../checkers/violation.ts';
+import { seedsFrom } from '../seeds-from.ts';
 import type { Faults } from './election-profile.ts';
 import { ElectionRun, ElectionRunFailure } from './election-run.ts';
 import type { Sabotage } from './sabotage.ts';
@@ -15,6 +16,8 @@ type Planted = {
   /** Names of properties. One of them must be violated in one of `seeds` runs. */
   readonly breaks: readonly string[];
   readonly seeds: number;
+  /** The search begins with this seed. */
+  readonly firstSeed?: number;
 };
 
 const BUGS: readonly Planted[] = [
@@ -56,6 +59,7 @@ const BUGS: readonly Planted[] = [
     // repeatedly.
     breaks: ['OneLeader', 'Convergence'],
     seeds: 1000,
+    firstSeed: 556,
   },
   {
     bug: 'who has a leader does not answer who looks for one',
@@ -73,9 +77,9 @@ const BUGS: readonly Planted[] = [
   },
 ];
 
-for (const { bug, faults, sabotage, breaks, seeds } of BUGS) {
+for (const { bug, faults, sabotage, breaks, seeds, firstSeed } of BUGS) {
   test(`the simulation finds it if ${bug}`, (t) => {
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (const seed of seedsFrom({ first: firstSeed, count: seeds })) {
       try {
         new ElectionRun({ seed, faults, sabotage }).run();
       } catch (error) {

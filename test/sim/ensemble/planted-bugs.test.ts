@@ -10,6 +10,7 @@ import { ownOrigin, type Request } from '../../../server/request/request.ts';
 import { LeaderSessions } from '../../../server/session/leader-sessions.ts';
 import { LearnerSessions } from '../../../server/session/learner-sessions.ts';
 import { adler32 } from '../../../storage/adler32.ts';
+import { seedsFrom } from '../seeds-from.ts';
 import { QUIET_ENSEMBLE } from './ensemble.ts';
 import { EnsembleRun, EnsembleRunFailure, type Sabotage } from './ensemble-run.ts';
 import type { Profile } from './profile.ts';
@@ -389,10 +390,9 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
 };
 
 for (const [bug, planted] of Object.entries(PLANTED)) {
-  const { sabotage, properties, profile = {}, seeds, firstSeed = 1 } = planted;
+  const { sabotage, properties, profile = {}, seeds, firstSeed } = planted;
   test(`the checkers find within ${seeds} seeds: ${bug}`, async (t) => {
-    for (let i = 0; i < seeds; i++) {
-      const seed = ((firstSeed - 1 + i) % seeds) + 1;
+    for (const seed of seedsFrom({ first: firstSeed, count: seeds })) {
       const failure = await failureOf(new EnsembleRun({ seed, profile, sabotage }));
       if (failure === null) continue;
       const property = failure.violation?.property ?? '';

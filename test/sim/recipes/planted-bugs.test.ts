@@ -1,6 +1,7 @@
 import { fail, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { EnsembleRunFailure } from '../ensemble/ensemble-run.ts';
+import { seedsFrom } from '../seeds-from.ts';
 import { quietProfile } from './recipes-profile.ts';
 import { recipesRun } from './recipes-run.ts';
 import { SABOTAGES, type Sabotage } from './sabotage.ts';
@@ -18,8 +19,12 @@ for (const [name, sabotage] of Object.entries(SABOTAGES)) {
   });
 }
 
-async function firstFailure({ profile, inClient }: Sabotage): Promise<EnsembleRunFailure> {
-  for (let seed = 1; seed <= SEEDS; seed++) {
+async function firstFailure({
+  profile,
+  inClient,
+  firstSeed,
+}: Sabotage): Promise<EnsembleRunFailure> {
+  for (const seed of seedsFrom({ first: firstSeed, count: SEEDS })) {
     try {
       await recipesRun({ seed, profile: quietProfile(profile), sabotage: inClient }).run();
     } catch (error) {

@@ -19,6 +19,8 @@ export type Sabotage = {
   readonly properties: readonly string[];
   /** Settings that make the conditions for the mistake frequent. */
   readonly profile: Pick<RecipesProfile, 'recipe' | 'clientFaults'> & Partial<RecipesProfile>;
+  /** The search begins with this seed. */
+  readonly firstSeed?: number;
   /** Changes a class. Returns a function that restores it. */
   readonly inClass?: () => () => void;
   /** Changes what the requests of the recipes do on one client. */
@@ -32,6 +34,7 @@ const TWO_HOLDERS = ['AbortBeforeLoss', 'MutualExclusion'];
 
 export const SABOTAGES: Readonly<Record<string, Sabotage>> = {
   'a lock aborts its signal only when the client learns of the expiry': {
+    firstSeed: 5,
     properties: TWO_HOLDERS,
     profile: { recipe: 'lock', clientFaults: ['client isolated'], ...LONG_SESSIONS },
     inClass: () => replace(HolderLease.prototype, 'hasExpired', { get: () => false }),

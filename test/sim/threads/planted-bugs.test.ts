@@ -1,5 +1,6 @@
 import { fail, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { seedsFrom } from '../seeds-from.ts';
 import { PLANTED } from './planted-bugs.ts';
 import { ThreadsRunFailure, ThreadsSimulation } from './threads-simulation.ts';
 
@@ -12,9 +13,9 @@ test('the edited code behaves as the original while no bug is enabled', async ()
   for (let seed = 1; seed <= 5; seed++) await simulation.run(seed);
 });
 
-for (const [name, { properties, sideEffects = [] }] of Object.entries(PLANTED)) {
+for (const [name, { properties, sideEffects = [], firstSeed }] of Object.entries(PLANTED)) {
   test(`the simulation finds that ${name}`, async (t) => {
-    for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+    for (const seed of seedsFrom({ first: firstSeed, count: MAX_SEEDS })) {
       try {
         await simulation.run(seed, name);
       } catch (error) {

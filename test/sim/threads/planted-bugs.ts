@@ -13,6 +13,8 @@ export type PlantedBug = {
   readonly properties: readonly string[];
   /** Properties that the bug can violate in passing. The search continues after such a seed. */
   readonly sideEffects?: readonly string[];
+  /** The search begins with this seed. */
+  readonly firstSeed?: number;
 };
 
 const RING = 'server/io/threads/byte-ring';
@@ -104,10 +106,12 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: TORN,
   },
   'a thread reads before it has received the records of the main thread': {
+    firstSeed: 10,
     edits: [[THREAD_READS, '!this.#link.isCaughtUp', 'false']],
     ...EARLY_REPLY,
   },
   'a thread looks for records before it reads the sequence number': {
+    firstSeed: 57,
     edits: [
       [
         THREAD_READS,
@@ -118,10 +122,12 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     ...EARLY_REPLY,
   },
   'the tree is opened before the events are sent': {
+    firstSeed: 47,
     edits: [[READERS, 'flush()', SKIP]],
     ...EARLY_REPLY,
   },
   'the tree is opened while events wait for space in a ring': {
+    firstSeed: 11,
     edits: [[READERS, 'thread.isCongested', 'false']],
     ...EARLY_REPLY,
   },
@@ -134,10 +140,12 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: GARBLED,
   },
   'a tree that is withdrawn stays open': {
+    firstSeed: 4,
     edits: [[READERS, 'this.#reading.sharing.end()', SKIP]],
     properties: ['NotAfterWithdrawal'],
   },
   'a thread ignores the deadline': {
+    firstSeed: 6,
     edits: [[THREAD_READS, 'performance.now() < this.untilMs', 'true']],
     properties: ['NotAfterDeadline'],
   },
@@ -146,6 +154,7 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['AccessControl'],
   },
   'the id of a removed ACL is used again': {
+    firstSeed: 8,
     edits: [
       [
         'storage/tree/acl',
@@ -176,6 +185,7 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['AccessControl'],
   },
   'a thread answers a client before the required authentication': {
+    firstSeed: 7,
     edits: [[CLIENT_READS, '!this.#isAdmitted', 'false']],
     properties: ['AccessControl'],
   },

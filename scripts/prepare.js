@@ -11,6 +11,7 @@ import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync, writeFileSy
 import path from 'node:path';
 
 const { npm_config_global, npm_config_location, npm_config_global_prefix } = process.env;
+const { npm_command, npm_config_ignore_scripts } = process.env;
 // npm sets this variable in its temporary clones.
 const isTemporary = process.env._PACOTE_NO_PREPARE_ !== undefined;
 /** npm runs this script a second time in a temporary clone, without that variable. */
@@ -37,6 +38,7 @@ if (isTemporary) {
   writeFileSync(BUILT_FILE, '');
 } else if (existsSync(BUILT_FILE)) {
   unlinkSync(BUILT_FILE);
-} else {
+} else if (npm_command !== 'pack' || npm_config_ignore_scripts !== 'true') {
+  // npm 10 runs this script also for `npm pack --ignore-scripts`.
   run('npm run build');
 }

@@ -55,7 +55,7 @@ describe('okapi-client', { skip: skipWithoutKdc() || skipWithoutCertificates('pe
       '.package-lock.json',
       'okapi-client',
     ]);
-    // install.test.ts packs this package, which can write the bundle that other tests run.
+    // A copy is quicker than the installation that install.test.ts tests.
     for (const part of ['package.json', 'client/dist', 'dist/cli/main.js', 'dist/cli/bundle']) {
       await cp(`${REPOSITORY}/${part}`, `${project}/node_modules/okapi/${part}`, {
         recursive: true,

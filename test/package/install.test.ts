@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { cp, mkdir, readdir, rename, utimes, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, rename, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -57,7 +57,10 @@ describe('the packed package', () => {
     temp = await makeTempDir('package');
     project = path.join(temp.path, 'project');
     await mkdir(project);
+    const builtAt = async () => (await stat(`${REPOSITORY}/dist/cli/bundle`)).mtimeMs;
+    const builtMs = await builtAt();
     packed = await pack(temp.path, '--ignore-scripts');
+    assert.equal(await builtAt(), builtMs, 'the bundle that other tests run was written again');
     await writeFile(path.join(project, 'package.json'), '{"type":"module","private":true}');
     await npm(project, 'install', packed);
   });

@@ -17,6 +17,8 @@ export type Plan = {
   readonly stages: readonly Stage[];
   /** Files whose results do not depend on time. They run beside the stages, at lowest priority. */
   readonly background: readonly TestFile[];
+  /** Files that mostly compute, and have long timeouts. One at a time runs at a lower priority. */
+  readonly beside?: readonly TestFile[];
 };
 
 /**
@@ -117,8 +119,6 @@ export function planOfAll(): Plan {
     ...withThreads('differential'),
     ...withThreads('console'),
     ...withThreads('interop').filter((file) => !waits(file)),
-    fileOf('package', 'client'),
-    fileOf('package', 'release'),
     SOME_SEEDS_WITHOUT_THREADS,
     ...withoutThreads('differential'),
     ...withoutThreads('console'),
@@ -131,11 +131,6 @@ export function planOfAll(): Plan {
     // Changes of namespaces and packet filters wait for each other in the kernel.
     withThreads('fault', 'vip/'),
   ];
-  // `npm pack` can write the bundle that servers run, so only a clone is used beside it.
-  const last = [
-    [fileOf('apps', 'clickhouse'), fileOf('package', 'install')],
-    [fileOf('package', 'from-git')],
-  ];
   return {
     stages: [
       {
@@ -145,10 +140,11 @@ export function planOfAll(): Plan {
         concurrency: 3,
       },
       // These have a light load, and mostly wait. The full load needs both cores.
-      { files: filesOf('soak', '!soak.test'), concurrency: 2 },
+      { files: [...filesOf('soak', '!soak.test'), fileOf('apps', 'clickhouse')], concurrency: 3 },
       { files: [fileOf('soak', 'soak')], concurrency: 1 },
-      { files: [], lanes: last, concurrency: 2 },
     ],
+    // One of these writes the client again, which another one packs.
+    beside: filesOf('package'),
     background: [
       ...filesOf('cost'),
       ...filesOf('sim', '!main.test'),

@@ -14,6 +14,7 @@ type Job = readonly [TestFile, ...TestFile[]];
 /** Each process loads the modules again, and V8 compiles them again. */
 const UNIT_FILES_PER_PROCESS = 125;
 const GRACE_MS = 20_000;
+const LOWER_PRIORITY = 5;
 const LOWEST_PRIORITY = 19;
 /** Has a line for each file that has passed. */
 const PASSED_FILE = path.join(ROOT, 'dist/.passed-tests');
@@ -30,6 +31,7 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
 
   const run = new Run(plan);
   const background = queueOf({ files: plan.background, concurrency: 1 });
+  const beside = queueOf({ files: plan.beside ?? [], concurrency: 1 });
   const foreground = async (): Promise<void> => {
     for (const stage of plan.stages) {
       const queue = queueOf(stage);
@@ -44,7 +46,7 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
     }
   };
   // One for each core, so that none is idle while all tests of servers wait.
-  await Promise.all([run.work(background), run.work(background), foreground()]);
+  await Promise.all([run.work(background), run.work(background), run.work(beside), foreground()]);
 
   const times = [...run.results].flatMap(([job, result]) => timesOf(job, result));
   if (times.length > 1) say('the slowest files', slowestOf(times));
@@ -62,6 +64,7 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
 class Run {
   readonly results = new Map<Job, ProcessResult>();
   readonly #background: readonly TestFile[];
+  readonly #beside: readonly TestFile[];
   /**
    * `lines` appear at once if no other process writes. Otherwise a terminal shows a `count` of
    * passed tests, and a log gets the `reports` of processes that have ended.
@@ -69,7 +72,8 @@ class Run {
   readonly #output: 'lines' | 'count' | 'reports';
   #passedCount = 0;
 
-  constructor({ stages, background }: Plan) {
+  constructor({ stages, background, beside = [] }: Plan) {
+    this.#beside = beside;
     this.#background = background;
     const isSerial = stages.every(
       ({ concurrency, files, lanes = [] }) =>
@@ -98,12 +102,15 @@ class Run {
 
   #run(job: Job): Promise<ProcessResult> {
     const [{ layer }] = job;
-    const niceness = this.#background.includes(job[0]) ? LOWEST_PRIORITY : 0;
+    const isBackground = this.#background.includes(job[0]);
+    const usual = this.#beside.includes(job[0]) ? LOWER_PRIORITY : 0;
+    const niceness = isBackground ? LOWEST_PRIORITY : usual;
     const files = job.map(({ source }) => compiledPathOf(source));
     return runProcess(files, {
       env: variablesOf(job[0]),
       niceness: this.#background.length === 0 ? null : niceness,
-      timeoutMs: LAYERS[niceness === LOWEST_PRIORITY ? 'sim' : layer].timeoutMs,
+      timeoutMs: LAYERS[niceness > 0 ? 'sim' : layer].timeoutMs,
+      hasLargeHeap: isBackground || layer === 'sim',
       graceMs: GRACE_MS,
       onLine: (line) => this.#show(line),
     });

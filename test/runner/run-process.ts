@@ -15,6 +15,8 @@ export type ProcessOptions = {
   readonly timeoutMs: number;
   /** Further time after which all their processes are killed, in ms. */
   readonly graceMs: number;
+  /** Whether garbage may pile up, because the tests do not measure their memory. */
+  readonly hasLargeHeap?: boolean;
   /** Receives each line of the report as it appears, with its line break. */
   readonly onLine: (line: string) => void;
 };
@@ -30,14 +32,18 @@ export type ProcessResult = {
   readonly notBegun: readonly string[];
 };
 
+const IS_NODE_24 = process.versions.node.startsWith('24.');
+
 /**
  * Tests allocate many large buffers, and V8 would mark the whole heap after each few of them. That
  * is a third of the CPU time of a simulation. Servers that tests start do not get this flag.
  * Other versions can lack it, and an unknown flag prevents the start.
  */
-const RARE_COLLECTIONS = process.versions.node.startsWith('24.')
-  ? ['--external-memory-accounted-in-global-limit']
-  : [];
+const RARE_COLLECTIONS = IS_NODE_24 ? ['--external-memory-accounted-in-global-limit'] : [];
+/** Saves a further sixth of the CPU time of a simulation. */
+const LARGE_HEAP = IS_NODE_24 ? ['--initial-old-space-size=512', '--min-semi-space-size=32'] : [];
+/** `--test` starts a second process. Node.js 24 reports and times out in the same way without it. */
+const RUNNER = IS_NODE_24 ? [] : ['--test'];
 
 const SHARED_PROCESS = path.join(import.meta.dirname, 'shared-process.js');
 
@@ -81,7 +87,8 @@ async function runNode(file: string, options: ProcessOptions): Promise<number | 
   // gives each session an equal share of the CPU time, whatever its priority is.
   const [command = '', ...args] = [
     ...(niceness === null ? [] : ['timeout', '0', 'nice', '-n', String(niceness)]),
-    ...[process.execPath, ...RARE_COLLECTIONS, '--enable-source-maps', '--test'],
+    ...[process.execPath, ...RARE_COLLECTIONS, '--enable-source-maps', ...RUNNER],
+    ...(options.hasLargeHeap ? LARGE_HEAP : []),
     ...['--test-reporter=spec', `--test-timeout=${timeoutMs}`, file],
   ];
   const child = spawn(command, args, {

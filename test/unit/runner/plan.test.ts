@@ -5,7 +5,7 @@ import { type Plan, planOfAll, planOfGate } from '../../runner/plan.ts';
 import { variablesOf } from '../../runner/run-plan.ts';
 import { USUAL_THREADS } from '../../support/socket-threads.ts';
 
-function filesIn({ stages, background }: Plan): TestFile[] {
+function filesIn({ stages, background, beside = [] }: Plan): TestFile[] {
   return [
     ...stages.flatMap(({ files, lanes = [], waiting = [] }) => [
       ...files,
@@ -13,6 +13,7 @@ function filesIn({ stages, background }: Plan): TestFile[] {
       ...lanes.flat(),
     ]),
     ...background,
+    ...beside,
   ];
 }
 

@@ -71,6 +71,7 @@ describe('the packed package', () => {
     const files = await readdir(folder, { recursive: true });
     const others = files
       .filter((file) => /\.([cm]?[jt]s|map)$/.test(file))
+      .filter((file) => !/^(deploy\/helm|docs\/kubernetes\/chart)\/scripts\//.test(file))
       .filter(
         (file) => !/^(node_modules|examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file),
       );

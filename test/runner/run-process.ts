@@ -42,7 +42,7 @@ const IS_NODE_24 = process.versions.node.startsWith('24.');
 const RARE_COLLECTIONS = IS_NODE_24 ? ['--external-memory-accounted-in-global-limit'] : [];
 /** Saves a further sixth of the CPU time of a simulation. */
 const LARGE_HEAP = IS_NODE_24 ? ['--initial-old-space-size=512', '--min-semi-space-size=32'] : [];
-/** `--test` starts a second process. Node.js 24 reports and times out in the same way without it. */
+/** `--test` starts a second process. Node.js 24 reports and times out alike without it. */
 const RUNNER = IS_NODE_24 ? [] : ['--test'];
 
 const SHARED_PROCESS = path.join(import.meta.dirname, 'shared-process.js');

@@ -1,6 +1,6 @@
 /**
- * Returns the seeds 1 to `count`, beginning with `first`. A search for a planted bug begins with the
- * seed that has shown it last, and loses nothing if a change of the server shifts the seeds.
+ * Returns the seeds 1 to `count`, beginning with `first`. A search for a planted bug begins with
+ * the seed that has shown it last, and loses nothing if a change of the server shifts the seeds.
  */
 export function seedsFrom({
   first = 1,

@@ -18,11 +18,8 @@ export async function backUpAndRestore(stage: Stage, more: readonly string[] = [
   const restore = async (): Promise<void> => {
     await writer.stop();
     await namespace.helm(['uninstall', NAME, '--wait']);
-    const claims = await namespace.kubectl(['get', 'pvc', '--output=name']);
-    await namespace.kubectl([
-      'delete',
-      ...claims.split('\n').filter((it) => it.includes('/data-')),
-    ]);
+    const labels = `app.kubernetes.io/instance=${NAME},app.kubernetes.io/name=okapi`;
+    await namespace.kubectl(['delete', 'pvc', '-l', labels]);
     await release.install(current, ...settings, 'replicaCount=1', `restore.claim=${BACKUP}`);
     stage.restored = { present, absent };
     await writer.start();

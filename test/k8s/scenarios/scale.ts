@@ -40,7 +40,8 @@ export async function scaleOldRelease(stage: Stage): Promise<void> {
 
 function resize(stage: Stage, size: number, key = 'replicaCount'): Promise<void> {
   const act = (): Promise<void> => stage.release.upgrade(stage.current, `${key}=${size}`);
-  return stage.step(`change to ${size} members`, act, { size });
+  // From 4 to 3, one member is gone and one restarts, while the other two still need three votes.
+  return stage.step(`change to ${size} members`, act, { size, losesQuorum: size === 3 });
 }
 
 function refuse(

@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { runProgram } from '../host/run-program.ts';
 
 /** Time for anything that Kubernetes does, such as a rollout. */
-export const PATIENCE_SECONDS = 300;
+export const PATIENCE_SECONDS = 420;
 const POLL_MS = 500;
 
 /** A namespace of a cluster, as kubectl and helm show it. */

@@ -68,7 +68,8 @@ export class Stage {
       const pause = longestPause(acks.filter(({ epochMs }) => epochMs >= this.#measuredUntilMs));
       this.#measuredUntilMs = acks.at(-1)!.epochMs;
       const figures = `${seconds.padStart(4)} s ${`${acks.length}`.padStart(6)} records`;
-      this.#print(`  ${title.padEnd(44)}${figures}, longest pause ${pause.ms} ms`);
+      const remark = options.losesQuorum ? ' (no limit)' : '';
+      this.#print(`  ${title.padEnd(44)}${figures}, longest pause ${pause.ms} ms${remark}`);
       if (pause.ms >= PAUSE_LIMIT_MS && !options.losesQuorum) {
         const from = new Date(pause.fromMs).toISOString();
         this.slowSteps.push(`${title}: no write for ${pause.ms} ms after ${from}`);

@@ -58,8 +58,14 @@ export function startCluster(folder: string): StartedCluster {
 
 /** Whether the process that has started the cluster in this folder still exists. */
 export function isRunning(folder: string): boolean {
-  const file = `${folder}/pid`;
-  return existsSync(file) && existsSync(`/proc/${Number(readFileSync(file, 'utf8'))}`);
+  if (!existsSync(`${folder}/pid`)) return false;
+  const command = `/proc/${Number(readFileSync(`${folder}/pid`, 'utf8'))}/cmdline`;
+  return existsSync(command) && readFileSync(command, 'utf8').includes('main.js');
+}
+
+/** Whether a killed run has left this folder. `cgroups.json` is written after `pid`. */
+export function isAbandoned(folder: string): boolean {
+  return existsSync(`${folder}/cgroups.json`) && !isRunning(folder);
 }
 
 /** Removes the cgroup and the folder of a cluster that has ended. Rejects if a process remains. */
@@ -84,9 +90,11 @@ function writeWrappers(folder: string, pid: number): void {
     helm: [...enter, `${TOOLS}/bin/helm`],
     'on-node': enter,
   };
+  // After SIGKILL the folder remains, and another process can get the number.
+  const guard = sh`[ /proc/${`${pid}`}/cwd -ef ${folder} ] || { echo 'the cluster has ended' >&2; exit 1; }`;
   mkdirSync(`${folder}/bin`);
   for (const [name, command] of Object.entries(commands)) {
-    writeFileSync(`${folder}/bin/${name}`, `#!/bin/sh\n${sh`exec ${command} "$@"`}\n`, {
+    writeFileSync(`${folder}/bin/${name}`, `#!/bin/sh\n${guard}\n${sh`exec ${command} "$@"`}\n`, {
       mode: 0o755,
     });
   }

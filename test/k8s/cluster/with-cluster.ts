@@ -4,7 +4,7 @@ import { assertMachineUnchanged, readMachineState } from '../host/machine-state.
 import { pauseImage } from '../images/base-images.ts';
 import { loadImage } from '../images/image.ts';
 import { PAUSE_IMAGE } from '../node/addresses.ts';
-import { isRunning, removeCluster, startCluster } from './start-cluster.ts';
+import { isAbandoned, removeCluster, startCluster } from './start-cluster.ts';
 
 /** Each cluster has a folder here. */
 export const CLUSTERS: string = `${HOME}/clusters`;
@@ -21,7 +21,7 @@ export async function withCluster(
   mkdirSync(CLUSTERS, { recursive: true });
   // A run that was killed by SIGKILL leaves its folder and an empty cgroup.
   for (const other of readdirSync(CLUSTERS).map((name) => `${CLUSTERS}/${name}`)) {
-    if (!isRunning(other)) await removeCluster(other);
+    if (isAbandoned(other)) await removeCluster(other);
   }
   const pause = await pauseImage(signal);
   const before = await readMachineState();
@@ -33,6 +33,7 @@ export async function withCluster(
     await assertMachineUnchanged(before);
     await loadImage(pause, { name: PAUSE_IMAGE, cluster: folder });
     await work(AbortSignal.any([signal, failure.signal]));
+    await assertMachineUnchanged(before);
   } finally {
     await cluster.stop();
     await assertMachineUnchanged(before);

@@ -4,7 +4,7 @@ import path from 'node:path';
 export const CLONE: string = path.resolve(import.meta.dirname, '../../../..');
 
 /** Programs, cached images and the state of clusters. All clones of a machine share it. */
-export const HOME: string = path.resolve(process.env['OKAPI_K8S_HOME'] ?? '/var/tmp/okapi-k8s');
+export const HOME: string = path.resolve(process.env['OKAPI_K8S_HOME'] || '/var/tmp/okapi-k8s');
 
 /** The conda environment with Kubernetes. */
 export const TOOLS: string = `${HOME}/tools`;

@@ -1,4 +1,5 @@
 /** What a cluster must leave as it is on the machine. */
+import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { runProgram } from './run-program.ts';
 
@@ -23,6 +24,8 @@ export type MachineState = ReadonlySet<string>;
 
 export async function readMachineState(): Promise<MachineState> {
   const texts = await Promise.all(LISTINGS.map((command) => runProgram(command)));
+  // Some files refuse to be read, so the exit code of find says nothing.
+  assert(texts[0]!.includes('/vm/overcommit_memory:'), 'the sysctls of the machine were read');
   return new Set([...texts.flatMap((text) => text.split('\n')), ...FOLDERS.filter(existsSync)]);
 }
 

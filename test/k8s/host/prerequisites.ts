@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import path from 'node:path';
-import { CNI_PLUGINS, TOOLS } from './folders.ts';
+import { CNI_PLUGINS, HOME, TOOLS } from './folders.ts';
 
 /** Programs, and the packages that have them. */
 const DEBIAN = {
@@ -35,12 +35,30 @@ export function checkPrerequisites(): void {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
     throw new Error('cannot run Kubernetes: it needs namespaces and cgroups; run as root on Linux');
   }
+  const home = lstatSync(HOME, { throwIfNoEntry: false });
+  if (home !== undefined && (home.uid !== 0 || (home.mode & 0o022) !== 0)) {
+    throw new Error(
+      `cannot run programs from ${HOME}: it is a link, or others can change it; set OKAPI_K8S_HOME to a folder that only root can write`,
+    );
+  }
+  if (!existsSync('/proc/sys/net/bridge')) {
+    throw new Error(
+      'cannot run Kubernetes: Services need a filter on the bridge; run modprobe br_netfilter',
+    );
+  }
+  checkPrograms();
+}
+
+function checkPrograms(): void {
   const debian = Object.entries(DEBIAN).filter(([name]) => findProgram(name) === undefined);
   const conda = Object.keys(CONDA).filter((name) => !existsSync(`${TOOLS}/bin/${name}`));
   const missing = [...debian.map(([name]) => name), ...conda];
   if (missing.length === 0) return;
   const lines = [`cannot run Kubernetes: this machine lacks ${missing.join(', ')}; run`];
   if (debian.length > 0) lines.push(`apt-get install ${debian.map(([, it]) => it).join(' ')}`);
+  if (missing.includes('containerd')) {
+    lines.push('systemctl disable --now containerd  # Debian starts it; the cluster has its own');
+  }
   if (conda.length > 0) {
     lines.push(`micromamba create -y -p ${TOOLS} -c conda-forge ${Object.values(CONDA).join(' ')}`);
   }

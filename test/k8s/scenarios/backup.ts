@@ -28,7 +28,7 @@ export async function backUpAndRestore(stage: Stage, more: readonly string[] = [
   for (const size of [2, 3]) {
     const grow = (): Promise<void> =>
       release.upgrade(current, 'restore.claim=', `replicaCount=${size}`);
-    await stage.step(`grow to ${size} members`, grow, { size, losesQuorum: true });
+    await stage.step(`grow to ${size} members`, grow, { size, kind: 'quorumLoss' });
   }
   await stage.step('back up again', () => backUp(namespace, 'after-restore'));
 }

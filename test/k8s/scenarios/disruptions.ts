@@ -11,6 +11,8 @@ export async function deleteLeader(stage: Stage): Promise<void> {
       await stage.namespace.kubectl(['delete', 'pod', (await stage.release.roles()).leader]);
     });
   }
+  const kill = async (): Promise<void> => stage.release.kill((await stage.release.roles()).leader);
+  await stage.step('kill the leader', kill, { kind: 'crash' });
 }
 
 /** As when one node after the other is drained. */

@@ -41,7 +41,10 @@ export async function scaleOldRelease(stage: Stage): Promise<void> {
 function resize(stage: Stage, size: number, key = 'replicaCount'): Promise<void> {
   const act = (): Promise<void> => stage.release.upgrade(stage.current, `${key}=${size}`);
   // From 4 to 3, one member is gone and one restarts, while the other two still need three votes.
-  return stage.step(`change to ${size} members`, act, { size, losesQuorum: size === 3 });
+  return stage.step(`change to ${size} members`, act, {
+    size,
+    kind: size === 3 ? 'quorumLoss' : 'orderly',
+  });
 }
 
 function refuse(

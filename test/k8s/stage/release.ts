@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { runProgram } from '../host/run-program.ts';
 import { type Namespace, PATIENCE_SECONDS } from './namespace.ts';
 
 /** The name of the release, and so of its Service and StatefulSet. */
@@ -12,12 +13,14 @@ export type Pod = {
   readonly spec: { containers: { image: string }[] };
   readonly status: {
     podIP: string;
-    containerStatuses?: { ready: boolean; restartCount: number }[];
+    containerStatuses?: { ready: boolean; restartCount: number; containerID: string }[];
   };
 };
 
 /** A release of the chart. Settings are arguments of `--set`. */
 export class Release {
+  /** The uid of the pod, for each call of `kill`. */
+  readonly killed: string[] = [];
   readonly #namespace: Namespace;
   readonly #settings: readonly string[];
 
@@ -66,6 +69,21 @@ export class Release {
     }
     assert.equal(leaders.length, 1, `the leaders are [${leaders}]`);
     return { leader: leaders[0]!, followers };
+  }
+
+  /** Sends SIGKILL to the container of a member, and waits until the kubelet has restarted it. */
+  async kill(name: string): Promise<void> {
+    const containerOf = ({ status }: Pod): string =>
+      status.containerStatuses![0]!.containerID.replace('containerd://', '');
+    const read = (): Promise<Pod> => this.#namespace.get('pod', name);
+    const pod = await read();
+    const ctr = ['ctr', '-a', `${this.#namespace.cluster}/containerd.sock`, '-n', 'k8s.io'];
+    await runProgram([...ctr, 'tasks', 'kill', '--signal=SIGKILL', containerOf(pod)]);
+    this.killed.push(pod.metadata.uid);
+    await this.#namespace.until(
+      `${name} restarts`,
+      async () => containerOf(await read()) !== containerOf(pod),
+    );
   }
 
   exec(pod: string, command: readonly string[]): Promise<string> {

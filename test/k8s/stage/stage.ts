@@ -3,8 +3,15 @@ import type { Namespace } from './namespace.ts';
 import { Release, type Version } from './release.ts';
 import { type Ack, Writer } from './writer.ts';
 
-/** Writes must not pause for so long while members stop in order, and a quorum remains. */
-const PAUSE_LIMIT_MS = 2000;
+/** Writes must not pause for so long. */
+const PAUSE_LIMITS_MS = {
+  /** Members stop in order, and a quorum remains. */
+  orderly: 2000,
+  /** syncLimit. The Service sends clients to the dead member until Kubernetes notices. */
+  crash: 10_000,
+  /** What docs/helm.md promises. The quorum returns when DNS has the address of a new pod. */
+  quorumLoss: 60_000,
+};
 
 export type StageOptions = {
   readonly current: Version;
@@ -16,8 +23,8 @@ export type StageOptions = {
 export type StepOptions = {
   /** Number of members after the step. Default 3. */
   readonly size?: number;
-  /** Whether the step takes the quorum away, so that the pause has no limit. */
-  readonly losesQuorum?: boolean;
+  /** Decides the limit of the pause. Default `orderly`. */
+  readonly kind?: keyof typeof PAUSE_LIMITS_MS;
 };
 
 /** What a scenario works with, and the checks after each of its steps. */
@@ -68,9 +75,9 @@ export class Stage {
       const pause = longestPause(acks.filter(({ epochMs }) => epochMs >= this.#measuredUntilMs));
       this.#measuredUntilMs = acks.at(-1)!.epochMs;
       const figures = `${seconds.padStart(4)} s ${`${acks.length}`.padStart(6)} records`;
-      const remark = options.losesQuorum ? ' (no limit)' : '';
-      this.#print(`  ${title.padEnd(44)}${figures}, longest pause ${pause.ms} ms${remark}`);
-      if (pause.ms >= PAUSE_LIMIT_MS && !options.losesQuorum) {
+      const limitMs = PAUSE_LIMITS_MS[options.kind ?? 'orderly'];
+      this.#print(`  ${title.padEnd(44)}${figures}, longest pause ${pause.ms} of ${limitMs} ms`);
+      if (pause.ms >= limitMs) {
         const from = new Date(pause.fromMs).toISOString();
         this.slowSteps.push(`${title}: no write for ${pause.ms} ms after ${from}`);
       }
@@ -97,7 +104,8 @@ export class Stage {
         `${name} has records that are newer than the backup`,
       );
       assert(voterCount === size, `${name} knows ${voterCount} voters, not ${size}`);
-      assert(status.containerStatuses?.[0]?.restartCount === 0, `${name} has crashed`);
+      const killCount = this.release.killed.filter((uid) => uid === metadata.uid).length;
+      assert(status.containerStatuses?.[0]?.restartCount === killCount, `${name} has crashed`);
     }
     await this.release.roles();
   }

@@ -35,7 +35,7 @@ export class ReadyDelay {
     return Math.max(0, this.#endMs - this.#clock.monotonicMs());
   }
 
-  /** Ends the delay of a leader, and of a new ensemble, whose clients would all go to the leader. */
+  /** Ends the delay of a leader, and in a new ensemble, whose clients would all go to it. */
   onMode(mode: ServerMode | null, history: { readonly hasZnodes: boolean }): void {
     if (mode === null || mode === 'read-only') return;
     if (mode === 'leader' || mode === 'standalone' || !history.hasZnodes) this.#endMs = 0;

@@ -33,7 +33,7 @@ export type StatusReport = {
 };
 
 /** The message of zkServer.sh, for scripts that search for it. */
-const NOT_RUNNING = 'Error contacting service. It is probably not running.';
+export const NOT_RUNNING = 'Error contacting service. It is probably not running.';
 const HIDDEN = 'The other members are unknown; name them, or add conf to 4lw.commands.whitelist.';
 
 /**

@@ -1,6 +1,5 @@
 import { mkdir } from 'node:fs/promises';
 import { exists } from '../../../lib/io/exists.ts';
-import { statusReport } from '../../../server/admin/srvr-answer.ts';
 import { ConfigError } from '../../../server/config/config-error.ts';
 import { JVM_FLAG_VARIABLES } from '../../../server/config/flags/jvm-flags.ts';
 import { hasSecret } from '../../../server/config/given-settings.ts';
@@ -12,8 +11,7 @@ import type { Command } from '../../command/command.ts';
 import type { Output } from '../../command/environment.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { readServerConfig } from '../../server/io/server-config.ts';
-import { askServerAt } from '../../status/io/ask-place.ts';
-import { clientPlaceOf } from '../../tls/client-place.ts';
+import { printLocalStatus } from '../../status/io/local-status.ts';
 import {
   type ContainerFacts,
   type ContainerPlan,
@@ -26,10 +24,6 @@ import { isYes, readVariables, VariableError, type Variables } from '../image-va
 import { UNPROTECTED_MARK } from '../protect-root.ts';
 import { giveTo, writeNewFile } from './container-files.ts';
 import { findContainer } from './find-container.ts';
-
-const STATUS_TIMEOUT_MS = 5000;
-/** The line of zkServer.sh status that scripts search for. */
-const NOT_RUNNING = 'Error contacting service. It is probably not running.';
 
 export const containerStart: Command = {
   text: containerStartText,
@@ -152,14 +146,7 @@ async function printStatus(
 ): Promise<number> {
   const source = { kind: 'file', path: configFile } as const;
   const { config } = await readServerConfig(source, systemPropertiesOf(variables, configFile));
-  const place = clientPlaceOf(config);
-  if (place === null) throw new Error(`${configFile} names no port for clients; add clientPort`);
-  const answer = await askServerAt(place, STATUS_TIMEOUT_MS);
-  const { text, exitCode } = statusReport(answer, `${place.host ?? 'localhost'}:${place.port}`);
-  const isLive = ['serving', 'notServing', 'loading'].includes(answer.kind);
-  const isFine = exitCode === 0 || (action === 'live' && isLive);
-  out.line(isFine ? text : `${text}\n${NOT_RUNNING}`);
-  return isFine ? Exit.FINE : exitCode;
+  return printLocalStatus({ path: configFile, config }, action, out);
 }
 
 async function readId(dataDir: string): Promise<string | null> {

@@ -72,6 +72,8 @@ export type ClaimOptions = {
   readonly acl: readonly ACL[];
   readonly signal: AbortSignal | undefined;
   readonly onReleased: () => void;
+  /** Called once for an item that was claimed, when its claim is gone. */
+  readonly onEnded: () => void;
 };
 
 /**
@@ -327,7 +329,7 @@ class ClaimedItem implements QueueItem {
     const result = ending.then((isDone) => {
       if (!isDone) throw this.#lost('its claim or its znode is gone');
     });
-    this.#removal = result.catch(() => this.#claim.remove()).catch(() => {});
+    this.#setRemoval(result.catch(() => this.#claim.remove()));
     return result;
   }
 
@@ -338,9 +340,14 @@ class ClaimedItem implements QueueItem {
 
   #giveBack(why: string, cause?: unknown): void {
     if (this.#removal !== null) return;
-    // If an ACL forbids the delete, the claim ends with the session.
-    this.#removal = this.#claim.remove().catch(() => {});
+    this.#setRemoval(this.#claim.remove());
     this.#end.abort(this.#lost(why, cause));
+  }
+
+  #setRemoval(removal: Promise<void>): void {
+    const { onEnded } = this.#options;
+    // If an ACL forbids the delete, the claim ends with the session.
+    this.#removal = removal.then(onEnded, onEnded);
   }
 
   #lost(why: string, cause?: unknown): ClaimLostError {

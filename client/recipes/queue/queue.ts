@@ -15,7 +15,7 @@ import { ACL_OPTION, CLIENT, PATH, WAIT_OPTIONS } from '../recipe-checks.ts';
 import { childPath, ensurePath, isClosed, isSessionOver, repeat } from '../requests.ts';
 import { acrossSessions, repeatAcrossSessions } from '../sessions.ts';
 import { uniqueName } from '../unique-node.ts';
-import { abortable, onAbort, type WaitOptions } from '../waiting.ts';
+import { abortable, type WaitOptions } from '../waiting.ts';
 import { writeOnce } from '../write-once.ts';
 import { claimItem, type QueueItem } from './queue-item.ts';
 import {
@@ -159,11 +159,9 @@ export class Queue {
     const { signal } = options;
     const { view, end } = QueueView.use(this.#client, this.#layout);
     try {
-      const take = (): Promise<QueueItem> => this.#take(view, signal);
-      const item = await view.turns.run(signal, () => acrossSessions(this.#client, take));
-      // The consumer will probably want another item after this one.
-      onAbort(item.signal, end);
-      return item;
+      // The consumer will probably want another item, but only after the reply to its `ack`.
+      const take = (): Promise<QueueItem> => this.#take(view, end, signal);
+      return await view.turns.run(signal, () => acrossSessions(this.#client, take));
     } catch (error) {
       end();
       throw error;
@@ -232,7 +230,11 @@ export class Queue {
     return stat;
   }
 
-  async #take(view: QueueView, signal: AbortSignal | undefined): Promise<QueueItem> {
+  async #take(
+    view: QueueView,
+    onEnded: () => void,
+    signal: AbortSignal | undefined,
+  ): Promise<QueueItem> {
     const [client, layout, acl] = [this.#client, this.#layout, this.#acl];
     const released = RELEASED.get(client, this.#path, () => new ReleasedItems());
     for (;;) {
@@ -244,7 +246,7 @@ export class Queue {
       }
       const { eventCount } = view;
       const onReleased = (): void => released.onReleased(name);
-      const result = await claimItem(client, { name, layout, acl, signal, onReleased });
+      const result = await claimItem(client, { name, layout, acl, signal, onReleased, onEnded });
       if (result !== null) {
         released.onTaken(name);
         return result;

@@ -6,6 +6,7 @@ import {
   Counter,
   DoubleBarrier,
   Queue,
+  type QueueItem,
   TreeCache,
 } from '../../../../client/recipes/index.ts';
 import { type Stage, stageTest } from './stage.ts';
@@ -87,3 +88,26 @@ stageTest(
   },
   { multiRead: { maxOps: 1000, maxResponseBytes: 20_000 } },
 );
+
+const ENDINGS: Readonly<Record<string, (item: QueueItem) => Promise<void>>> = {
+  ack: (item) => item.ack(),
+  release: (item) => item.release(),
+  'release with a delay': (item) => item.release({ delayMs: 1 }),
+};
+
+for (const [name, finish] of Object.entries(ENDINGS)) {
+  stageTest(`a consumer does not list its queue again after a slow ${name}`, async (stage) => {
+    const client = stage.client();
+    const queue = new Queue(client, '/q');
+    for (const it of ['a', 'b']) await queue.put(it);
+    const item = await queue.take();
+    const getData = client.getData.bind(client);
+    mock.method(client, 'getData', (...args: Parameters<typeof getData>) =>
+      stage.pass(500).then(() => getData(...args)),
+    );
+    const lists = mock.method(client, 'multiRead');
+    await finish(item);
+    await queue.take();
+    assert.equal(lists.mock.callCount(), 0);
+  });
+}

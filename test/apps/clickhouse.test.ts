@@ -22,8 +22,7 @@ test('ClickHouse keeps each acknowledged row through kills, undo and copy', { sk
       servers,
       create: (name) => createTable(servers, name),
       prepare: ({ name }) => mergeParts(servers, name),
-      resume: ({ name }) =>
-        Promise.all(servers.map((it) => it.query(`SYSTEM RESTART REPLICA ${name}`))),
+      resume: ({ name }) => restartReplicas(servers, name),
     };
   }),
 );
@@ -43,11 +42,18 @@ async function createTable(
   };
 }
 
+function restartReplicas(servers: readonly ClickHouseServer[], name: string): Promise<unknown> {
+  return Promise.all(servers.map((it) => it.query(`SYSTEM RESTART REPLICA ${name}`)));
+}
+
 /**
  * A new part is dropped without an error if a merged part covers its block number. The sources of
  * the merge must be gone, too: as long as one has the same name, the insert fails.
  */
-function mergeParts(servers: readonly ClickHouseServer[], name: string): Promise<void> {
+async function mergeParts(servers: readonly ClickHouseServer[], name: string): Promise<void> {
+  // If a kill has interrupted the commit of a part, ClickHouse keeps the part for five minutes, and
+  // merges nothing across it. A restart sets it aside at once.
+  await restartReplicas(servers, name);
   const parts = `SELECT level FROM system.parts WHERE table = '${name}'`;
   return eventually(async () => {
     for (const server of servers) {

@@ -306,8 +306,9 @@ async function runGuarded(t: TestContext) {
     onWaiting: () => {},
     onLost: () => {},
   });
-  const kill = t.mock.method(process, 'kill');
-  return { lease, end, firstSignal: () => kill.mock.calls[0]?.arguments[1] };
+  // Not `process.kill`: the guard has the same deadline, and can end the command first.
+  const signal = t.mock.method(ProcessFamily.prototype, 'signal');
+  return { lease, end, firstSignal: () => signal.mock.calls[0]?.arguments[0] };
 }
 
 test('the command is killed before the znode of an expired lease can be deleted', async (t) => {

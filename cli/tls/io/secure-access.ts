@@ -1,6 +1,7 @@
 import { socketsOf } from '../../../client/io/tls-sockets.ts';
 import type { TlsOptions } from '../../../client/tls-options.ts';
 import { loadTls } from '../../../lib/io/load-tls.ts';
+import { checkServerName } from '../../../lib/io/server-identity.ts';
 import { type TlsSettings, toClientContext } from '../../../lib/tls/tls-settings.ts';
 import type { ServerAccess } from './server-access.ts';
 
@@ -14,6 +15,11 @@ export async function secureAccess(
   settings: TlsSettings,
   checks: Pick<TlsOptions, 'rejectUnauthorized' | 'checkServerIdentity'> = {},
 ): Promise<ServerAccess> {
-  const tls = { ...toClientContext(await loadTls(settings)), trustsAsJava: true, ...checks };
+  const tls = {
+    ...toClientContext(await loadTls(settings)),
+    trustsAsJava: true,
+    checkServerIdentity: checkServerName,
+    ...checks,
+  };
   return { tls, sockets: socketsOf(tls) };
 }

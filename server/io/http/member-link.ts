@@ -1,14 +1,10 @@
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
-import {
-  checkServerIdentity,
-  connect as connectTls,
-  createSecureContext,
-  type SecureContext,
-} from 'node:tls';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import { loadTls } from '../../../lib/io/load-tls.ts';
 import { PeerVerifier } from '../../../lib/io/peer-verifier.ts';
+import { checkServerName } from '../../../lib/io/server-identity.ts';
 import { SINGLE_HANDSHAKE } from '../../../lib/tls/single-handshake.ts';
 import { type TlsSettings, toClientContext } from '../../../lib/tls/tls-settings.ts';
 import type { NoReply } from '../../admin/srvr-answer.ts';
@@ -146,7 +142,7 @@ export class MemberLink {
     let problem = verdict.kind === 'untrusted' ? verdict.distrust.text : 'it has shown none';
     if (verdict.kind === 'trusted') {
       const distrust =
-        checkServerIdentity(host, socket.getPeerCertificate()) === undefined
+        checkServerName(host, socket.getPeerCertificate()) === undefined
           ? await verifier.whyRevoked(socket, verdict.path, () => socket.destroy())
           : { text: `it is not for ${host}` };
       if (distrust === null) return socket;

@@ -10,11 +10,9 @@ export const CLIENT_SECRET = 'client-tls';
 /** Creates the Secrets as the manual says, and returns the settings of the chart for them. */
 export async function setUpTls(namespace: Namespace): Promise<readonly string[]> {
   const temp = await makeTempDir('secure');
-  const names = [`*.${NAME}-members`, NAME, `${NAME}.${namespace.name}`].map(
-    (it) => `--name=${it}`,
-  );
+  const names = [`*.${NAME}-members`, `${NAME}.${namespace.name}`].map((it) => `--name=${it}`);
   const secure = [process.execPath, `${CLONE}/dist/cli/main.js`, 'secure'];
-  await runProgram([...secure, `${NAME}-0.${NAME}-members`, ...names], { cwd: temp.path });
+  await runProgram([...secure, NAME, ...names], { cwd: temp.path });
   for (const [secret, folder] of Object.entries({ [NAME]: 'server-1', [CLIENT_SECRET]: 'admin' })) {
     const files = `--from-file=${temp.path}/okapi-secure/${folder}`;
     await namespace.kubectl(['create', 'secret', 'generic', secret, files]);

@@ -82,7 +82,8 @@ export class ServiceNotifier {
     child.on('error', (error) => this.#fail(error.message));
     child.on('exit', (code, signal) => {
       this.#isSending = false;
-      if (code === 0) this.#send();
+      // When systemd stops a service, it signals all of its processes.
+      if (code === 0 || (signal === 'SIGTERM' && !child.killed)) this.#send();
       else this.#fail(`${this.#program} ended with ${signal ?? `exit code ${code}`}`);
     });
   }

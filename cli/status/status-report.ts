@@ -1,3 +1,4 @@
+import { NOT_RUNNING } from '../../server/admin/srvr-answer.ts';
 import { addressText } from '../../server/ensemble/address.ts';
 import { conclude } from '../../server/ensemble/conclude.ts';
 import { differenceText } from '../../server/ensemble/difference-text.ts';
@@ -32,8 +33,6 @@ export type StatusReport = {
   readonly verdict: Verdict;
 };
 
-/** The message of zkServer.sh, for scripts that search for it. */
-export const NOT_RUNNING = 'Error contacting service. It is probably not running.';
 const HIDDEN = 'The other members are unknown; name them, or add conf to 4lw.commands.whitelist.';
 
 /**

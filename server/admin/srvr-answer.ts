@@ -21,6 +21,9 @@ export function parseSrvrAnswer(text: string): SrvrAnswer {
   return { kind: 'serving', mode, readOnly: /^READ-ONLY mode/m.test(text) };
 }
 
+/** The message of zkServer.sh, for scripts that search for it. */
+export const NOT_RUNNING = 'Error contacting service. It is probably not running.';
+
 /**
  * Returns the output of `okapi status` and its exit code: 0 if the server serves clients, otherwise
  * 1.

@@ -1,9 +1,8 @@
-import { statusReport } from '../../../server/admin/srvr-answer.ts';
+import { NOT_RUNNING, statusReport } from '../../../server/admin/srvr-answer.ts';
 import type { Config } from '../../../server/config/config-type.ts';
 import type { Output } from '../../command/environment.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { clientPlaceOf } from '../../tls/client-place.ts';
-import { NOT_RUNNING } from '../status-report.ts';
 import { askServerAt } from './ask-place.ts';
 
 const TIMEOUT_MS = 5000;

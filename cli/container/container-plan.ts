@@ -260,6 +260,12 @@ function checkPod(
       `${file} is ${id}, but ${other.key} is ${other.name} and not ${hostname}: two servers would have one number; correct the numbers of the server lines (minServerId of the chart), or mount the right volume or an empty one`,
     );
   }
+  // A single server can stand alone, whatever its number.
+  if (pods.length > 1 && /^(0|[1-9]\d*)$/.test(id ?? '') && other === undefined && !mayBeAdded) {
+    throw new VariableError(
+      `${file} is ${id}, but ${hostname} is ${own[0]!.key}: the number belongs to the data; correct the numbers of the server lines (minServerId of the chart), or mount the right volume`,
+    );
+  }
 }
 
 /**

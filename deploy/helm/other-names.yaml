@@ -23,6 +23,11 @@ fourlwCommandsWhitelist: [config, 4lw.commands.whitelist]
 autopurge.purgeInterval: [config, autopurge.purgeInterval]
 autopurge.snapRetainCount: [config, autopurge.snapRetainCount]
 
+# Charts of applications, which read these values themselves. For them, the schema also accepts an
+# empty `url`, and an `auth` that is not enabled.
+port: [service, ports, client]
+service.port: [service, ports, client]
+
 # CloudPirates' chart.
 serverIdOffset: [minServerId]
 image.imagePullPolicy: [image, pullPolicy]

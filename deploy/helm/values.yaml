@@ -57,7 +57,7 @@ persistence:
   labels: {}
   annotations: {}
   selector: {}
-  # The volume is at /data. A volume of Bitnami's chart needs /data/data.
+  # /data, or /data/data for a volume of Bitnami's chart.
   dataDir: /data
   # The volume of dataLogDir.
   dataLogDir:
@@ -160,8 +160,10 @@ service:
   loadBalancerSourceRanges: []
   headless:
     annotations: {}
-    # Default: <name>-members.
+    # Default: <name>-members; in a dependency with the alias zookeeper, <name>-headless.
     servicenameOverride: ""
+# Fixed. The charts of applications read them.
+containerPorts: { client: 2181, tls: 2281, follower: 2888, election: 3888 }
 
 # Lets only the members reach the ports for elections and data.
 networkPolicy:
@@ -227,6 +229,7 @@ pdb:
 
 # A quarter of the memory limit is for V8's heap, and most of the rest for znodes. A member has
 # a socket thread for each 512 MiB, unless the node or a CPU limit has fewer than three processors.
+# A default yields if a request would otherwise exceed its limit.
 resources:
   requests:
     cpu: 250m

@@ -63,11 +63,38 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     }
   });
 
+  test("stands in for Bitnami's chart, with the values and hosts that applications read", async () => {
+    const chart = await writeParent(`${temp.path}/solr`, ['zookeeper']);
+    const auth = { client: { enabled: false, clientUser: '' } };
+    const zookeeper = { auth, port: 2182, url: '', containerPorts: { client: 2181 } };
+    const { set, named } = await render({ zookeeper }, { chart, release: 's' });
+    assert.equal(set.spec.serviceName, 's-zookeeper-headless');
+    assert.equal(named('Service', 's-zookeeper').spec.ports[0].port, 2182);
+    const earlier = await render('zookeeper.fullnameOverride=s', { chart, release: 's' });
+    assert.equal(earlier.set.spec.serviceName, 's-members');
+    for (const value of ['auth.enabled=true', 'auth.quorum.enabled=true', 'auth.clientUser=a']) {
+      assert.match((await helm(value)).stderr, /auth has no effect/);
+    }
+    // A member would not notice the data in a directory beside its own.
+    assert.match((await helm('persistence.dataDir=/data/date')).stderr, /dataDir/);
+  });
+
+  test('no default makes a request exceed its limit', async () => {
+    const larger = await render('resources.requests.memory=1.25Gi,resources.limits.cpu=1');
+    assert.deepEqual(larger.container.resources, {
+      requests: { cpu: '250m', memory: '1.25Gi' },
+      limits: { cpu: 1, memory: '1.25Gi' },
+    });
+    const limits = { cpu: 0.1, memory: '1G' };
+    const smaller = await render({ resources: { limits } });
+    assert.deepEqual(smaller.container.resources, { requests: limits, limits });
+  });
+
   test('each text, list and map of the schema reaches an object', async () => {
     const schema = JSON.parse(await readFile(`${DEPLOY}/helm/values.schema.json`, 'utf8'));
     // Other names, and values that exclude others.
     const apart =
-      /^\.(global|storage|serviceMonitor|imagePullSecrets|extraObjects|extraDeploy|backup.existingClaim|image.digest|logLevel|persistence.dataDir|tls.(?!certManager).*)$/;
+      /^\.(global|auth|storage|serviceMonitor|imagePullSecrets|extraObjects|extraDeploy|backup.existingClaim|image.digest|logLevel|tls.(?!certManager).*)$/;
     const marks = new Map<string, string>();
     const fill = (node: Manifest, at: string, given: Manifest): unknown => {
       const kind = node.$ref?.split('/').at(-1) ?? node.type;

@@ -33,7 +33,7 @@ async function findRefusal() {
   const claims = await list('api/v1', 'persistentvolumeclaims');
   const volumeCount = names.findLastIndex((pod) => claims.has(`data-${pod}`)) + 1;
   if (!wanted.hasLogVolume && volumeCount > 0 && claims.has(`data-log-${name}-0`)) {
-    return `cannot start without the volume data-log-${name}-0: it has the latest writes; set dataLogDir=/datalog`;
+    return `cannot start without the volume data-log-${name}-0: it has the latest writes; set dataLogDir=/datalog, or delete the claims data-log-${name}-N if no member has ever started with them`;
   }
   const pods = await list('api/v1', `pods?labelSelector=statefulset.kubernetes.io/pod-name`);
   const members = [sets.get(name)?.spec.template, ...names.map((pod) => pods.get(pod))]

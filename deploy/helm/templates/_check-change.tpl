@@ -55,7 +55,7 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- if has (printf "data-%s-%d" $v.name $at) $claims }}{{ $volumeCount = add1 $at }}{{ end }}
 {{- end }}
 {{- if and (not $v.dataLogDir) $volumeCount (has (printf "data-log-%s-0" $v.name) $claims) }}
-{{- fail (printf "cannot start without the volume data-log-%s-0: it has the latest writes; set dataLogDir=/datalog" $v.name) }}
+{{- fail (printf "cannot start without the volume data-log-%s-0: it has the latest writes; set dataLogDir=/datalog, or delete the claims data-log-%[1]s-N if no member has ever started with them" $v.name) }}
 {{- end }}
 
 {{- $present := first $members | default dict }}

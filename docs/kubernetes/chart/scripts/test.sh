@@ -9,6 +9,8 @@ fi
 value=$RANDOM$RANDOM
 path=/okapi-test-$value
 if ! printf '%s\n' "create -e $path $value" "get $path" quit | okapi shell | grep -x "$value" > /dev/null; then
+  # Unlike the shell, this says why it has no session.
+  okapi stat / > /dev/null || true
   echo "cannot write and read $path; if that needs a user, add a section Client to the JAAS file" >&2
   exit 1
 fi

@@ -43,7 +43,9 @@ and with what follows from them, such as `name`.
 
 {{- $name := include "okapi.fullname" . }}
 {{- $_ := set $v "name" $name }}
-{{- $_ := set $v "headless" ($v.service.headless.servicenameOverride | default (print $name "-members")) }}
+{{- /* Applications compose the hosts of Bitnami's chart. A dependency of 0.2.0 has the bare name. */}}
+{{- $standsIn := and (not .Chart.IsRoot) (eq .Chart.Name "zookeeper") (ne $name .Release.Name) }}
+{{- $_ := set $v "headless" ($v.service.headless.servicenameOverride | default (print $name (ternary "-headless" "-members" $standsIn))) }}
 {{- $hosts := list }}
 {{- range until (int $v.replicaCount) }}{{ $hosts = append $hosts (printf "%s-%d.%s" $name . $v.headless) }}{{ end }}
 {{- $_ := set $v "hosts" $hosts }}
@@ -94,6 +96,25 @@ and with what follows from them, such as `name`.
 {{- $version := empty $v.image.digest | ternary (print ":" ($v.image.tag | default .Chart.AppVersion)) (print "@" $v.image.digest) }}
 {{- $_ := set $v.image "name" (print (list $registry $v.image.repository | compact | join "/") $version) }}
 
+{{- $resources := $v.resources | default dict }}
+{{- range $kind, $request := $resources.requests }}
+{{- $limit := get ($resources.limits | default dict) $kind }}
+{{- if and $limit (gt (include "okapi.amount" $request | float64) (include "okapi.amount" $limit | float64)) }}
+{{- if eq (toString $limit) (get $defaults.resources.limits $kind) }}
+{{- $_ := set $resources.limits $kind $request }}
+{{- else if eq (toString $request) (get $defaults.resources.requests $kind) }}
+{{- $_ := set $resources.requests $kind $limit }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- with $v.auth }}
+{{- $isOff := hasKey . "enabled" | ternary (not .enabled) (empty (omit . "client" "quorum")) }}
+{{- range pick . "client" "quorum" }}{{ $isOff = and $isOff (eq (toString .enabled) "false") }}{{ end }}
+{{- if not $isOff }}
+{{- fail "auth has no effect: nobody would have to log in; set jaas.secret in its place, see \"From another chart\" in docs/helm.md" }}
+{{- end }}
+{{- end }}
 {{- if and (not $v.dataLogDir) (not (deepEqual $v.persistence.dataLogDir $defaults.persistence.dataLogDir)) }}
 {{- fail "persistence.dataLogDir has no effect: the log has no volume of its own; set dataLogDir=/datalog, or remove it" }}
 {{- end }}
@@ -101,6 +122,13 @@ and with what follows from them, such as `name`.
 {{- fail (printf "enabled=false has no effect: only a chart that depends on this one can omit it; write `condition: %s.enabled` into its Chart.yaml" .Chart.Name) }}
 {{- end }}
 {{- toJson $v }}
+{{- end }}
+
+{{- /* A quantity of Kubernetes, such as 1.5Gi or 250m, as a number. */}}
+{{- define "okapi.amount" -}}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
+{{- $factors := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- mulf (toString . | trimSuffix $unit) (get $factors $unit | default 1) }}
 {{- end }}
 
 {{- /* Writes the second map over the first. Unlike mergeOverwrite, it skips null and nothing else. */}}

@@ -72,6 +72,10 @@ test('a pod does not start without its server line, or with the number of anothe
   await assert.rejects(planOf(lines(3), [], 'zk-3'), /zk-3 is no member/);
   await assert.rejects(planOf(lines(1), ['data/myid: 2'], 'zk-1'), /zk-1 is no member/);
   await assert.rejects(planOf(lines(3), ['data/myid: 1'], 'zk-1'), /server.1 is zk-0 and not zk-1/);
+  await assert.rejects(
+    planOf(lines(3), ['data/myid: 0'], 'zk-1'),
+    /is 0, but zk-1 is server.2: .*minServerId/,
+  );
   assert.equal((await planOf(lines(3), ['data/myid: 2'], 'zk-1')).newId, null);
   assert.equal((await planOf({ ...lines(3), ZOO_MY_ID: '3' }, [], 'zk-7')).newId, '3');
   assert.equal((await planOf(lines(3), [], 'machine-7')).newId, '1');
@@ -94,7 +98,7 @@ test('the schema of the chart has its values and their other names, and no more'
   };
   assert.deepEqual(
     withoutDefault(await read('values.schema.json'), values, '').sort(),
-    [...Object.keys(others), 'env', 'global'].sort(),
+    [...Object.keys(others), 'auth', 'env', 'global', 'url'].sort(),
   );
   for (const keys of Object.values(others).filter(([first]) => first !== 'config')) {
     const value = keys.reduce((found, key) => found[key], values);

@@ -43,6 +43,11 @@ export const COMMAND_TABLE: CommandTable = {
           () => import('./service/io/run-service.ts'),
         ),
         row(
+          'service check',
+          'find another server that is in its way',
+          () => import('./service/io/run-service.ts'),
+        ),
+        row(
           'status',
           'show whether a server, or a whole ensemble, serves clients',
           () => import('./status/io/run-status.ts'),

@@ -5,7 +5,7 @@ const CONFIG_OPERAND: Operand = {
   name: 'zoo.cfg',
   describe:
     'path of the configuration file, or its name in $ZOOCFGDIR, else in the current directory, ' +
-    '/etc/okapi or /etc/zookeeper/conf; default $ZOOCFG or zoo.cfg',
+    'conf/ of the archive, /etc/okapi or /etc/zookeeper/conf; default $ZOOCFG or zoo.cfg',
   required: false,
 };
 
@@ -23,7 +23,8 @@ export const startText: CommandText = {
     'not 0.\n\n' +
     'The process id is in zookeeper_server.pid in dataDir, or in $ZOOPIDFILE. The log is appended ' +
     'to zookeeper_server.out in dataDir, or to zookeeper-$USER-server-$HOSTNAME.out in ' +
-    '$ZOO_LOG_DIR. These variables can also be assigned in zookeeper-env.sh or java.env.',
+    '$ZOO_LOG_DIR or in logs/ of the archive. These variables can also be assigned in ' +
+    'zookeeper-env.sh or java.env.',
   operands: [CONFIG_OPERAND],
   options: [KEY_OPTION],
   examples: [

@@ -46,3 +46,14 @@ export const serviceUninstallText: CommandText = {
   options: [NAME_OPTION],
   examples: [['service uninstall', 'remove the service okapi']],
 };
+
+export const serviceCheckText: CommandText = {
+  name: 'service check',
+  description:
+    'Prints a line and exits with 1 if a process listens on the client port of a configuration, or ' +
+    'if a server of Okapi uses its data. Otherwise it prints nothing. The unit of the Debian ' +
+    'package runs this before each start.',
+  operands: serviceInstallText.operands,
+  options: [],
+  examples: [['service check /etc/okapi/zoo.cfg', 'is another server in the way?']],
+};

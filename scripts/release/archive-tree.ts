@@ -1,5 +1,5 @@
 /** The files of the archive. Its `lib/` has the layout of the npm package, and Node.js. */
-import { chmod, cp, readFile, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readLicenses } from '../licenses.ts';
 import { runTool } from './run-tool.ts';
@@ -7,7 +7,7 @@ import { runTool } from './run-tool.ts';
 const PROGRAM = ['dist/cli/main.js', 'dist/cli/bundle', 'dist/ui', 'cli/container/bin/zkCli.sh'];
 const DOCUMENTS = [
   ...['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE', 'zoo.cfg.example'],
-  ...['docs', 'deploy/grafana', 'deploy/prometheus'],
+  ...['docs', 'client/README.md', 'deploy/grafana', 'deploy/prometheus'],
 ];
 /** Licences of the C libraries in the native part of `lmdb`, below its `dependencies/`. */
 const NATIVE_LICENSES = [
@@ -24,6 +24,7 @@ export async function writeArchiveTree(
   const copy = (from: string, to: string): Promise<void> =>
     cp(from, path.join(tree, to), { recursive: true, dereference: true });
   await copy('deploy/archive', '.');
+  await mkdir(`${tree}/logs`);
   for (const file of DOCUMENTS) await copy(file, file);
   for (const file of PROGRAM) await copy(file, `lib/${file}`);
   await copy(`${nodeFolder}/bin/node`, 'lib/node');

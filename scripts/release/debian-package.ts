@@ -74,7 +74,7 @@ async function placeFiles(root: string, { tree }: { readonly tree: string }): Pr
   const sample = await readFile(`${tree}/conf/zoo_sample.cfg`, 'utf8');
   const dataLines = `# Directory of the data. After a change, run okapi service install.\ndataDir=${DATA}`;
   await write(root + SAMPLE, sample.replace(/^#.*\ndataDir=.*/m, dataLines));
-  for (const name of ['conf', 'LICENSE']) await rm(`${tree}/${name}`, { recursive: true });
+  for (const name of ['conf', 'logs', 'LICENSE']) await rm(`${tree}/${name}`, { recursive: true });
   for (const folder of [HOME, DOCUMENTS, '/usr/bin'])
     await mkdir(root + folder, { recursive: true });
   for (const name of await readdir(tree)) {

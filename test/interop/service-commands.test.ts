@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { isRunning, lookUpProcess } from '../../cli/control/io/process-lookup.ts';
@@ -125,6 +125,35 @@ test('okapi stop and status work with a server that zkServer.sh has started', {
   const pid = await site.pid();
   assert.equal((await site.okapi('stop')).stdout, 'Stopping zookeeper ... STOPPED\n');
   assert.deepEqual(await lookUpProcess(pid ?? 0, site.configFile), { kind: 'ended' });
+});
+
+test("Apache's server with another zoo.cfg is known by its dataDir", {
+  skip: WITHOUT_SCRIPT,
+}, async (t) => {
+  const apache = await Site.make(t);
+  await apache.zkServer('start');
+  await until(
+    async () => /^Mode: /m.test(await fourLetterWord(apache.port, 'srvr').catch(String)),
+    () => "Apache's server does not serve",
+  );
+  const pid = await apache.pid();
+  const copy = await Site.make(t);
+  await cp(apache.dataDir, copy.dataDir, { recursive: true });
+  assert.match((await copy.okapi('stop')).stdout, /no zookeeper to stop .*, and serves /);
+  const shared = await copy.okapi('start', { ZOOPIDFILE: apache.pidFile });
+  assert.match(shared.stderr, /stop it, or set another ZOOPIDFILE/);
+
+  const successor = await Site.make(t, `dataDir=${apache.dataDir}/\n`);
+  await rename(apache.configFile, `${apache.configFile}.old`);
+  const refusals = [await successor.okapi('stop'), await successor.okapi('start')];
+  await rename(`${apache.configFile}.old`, apache.configFile);
+  for (const { exitCode, stderr } of refusals) {
+    assert.equal(exitCode, 1);
+    assert.match(stderr, new RegExp(`cannot be read; run kill ${pid} `));
+  }
+  assert.match((await successor.okapi('start')).stdout, new RegExp(`running as process ${pid}`));
+  assert.match((await successor.okapi('stop')).stdout, /STOPPED/);
+  assert.deepEqual(await lookUpProcess(pid!, apache.configFile), { kind: 'ended' });
 });
 
 test('the variables of zookeeper-env.sh and java.env count, or are named', async (t) => {

@@ -86,7 +86,9 @@ same "$(okapi get /kept)" value
 systemctl stop okapi
 
 step "it takes over ZooKeeper's files, and a removal stops that service too"
-okapi service install /etc/zookeeper/conf/zoo.cfg
+systemctl enable zookeeper
+output=$(okapi service install /etc/zookeeper/conf/zoo.cfg 2>&1)
+has "$output" 'run systemctl disable zookeeper'
 same "$(property User) $(okapi get /of-apache)" 'zookeeper value'
 dpkg --remove okapi
 is_off

@@ -1,8 +1,10 @@
 /** The files of `npm run release`. `debian-package.sh` tests the package on a running system. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { ChildHandle } from '../support/child-handle.ts';
@@ -93,7 +95,10 @@ describe('a release', { skip }, () => {
     await assertServesConsole(port);
     assert.match(await outputOf('zkServer.sh', 'restart'), /STOPPED\n.*STARTED/);
     assert.match(await outputOf('zkCli.sh', ...server, 'get', '/a'), /^two words$/m);
-    assert.match(await outputOf('zkServer.sh', 'status'), /^Mode: standalone$/m);
+    assert.match(await outputOf('zkServer.sh', 'status', ''), /^Mode: standalone$/m);
+    assert.match(await outputOf('okapi', 'status'), /^Mode: standalone$/m);
+    const sourced = await outputOf('bash', '-c', '. current/bin/zkEnv.sh; echo "$ZOOCFGDIR"');
+    assert.equal(sourced, `${home}/conf\n`);
     assert.match(await outputOf('zkServer.sh', 'stop'), /STOPPED/);
     await assert.rejects(outputOf('zkServer.sh', 'status'), {
       code: 1,
@@ -131,7 +136,7 @@ describe('a release', { skip }, () => {
   });
 
   test('tells its version, and refuses what it cannot do', async () => {
-    assert.match(await outputOf('zkServer.sh', 'version'), VERSION);
+    assert.match(await outputOf('/bin/sh', 'bin/zkServer.sh', 'version'), VERSION);
     for (const [args, stderr] of [
       [['print-cmd'], /^Usage: /],
       [['--config', 'missing', 'status'], /no configuration file at .*missing\/zoo.cfg/],
@@ -147,7 +152,7 @@ describe('a release', { skip }, () => {
     assert(unit.includes(`\nExecStart="${home}/lib/node" "${home}/lib/okapi" server `), unit);
   });
 
-  test('has a Debian package with the command and a unit, which needs only the base system', async () => {
+  test('has a Debian package with the command and a unit, which needs only the base system', async (t) => {
     const cwd = `${temp.path}/out`;
     const file = (await readdir(cwd)).find((it) => it.endsWith('.deb'))!;
     const root = `${temp.path}/root`;
@@ -161,5 +166,15 @@ describe('a release', { skip }, () => {
     for (const it of unit.match(/(?<=^Exec\w+=)\S+/gm)!) assert(existsSync(root + it), it);
     const [, data] = /^dataDir=(.*)/m.exec(await read(`${root}/etc/okapi/zoo_sample.cfg`))!;
     assert(unit.includes(`\nReadWritePaths=${data}\n`), unit);
+
+    const config = `${temp.path}/condition.cfg`;
+    const condition = () => outputOf(`${root}/usr/lib/okapi/libexec/no-other-server`, config);
+    await condition();
+    const port = await configure(config);
+    await condition();
+    const silent = createServer();
+    t.after(() => silent.close());
+    await once(silent.listen(port, '127.0.0.1'), 'listening');
+    await assert.rejects(condition(), { code: 1, stderr: /another server uses 127\.0\.0\.1:/ });
   });
 });

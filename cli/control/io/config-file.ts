@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import { InvocationError } from '../../command/exit.ts';
+import { archiveFolder } from './archive-folders.ts';
 import { ScriptVariables } from './script-variables.ts';
 
 const DEFAULT_NAME = 'zoo.cfg';
@@ -8,8 +9,8 @@ const CONFIG_DIRECTORIES = ['/etc/okapi', '/etc/zookeeper/conf'] as const;
 
 /**
  * Finds the configuration file of a server, as zkServer.sh does: a path, or a name in the directory
- * ZOOCFGDIR. Without that variable, the current directory and the usual ones are searched. The
- * zookeeper-env.sh of a directory can set ZOOCFG and ZOOCFGDIR.
+ * ZOOCFGDIR. Without that variable, the current directory, the `conf` of the archive and the usual
+ * ones are searched. The zookeeper-env.sh of a directory can set ZOOCFG and ZOOCFGDIR.
  *
  * @param text path or name; null for ZOOCFG, or zoo.cfg
  * @throws InvocationError if there is no such file
@@ -29,8 +30,11 @@ export async function findConfigFile(text: string | null): Promise<string> {
 async function* candidatesOf(text: string | null): AsyncGenerator<string> {
   if (text?.includes('/')) return yield text;
   const named = process.env['ZOOCFGDIR'];
+  const usual = ['.', await archiveFolder('conf'), ...CONFIG_DIRECTORIES].filter(
+    (it) => it !== null,
+  );
   // Another directory than the named one has the file of another server.
-  for (const directory of named ? [named] : ['.', ...CONFIG_DIRECTORIES]) {
+  for (const directory of named ? [named] : usual) {
     const variables = await ScriptVariables.of(path.join(directory, DEFAULT_NAME));
     for (const name of text === null ? ['ZOOCFGDIR', 'ZOOCFG'] : []) {
       const source = variables.uncertainIn(name);

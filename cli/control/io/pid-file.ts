@@ -1,8 +1,10 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { parseProperties } from '../../../server/config/properties.ts';
+import { readTextFile } from '../../../server/io/text-file.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
-import { lookUpProcess } from './process-lookup.ts';
+import { type FoundProcess, lookUpProcess, realPath } from './process-lookup.ts';
 
 /** A server that can be started and stopped in the background. */
 export type ServerPlace = {
@@ -18,6 +20,10 @@ export type ServerPlace = {
 export type PidFileState =
   | { readonly kind: 'missing' }
   | { readonly kind: 'running'; readonly pid: number }
+  /** A server of other data, as in the copy of a data directory. The file can still be its own. */
+  | { readonly kind: 'foreign'; readonly why: string }
+  /** A server that may use this data; `why` has the remedy. */
+  | { readonly kind: 'unknown'; readonly why: string }
   /** The server has ended; `why` tells how this is known. */
   | { readonly kind: 'stale'; readonly why: string };
 
@@ -32,14 +38,16 @@ export class PidFile {
   }
 
   /**
-   * Returns the file of a running server. The file of `place` comes first; the server can have been
-   * started before zookeeper-env.sh named that file.
+   * Returns the file of a server that may run. The file of `place` comes first; the server can have
+   * been started before zookeeper-env.sh named that file.
    */
   static async find(place: ServerPlace): Promise<PidFile> {
-    const own = new PidFile(place);
-    const earlier = new PidFile({ ...place, pidFile: process.env['ZOOPIDFILE'] || null });
-    if ((await own.state()).kind === 'running') return own;
-    return (await earlier.state()).kind === 'running' ? earlier : own;
+    for (const pidFile of new Set([place.pidFile ?? null, process.env['ZOOPIDFILE'] || null])) {
+      const file = new PidFile({ ...place, pidFile });
+      const { kind } = await file.state();
+      if (kind === 'running' || kind === 'unknown') return file;
+    }
+    return new PidFile(place);
   }
 
   async state(): Promise<PidFileState> {
@@ -52,6 +60,7 @@ export class PidFile {
     if (pid === (await this.lockHolder())) return { kind: 'running', pid };
     const found = await lookUpProcess(pid, this.#place.configFile);
     if (found.kind === 'server') return { kind: 'running', pid };
+    if (found.kind === 'apache') return this.#stateOfApache(pid, found);
     const why =
       found.kind === 'ended'
         ? `process ${pid} of ${this.path} has ended`
@@ -82,6 +91,25 @@ export class PidFile {
   /** Removes the file, unless another server has written it meanwhile. */
   async remove(pid: number): Promise<void> {
     if ((await this.#text())?.trim() === String(pid)) await rm(this.path, { force: true });
+  }
+
+  /** Apache's server locks no directory, so only its configuration tells which data it uses. */
+  async #stateOfApache(
+    pid: number,
+    { configFile, directory }: Extract<FoundProcess, { kind: 'apache' }>,
+  ): Promise<PidFileState> {
+    const content = await readTextFile(configFile).catch(() => null);
+    const { properties } = parseProperties(content?.text ?? '');
+    const dataDir = properties.findLast(({ key }) => key === 'dataDir')?.value.trim();
+    const what = `${pid} of ${this.path} is Apache ZooKeeper with ${configFile}`;
+    if (dataDir === undefined || (directory === null && !path.isAbsolute(dataDir))) {
+      const remedy = `run kill ${pid} if it serves this data, and otherwise remove the pid file`;
+      return { kind: 'unknown', why: `Process ${what}, whose dataDir cannot be read; ${remedy}.` };
+    }
+    const used = await realPath(path.resolve(directory ?? '/', dataDir));
+    return used === (await realPath(this.#place.dataDir))
+      ? { kind: 'running', pid }
+      : { kind: 'foreign', why: `process ${what}, and serves ${used}` };
   }
 
   async #text(): Promise<string | null> {

@@ -7,6 +7,8 @@ import { promisify } from 'node:util';
 export type FoundProcess =
   | { readonly kind: 'ended' }
   | { readonly kind: 'server' }
+  /** Apache's server with another configuration file, and its working directory, if known. */
+  | { readonly kind: 'apache'; readonly configFile: string; readonly directory: string | null }
   /** Another program, which has received the number of a server that has ended. */
   | { readonly kind: 'other'; readonly command: string };
 
@@ -28,16 +30,17 @@ export async function lookUpProcess(pid: number, configFile: string): Promise<Fo
   // A server with a secret among its arguments has replaced them by a title.
   const title = parts.length === 1 && parts[0]!.startsWith('okapi ') ? parts[0]! : null;
   const args = title?.split(' ') ?? parts;
-  const directory = await readlink(`${folder}/cwd`).catch(() => '/');
+  const directory = await readlink(`${folder}/cwd`).catch(() => null);
   const isServer = args.some((arg) => JAVA_SERVER.test(arg) || OKAPI_SERVER.test(arg));
   if (isServer) {
     if (`${title} `.includes(` ${configFile} `)) return { kind: 'server' };
     const wanted = await realPath(configFile);
     for (const arg of args) {
-      if ((await realPath(path.resolve(directory, arg))) === wanted) return { kind: 'server' };
+      if ((await realPath(path.resolve(directory ?? '/', arg))) === wanted)
+        return { kind: 'server' };
     }
   }
-  return { kind: 'other', command: args.join(' ') || 'a program of the system' };
+  return otherProcess(args, directory);
 }
 
 /** Whether there is a process with this number, of any user. */
@@ -57,14 +60,24 @@ async function lookUpWithPs(pid: number, configFile: string): Promise<FoundProce
   }));
   const command = stdout.trim();
   if (command === '') return { kind: 'ended' };
-  const isServer = command.split(' ').some((it) => JAVA_SERVER.test(it) || OKAPI_SERVER.test(it));
-  return isServer && command.includes(configFile) ? { kind: 'server' } : { kind: 'other', command };
+  const args = command.split(' ');
+  const isServer = args.some((it) => JAVA_SERVER.test(it) || OKAPI_SERVER.test(it));
+  if (isServer && command.includes(configFile)) return { kind: 'server' };
+  return otherProcess(args, null);
+}
+
+function otherProcess(args: readonly string[], directory: string | null): FoundProcess {
+  if (args.some((arg) => JAVA_SERVER.test(arg))) {
+    return { kind: 'apache', configFile: path.resolve(directory ?? '/', args.at(-1)!), directory };
+  }
+  return { kind: 'other', command: args.join(' ') || 'a program of the system' };
 }
 
 async function textOf(file: string): Promise<string | null> {
   return readFile(file, 'utf8').catch(() => null);
 }
 
-function realPath(file: string): Promise<string> {
+/** Resolves links; a path that does not exist stays as it is. */
+export function realPath(file: string): Promise<string> {
   return realpath(file).catch(() => file);
 }

@@ -6,6 +6,7 @@ import path from 'node:path';
 import type { SystemProperties } from '../../../server/config/config.ts';
 import { explainSystemError } from '../../command/system-error.ts';
 import type { StateMessage } from '../../server/io/state-listener.ts';
+import { archiveFolder } from './archive-folders.ts';
 import { PidFile, type ServerPlace } from './pid-file.ts';
 import { StepLine } from './step-line.ts';
 
@@ -32,12 +33,17 @@ async function start(
 ): Promise<number> {
   const pidFile = new PidFile(place);
   const state = await (await PidFile.find(place)).state();
+  if (state.kind === 'unknown') return line.fail('FAILED TO START', state.why);
+  // Within dataDir, the file is a copy.
+  if (state.kind === 'foreign' && path.relative(place.dataDir, pidFile.path).startsWith('..')) {
+    return line.fail('FAILED TO START', `The ${state.why}; stop it, or set another ZOOPIDFILE.`);
+  }
   const running = state.kind === 'running' ? state.pid : await pidFile.lockHolder();
   if (running !== null) {
     line.end(`already running as process ${running}.`);
     return 1;
   }
-  const logFile = logFileOf(place);
+  const logFile = logFileOf({ ...place, logDir: place.logDir ?? (await archiveFolder('logs')) });
   await mkdir(path.dirname(logFile), { recursive: true });
   const log = await open(logFile, 'a+');
   try {

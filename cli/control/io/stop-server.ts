@@ -21,6 +21,7 @@ export function stopServer(place: ServerPlace): Promise<number> {
 async function stop(place: ServerPlace, line: StepLine): Promise<number> {
   const pidFile = await PidFile.find(place);
   const state = await pidFile.state();
+  if (state.kind === 'unknown') return line.fail('FAILED', state.why);
   if (state.kind !== 'running') {
     const why = state.kind === 'missing' ? `could not find file ${pidFile.path}` : `${state.why}`;
     line.end(`no zookeeper to stop (${why})`);

@@ -7,25 +7,42 @@ import type { Context } from '../../command/context.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
 import { findConfigFile } from '../../control/io/config-file.ts';
 import { PidFile } from '../../control/io/pid-file.ts';
-import { askServerAt } from '../../status/io/ask-place.ts';
 import { clientPlaceOf } from '../../tls/client-place.ts';
 import { type DataSource, findDataSource } from '../../tool/data-source.ts';
+import type { DiskPorts } from '../../tool/disk-ports.ts';
 import { checkFlagsOfShell } from '../flags-of-shell.ts';
 import { installService, uninstallService } from '../install-service.ts';
-import { serviceInstallText, serviceUninstallText } from '../service-text.ts';
+import { serviceCheckText, serviceInstallText, serviceUninstallText } from '../service-text.ts';
 import { systemdUnit } from '../systemd-unit.ts';
 import { readUnitName } from '../unit-name.ts';
 import { findLinkedUnit, uninstallVip } from '../vip-service.ts';
 import { type WrittenDirectories, writtenDirectories } from '../written-directories.ts';
-import { idsOf, runId, runProgram, SYSTEM_SERVICES, type UserIds } from './system-service.ts';
+import {
+  idsOf,
+  runId,
+  runProgram,
+  SYSTEM_SERVICES,
+  startsAtBoot,
+  type UserIds,
+} from './system-service.ts';
 import { catchingSignals, VIP_SERVICES } from './vip-services.ts';
 
 const DEFAULT_NAME = 'okapi';
-/** A running server replies at once. */
-const ANSWER_TIMEOUT_MS = 2000;
+const APACHE_NAME = 'zookeeper';
 
 export const serviceInstall: Command = { text: serviceInstallText, run: install };
 export const serviceUninstall: Command = { text: serviceUninstallText, run: uninstall };
+export const serviceCheck: Command = { text: serviceCheckText, run: check };
+
+async function check(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await context.openDisk();
+  const configFile = await findConfigFile(args.optionalOperand(0));
+  const source = await findDataSource(configFile, { systemProperties: new Map() }, ports);
+  const other = await findOther(configFile, source, ports);
+  if (other === null) return Exit.FINE;
+  context.out.line(other);
+  return Exit.FOUND_PROBLEM;
+}
 
 async function uninstall(args: Arguments, { out }: Context): Promise<Exit> {
   const name = readUnitName(args.text('name') ?? DEFAULT_NAME);
@@ -69,12 +86,17 @@ async function install(args: Arguments, context: Context): Promise<Exit> {
         for (const place of places) await makeDirectory(place, ids);
         return runProgram(process.execPath, [main, 'doctor', configFile], ids);
       },
-      findOther: () => findOther(configFile, source),
+      findOther: () => findOther(configFile, source, ports),
     },
     SYSTEM_SERVICES,
   );
   out.line(`The service ${name} runs as ${user}. Its unit is ${unitPath}.`);
   out.line(`Log: journalctl -u ${name}. Remove it: okapi service uninstall --name ${name}`);
+  if (name !== APACHE_NAME && (await startsAtBoot(APACHE_NAME))) {
+    out.error(
+      `The service ${APACHE_NAME} starts at boot, too; if ${name} replaces it, run systemctl disable ${APACHE_NAME}`,
+    );
+  }
   return Exit.FINE;
 }
 
@@ -116,13 +138,16 @@ async function makeDirectory(directory: string, { uid, gid }: UserIds): Promise<
 }
 
 /** Describes a server that runs with this configuration; null if there is none. */
-async function findOther(configFile: string, source: DataSource): Promise<string | null> {
+async function findOther(
+  configFile: string,
+  source: DataSource,
+  { machine }: DiskPorts,
+): Promise<string | null> {
   const { dataDir, dataLogDir, config } = source;
   const pid = await new PidFile({ configFile, dataDir, dataLogDir }).lockHolder();
   if (pid !== null) return `process ${pid} serves the data of ${configFile}`;
   const place = config === null ? null : clientPlaceOf(config);
   if (place === null) return null;
-  const { kind } = await askServerAt(place, ANSWER_TIMEOUT_MS);
-  const isFree = kind === 'refused' || kind === 'unknownHost' || kind === 'failed';
-  return isFree ? null : `another server uses ${place.host ?? 'localhost'}:${place.port}`;
+  const isUsed = (await machine.tryListening(place.host, place.port)) === 'in use';
+  return isUsed ? `another server uses ${place.host ?? 'localhost'}:${place.port}` : null;
 }

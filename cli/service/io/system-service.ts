@@ -24,6 +24,14 @@ export const SYSTEM_SERVICES: ServiceMachine = {
   systemctl: (...args) => runProgram('systemctl', args),
 };
 
+/** Whether systemd starts a service at boot. */
+export function startsAtBoot(name: string): Promise<boolean> {
+  return promisify(execFile)('systemctl', ['is-enabled', name]).then(
+    ({ stdout }) => stdout.trim() === 'enabled',
+    () => false,
+  );
+}
+
 /** User and group that run a program. */
 export type UserIds = { readonly uid: number; readonly gid: number };
 

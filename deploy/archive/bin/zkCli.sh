@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Apache ZooKeeper's zkCli.sh, which `okapi shell` replaces.
-ZOOBINDIR=$(dirname "$(readlink -f -- "$0")")
-. "$ZOOBINDIR/zkEnv.sh" || exit
+[ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
+. "$(dirname "$(readlink -f -- "$0")")/zkEnv.sh" || exit
 
 # These files can have the login of the client.
 for file in zookeeper-env.sh java.env; do

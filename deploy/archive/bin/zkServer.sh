@@ -1,13 +1,10 @@
 #!/usr/bin/env bash
 # Apache ZooKeeper's zkServer.sh. Okapi itself reads zookeeper-env.sh and java.env.
-ZOOBINDIR=$(dirname "$(readlink -f -- "$0")")
-. "$ZOOBINDIR/zkEnv.sh" || exit
+[ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@"
+. "$(dirname "$(readlink -f -- "$0")")/zkEnv.sh" || exit
 
-# Without this variable, the log is in dataDir.
-logs=$ZOOKEEPER_PREFIX/logs
-if [ -w "$logs" ] || { [ ! -e "$logs" ] && [ -w "$ZOOKEEPER_PREFIX" ]; }; then
-  export ZOO_LOG_DIR=${ZOO_LOG_DIR:-$logs}
-fi
+# Init scripts pass "$ZOOCFG", which can be empty.
+if [ $# = 2 ] && [ -z "$2" ]; then set -- "$1"; fi
 
 case ${1-} in
   start | start-foreground | stop | restart) exec "$ZOOBINDIR/okapi" "$@" ;;

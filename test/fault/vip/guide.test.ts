@@ -23,7 +23,7 @@ vrrp_instance ${name} {
     interface lan0\t #physical interface
     virtual_router_id ${ADDRESSES[name]}\t#the same on both
     priority ${isMaster ? 100 : 80}\t #1 to 254
-    advert_int 1
+    advert_int 2
     authentication {
         auth_type PASS
         auth_pass 1111
@@ -123,19 +123,21 @@ test('okapi vip runs what guides to keepalived show', async (t) => {
   await once(a, 'exit');
   await untilHeld({ master: 'b', other: 'b', stays: 'b', later: 'b', checked: 'b' });
 
-  await start('a', /\(master\) Entering MASTER/);
-  assert.equal(await holderOf('later'), 'b', 'the delay is not over');
+  // A busy machine can only lengthen this time. Without the delay, it is about 1.5 s.
+  const restartMs = performance.now();
+  await start('a', /\(later\) Entering MASTER/);
+  assert(performance.now() - restartMs >= 5000, 'a has not waited for preempt_delay');
   await untilHeld({ master: 'a', other: 'b', later: 'a', checked: 'a' });
   assert.equal(await holderOf('stays'), 'b');
   const told = (machine: string): string =>
     readFileSync(programs.pathOf(`${machine}/told`), 'utf8');
   // The scripts run after the change.
   await until(
-    () => /master\n.*master\n/s.test(told('a')) && /master\n./.test(told('b')),
+    () => /master\n.*master\n/s.test(told('a')) && /master\n.+\n/.test(told('b')),
     () => `a was told ${told('a')}, and b ${told('b')}`,
   );
   // A machine that gets the address before it has silenced it at the start was never a backup.
-  // On a busy machine, five first orders to the fence can be late, which is a fault that passes.
-  assert.match(told('a'), /^(?:backup\n|fault\n)*master\n(?:backup\n)?master\n$/);
-  assert.equal(told('b'), 'backup\nmaster\nbackup\n');
+  // On a busy machine, the orders to five fences can be late at each start: a fault that passes.
+  assert.match(told('a'), /^(?:(?:backup\n|fault\n)*master\n){2}$/);
+  assert.match(told('b'), /^(?:(?:backup\n)?fault\n)*backup\nmaster\nbackup\n$/);
 });

@@ -50,7 +50,7 @@ export const serviceUninstallText: CommandText = {
 export const serviceCheckText: CommandText = {
   name: 'service check',
   description:
-    'Prints a line and exits with 1 if a process listens on the client port of a configuration, or ' +
+    'Prints a line and exits with 1 if a process listens on a client port of a configuration, or ' +
     'if a server of Okapi uses its data. Otherwise it prints nothing. The unit of the Debian ' +
     'package runs this before each start.',
   operands: serviceInstallText.operands,

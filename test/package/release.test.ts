@@ -176,5 +176,15 @@ describe('a release', { skip }, () => {
     t.after(() => silent.close());
     await once(silent.listen(port, '127.0.0.1'), 'listening');
     await assert.rejects(condition(), { code: 1, stderr: /another server uses 127\.0\.0\.1:/ });
+
+    const member = `${temp.path}/member`;
+    await mkdir(member);
+    await writeFile(`${member}/myid`, '2\n');
+    const lines = [1, 2, 3].map((id) => `server.${id}=127.0.0.${id}:1:2;${port}`);
+    await writeFile(
+      config,
+      [`dataDir=${member}`, 'initLimit=5', 'syncLimit=2', ...lines].join('\n'),
+    );
+    await assert.rejects(condition(), { code: 1, stderr: /another server uses / });
   });
 });

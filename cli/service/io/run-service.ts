@@ -7,8 +7,8 @@ import type { Context } from '../../command/context.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
 import { findConfigFile } from '../../control/io/config-file.ts';
 import { PidFile } from '../../control/io/pid-file.ts';
-import { clientPlaceOf } from '../../tls/client-place.ts';
-import { type DataSource, findDataSource } from '../../tool/data-source.ts';
+import { readOwnConfig } from '../../ensemble/read-hints.ts';
+import { findDataSource } from '../../tool/data-source.ts';
 import type { DiskPorts } from '../../tool/disk-ports.ts';
 import { checkFlagsOfShell } from '../flags-of-shell.ts';
 import { installService, uninstallService } from '../install-service.ts';
@@ -37,8 +37,7 @@ export const serviceCheck: Command = { text: serviceCheckText, run: check };
 async function check(args: Arguments, context: Context): Promise<Exit> {
   const ports = await context.openDisk();
   const configFile = await findConfigFile(args.optionalOperand(0));
-  const source = await findDataSource(configFile, { systemProperties: new Map() }, ports);
-  const other = await findOther(configFile, source, ports);
+  const other = await findOther(configFile, ports);
   if (other === null) return Exit.FINE;
   context.out.line(other);
   return Exit.FOUND_PROBLEM;
@@ -86,7 +85,7 @@ async function install(args: Arguments, context: Context): Promise<Exit> {
         for (const place of places) await makeDirectory(place, ids);
         return runProgram(process.execPath, [main, 'doctor', configFile], ids);
       },
-      findOther: () => findOther(configFile, source, ports),
+      findOther: () => findOther(configFile, ports),
     },
     SYSTEM_SERVICES,
   );
@@ -138,16 +137,17 @@ async function makeDirectory(directory: string, { uid, gid }: UserIds): Promise<
 }
 
 /** Describes a server that runs with this configuration; null if there is none. */
-async function findOther(
-  configFile: string,
-  source: DataSource,
-  { machine }: DiskPorts,
-): Promise<string | null> {
-  const { dataDir, dataLogDir, config } = source;
+async function findOther(configFile: string, ports: DiskPorts): Promise<string | null> {
+  // The ports can stand in the server line that `myid` selects.
+  const config = await readOwnConfig(configFile, { systemProperties: new Map() }, ports);
+  const { dataDir, dataLogDir, clientPortAddress, clientPort, secureClient } = config;
   const pid = await new PidFile({ configFile, dataDir, dataLogDir }).lockHolder();
   if (pid !== null) return `process ${pid} serves the data of ${configFile}`;
-  const place = config === null ? null : clientPlaceOf(config);
-  if (place === null) return null;
-  const isUsed = (await machine.tryListening(place.host, place.port)) === 'in use';
-  return isUsed ? `another server uses ${place.host ?? 'localhost'}:${place.port}` : null;
+  for (const place of [{ address: clientPortAddress, port: clientPort }, secureClient]) {
+    if (place === null || place.port <= 0) continue;
+    if ((await ports.machine.tryListening(place.address, place.port)) === 'in use') {
+      return `another server uses ${place.address ?? 'localhost'}:${place.port}`;
+    }
+  }
+  return null;
 }

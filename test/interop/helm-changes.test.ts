@@ -191,6 +191,17 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     await assertBoth(sized('1'), ACCEPTED);
   });
 
+  test('starts no empty member beside kept volumes', async () => {
+    const record = (await renderOnce(sized('3'))).all.find((it) => it.kind === 'ConfigMap');
+    const claims = await clusterOf('none: - - -');
+    objects = [claims[0], record];
+    await assertBoth(sized('3'), /without the claims data-zookeeper-1, data-zookeeper-2:/);
+    objects = claims.slice(1);
+    await assertBoth(sized('3'), /without the claims data-zookeeper-0:/);
+    objects = claims;
+    await assertBoth('dataLogDir=/datalog', /without the claims data-log-zookeeper-0, /);
+  });
+
   test('starts no empty ensemble in place of one under another alias or chart', async () => {
     const { set } = await renderOnce(sized('3'));
     const { labels } = set.metadata;
@@ -222,5 +233,8 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     objects.push({ kind: 'Secret', metadata: { name: 'revision-1', labels } });
     assert.match(await byTemplates(sized('5')), /revision 1 is of an earlier chart/);
     assert.match(await byTemplates(sized('3')), ACCEPTED);
+    labels.status = 'deployed';
+    assert.match(await byTemplates(sized('5')), /First complete an upgrade with 4 members/);
+    assert.match(await byTemplates(sized('4')), ACCEPTED);
   });
 });

@@ -88,6 +88,20 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     const limits = { cpu: 0.1, memory: '1G' };
     const smaller = await render({ resources: { limits } });
     assert.deepEqual(smaller.container.resources, { requests: limits, limits });
+    const { all } = await render('jobResources.requests.memory=1Gi');
+    const [check] = all.find((it) => it.kind === 'Job').spec.template.spec.containers;
+    assert.equal(check.resources.limits.memory, '1Gi');
+  });
+
+  test('refuses a value that another one would make void', async () => {
+    const variable = 'extraEnvVars[0].name=SERVER_JVMFLAGS,extraEnvVars[0].valueFrom.secretKeyRef';
+    for (const [values, refusal] of [
+      ['port=2182,service.port=2183', /service.port=2183 contradicts port=2182/],
+      ['tls.certManager.dnsNames={zk}', /dnsNames has no effect/],
+      [`jaas.secret=users,${variable}.name=flags`, /jaas.secret has no effect/],
+    ] as const) {
+      assert.match((await helm(values)).stderr, refusal);
+    }
   });
 
   test('each text, list and map of the schema reaches an object', async () => {

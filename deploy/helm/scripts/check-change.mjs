@@ -42,7 +42,7 @@ async function findRefusal() {
   if (members.length === 0) {
     return volumeCount === 0
       ? refusalOfNewVolumes(sets, claims)
-      : refusalOfKeptVolumes(volumeCount);
+      : refusalOfKeptVolumes(volumeCount, claims);
   }
   const [{ size, firstId }] = members;
   if (size === 0) {
@@ -75,15 +75,24 @@ function refusalOfNewVolumes(sets, claims) {
   return `cannot start ${name} on new, empty volumes: this release has the ensemble ${other}; to go on with its data, set fullnameOverride=${other}, or for a second ensemble fullnameOverride=${name}`;
 }
 
-async function refusalOfKeptVolumes(volumeCount) {
+async function refusalOfKeptVolumes(volumeCount, claims) {
   const records = await list('api/v1', `configmaps?fieldSelector=metadata.name=${name}-ensemble`);
   const last = records.get(`${name}-ensemble`)?.data.replicaCount;
-  if (Number(last ?? volumeCount) === wanted.size) return null;
+  if (Number(last ?? volumeCount) === wanted.size) return refusalOfLostVolumes(claims);
   const remedy =
     last === undefined
       ? `set replicaCount to the number that the ensemble had last, and delete the claims data-${name}-N of members that were removed before`
-      : `begin with replicaCount=${last}`;
+      : `begin with replicaCount=${last}, or delete the ConfigMap ${name}-ensemble if another chart has changed that number since`;
   return `cannot start ${wanted.size} members on the volumes of ${last ?? volumeCount}: a majority could lack the latest writes; ${remedy}`;
+}
+
+function refusalOfLostVolumes(claims) {
+  const kinds = wanted.hasLogVolume ? ['data', 'data-log'] : ['data'];
+  const claimsOf = (_, at) => kinds.map((kind) => `${kind}-${name}-${at}`);
+  const needed = Array.from({ length: wanted.size }, claimsOf).flat();
+  const missing = needed.filter((claim) => !claims.has(claim));
+  if (missing.length === 0) return null;
+  return `cannot start without the claims ${missing.join(', ')}: members on empty volumes could outvote those with the data; see "Lost volumes" in docs/helm.md`;
 }
 
 function reasonAgainstSize(members, unready) {

@@ -75,12 +75,21 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- if and $other (not $v.fullnameOverride) (not $restores) }}
 {{- fail (printf "cannot start %s on new, empty volumes: this release has the ensemble %s; to go on with its data, set fullnameOverride=%[2]s, or for a second ensemble fullnameOverride=%[1]s" $v.name $other) }}
 {{- end }}
-{{- else if $last }}
-{{- if ne $wanted $last }}
-{{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; begin with replicaCount=%[2]d" $wanted $last) }}
-{{- end }}
-{{- else if ne $wanted (int $volumeCount) }}
+{{- else if and $last (ne $wanted $last) }}
+{{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; begin with replicaCount=%[2]d, or delete the ConfigMap %[3]s-ensemble if another chart has changed that number since" $wanted $last $v.name) }}
+{{- else if and (not $last) (ne $wanted (int $volumeCount)) }}
 {{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; set replicaCount to the number that the ensemble had last, and delete the claims data-%s-N of members that were removed before" $wanted $volumeCount $v.name) }}
+{{- else }}
+{{- $missing := list }}
+{{- range $at := until $wanted }}
+{{- range empty $v.dataLogDir | ternary (list "data") (list "data" "data-log") }}
+{{- $claim := printf "%s-%s-%d" . $v.name $at }}
+{{- if not (has $claim $claims) }}{{ $missing = append $missing $claim }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if $missing }}
+{{- fail (printf "cannot start without the claims %s: members on empty volumes could outvote those with the data; see \"Lost volumes\" in docs/helm.md" (join ", " $missing)) }}
+{{- end }}
 {{- end }}
 {{- else if not $size }}
 {{- fail (printf "cannot take over %s: its pods are those of another chart; see \"From another chart\" in docs/helm.md, or choose another name" $v.name) }}
@@ -131,8 +140,14 @@ okapi/unchecked: {{ quote $unchecked }}
 {{- if and (ne $size $wanted) (ne $wanted (int $then.size)) (or (ne $size (int $then.size)) (eq $size 1)) }}
 {{- range (lookup "v1" "Secret" $namespace "").items }}
 {{- $labels := .metadata.labels | default dict }}
-{{- if and (eq (get $labels "owner") "helm") (eq (get $labels "name") $.Release.Name) (le (int $labels.version) (int $then.revision)) (ne (get $labels "status") "deployed") }}
-{{- fail (printf "cannot change the number of members from %d to %d yet: revision %s is of an earlier chart, and a rollback to it would change the members without a check. Nothing was changed. Remove the earlier revisions with `kubectl -n %s delete secret -l 'owner=helm,name=%s,status!=deployed'`" $size $wanted $labels.version $namespace $.Release.Name) }}
+{{- if and (eq (get $labels "owner") "helm") (eq (get $labels "name") $.Release.Name) (le (int $labels.version) (int $then.revision)) }}
+{{- $refusal := printf "cannot change the number of members from %d to %d yet: revision %s is of an earlier chart, and a rollback to it would change the members without a check. Nothing was changed." $size $wanted $labels.version }}
+{{- if ne (get $labels "status") "deployed" }}
+{{- fail (printf "%s Remove the earlier revisions with `kubectl -n %s delete secret -l 'owner=helm,name=%s,status!=deployed'`" $refusal $namespace $.Release.Name) }}
+{{- else if ne $size (int $then.size) }}
+{{- /* The upgrade from it has timed out, and its rollout has gone on. */}}
+{{- fail (printf "%s First complete an upgrade with %d members" $refusal $size) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

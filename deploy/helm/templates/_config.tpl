@@ -62,7 +62,7 @@ standaloneEnabled: false
 {{- end }}
 {{- with .logLevel }}{{ $_ := set $config "OKAPI_LOG_LEVEL" (lower .) }}{{ end }}
 {{- range concat .extraEnvVars (.env | default list) }}
-{{- if and $.jaas.secret (eq .name "SERVER_JVMFLAGS") .value (not (contains "auth.login.config=" (toString .value))) }}
+{{- if and $.jaas.secret (eq .name "SERVER_JVMFLAGS") (not (contains "auth.login.config=" (toString .value))) }}
 {{- fail "jaas.secret has no effect: your variable SERVER_JVMFLAGS replaces its flag; name the variable JVMFLAGS" }}
 {{- end }}
 {{- $_ := unset $config .name }}

@@ -20,6 +20,8 @@ and with what follows from them, such as `name`.
 {{- with $given.antiAffinity }}
 {{- $_ := set $given "antiAffinity" (eq . "required" | ternary "hard" "soft") }}
 {{- end }}
+{{- /* For each path that has been set, the other name that did it, with its value. */}}
+{{- $setters := dict }}
 {{- range $other, $path := .Files.Get "other-names.yaml" | fromYaml }}
 {{- $from := $given }}
 {{- range splitList "." $other | initial }}{{ $from = get $from . | default dict }}{{ end }}
@@ -35,6 +37,12 @@ and with what follows from them, such as `name`.
 {{- if not (or $mayBeDefault (has $own (list "null" (toJson $value)))) }}
 {{- fail (printf "%s=%s contradicts %s=%s: they are two names of one value; set only %[1]s, or add %[1]s=null" $other (toJson $value) (join "." $path) $own) }}
 {{- end }}
+{{- with get $setters (join "." $path) }}
+{{- if ne .value (toJson $value) }}
+{{- fail (printf "%s=%s contradicts %s=%s: they are two names of one value; set only %[1]s, or add %[1]s=null" $other (toJson $value) .name .value) }}
+{{- end }}
+{{- end }}
+{{- $_ := set $setters (join "." $path) (dict "name" $other "value" (toJson $value)) }}
 {{- $_ := set $to (last $path) $value }}
 {{- end }}
 {{- end }}
@@ -66,8 +74,12 @@ and with what follows from them, such as `name`.
 {{- end }}
 {{- include "okapi.overlay" (list $v.tls (dict "secret" (print $name "-tls") "keyStore" "tls-combined.pem" "trustStore" "ca.crt" "quorumTrustStore" "ca.crt" "crl" "")) }}
 {{- $_ := set $v "peer" (dict "secret" (print $name "-peer-tls")) }}
-{{- else if $v.tls.certManager.issuerRef }}
-{{- fail "tls.certManager.issuerRef has no effect: there would be no certificate; set tls.certManager.enabled=true" }}
+{{- else }}
+{{- range $key, $value := $v.tls.certManager }}
+{{- if $value }}
+{{- fail (printf "tls.certManager.%s has no effect: there would be no certificate; set tls.certManager.enabled=true" $key) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- if and $v.backup.enabled (not $v.token.secret) }}
 {{- $_ := set $v.token "secret" (print $name "-token") }}
@@ -96,14 +108,17 @@ and with what follows from them, such as `name`.
 {{- $version := empty $v.image.digest | ternary (print ":" ($v.image.tag | default .Chart.AppVersion)) (print "@" $v.image.digest) }}
 {{- $_ := set $v.image "name" (print (list $registry $v.image.repository | compact | join "/") $version) }}
 
-{{- $resources := $v.resources | default dict }}
+{{- range $key := list "resources" "jobResources" }}
+{{- $resources := get $v $key | default dict }}
+{{- $usual := get $defaults $key }}
 {{- range $kind, $request := $resources.requests }}
 {{- $limit := get ($resources.limits | default dict) $kind }}
 {{- if and $limit (gt (include "okapi.amount" $request | float64) (include "okapi.amount" $limit | float64)) }}
-{{- if eq (toString $limit) (get $defaults.resources.limits $kind) }}
+{{- if eq (toString $limit) (get $usual.limits $kind) }}
 {{- $_ := set $resources.limits $kind $request }}
-{{- else if eq (toString $request) (get $defaults.resources.requests $kind) }}
+{{- else if eq (toString $request) (get $usual.requests $kind) }}
 {{- $_ := set $resources.requests $kind $limit }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -2,6 +2,7 @@ import type { Scenario } from '../stage/run-scenario.ts';
 import { backUpAndRestore } from './backup.ts';
 import { deleteLeader, deleteVolume, evict } from './disruptions.ts';
 import { anyUser, install } from './install.ts';
+import { loseClaims } from './lost-claims.ts';
 import { scale, scaleOldRelease } from './scale.ts';
 import { upgrade } from './upgrade.ts';
 
@@ -20,5 +21,6 @@ export const SCENARIOS: readonly Scenario[] = [
   ...PLAYS.map(([name, play]) => ({ name, play, hasTls: false })),
   ...PLAYS.map(([name, play]) => ({ name: `${name}-tls`, play, hasTls: true })),
   { name: 'scale-old', play: scaleOldRelease, hasTls: false },
+  { name: 'lost-claims', play: loseClaims, hasTls: false },
   { name: 'any-user', play: anyUser, hasTls: true },
 ];

@@ -82,8 +82,8 @@ async function examineInitialize(
 }
 
 /**
- * Finds out whether a server is running on this data: an Okapi server by its lock, any server by
- * the client port. Other processes on that port are found by the checks of a start.
+ * Finds out whether a server is running on this data: an Okapi server by its lock, Apache's by its
+ * open log, any server by the client port. The checks of a start find other processes on that port.
  */
 export async function examineRunning(
   source: DataSource,
@@ -100,17 +100,28 @@ export async function examineRunning(
     });
     return true;
   }
-  const place = await clientAddressOf(source, ports);
-  if (place === null) return false;
-  const answer = await ports.machine.askServer(place);
-  const state = stateOf(answer);
-  if (state === null) return false;
+  const what = (await serverAtPort(source, ports)) ?? (await writerOf(logDir, ports));
+  if (what === null) return false;
   diagnosis.warn({
     topic: 'running server',
-    what: `a server answers at ${place.host}:${place.port} (${state}) and does not lock the directory: it is Apache ZooKeeper, or has another directory; if it uses this one, this report can be slightly out of date`,
+    what,
     remedy: 'stop it before you start Okapi there, or set another port and directory',
   });
   return true;
+}
+
+async function serverAtPort(source: DataSource, ports: DiskPorts): Promise<string | null> {
+  const place = await clientAddressOf(source, ports);
+  if (place === null) return null;
+  const state = stateOf(await ports.machine.askServer(place));
+  if (state === null) return null;
+  return `a server answers at ${place.host}:${place.port} (${state}) and does not lock the directory: it is Apache ZooKeeper, or has another directory; if it uses this one, this report can be slightly out of date`;
+}
+
+async function writerOf(logDir: string, ports: DiskPorts): Promise<string | null> {
+  const pid = await ports.javaWriter(logDir);
+  if (pid === null) return null;
+  return `Apache ZooKeeper writes to ${logDir} (process ${pid}); Okapi cannot start there meanwhile, and this report can be slightly out of date`;
 }
 
 /**

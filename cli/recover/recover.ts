@@ -260,7 +260,8 @@ function jsonOf(
 
 /** @throws CommandError if the server runs whose files will be changed */
 async function checkIsStopped({ source, own }: FirstMember, ports: DiskPorts): Promise<void> {
-  const user = await ports.directoryUser(dataDirectoriesOf(source).logDir);
+  const { logDir } = dataDirectoriesOf(source);
+  const user = (await ports.directoryUser(logDir)) ?? (await ports.javaWriter(logDir));
   const place = source.config === null ? null : clientPlaceOf(source.config);
   // Apache's server does not lock its directory.
   const isFree = place === null || (await ports.machine.askServer(place)).kind === 'refused';

@@ -31,6 +31,8 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
    * if none does.
    */
   directoryUser(directory: string): Promise<string | null>;
+  /** Returns the process of Apache ZooKeeper that writes a log in a directory, if one is known. */
+  javaWriter(directory: string): Promise<number | null>;
   readonly machine: ToolMachine;
   /** Returns the text of a small file in any encoding; null if it does not exist. */
   readText(path: string): Promise<DecodedText | null>;

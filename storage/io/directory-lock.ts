@@ -1,6 +1,7 @@
 import { type BigIntStats, close, closeSync, fstat, open, promises } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
 import { promisify } from 'node:util';
+import { findJavaWriter } from './java-writer.ts';
 
 /** Maximum time to wait for the holder of a lock to send its pid, in ms. */
 const ANSWER_TIMEOUT_MS = 1000;
@@ -28,14 +29,16 @@ export class DirectoryLock {
   }
 
   /**
-   * Acquires the lock. Rejects with EBUSY if this or another process has locked the directory, and
-   * with the system's error if the directory does not exist.
+   * Acquires the lock. Rejects with EBUSY if this or another process has locked the directory, or
+   * if Apache ZooKeeper writes to it; and with the system's error if it does not exist.
    */
   static async acquire(directory: string): Promise<DirectoryLock> {
     if (process.platform !== 'linux') {
       await promises.stat(directory);
       return new DirectoryLock(null);
     }
+    const writer = await findJavaWriter(directory);
+    if (writer !== null) throw inUse(directory, `${writer} (Apache ZooKeeper)`);
     const fd = await promisify(open)(directory, O_PATH);
     let server: Server | null = null;
     try {

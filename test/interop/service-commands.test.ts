@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { cp, mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rename, stat, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { isRunning, lookUpProcess } from '../../cli/control/io/process-lookup.ts';
+import { connect } from '../../client/io/connect.ts';
 import { findDebianApache } from '../support/apache-server.ts';
 import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
@@ -154,6 +155,32 @@ test("Apache's server with another zoo.cfg is known by its dataDir", {
   assert.match((await successor.okapi('start')).stdout, new RegExp(`running as process ${pid}`));
   assert.match((await successor.okapi('stop')).stdout, /STOPPED/);
   assert.deepEqual(await lookUpProcess(pid!, apache.configFile), { kind: 'ended' });
+});
+
+test("no server starts on the log that Apache's writes, also with another port and pid file", {
+  skip: WITHOUT_SCRIPT,
+}, async (t) => {
+  const apache = await Site.make(t);
+  await apache.zkServer('start');
+  const client = await connect({ servers: `127.0.0.1:${apache.port}`, connectTimeoutMs: 60_000 });
+  t.after(() => client.close());
+  await client.create('/before', Buffer.alloc(0));
+  const beside = await Site.make(t, `dataDir=${apache.dataDir}\n`);
+  const env = { ZOOPIDFILE: `${beside.configFile}.pid` };
+  const pid = await apache.pid();
+  const log = `${apache.dataDir}/version-2/log.1`;
+  const { size } = await stat(log);
+  const report = await beside.okapi('doctor');
+  assert.match(report.stdout, new RegExp(`Apache ZooKeeper writes to .*process ${pid}`));
+  const { exitCode, stderr } = await beside.okapi('start', env);
+  if (exitCode === 0) await beside.okapi('stop', env);
+  assert.match(stderr, new RegExp(`in use by process ${pid} \\(Apache ZooKeeper\\); stop that`));
+  assert.equal((await stat(log)).size, size);
+
+  const copy = await Site.make(t);
+  await cp(`${apache.dataDir}/version-2`, `${copy.dataDir}/version-2`, { recursive: true });
+  assert.match((await copy.okapi('start')).stdout, /STARTED/);
+  await client.close();
 });
 
 test('the variables of zookeeper-env.sh and java.env count, or are named', async (t) => {

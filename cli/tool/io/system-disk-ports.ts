@@ -6,6 +6,7 @@ import { SystemClock } from '../../../server/io/system-clock.ts';
 import { readTextFile } from '../../../server/io/text-file.ts';
 import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
 import { FileDisk } from '../../../storage/io/file-disk.ts';
+import { findJavaWriter } from '../../../storage/io/java-writer.ts';
 import { LmdbCheckpointStore } from '../../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../../storage/io/snapshot-gzip.ts';
 import type { Environment, Output } from '../../command/environment.ts';
@@ -36,6 +37,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
     },
     hashSeed: randomInt(0x1_0000_0000),
     directoryUser: (directory) => DirectoryLock.holder(directory),
+    javaWriter: findJavaWriter,
     machine: new NodeMachine(),
     readText: readTextFile,
     defaultConfigFile: () => findConfigFile(null),

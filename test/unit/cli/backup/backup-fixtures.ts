@@ -166,6 +166,7 @@ export function simPorts(
     time: { ...system.time, nowMs: () => FIRST_MS + 1_000_000 },
     checkpoints: () => NO_CHECKPOINT,
     directoryUser: async () => null,
+    javaWriter: async () => null,
     readText: async (path) => {
       const bytes = disk.contentOf(path);
       return bytes === null || bytes === undefined ? null : decodeText(bytes);

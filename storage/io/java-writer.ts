@@ -1,0 +1,52 @@
+import { lstat, readdir, readlink, stat } from 'node:fs/promises';
+import path from 'node:path';
+import { zxidOfLogFile } from '../files/log-file-name.ts';
+
+/** The program of a process; the kernel marks one that an upgrade has replaced. */
+const JAVA = /\/java( \(deleted\))?$/;
+/** In the mode of a descriptor's link: it is open for writing. */
+const WRITES = 0o200;
+
+/**
+ * Returns a Java process that has a transaction log of this directory open for writing; null if
+ * none is known. Apache ZooKeeper locks nothing, so only this shows that it uses the directory.
+ *
+ * It needs Linux, and sees other users' processes only as root. Apache's server opens a log with
+ * its first transaction after a start or a snapshot.
+ */
+export async function findJavaWriter(directory: string): Promise<number | null> {
+  if (process.platform !== 'linux') return null;
+  const pids = (await namesIn('/proc')).filter((name) => /^\d+$/.test(name));
+  const programs = await Promise.all(pids.map((pid) => targetOf(`/proc/${pid}/exe`)));
+  for (const pid of pids.filter((_, at) => JAVA.test(programs[at]!))) {
+    const links = (await namesIn(`/proc/${pid}/fd`)).map((fd) => `/proc/${pid}/fd/${fd}`);
+    const found = await Promise.all(links.map((link) => writesLogOf(directory, link)));
+    if (found.includes(true)) return Number(pid);
+  }
+  return null;
+}
+
+async function writesLogOf(directory: string, link: string): Promise<boolean> {
+  const name = path.basename(await targetOf(link));
+  if (zxidOfLogFile(name) === null) return false;
+  // In a container, the same file has another path.
+  const options = { bigint: true } as const;
+  return Promise.all([
+    stat(link, options),
+    stat(`${directory}/${name}`, options),
+    lstat(link),
+  ]).then(
+    ([theirs, ours, { mode }]) =>
+      theirs.dev === ours.dev && theirs.ino === ours.ino && (mode & WRITES) !== 0,
+    () => false,
+  );
+}
+
+/** Processes end at any moment, and those of other users cannot be read. */
+function namesIn(folder: string): Promise<readonly string[]> {
+  return readdir(folder).catch(() => []);
+}
+
+function targetOf(link: string): Promise<string> {
+  return readlink(link).catch(() => '');
+}

@@ -223,6 +223,12 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     assert.equal(set.metadata.name, 'zookeeper');
     assert.deepEqual(set.spec.volumeClaimTemplates, objects[0].spec.volumeClaimTemplates);
     assert.equal(JSON.parse(set.metadata.annotations['okapi/unchecked']).size, 3);
+
+    objects[0].metadata.labels['app.kubernetes.io/name'] = 'zookeeper';
+    objects[0].spec.selector.matchLabels['app.kubernetes.io/name'] = 'zookeeper';
+    const alias = await writeParent(`${temp.path}/solr`, ['zookeeper']);
+    const aliased = await render('zookeeper.enabled=true', { chart: alias, args });
+    assert.equal(aliased.set.spec.serviceName, 'zookeeper-members');
   });
 
   test('stays near the size of revisions to which a rollback is not checked', async () => {

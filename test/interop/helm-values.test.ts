@@ -70,8 +70,13 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     const { set, named } = await render({ zookeeper }, { chart, release: 's' });
     assert.equal(set.spec.serviceName, 's-zookeeper-headless');
     assert.equal(named('Service', 's-zookeeper').spec.ports[0].port, 2182);
-    const earlier = await render('zookeeper.fullnameOverride=s', { chart, release: 's' });
-    assert.equal(earlier.set.spec.serviceName, 's-members');
+    for (const [release, values] of [
+      ['s', 'zookeeper.fullnameOverride=s'],
+      ['search-zookeeper', 'zookeeper.enabled=true'],
+    ] as const) {
+      const { metadata, spec } = (await render(values, { chart, release })).set;
+      assert.deepEqual([metadata.name, spec.serviceName], [release, `${release}-headless`]);
+    }
     for (const value of ['auth.enabled=true', 'auth.quorum.enabled=true', 'auth.clientUser=a']) {
       assert.match((await helm(value)).stderr, /auth has no effect/);
     }
@@ -97,6 +102,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     const variable = 'extraEnvVars[0].name=SERVER_JVMFLAGS,extraEnvVars[0].valueFrom.secretKeyRef';
     for (const [values, refusal] of [
       ['port=2182,service.port=2183', /service.port=2183 contradicts port=2182/],
+      ['tls.certManager.enabled=true,tls.certManager.issuerRef.kind=Issuer', /issuerRef.*name/],
       ['tls.certManager.dnsNames={zk}', /dnsNames has no effect/],
       [`jaas.secret=users,${variable}.name=flags`, /jaas.secret has no effect/],
     ] as const) {

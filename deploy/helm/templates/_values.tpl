@@ -51,8 +51,11 @@ and with what follows from them, such as `name`.
 
 {{- $name := include "okapi.fullname" . }}
 {{- $_ := set $v "name" $name }}
-{{- /* Applications compose the hosts of Bitnami's chart. A dependency of 0.2.0 has the bare name. */}}
-{{- $standsIn := and (not .Chart.IsRoot) (eq .Chart.Name "zookeeper") (ne $name .Release.Name) }}
+{{- /* Applications compose the hosts of Bitnami's chart. An installed StatefulSet keeps its Service. */}}
+{{- $standsIn := and (not .Chart.IsRoot) (eq .Chart.Name "zookeeper") }}
+{{- if $standsIn }}
+{{- $standsIn = lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "serviceName" "" | ne (print $name "-members") }}
+{{- end }}
 {{- $_ := set $v "headless" ($v.service.headless.servicenameOverride | default (print $name (ternary "-headless" "-members" $standsIn))) }}
 {{- $hosts := list }}
 {{- range until (int $v.replicaCount) }}{{ $hosts = append $hosts (printf "%s-%d.%s" $name . $v.headless) }}{{ end }}

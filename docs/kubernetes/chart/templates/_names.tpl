@@ -11,7 +11,9 @@ The name of the Service and of the StatefulSet. A chart that depends on this one
 {{- /* A dependency that was installed under the bare name keeps it, since its volumes have it. */}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | default (lookup "v1" "ConfigMap" .Release.Namespace (print $name "-ensemble")) }}
 {{- $isOwn := eq (dig "metadata" "labels" "app.kubernetes.io/name" "" $installed) $app }}
-{{- if not $isOwn }}
+{{- /* The rule of Bitnami's chart, by which the charts of applications compose the name. */}}
+{{- $isNamed := and (not .Chart.IsRoot) (eq .Chart.Name "zookeeper") (contains $app $name) }}
+{{- if not (or $isOwn $isNamed) }}
 {{- $name = printf "%s-%s" $name $app | lower | replace "_" "-" }}
 {{- $name = include "okapi.shortName" $name }}
 {{- end }}

@@ -51,7 +51,7 @@ export const serviceCheckText: CommandText = {
   name: 'service check',
   description:
     'Prints a line and exits with 1 if a process listens on a client port of a configuration, or ' +
-    'if a server of Okapi uses its data. Otherwise it prints nothing. The unit of the Debian ' +
+    'if a server is known to use its data. Otherwise it prints nothing. The unit of the Debian ' +
     'package runs this before each start.',
   operands: serviceInstallText.operands,
   options: [],

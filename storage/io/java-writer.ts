@@ -28,18 +28,18 @@ export async function findJavaWriter(directory: string): Promise<number | null> 
 
 async function writesLogOf(directory: string, link: string): Promise<boolean> {
   const name = path.basename(await targetOf(link));
-  if (zxidOfLogFile(name) === null) return false;
-  // In a container, the same file has another path.
-  const options = { bigint: true } as const;
-  return Promise.all([
-    stat(link, options),
-    stat(`${directory}/${name}`, options),
-    lstat(link),
-  ]).then(
-    ([theirs, ours, { mode }]) =>
-      theirs.dev === ours.dev && theirs.ino === ours.ino && (mode & WRITES) !== 0,
-    () => false,
+  return (
+    zxidOfLogFile(name) !== null && writesFile(`${directory}/${name}`, link).catch(() => false)
   );
+}
+
+/** Compares inodes, because in a container the same file has another path. */
+async function writesFile(file: string, link: string): Promise<boolean> {
+  const ours = await stat(file, { bigint: true });
+  if (((await lstat(link)).mode & WRITES) === 0) return false;
+  // This comes last: it waits for the other file system, which can be a dead mount.
+  const theirs = await stat(link, { bigint: true });
+  return theirs.dev === ours.dev && theirs.ino === ours.ino;
 }
 
 /** Processes end at any moment, and those of other users cannot be read. */

@@ -59,7 +59,7 @@ class Site {
   }
 
   okapi(command: string, env: Readonly<Record<string, string>> = {}): Promise<ProgramResult> {
-    const args = [OKAPI_MAIN, command, this.configFile];
+    const args = [OKAPI_MAIN, ...command.split(' '), this.configFile];
     return runProgram({ command: process.execPath, args, env, timeoutMs: 120_000 });
   }
 
@@ -172,6 +172,7 @@ test("no server starts on the log that Apache's writes, also with another port a
   const { size } = await stat(log);
   const report = await beside.okapi('doctor');
   assert.match(report.stdout, new RegExp(`Apache ZooKeeper writes to .*process ${pid}`));
+  assert.match((await beside.okapi('service check')).stdout, new RegExp(`^process ${pid} serves`));
   const { exitCode, stderr } = await beside.okapi('start', env);
   if (exitCode === 0) await beside.okapi('stop', env);
   assert.match(stderr, new RegExp(`in use by process ${pid} \\(Apache ZooKeeper\\); stop that`));

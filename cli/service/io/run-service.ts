@@ -1,6 +1,6 @@
 import { chown, mkdir, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { checkpointDirectory } from '../../../storage/files/data-directories.ts';
+import { checkpointDirectory, dataDirectories } from '../../../storage/files/data-directories.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
@@ -141,7 +141,9 @@ async function findOther(configFile: string, ports: DiskPorts): Promise<string |
   // The ports can stand in the server line that `myid` selects.
   const config = await readOwnConfig(configFile, { systemProperties: new Map() }, ports);
   const { dataDir, dataLogDir, clientPortAddress, clientPort, secureClient } = config;
-  const pid = await new PidFile({ configFile, dataDir, dataLogDir }).lockHolder();
+  const pid =
+    (await new PidFile({ configFile, dataDir, dataLogDir }).lockHolder()) ??
+    (await ports.javaWriter(dataDirectories(config).logDir));
   if (pid !== null) return `process ${pid} serves the data of ${configFile}`;
   for (const place of [{ address: clientPortAddress, port: clientPort }, secureClient]) {
     if (place === null || place.port <= 0) continue;

@@ -94,6 +94,7 @@ const CASES: [cluster: string, size: string, expected: RegExp][] = [
   ['1m: 1m', '2', ACCEPTED],
   ['2: 2 2', '1m', ACCEPTED],
   ['none: 3 3 3', '5', /3 to 5 at once/],
+  ['none: 3 3 3', '4', ACCEPTED],
   ['none: -', '3', /3 members on the volumes of 1/],
   ['none: - - -', '3', ACCEPTED],
   ['3: 3 3 3', '3,fullnameOverride=other', /set fullnameOverride=zookeeper/],
@@ -199,7 +200,12 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     objects = claims.slice(1);
     await assertBoth(sized('3'), /without the claims data-zookeeper-0:/);
     objects = claims;
-    await assertBoth('dataLogDir=/datalog', /without the claims data-log-zookeeper-0, /);
+    await assertBoth('dataLogDir=/datalog', /remove dataLogDir/);
+    objects = [...claims, { ...claims[0], metadata: { name: 'data-log-zookeeper-1' } }];
+    await assertBoth('dataLogDir=/datalog', /claims data-log-zookeeper-0, data-log-zookeeper-2:/);
+    objects = await clusterOf('none: 3! -');
+    objects[0].metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
+    await assertBoth(sized('3'), /without the claims data-zookeeper-0, data-zookeeper-2:/);
   });
 
   test('starts no empty ensemble in place of one under another alias or chart', async () => {
@@ -227,8 +233,12 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     objects[0].metadata.labels['app.kubernetes.io/name'] = 'zookeeper';
     objects[0].spec.selector.matchLabels['app.kubernetes.io/name'] = 'zookeeper';
     const alias = await writeParent(`${temp.path}/solr`, ['zookeeper']);
-    const aliased = await render('zookeeper.enabled=true', { chart: alias, args });
-    assert.equal(aliased.set.spec.serviceName, 'zookeeper-members');
+    const serviceName = async (): Promise<string> =>
+      (await render('zookeeper.enabled=true', { chart: alias, args })).set.spec.serviceName;
+    assert.equal(await serviceName(), 'zookeeper-members');
+    objects.shift();
+    objects.find((it) => it.kind === 'Pod').spec.subdomain = 'zookeeper-members';
+    assert.equal(await serviceName(), 'zookeeper-members');
   });
 
   test('stays near the size of revisions to which a rollback is not checked', async () => {

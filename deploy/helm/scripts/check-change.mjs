@@ -42,7 +42,7 @@ async function findRefusal() {
   if (members.length === 0) {
     return volumeCount === 0
       ? refusalOfNewVolumes(sets, claims)
-      : refusalOfKeptVolumes(volumeCount, claims);
+      : ((await refusalOfKeptVolumes(volumeCount)) ?? refusalOfLostVolumes(claims, wanted.size));
   }
   const [{ size, firstId }] = members;
   if (size === 0) {
@@ -57,6 +57,9 @@ async function findRefusal() {
   if (firstId !== wanted.firstId && unready.length < size) {
     return `cannot change the numbers of the members: their volumes have them; set minServerId=${firstId}`;
   }
+  // Pods can outlive their StatefulSet, and hold claims that are being deleted.
+  const lost = !sets.has(name) && volumeCount > 0 && refusalOfLostVolumes(claims, staying.length);
+  if (lost) return lost;
   const reason = size === wanted.size ? null : reasonAgainstSize(members, unready);
   return reason && `cannot change the number of members from ${size} to ${wanted.size}${reason}`;
 }
@@ -75,22 +78,28 @@ function refusalOfNewVolumes(sets, claims) {
   return `cannot start ${name} on new, empty volumes: this release has the ensemble ${other}; to go on with its data, set fullnameOverride=${other}, or for a second ensemble fullnameOverride=${name}`;
 }
 
-async function refusalOfKeptVolumes(volumeCount, claims) {
+async function refusalOfKeptVolumes(volumeCount) {
   const records = await list('api/v1', `configmaps?fieldSelector=metadata.name=${name}-ensemble`);
   const last = records.get(`${name}-ensemble`)?.data.replicaCount;
-  if (Number(last ?? volumeCount) === wanted.size) return refusalOfLostVolumes(claims);
+  if (Number(last ?? volumeCount) === wanted.size) return null;
   const remedy =
     last === undefined
-      ? `set replicaCount to the number that the ensemble had last, and delete the claims data-${name}-N of members that were removed before`
+      ? `set replicaCount to the number that the ensemble had last, and delete the claims data-${name}-N of members that were removed before; for missing claims, see "Lost volumes" in docs/helm.md`
       : `begin with replicaCount=${last}, or delete the ConfigMap ${name}-ensemble if another chart has changed that number since`;
   return `cannot start ${wanted.size} members on the volumes of ${last ?? volumeCount}: a majority could lack the latest writes; ${remedy}`;
 }
 
-function refusalOfLostVolumes(claims) {
+function refusalOfLostVolumes(claims, size) {
+  const isLog = (claim) => claim.replace(/\d$/, '') === `data-log-${name}-`;
+  if (wanted.hasLogVolume && ![...claims.keys()].some(isLog)) {
+    return `cannot start without the claims data-log-${name}-N: the latest writes would be missing; remove dataLogDir if the ensemble had none, or restore a backup`;
+  }
   const kinds = wanted.hasLogVolume ? ['data', 'data-log'] : ['data'];
   const claimsOf = (_, at) => kinds.map((kind) => `${kind}-${name}-${at}`);
-  const needed = Array.from({ length: wanted.size }, claimsOf).flat();
-  const missing = needed.filter((claim) => !claims.has(claim));
+  const needed = Array.from({ length: size }, claimsOf).flat();
+  const missing = needed.filter(
+    (it) => !claims.has(it) || claims.get(it).metadata.deletionTimestamp,
+  );
   if (missing.length === 0) return null;
   return `cannot start without the claims ${missing.join(', ')}: members on empty volumes could outvote those with the data; see "Lost volumes" in docs/helm.md`;
 }

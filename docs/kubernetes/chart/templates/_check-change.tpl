@@ -43,8 +43,10 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- end }}
 
 {{- $claims := list }}
+{{- $deleted := list }}
 {{- range (lookup "v1" "PersistentVolumeClaim" $namespace "").items }}
 {{- $claims = append $claims .metadata.name }}
+{{- if .metadata.deletionTimestamp }}{{ $deleted = append $deleted .metadata.name }}{{ end }}
 {{- $labels := .metadata.labels | default dict }}
 {{- if and (regexMatch "^data-.*-0$" .metadata.name) (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (has (get $labels "app.kubernetes.io/name") (list "okapi" "zookeeper" $.Chart.Name)) }}
 {{- $other = $other | default (regexReplaceAll "^data-(log-)?|-0$" .metadata.name "") }}
@@ -78,18 +80,7 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- else if and $last (ne $wanted $last) }}
 {{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; begin with replicaCount=%[2]d, or delete the ConfigMap %[3]s-ensemble if another chart has changed that number since" $wanted $last $v.name) }}
 {{- else if and (not $last) (ne $wanted (int $volumeCount)) }}
-{{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; set replicaCount to the number that the ensemble had last, and delete the claims data-%s-N of members that were removed before" $wanted $volumeCount $v.name) }}
-{{- else }}
-{{- $missing := list }}
-{{- range $at := until $wanted }}
-{{- range empty $v.dataLogDir | ternary (list "data") (list "data" "data-log") }}
-{{- $claim := printf "%s-%s-%d" . $v.name $at }}
-{{- if not (has $claim $claims) }}{{ $missing = append $missing $claim }}{{ end }}
-{{- end }}
-{{- end }}
-{{- if $missing }}
-{{- fail (printf "cannot start without the claims %s: members on empty volumes could outvote those with the data; see \"Lost volumes\" in docs/helm.md" (join ", " $missing)) }}
-{{- end }}
+{{- fail (printf "cannot start %d members on the volumes of %d: a majority could lack the latest writes; set replicaCount to the number that the ensemble had last, and delete the claims data-%s-N of members that were removed before; for missing claims, see \"Lost volumes\" in docs/helm.md" $wanted $volumeCount $v.name) }}
 {{- end }}
 {{- else if not $size }}
 {{- fail (printf "cannot take over %s: its pods are those of another chart; see \"From another chart\" in docs/helm.md, or choose another name" $v.name) }}
@@ -98,6 +89,23 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 {{- else if ne (int $present.firstId) (int $v.minServerId) }}
 {{- if lt (len $unready) $size }}
 {{- fail (printf "cannot change the numbers of the members: their volumes have them; set minServerId=%v" $present.firstId) }}
+{{- end }}
+{{- end }}
+
+{{- /* Pods can outlive their StatefulSet, and hold claims that are being deleted. */}}
+{{- if and (not $set) $volumeCount }}
+{{- if and $v.dataLogDir (not (regexMatch (printf " data-log-%s-[0-9] " $v.name) (printf " %s " (join " " $claims)))) }}
+{{- fail (printf "cannot start without the claims data-log-%s-N: the latest writes would be missing; remove dataLogDir if the ensemble had none, or restore a backup" $v.name) }}
+{{- end }}
+{{- $missing := list }}
+{{- range $at := min $wanted ($size | default $wanted) | int | until }}
+{{- range empty $v.dataLogDir | ternary (list "data") (list "data" "data-log") }}
+{{- $claim := printf "%s-%s-%d" . $v.name $at }}
+{{- if or (not (has $claim $claims)) (has $claim $deleted) }}{{ $missing = append $missing $claim }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if $missing }}
+{{- fail (printf "cannot start without the claims %s: members on empty volumes could outvote those with the data; see \"Lost volumes\" in docs/helm.md" (join ", " $missing)) }}
 {{- end }}
 {{- end }}
 

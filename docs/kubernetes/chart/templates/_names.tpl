@@ -13,8 +13,8 @@ The name of the Service and of the StatefulSet. A chart that depends on this one
 {{- $isOwn := eq (dig "metadata" "labels" "app.kubernetes.io/name" "" $installed) $app }}
 {{- /* The rule of Bitnami's chart, by which the charts of applications compose the name. */}}
 {{- $isNamed := and (not .Chart.IsRoot) (eq .Chart.Name "zookeeper") (contains $app $name) }}
-{{- if not (or $isOwn $isNamed) }}
-{{- $name = printf "%s-%s" $name $app | lower | replace "_" "-" }}
+{{- if not $isOwn }}
+{{- if not $isNamed }}{{ $name = printf "%s-%s" $name $app | lower | replace "_" "-" }}{{ end }}
 {{- $name = include "okapi.shortName" $name }}
 {{- end }}
 {{- end }}

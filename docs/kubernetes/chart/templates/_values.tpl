@@ -51,10 +51,11 @@ and with what follows from them, such as `name`.
 
 {{- $name := include "okapi.fullname" . }}
 {{- $_ := set $v "name" $name }}
-{{- /* Applications compose the hosts of Bitnami's chart. An installed StatefulSet keeps its Service. */}}
+{{- /* Applications compose the hosts of Bitnami's chart. Installed members keep their Service. */}}
 {{- $standsIn := and (not .Chart.IsRoot) (eq .Chart.Name "zookeeper") }}
 {{- if $standsIn }}
-{{- $standsIn = lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "serviceName" "" | ne (print $name "-members") }}
+{{- $ofPod := lookup "v1" "Pod" .Release.Namespace (print $name "-0") | dig "spec" "subdomain" "" }}
+{{- $standsIn = lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "serviceName" $ofPod | ne (print $name "-members") }}
 {{- end }}
 {{- $_ := set $v "headless" ($v.service.headless.servicenameOverride | default (print $name (ternary "-headless" "-members" $standsIn))) }}
 {{- $hosts := list }}

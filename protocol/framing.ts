@@ -93,6 +93,11 @@ export class FrameReader {
     return received.buffer.subarray(at, at + length);
   }
 
+  /** Consumes bytes that `peek` has returned. They must not be part of a pooled frame. */
+  skip(length: number): void {
+    this.#received.start += length;
+  }
+
   /**
    * Finds the next frame and stores it in `buffer`, `start`, `end`. `invalid` means a length that
    * is negative or above the limit: the stream is unusable from then on.

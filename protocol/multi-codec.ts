@@ -9,9 +9,16 @@ import {
   readMultiHeader,
   writeMultiHeader,
 } from './generated/proto.ts';
+import { isKeeperOp } from './keeper.ts';
 import { OpCode } from './op-code.ts';
 import { RecentAcl } from './recent-acl.ts';
-import { readRaisingRequest, readWriteRequest, type WriteRequest } from './write-request.ts';
+import {
+  isCreate,
+  readKeeperRequest,
+  readRaisingRequest,
+  readWriteRequest,
+  type WriteRequest,
+} from './write-request.ts';
 
 /** A read operation of a multiRead. */
 export type MultiReadOp =
@@ -36,7 +43,7 @@ export class MultiRequestError extends Error {
 }
 
 /**
- * Decodes a multi, or a raisingMulti if `requestType` says so.
+ * Decodes a multi, or a raisingMulti or keeperMulti if `requestType` says so.
  *
  *   multi = {MultiHeader(type, false, -1), record of that type}*, MultiHeader(-1, true, -1)
  *
@@ -87,10 +94,13 @@ export function* readMultiInSteps(
         reads.push({ type, request: readGetDataRequest(reader) });
         break;
       default:
-        if (type !== OpCode.raise || !isRaising) {
+        if (type === OpCode.raise && isRaising) {
+          writes.push(read(reader, type, acls));
+        } else if (isKeeperOp(type) && requestType === OpCode.keeperMulti) {
+          writes.push(readKeeperRequest(reader, type, acls));
+        } else {
           throw new MultiRequestError(`operation of type ${type} can't be part of a multi`);
         }
-        writes.push(read(reader, type, acls));
     }
     if (writes.length > 0 && reads.length > 0) {
       throw new MultiRequestError('a multi must not both read and write');
@@ -100,6 +110,22 @@ export function* readMultiInSteps(
   if (writes.length > 0) return { kind: 'write', ops: writes };
   if (reads.length > 0) return { kind: 'read', ops: reads };
   return { kind: 'empty', ops: [] };
+}
+
+/**
+ * Returns whether a multi contains an operation of ClickHouse Keeper.
+ *
+ * @throws JuteError
+ */
+export function hasKeeperOp(reader: JuteReader, acls: RecentAcl): boolean {
+  for (;;) {
+    const { type, done } = readMultiHeader(reader);
+    if (done) return false;
+    const isOrdinary =
+      isCreate(type) || type === OpCode.delete || type === OpCode.setData || type === OpCode.check;
+    if (!isOrdinary) return isKeeperOp(type);
+    readWriteRequest(reader, type, acls);
+  }
 }
 
 /** Checks a create without a TTL, and gives it the type under which it is executed. */

@@ -33,6 +33,15 @@ export const OpCode = {
   setWatches2: 105,
   addWatch: 106,
   whoAmI: 107,
+  /** Those of ClickHouse Keeper; see `keeper.ts`. No transaction has these types. */
+  filteredList: 500,
+  checkNotExists: 501,
+  createIfNotExists: 502,
+  removeRecursive: 503,
+  checkStat: 504,
+  tryRemove: 505,
+  listWithStatAndData: 506,
+  listRecursive: 507,
   /** Okapi's own, far from the numbers of Apache ZooKeeper. */
   explainAccess: 1000,
   httpTicket: 1001,
@@ -42,6 +51,11 @@ export const OpCode = {
   /** Only within a raisingMulti. */
   raise: 1004,
   getLifetimes: 1005,
+  /**
+   * A client's multi that contains operations of ClickHouse Keeper. Its server gives it this type,
+   * so that a leader executes it only for a server that can write the reply.
+   */
+  keeperMulti: 1006,
   createSession: -10,
   closeSession: -11,
   error: -1,
@@ -51,7 +65,7 @@ export type OpCode = (typeof OpCode)[keyof typeof OpCode];
 
 /** Returns whether a request is a list of writes. */
 export function isMulti(type: number): boolean {
-  return type === OpCode.multi || type === OpCode.raisingMulti;
+  return type === OpCode.multi || type === OpCode.raisingMulti || type === OpCode.keeperMulti;
 }
 
 const NAMES: ReadonlyMap<number, string> = new Map(

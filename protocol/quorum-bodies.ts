@@ -1,7 +1,9 @@
 /** Encodes and decodes the data of QuorumPackets. */
+
 import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
 import { type LearnerInfo, readLearnerInfo, writeLearnerInfo } from './generated/quorum.ts';
 import { INT64_ZERO } from './int64.ts';
+import type { KeeperSupport } from './keeper.ts';
 import { PacketType } from './packet-type.ts';
 import { dataOfPacket, encodePacket } from './quorum-packet.ts';
 import { QuorumPacketError } from './quorum-packet-reader.ts';
@@ -91,6 +93,8 @@ export type EpochAck = {
   readonly knowsProfiles: boolean;
   /** Whether it knows the packet PROGRESS. */
   readonly knowsProgress: boolean;
+  /** What it has of the requests of ClickHouse Keeper, as of its last leader. */
+  readonly keeper: KeeperSupport;
 };
 
 const TRUNCATES_EXACTLY = 1;
@@ -101,6 +105,19 @@ const IS_WITNESS = 8;
 const STORES_HISTORY = 16;
 const KNOWS_PROFILES = 32;
 const KNOWS_PROGRESS = 256;
+/** These two bits are the same in the abilities of a learner and of a leader. */
+const HAS_KEEPER_REQUESTS = 512;
+const ANNOUNCES_KEEPER_FLAGS = 1024;
+
+function keeperBitsOf(keeper: KeeperSupport): number {
+  if (keeper === 'announced') return HAS_KEEPER_REQUESTS | ANNOUNCES_KEEPER_FLAGS;
+  return keeper === 'withheld' ? HAS_KEEPER_REQUESTS : 0;
+}
+
+function keeperSupportOf(abilities: number): KeeperSupport {
+  if ((abilities & HAS_KEEPER_REQUESTS) === 0) return 'none';
+  return (abilities & ANNOUNCES_KEEPER_FLAGS) === 0 ? 'withheld' : 'announced';
+}
 
 /**
  * ACKEPOCH:
@@ -117,7 +134,8 @@ export function encodeEpochAck(ack: EpochAck): Buffer {
     (ack.isWitness ? IS_WITNESS : 0) |
     (ack.knowsProfiles ? KNOWS_PROFILES : 0) |
     (ack.knowsProgress ? KNOWS_PROGRESS : 0) |
-    (ack.storesHistory ? STORES_HISTORY : 0);
+    (ack.storesHistory ? STORES_HISTORY : 0) |
+    keeperBitsOf(ack.keeper);
   if (abilities === 0) return encodeInt(ack.currentEpoch);
   return Buffer.concat([encodeInt(ack.currentEpoch), encodeInt(abilities)]);
 }
@@ -135,22 +153,23 @@ export function decodeEpochAck(data: Buffer | null): EpochAck {
     storesHistory: (abilities & STORES_HISTORY) !== 0,
     knowsProfiles: (abilities & KNOWS_PROFILES) !== 0,
     knowsProgress: (abilities & KNOWS_PROGRESS) !== 0,
+    keeper: keeperSupportOf(abilities),
   };
 }
 
-/** Which requests of Okapi's own a learner may forward. */
-export type LeaderAbilities = { readonly canRaise: boolean };
+/** Which requests that Apache ZooKeeper lacks a learner may forward. */
+export type LeaderAbilities = { readonly canRaise: boolean; readonly keeper: KeeperSupport };
 
 const CAN_RAISE = 1;
 
-/** UPTODATE: `data = abilities:int?`. Apache's servers neither send nor read the data. */
-export function encodeLeaderAbilities({ canRaise }: LeaderAbilities): Buffer {
-  return encodeInt(canRaise ? CAN_RAISE : 0);
+/** UPTODATE, ABILITIES: `data = abilities:int?`. Apache's servers neither send nor read it. */
+export function encodeLeaderAbilities({ canRaise, keeper }: LeaderAbilities): Buffer {
+  return encodeInt((canRaise ? CAN_RAISE : 0) | keeperBitsOf(keeper));
 }
 
 export function decodeLeaderAbilities(data: Buffer | null): LeaderAbilities {
   const abilities = data === null || data.length < 4 ? 0 : data.readInt32BE(0);
-  return { canRaise: (abilities & CAN_RAISE) !== 0 };
+  return { canRaise: (abilities & CAN_RAISE) !== 0, keeper: keeperSupportOf(abilities) };
 }
 
 /**

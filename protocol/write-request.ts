@@ -1,5 +1,5 @@
-import type { Int64, JuteReader } from 'jute-ts';
-import type { ACL } from './generated/data.ts';
+import { type Int64, JuteReader } from 'jute-ts';
+import { type ACL, readStat, type Stat } from './generated/data.ts';
 import { INT64_ZERO } from './int64.ts';
 import { OpCode } from './op-code.ts';
 import type { PathBytes } from './path-bytes.ts';
@@ -91,4 +91,23 @@ export function readRaisingRequest(
   reader.field = 'minimum';
   // A copy would have another layout, which slows down the functions for ordinary requests.
   return Object.assign(request, { minimum: reader.readInt() });
+}
+
+/**
+ * Reads an operation of ClickHouse Keeper; `keeper.ts` has the forms. The limit of a
+ * removeRecursive is in `version`.
+ *
+ * @throws JuteError
+ */
+export function readKeeperRequest(reader: JuteReader, type: number, acls: RecentAcl): WriteRequest {
+  const form = type === OpCode.createIfNotExists ? OpCode.create : OpCode.check;
+  const request = readWriteRequest(reader, form, acls);
+  if (type === OpCode.checkStat) readStat(reader);
+  return Object.assign(request, { type });
+}
+
+/** Returns the Stat of a checkStat that `readKeeperRequest` has read. */
+export function expectedStatOf({ bytes, pathAt, pathBytes }: WriteRequest): Stat {
+  // The version is between the path and the Stat.
+  return readStat(new JuteReader().reset(bytes, pathAt + pathBytes + 4));
 }

@@ -225,6 +225,7 @@ export class QuorumPeer {
         ...(this.#memory === null ? [] : [this.#memory]),
       ]),
       memory: this.#memory,
+      keeper: this.#clients.keeper,
       observer: new RequestObservers([
         this.blame,
         ...(audit === null

@@ -20,6 +20,10 @@ export const TurnBudget = {
   /** Input of a client that never waits for its first share, and the time for longer input. */
   SHORT_INPUT_BYTES: 2048,
   LONG_INPUT_MS: 5,
+  /** Time after which a list of ClickHouse ends the share of its client. */
+  LIST_MS: 5,
+  /** Children from which on no request is read behind such a list while it waits for a write. */
+  LONG_LIST_CHILDREN: 10_000,
   /** Reads from sockets in a turn, and their time: one read can set thousands of watches. */
   INPUTS: 256,
   INPUT_MS: 10,
@@ -46,6 +50,8 @@ export const TurnBudget = {
   LONG_MULTI_BYTES: 32_768,
   /** Number of ephemeral nodes from which on the end of their session is prepared in steps. */
   LONG_SESSION_EPHEMERALS: 2000,
+  /** Nodes that a recursive remove can visit and still be prepared in the turn of its request. */
+  SHORT_REMOVAL: 16,
   /** Nodes of a multi whose digests are computed in a step. */
   DIGESTS: 5000,
   /** Operations of a multi above which a leader commits nothing else in the same turn. */

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { Id } from '../../protocol/generated/data.ts';
-import type { LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import type { LeaderAbilities, LearnerRequest } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { EpochIds } from '../history-origin.ts';
 import type { QuorumVerifier } from '../quorum-verifier.ts';
@@ -164,6 +164,8 @@ export interface LeaderEffects<P extends LeaderProposal> {
   onClientCount(learner: LearnerHandler, count: number): void;
   /** Handles the data of a learner's PROFILE packet. */
   onProfile(learner: LearnerHandler, data: Buffer | null): void;
+  /** Returns what a learner that begins to serve clients may forward. */
+  abilities(): LeaderAbilities;
   /** Reports that a learner has the history, and serves clients from now on. */
   onActive(learner: LearnerHandler, joined: 'at the start' | 'later'): void;
   /** Returns whether all requests that this server has received have results. */

@@ -444,7 +444,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
       this.#start.onSynchronized(learner);
       return;
     }
-    learner.activate();
+    learner.activate(this.#effects.abilities());
     this.#witnesses.update();
     this.#effects.onActive(learner, 'later');
   }
@@ -507,7 +507,7 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     this.#effects.established(zxid);
     for (const learner of this.#learners.all) {
       if (learner.state !== 'synchronized') continue;
-      learner.activate();
+      learner.activate(this.#effects.abilities());
       this.#effects.onActive(learner, 'at the start');
     }
     this.#witnesses.onEstablished();

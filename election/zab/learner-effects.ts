@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import type { KeeperSupport } from '../../protocol/keeper.ts';
 import type { TouchedSession } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { EpochIds, HistoryOrigin, OriginConflict } from '../history-origin.ts';
@@ -21,6 +22,8 @@ export type LearnerOptions = {
   readonly isLogging: boolean;
   /** Whether observers can connect to this server, which may be Apache's. Absent if not. */
   readonly servesObservers?: boolean;
+  /** As in EpochAck. Default 'none'. */
+  readonly keeper?: KeeperSupport;
   /** Version of the last seen quorum configuration. */
   readonly configVersion: Int64;
   readonly tickTimeMs: number;
@@ -98,6 +101,8 @@ export interface LearnerEffects {
    * Handles a question for the number of this server's clients: null; or how many of them may stay.
    */
   onClientBalance(target: number | null): void;
+  /** Reports that `leaderAbilities` of the learner have changed. */
+  onAbilities(): void;
   /** Handles the data of a PROFILE packet. */
   onProfile(data: Buffer | null): void;
   /** Reports that the client of a session has connected to another server. */

@@ -3,6 +3,7 @@ import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
+import type { KeeperSupport } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   decodeEpochAck,
@@ -117,6 +118,7 @@ export class LearnerHandler {
   #storesHistory = false;
   #knowsProfiles = false;
   #knowsProgress = false;
+  #keeper: KeeperSupport | null = null;
   #reportedProgress: string | null = null;
   #epoch = 0;
   #silentHalfTicks = 0;
@@ -184,6 +186,11 @@ export class LearnerHandler {
   /** See `EpochAck`. */
   get storesHistory(): boolean {
     return this.#storesHistory;
+  }
+
+  /** See `EpochAck`; null before that has arrived. */
+  get keeper(): KeeperSupport | null {
+    return this.#keeper;
   }
 
   /** Whether the learner knows the packet PROFILE. */
@@ -329,9 +336,16 @@ export class LearnerHandler {
   }
 
   /** Lets the learner serve clients, because it belongs to the established quorum. */
-  activate(abilities: LeaderAbilities = { canRaise: true }): void {
+  activate(abilities: LeaderAbilities): void {
     this.#state = 'active';
     this.send(encodePacket(PacketType.UPTODATE, INT64_MINUS_ONE, encodeLeaderAbilities(abilities)));
+  }
+
+  /** Tells a learner that serves clients of a change of the abilities, if it concerns it. */
+  updateAbilities(abilities: LeaderAbilities): void {
+    if (this.#state !== 'active' || this.#keeper === 'none') return;
+    const data = encodeLeaderAbilities(abilities);
+    this.send(encodePacket(PacketType.ABILITIES, INT64_MINUS_ONE, data));
   }
 
   /** Replies whether a session is alive. */
@@ -450,6 +464,7 @@ export class LearnerHandler {
     this.#storesHistory = ack.storesHistory;
     this.#knowsProfiles = ack.knowsProfiles;
     this.#knowsProgress = ack.knowsProgress;
+    this.#keeper = ack.keeper;
     this.#state = 'accepted';
     this.#master.onEpochAck(this, ack.currentEpoch);
   }

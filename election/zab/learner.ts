@@ -385,6 +385,7 @@ export class Learner {
       knowsHandOver: true,
       knowsProfiles: true,
       knowsProgress: true,
+      keeper: this.#options.keeper ?? 'none',
       isWitness: this.#isWitness,
       storesHistory: this.#options.isLogging,
     };
@@ -519,6 +520,10 @@ export class Learner {
         this.#effects.onClientBalance(
           packet.data === null ? null : decodeInt(asBuffer(packet.data)),
         );
+        break;
+      case PacketType.ABILITIES:
+        this.#leaderAbilities = decodeLeaderAbilities(asBuffer(packet.data));
+        this.#effects.onAbilities();
         break;
       case PacketType.PROFILE:
         this.#effects.onProfile(asBuffer(packet.data));

@@ -193,6 +193,11 @@ export class ObserverMaster implements LearnerMaster {
     this.#forward(observer, SYNC);
   }
 
+  /** Passes on that `leaderAbilities` of the options have changed. */
+  onAbilities(): void {
+    for (const observer of this.#observers) observer.updateAbilities(this.#options.leaderAbilities);
+  }
+
   /** Passes on that a session has left this server and its observers, or is about to end. */
   onMoved(sessionId: Int64): void {
     for (const observer of this.#observers) observer.sessionMoved(sessionId);

@@ -33,12 +33,15 @@ export const POSITION = 'zxid';
  */
 export const MEMBERS = 'memb';
 
+/** ClickHouse Keeper's command that lists the feature flags. Only with `clickhouse.enabled`. */
+export const FEATURE_FLAGS_WORD = 'ftfl';
+
 /** Commands that Apache ZooKeeper does not have. `whitelistEntryOf` says what allows them. */
 export type OwnWord = typeof LOADING | typeof POSITION | typeof MEMBERS;
 
 export const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
-type Command = FourLetterWord | OwnWord | typeof TELNET_CLOSE;
+type Command = FourLetterWord | OwnWord | typeof FEATURE_FLAGS_WORD | typeof TELNET_CLOSE;
 
 /** Commands by the first four bytes of a connection, as a signed big-endian integer. */
 const BY_CODE: ReadonlyMap<number, Command> = new Map<number, Command>([
@@ -46,6 +49,7 @@ const BY_CODE: ReadonlyMap<number, Command> = new Map<number, Command>([
   [codeOf(LOADING), LOADING],
   [codeOf(POSITION), POSITION],
   [codeOf(MEMBERS), MEMBERS],
+  [codeOf(FEATURE_FLAGS_WORD), FEATURE_FLAGS_WORD],
   [0xfff4_fffd | 0, TELNET_CLOSE],
 ]);
 

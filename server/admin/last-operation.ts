@@ -39,6 +39,15 @@ const NAMES: ReadonlyMap<number, string> = new Map<number, string>([
   [OpCode.raisingMulti, 'MULT'],
   [OpCode.raisingSetACL, 'SETA'],
   [OpCode.getLifetimes, 'GETL'],
+  [OpCode.filteredList, 'GETC'],
+  [OpCode.listWithStatAndData, 'GETC'],
+  [OpCode.listRecursive, 'GETC'],
+  [OpCode.checkNotExists, 'CHEC'],
+  [OpCode.checkStat, 'CHEC'],
+  [OpCode.createIfNotExists, 'CREA'],
+  [OpCode.tryRemove, 'DELE'],
+  [OpCode.removeRecursive, 'DELE'],
+  [OpCode.keeperMulti, 'MULT'],
 ]);
 
 /** Returns the short name of a request type; `NA` for types without one (auth, sasl). */

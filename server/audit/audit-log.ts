@@ -2,6 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { shortened } from '../../lib/client-text.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
+import { isKeeperOp } from '../../protocol/keeper.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { pathText } from '../../protocol/path-bytes.ts';
@@ -10,6 +11,7 @@ import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { Request } from '../request/request.ts';
 import type { RequestObserver } from '../request/request-observer.ts';
+import { matchKeeperOps } from '../request/write/keeper-results.ts';
 import { type Matched, matchOps } from '../request/write/raising-results.ts';
 import type { AuditEvent, AuditOutput } from './audit-event.ts';
 import {
@@ -92,7 +94,7 @@ export class AuditLog implements RequestObserver {
       return;
     }
     let user = who.user ?? '';
-    for (const op of matchOps(ops, txn.ops)) {
+    for (const op of changesOf(ops, txn.ops)) {
       const line = factsOf(op);
       if (line === null) continue;
       this.#output({ ...who, user, ...line, result: 'success' });
@@ -161,6 +163,20 @@ export class AuditLog implements RequestObserver {
     const paths = this.#parts.excludedSetData;
     if (paths === undefined || operation !== 'setData' || result !== 'success') return false;
     return paths.some((path) => path === '/' || znode === path || znode?.startsWith(`${path}/`));
+  }
+}
+
+/** Yields the operations of a multi that has succeeded. Of Keeper's, only those that change. */
+function* changesOf(
+  requests: readonly AuditedOp[],
+  ops: readonly EncodedOp[],
+): Generator<Matched<AuditedOp>> {
+  if (!requests.some(({ type }) => isKeeperOp(type))) {
+    yield* matchOps(requests, ops);
+    return;
+  }
+  for (const { asked, op } of matchKeeperOps(requests, ops)) {
+    if (op.type !== OpCode.check) yield { asked, first: op, second: null };
   }
 }
 

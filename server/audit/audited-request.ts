@@ -11,8 +11,10 @@ import {
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { readMultiRequest } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { pathText } from '../../protocol/path-bytes.ts';
 import { Permission } from '../../protocol/permission.ts';
-import { isCreate, type WriteRequest } from '../../protocol/write-request.ts';
+import { RecentAcl } from '../../protocol/recent-acl.ts';
+import { isCreate, readKeeperRequest, type WriteRequest } from '../../protocol/write-request.ts';
 import type { Request } from '../request/request.ts';
 import type { AuditOperation } from './audit-event.ts';
 
@@ -27,7 +29,7 @@ export type AuditedRequest = {
   readonly ops?: readonly AuditedOp[];
 };
 
-export type AuditedOp = Pick<WriteRequest, 'type' | 'minimum'> & {
+export type AuditedOp = Pick<WriteRequest, 'type' | 'minimum' | 'pathBytes'> & {
   readonly znodeType: string | null;
 };
 
@@ -43,6 +45,10 @@ const OPERATIONS: ReadonlyMap<number, AuditOperation> = new Map([
   [OpCode.multi, 'multiOperation'],
   [OpCode.raisingMulti, 'multiOperation'],
   [OpCode.raisingSetACL, 'setAcl'],
+  [OpCode.createIfNotExists, 'create'],
+  [OpCode.tryRemove, 'delete'],
+  [OpCode.removeRecursive, 'delete'],
+  [OpCode.keeperMulti, 'multiOperation'],
   [OpCode.reconfig, 'reconfig'],
 ]);
 
@@ -69,6 +75,7 @@ function readFacts(type: number, reader: JuteReader): Omit<AuditedRequest, 'oper
   switch (type) {
     case OpCode.create:
     case OpCode.create2:
+    case OpCode.createIfNotExists:
     case OpCode.createContainer: {
       const { path, flags } = readCreateRequest(reader);
       return { znode: path, znodeType: modeName(flags) };
@@ -78,7 +85,12 @@ function readFacts(type: number, reader: JuteReader): Omit<AuditedRequest, 'oper
       return { znode: path, znodeType: modeName(flags) };
     }
     case OpCode.delete:
+    case OpCode.tryRemove:
       return { znode: readDeleteRequest(reader).path };
+    case OpCode.removeRecursive: {
+      const asked = readKeeperRequest(reader, type, new RecentAcl());
+      return { znode: pathText(asked), ops: [auditedOpOf(asked)] };
+    }
     case OpCode.setData:
       return { znode: readSetDataRequest(reader).path };
     case OpCode.setACL:
@@ -91,20 +103,19 @@ function readFacts(type: number, reader: JuteReader): Omit<AuditedRequest, 'oper
       };
     }
     case OpCode.multi:
+    case OpCode.keeperMulti:
     case OpCode.raisingMulti: {
       const multi = readMultiRequest(reader, type);
-      const writes = multi.kind === 'write' ? multi.ops : [];
-      return {
-        ops: writes.map(({ type, flags, minimum }) => ({
-          type,
-          minimum,
-          znodeType: isCreate(type) ? modeName(flags) : null,
-        })),
-      };
+      return { ops: multi.kind === 'write' ? multi.ops.map(auditedOpOf) : [] };
     }
     default:
       return {};
   }
+}
+
+function auditedOpOf({ type, flags, minimum, pathBytes }: WriteRequest): AuditedOp {
+  const creates = isCreate(type) || type === OpCode.createIfNotExists;
+  return { type, minimum, pathBytes, znodeType: creates ? modeName(flags) : null };
 }
 
 const MODE_NAMES: ReadonlyMap<number, string> = new Map(

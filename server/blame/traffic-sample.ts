@@ -1,7 +1,7 @@
 import { OpCode } from '../../protocol/op-code.ts';
 import type { ReplySampler } from '../request/reply-sampler.ts';
 import type { Requester } from '../request/request.ts';
-import { OPERATIONS } from '../request/table.ts';
+import { KEEPER_OPERATIONS } from '../request/table.ts';
 import type { TrafficSlice } from './blame-report.ts';
 import { type BusiestEntry, SpaceSaving, type Traffic } from './space-saving.ts';
 
@@ -58,7 +58,7 @@ export class TrafficSample implements ReplySampler {
     slice.count += weight;
     this.#weight = intervalAfter(slice.count);
     if (type === OpCode.ping) return this.#weight;
-    const isWrite = OPERATIONS.get(type)?.kind === 'write';
+    const isWrite = KEEPER_OPERATIONS.get(type)?.kind === 'write';
     const traffic: Traffic = {
       reads: isWrite ? 0 : weight,
       writes: isWrite ? weight : 0,

@@ -174,6 +174,8 @@ export type Config = {
   readonly digestEnabled: boolean;
   /** TTL nodes. */
   readonly extendedTypesEnabled: boolean;
+  /** Null unless the server has the requests of ClickHouse Keeper (`clickhouse.enabled`). */
+  readonly keeper: KeeperConfig | null;
   /** Read ephemeral owners of TTL nodes as ZooKeeper 3.5.3 wrote them. */
   readonly emulate353TtlNodes: boolean;
   /** Refuse writes that exceed a hard quota. */
@@ -413,6 +415,16 @@ export type RequestThrottleConfig = {
   readonly dropStale: boolean;
   /** A request is stale when it waited longer than its session's timeout. */
   readonly staleLatencyCheck: boolean;
+};
+
+/** What a server offers to ClickHouse. */
+export type KeeperConfig = {
+  readonly availabilityZone: string | null;
+  /**
+   * Whether `extendedTypesEnabled` is true only by default. Other members may then lack it until
+   * the feature flags are announced.
+   */
+  readonly impliesTtl: boolean;
 };
 
 /** Limits of one multiRead; null: there is no limit. */

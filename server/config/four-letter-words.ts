@@ -38,5 +38,5 @@ export function allowsWord(word: string, config: WordsConfig): boolean {
  */
 export function whitelistEntryOf(word: string, { enforceAuth }: WordsConfig): string {
   if (word === 'memb') return enforceAuth.enabled ? 'conf' : 'srvr';
-  return word === 'load' || word === 'zxid' ? 'srvr' : word;
+  return word === 'load' || word === 'zxid' || word === 'ftfl' ? 'srvr' : word;
 }

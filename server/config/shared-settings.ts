@@ -84,6 +84,7 @@ const MINOR: readonly Row[] = [
   ['observerMasterPort', '0', (it) => it.ensemble?.observerMasterPort ?? 0],
   ['digest.enabled', 'true', (it) => it.digestEnabled],
   ['closeSessionTxn.enabled', 'true', (it) => it.closeSessionTxnEnabled],
+  ['clickhouse.enabled', 'false', (it) => it.keeper !== null],
   ['maxChildrenReplyBytes', '', (it) => it.maxChildrenReplyBytes],
   [
     'jute.maxbuffer.extrasize',

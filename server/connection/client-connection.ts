@@ -9,6 +9,11 @@ import {
 } from '../../protocol/client-codec.ts';
 import { type FrameReader, POOLED_FRAME_BYTES } from '../../protocol/framing.ts';
 import type { ACL, Id } from '../../protocol/generated/data.ts';
+import {
+  type ExtendedHandshake,
+  takeExtendedHandshake,
+  WIDE_XIDS_VERSION,
+} from '../../protocol/keeper-handshake.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { EventType } from '../../protocol/watch-event.ts';
@@ -34,6 +39,7 @@ import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
 import type { ShareScheduler } from './share-scheduler.ts';
 import type { OutputMarks, TurnOutput } from './turn-output.ts';
+import { WIDE_XID_EXTRA_BYTES, WideXids } from './wide-xids.ts';
 
 /** Reasons that leave a request or a handshake of the client waiting. */
 const WAITING_REASONS =
@@ -74,6 +80,8 @@ export interface ConnectionHost {
    * Connections that are closed until then discard them.
    */
   readonly defersEvents: boolean;
+  /** Whether a client may ask for xids of eight bytes. */
+  readonly acceptsWideXids: boolean;
   /** Whether this server has no quorum and serves read-only clients. */
   readonly readOnly: boolean;
   /**
@@ -307,7 +315,9 @@ export class ClientConnection
 
   mayRead(aclId: number): boolean {
     const { host, access } = this.#context;
-    const acl = this.#state === 'open' ? host.sharedAcl(this, aclId) : null;
+    // Socket threads know only ordinary headers.
+    const isOrdinary = this.#state === 'open' && this.#output.wideXids === null;
+    const acl = isOrdinary ? host.sharedAcl(this, aclId) : null;
     return acl !== null && access.permits(acl, Permission.READ, this.ids);
   }
 
@@ -326,13 +336,17 @@ export class ClientConnection
     this.#context.listener.onReleased(this);
   }
 
-  /** As in RequestInput, like the next two. */
+  /** As in RequestInput, like the next three. */
   pauseFor(reason: number): void {
     this.#input.pauseFor(reason);
   }
 
   resumeFor(reason: number): void {
     this.#input.resumeFor(reason);
+  }
+
+  endShare(): void {
+    this.#input.endShare();
   }
 
   processRest(): void {
@@ -499,6 +513,12 @@ export class ClientConnection
     }
     if (this.#state === 'new' && this.#answerFourLetterWord(frames)) return false;
     if (frames.bufferedBytes >= 4 && !host.admit(this)) return false;
+    const extended = this.#state === 'new' ? takeExtendedHandshake(frames) : null;
+    if (extended === 'more') return false;
+    if (extended !== null) {
+      this.#onExtendedHandshake(extended);
+      return true;
+    }
     switch (frames.next()) {
       case 'more':
         return false;
@@ -539,18 +559,34 @@ export class ClientConnection
     }
     const mostBytes = Math.min(requestBytes, HEAD_BYTES);
     const bytes = frames.peek(4, Math.min(frames.bufferedBytes - 4, mostBytes)) as Buffer;
-    const { head, isComplete } = readRequestHead(bytes);
+    const skippedBytes = this.#output.wideXids === null ? 0 : WIDE_XID_EXTRA_BYTES;
+    const { head, isComplete } = readRequestHead(bytes.subarray(skippedBytes));
     this.#longRequest.facts = { requestBytes, limitBytes: limits.maxFrameBytes, ...head };
     if (isComplete || bytes.length === mostBytes) this.closeAfterReplies();
   }
 
-  #onFrame({ buffer, start, end }: FrameReader): void {
+  #onExtendedHandshake({ extension, request }: ExtendedHandshake): void {
+    if (extension !== 'wideXids' || !this.#context.host.acceptsWideXids) {
+      this.reject(extension);
+      return;
+    }
+    this.#output.wideXids = new WideXids();
+    this.#onFrame({ buffer: request, start: 0, end: request.length });
+  }
+
+  #onFrame({ buffer, start, end }: Pick<FrameReader, 'buffer' | 'start' | 'end'>): void {
     const { host, stats, metrics } = this.#context;
     stats.packetsReceived += 1;
     this.stats.packetsReceived += 1;
     metrics.okapi.requestBytes.add(end - start);
     if (this.#state === 'open') {
-      host.submit(this, buffer, start, end);
+      const { wideXids } = this.#output;
+      host.submit(
+        this,
+        buffer,
+        wideXids === null ? start : wideXids.narrow(buffer, start, end),
+        end,
+      );
       return;
     }
     if (this.#refuseWithoutService()) return;
@@ -610,7 +646,7 @@ export class ClientConnection
   #answerConnect(timeOut: number, sessionId: Int64, passwd: Uint8Array): void {
     const writer = this.#output.beginPlain();
     writeConnectResponse(writer, {
-      protocolVersion: 0,
+      protocolVersion: this.#output.wideXids === null ? 0 : WIDE_XIDS_VERSION,
       timeOut,
       sessionId,
       passwd,

@@ -11,6 +11,7 @@ import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { Database } from '../../storage/database.ts';
 import {
+  FEATURE_FLAGS_WORD,
   fourLetterWordOfCode,
   notWhitelisted,
   type OwnWord,
@@ -22,7 +23,6 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
 import type { Session } from '../request/request.ts';
-import { operationOfType } from '../request/table.ts';
 import type { ServerMode } from '../server-mode.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
 import { shortestTimeoutOf } from '../session/session-lease.ts';
@@ -32,7 +32,9 @@ import type { WatchManager } from '../watch/watch-manager.ts';
 import type { Authenticator } from './authenticator.ts';
 import type { ClientConnection, ConnectionHost } from './client-connection.ts';
 import { ClientMoves } from './client-moves.ts';
+import { KeeperClients } from './keeper-clients.ts';
 import { LeaseGuard } from './lease-guard.ts';
+import { isList, spaceLists } from './long-lists.ts';
 import { PauseReason } from './pause-reason.ts';
 import { recordReads } from './record-reads.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
@@ -98,6 +100,8 @@ export class ClientService implements ConnectionHost {
   readonly output: TurnOutput<ClientConnection>;
   /** Moves clients to other servers. */
   readonly moves: ClientMoves;
+  /** Null without `clickhouse.enabled`. */
+  readonly keeper: KeeperClients | null;
   /** Whether only a client in this process can have a session. */
   isReserved = false;
   #state: ServiceState = REFUSING;
@@ -110,6 +114,10 @@ export class ClientService implements ConnectionHost {
     this.#parts = parts;
     this.moves = new ClientMoves(parts.clock, this.#connections);
     const { clock, config } = parts;
+    this.keeper =
+      config.keeper === null
+        ? null
+        : new KeeperClients({ ...parts, connections: this.#connections, moves: this.moves });
     this.output = new TurnOutput({
       clock,
       isDeferred: () => this.defersEvents,
@@ -177,6 +185,10 @@ export class ClientService implements ConnectionHost {
   get defersEvents(): boolean {
     const { kind } = this.#state;
     return kind === 'awaiting' || kind === 'retaining';
+  }
+
+  get acceptsWideXids(): boolean {
+    return this.keeper !== null;
   }
 
   get readOnly(): boolean {
@@ -405,7 +417,8 @@ export class ClientService implements ConnectionHost {
 
   fourLetterWordArgumentBytes(code: number): number | undefined {
     const word = fourLetterWordOfCode(code);
-    if (word === undefined) return undefined;
+    if (word === undefined || (word === FEATURE_FLAGS_WORD && this.keeper === null))
+      return undefined;
     return word === 'stmk' && this.#allows(word) ? 8 : 0;
   }
 
@@ -413,6 +426,7 @@ export class ClientService implements ConnectionHost {
     const word = fourLetterWordOfCode(code);
     assert(word !== undefined, 'the server answers only four-letter words');
     if (word === TELNET_CLOSE || !this.#allows(word)) return notWhitelisted(word);
+    if (word === FEATURE_FLAGS_WORD) return this.keeper?.flagsWord() ?? '';
     try {
       return this.#parts.render(word, argument);
     } catch (error) {
@@ -471,8 +485,10 @@ export class ClientService implements ConnectionHost {
       return;
     }
     const xid = readInt32(buffer, start);
-    const type = readInt32(buffer, start + 4);
     const bodyStart = start + 8;
+    const { keeper } = this;
+    let type = readInt32(buffer, start + 4);
+    if (type === OpCode.multi && keeper !== null) type = keeper.typeOfMulti(buffer, bodyStart, end);
     if (type === OpCode.auth) {
       authenticator.authenticate(connection, xid, buffer, bodyStart, end);
       return;
@@ -486,7 +502,7 @@ export class ClientService implements ConnectionHost {
     // Requests of a closing session are dropped without a reply (submitRequestNow).
     if (session === null || session.closing) return;
     sessions.touch(session, connection.heardMs);
-    const operation = operationOfType(type);
+    const operation = pipeline.operations.get(type);
     if (operation === undefined) {
       log.warn({ client: connection.remote, type }, 'unknown operation');
       connection.reply(xid, UNKNOWN_ZXID, ErrorCode.UNIMPLEMENTED);
@@ -508,6 +524,13 @@ export class ClientService implements ConnectionHost {
       pipeline.submitThrottled(connection, xid, type);
     } else if (pipeline.submit(connection, operation, xid, type, buffer, bodyStart, end)) {
       admission.release(connection, requestBytes);
+    }
+    if (keeper !== null && isList(type) && connection.isOpen) {
+      const { tree } = this.#service.database;
+      spaceLists(connection, type, buffer.subarray(bodyStart, end), {
+        tree,
+        clock: this.#parts.clock,
+      });
     }
   }
 

@@ -25,6 +25,18 @@ export const REFUSALS = {
     reason: 'the client speaks TLS on a port without TLS',
     remedy: 'connect it to secureClientPort, or set client.portUnification=true',
   },
+  wideXids: {
+    reason: 'ClickHouse asks for 64-bit xids',
+    remedy: 'set clickhouse.enabled=true on this server, or remove use_xid_64 from ClickHouse',
+  },
+  compression: {
+    reason: 'ClickHouse asks for compression, and connects again without it',
+    remedy: 'remove use_compression from ClickHouse',
+  },
+  tracing: {
+    reason: 'ClickHouse asks to send trace contexts',
+    remedy: 'remove pass_opentelemetry_tracing_context from ClickHouse',
+  },
   otherEnsemble: {
     reason: 'the client expects another server',
     remedy: 'correct the addresses of the client, or ensembleAuthName',

@@ -1,5 +1,6 @@
 import { type Int64, JuteWriter } from 'jute-ts';
 import { writeInt32 } from '../../lib/int32.ts';
+import { WIDE_XID_EXTRA_BYTES, type WideXids } from './wide-xids.ts';
 
 const EMPTY: Buffer = Buffer.alloc(0);
 /** Size of the longest buffer that is kept for long replies, in bytes. */
@@ -81,6 +82,9 @@ export class ReplyOutput {
   readonly #pool: SlabPool;
   readonly #writer: JuteWriter;
   #frameStart = 0;
+  #bodyStart = 0;
+  /** Null unless the client's xids have eight bytes. */
+  wideXids: WideXids | null = null;
   /** The only output, if it is a frame that other connections send too. */
   #shared: Buffer | null = null;
 
@@ -107,9 +111,11 @@ export class ReplyOutput {
     writer.reserve(HEADER_BYTES);
     this.#frameStart = writer.offset;
     writer.writeInt(0);
-    writer.writeInt(xid);
+    if (this.wideXids === null) writer.writeInt(xid);
+    else writer.writeLong(this.wideXids.widen(xid));
     writer.writeLongParts(zxid.hi, zxid.lo);
     writer.writeInt(0);
+    this.#bodyStart = writer.offset;
     return writer;
   }
 
@@ -118,13 +124,13 @@ export class ReplyOutput {
    * the frame's length.
    */
   end(err: number): number {
-    if (err !== 0) this.#writer.offset = this.#frameStart + HEADER_BYTES;
+    if (err !== 0) this.#writer.offset = this.#bodyStart;
     return this.endWithBody(err);
   }
 
   /** Completes the reply and keeps its body, whatever `err` is. */
   endWithBody(err: number): number {
-    writeInt32(this.#writer.buffer, this.#frameStart + HEADER_BYTES - 4, err);
+    writeInt32(this.#writer.buffer, this.#bodyStart - 4, err);
     return this.#endFrame();
   }
 
@@ -148,12 +154,20 @@ export class ReplyOutput {
   }
 
   /**
-   * Writes a frame that many connections send. Its bytes must never change. It needs neither a copy
-   * nor a slab if it is the only output of the turn.
+   * Writes a watch event that many connections send. Its bytes must never change. It needs neither
+   * a copy nor a slab if it is the only output of the turn.
    */
   writeShared(frame: Buffer): void {
-    if (this.bytes === 0 && frame.length <= MAX_SHARED_BYTES) this.#shared = frame;
+    if (this.wideXids !== null) this.#writeWideEvent(frame);
+    else if (this.bytes === 0 && frame.length <= MAX_SHARED_BYTES) this.#shared = frame;
     else this.writeRaw(frame);
+  }
+
+  /** The xid of an event is −1, in both halves. */
+  #writeWideEvent(frame: Buffer): void {
+    this.#writer.writeInt(frame.length - 4 + WIDE_XID_EXTRA_BYTES);
+    this.#writer.writeInt(-1);
+    this.#writer.writeBytes(frame.subarray(4));
   }
 
   /**

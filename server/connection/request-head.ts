@@ -40,6 +40,14 @@ const WITH_PATH: ReadonlySet<number> = new Set([
   OpCode.explainAccess,
   OpCode.raisingSetACL,
   OpCode.raise,
+  OpCode.filteredList,
+  OpCode.checkNotExists,
+  OpCode.createIfNotExists,
+  OpCode.removeRecursive,
+  OpCode.checkStat,
+  OpCode.tryRemove,
+  OpCode.listWithStatAndData,
+  OpCode.listRecursive,
 ]);
 
 /**

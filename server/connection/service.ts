@@ -27,6 +27,7 @@ import type { SessionIds } from '../session/session-tracker.ts';
 import type { Sessions } from '../session/sessions.ts';
 import { WatchManager } from '../watch/watch-manager.ts';
 import { Admission } from './admission.ts';
+import type { KeeperClients } from './keeper-clients.ts';
 
 /** Configuration and dependencies that all services of a server share. */
 export type ServiceParts = {
@@ -40,6 +41,8 @@ export type ServiceParts = {
   readonly growthLimit: GrowthLimit;
   /** Memory of this server; null if it is not limited. */
   readonly memory: MemoryGuard | null;
+  /** Null without `clickhouse.enabled`. */
+  readonly keeper: KeeperClients | null;
   readonly observer: RequestObserver;
   readonly sampler: ReplySampler;
   /** Watches of clients that have stayed connected since the last service; null if none have. */
@@ -94,6 +97,7 @@ export class Service implements PipelineOwner {
         maxBufferBytes,
         multiRead: config.multiRead,
         canRaise: role.canRaise,
+        keeper: parts.keeper,
         traffic: metrics.namespaceTraffic,
         tickets: config.http === null ? null : parts.tickets,
       }),

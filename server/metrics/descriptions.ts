@@ -6,6 +6,7 @@ export const OWN_DESCRIPTIONS: Readonly<Record<string, string>> = {
   disk_free_bytes: 'Free space of the disk that is nearest to its low-water mark.',
   disk_low_water_bytes: 'Free space below which clients cannot add data.',
   disk_low_refused_count: 'Writes that were rejected because the disk was almost full.',
+  keeper_flags_announced: 'With clickhouse.enabled: 1 if the feature flags are announced, else 0.',
   memory_limit_bytes: 'Memory of the container, the machine or the heap.',
   memory_available_bytes: 'Memory that is available below this limit.',
   memory_low_water_bytes: 'Available memory below which clients cannot add data.',

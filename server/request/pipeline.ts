@@ -19,7 +19,13 @@ import { ping } from './read/sync.ts';
 import type { ReplyReports } from './reply-reports.ts';
 import { originOf, ownOrigin, Request, type Requester, type RequestOrigin } from './request.ts';
 import type { RequestObserver } from './request-observer.ts';
-import { type Operation, operationOfType, type ReadOperation } from './table.ts';
+import {
+  KEEPER_OPERATIONS,
+  OPERATIONS,
+  type Operation,
+  OperationTable,
+  type ReadOperation,
+} from './table.ts';
 
 /** Receives the creation and the end of sessions. */
 export interface SessionEvents {
@@ -75,6 +81,8 @@ export type PipelineParts = {
  * reads of a session wait for its earlier writes and syncs, and for nothing else.
  */
 export class RequestPipeline {
+  /** What clients may request. */
+  readonly operations: OperationTable;
   readonly #parts: PipelineParts;
   /** Syncs of the server itself, with what waits for each. */
   readonly #ownSyncs = new Map<Request, () => void>();
@@ -82,6 +90,9 @@ export class RequestPipeline {
 
   constructor(parts: PipelineParts) {
     this.#parts = parts;
+    this.operations = new OperationTable(
+      parts.read.keeper === null ? OPERATIONS : KEEPER_OPERATIONS,
+    );
   }
 
   /** Number of requests without a reply: pending writes, and reads that wait for them. */
@@ -90,8 +101,8 @@ export class RequestPipeline {
   }
 
   /**
-   * Processes a client's request of a type in OPERATIONS; `buffer[start, end)` is the body. Returns
-   * whether the request was executed at once.
+   * Processes a client's request of a type in `operations`; `buffer[start, end)` is the body.
+   * Returns whether the request was executed at once.
    *
    * The arguments are not combined into an object, so that a read allocates nothing.
    */
@@ -252,7 +263,7 @@ export class RequestPipeline {
       if (request === null || request.isWaiting) return;
       connection.queue.shift();
       this.#requestCount -= 1;
-      const operation = operationOf(request);
+      const operation = this.#operationOf(request);
       if (request.verdict !== null) {
         this.#parts.observer.onRefused(request, request.verdict);
         connection.reply(request.xid, this.#lastZxid(), request.verdict);
@@ -311,7 +322,7 @@ export class RequestPipeline {
     result: TxnResult,
     nowMs: number,
   ): void {
-    const operation = operationOf(request);
+    const operation = this.#operationOf(request);
     assert(operation.kind === 'write', 'only writes are committed');
     if (result.err === ErrorCode.SESSIONMOVED) {
       // The client now uses its connection to another server (FinalRequestProcessor).
@@ -324,6 +335,12 @@ export class RequestPipeline {
     if (err === ErrorCode.OK) operation.answer(writer, result, txn, request);
     connection.endReply(err);
     this.#answeredQueued(connection, request, operation, txn, nowMs);
+  }
+
+  #operationOf({ type }: Request): Operation {
+    const operation = this.operations.get(type);
+    assert(operation !== undefined, 'only known operations are submitted');
+    return operation;
   }
 
   #lastZxid(): Int64 {
@@ -378,9 +395,3 @@ const SYNC_ROOT = Buffer.from([0, 0, 0, 1, 0x2f]);
 
 /** Last operation that `cons` shows after a handshake. */
 const SESSION = 'SESS';
-
-function operationOf(request: Request): Operation {
-  const operation = operationOfType(request.type);
-  assert(operation !== undefined, 'only known operations are submitted');
-  return operation;
-}

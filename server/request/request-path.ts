@@ -5,6 +5,7 @@ const WITHOUT_PATH: ReadonlySet<number> = new Set([
   OpCode.multi,
   OpCode.multiRead,
   OpCode.raisingMulti,
+  OpCode.keeperMulti,
   OpCode.getLifetimes,
   OpCode.setWatches,
   OpCode.setWatches2,

@@ -3,20 +3,27 @@ import type { ErrorCode } from '../../protocol/error-code.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
+import { checkNotExists } from './read/check-not-exists.ts';
+import { checkStat } from './read/check-stat.ts';
 import { exists } from './read/exists.ts';
 import { explainAccess } from './read/explain-access.ts';
+import { filteredList, listWithStatAndData } from './read/filtered-list.ts';
 import { getACL } from './read/get-acl.ts';
 import { getAllChildrenNumber, getChildren, getChildren2 } from './read/get-children.ts';
 import { getData } from './read/get-data.ts';
 import { getEphemerals } from './read/get-ephemerals.ts';
 import { getLifetimes } from './read/get-lifetimes.ts';
 import { httpTicket } from './read/http-ticket.ts';
+import { keeperMultiRead } from './read/keeper-multi-read.ts';
+import { getDataOrFeatures, withBudget, withKeeperTree } from './read/keeper-reads.ts';
+import { listRecursive } from './read/list-recursive.ts';
 import { multiRead } from './read/multi-read.ts';
 import type { ReadContext } from './read/read-context.ts';
 import { ping, sync } from './read/sync.ts';
 import { addWatch, checkWatches, removeWatches, setWatches, setWatches2 } from './read/watches.ts';
 import { whoAmI } from './read/who-am-i.ts';
 import type { Request } from './request.ts';
+import { writeKeeperResults } from './write/keeper-results.ts';
 import { writeRaisingResults } from './write/raising-results.ts';
 
 /** An operation that is executed on the tree, in the order of the session's requests. */
@@ -119,13 +126,49 @@ export const OPERATIONS: ReadonlyMap<number, Operation> = new Map<number, Operat
   [OpCode.getLifetimes, read('GETL', getLifetimes)],
 ]);
 
-/** The same by type. Only closeSession has a negative one. */
-const BY_TYPE: readonly (Operation | undefined)[] = Array.from(
-  { length: Math.max(...OPERATIONS.keys()) + 1 },
-  (_, type) => OPERATIONS.get(type),
-);
+/** The path of a createIfNotExists. If the node exists, the transaction is a multi with a check. */
+const pathIfAny: WriteOperation['answer'] = (writer, _result, { op, ops }) =>
+  (ops[0] ?? op).writePath(writer);
 
-/** Returns the entry of OPERATIONS, faster than the Map does. */
-export function operationOfType(type: number): Operation | undefined {
-  return type >= 0 && type < BY_TYPE.length ? BY_TYPE[type] : OPERATIONS.get(type);
+function list(answer: ReadOperation['answer']): ReadOperation {
+  return read('GETC', withBudget(withKeeperTree(answer)));
+}
+
+/** Operations of a server with `clickhouse.enabled`: all of the above, and those of Keeper. */
+export const KEEPER_OPERATIONS: ReadonlyMap<number, Operation> = new Map<number, Operation>([
+  ...OPERATIONS,
+  [OpCode.exists, read('EXIS', withKeeperTree(exists))],
+  [OpCode.getData, read('GETD', getDataOrFeatures)],
+  [OpCode.getACL, read('GETA', withKeeperTree(getACL))],
+  [OpCode.getChildren, read('GETC', withKeeperTree(getChildren))],
+  [OpCode.getChildren2, read('GETC', withKeeperTree(getChildren2))],
+  [OpCode.getAllChildrenNumber, read('GETACN', withKeeperTree(getAllChildrenNumber))],
+  [OpCode.multiRead, { ...read('MLTR', withBudget(keeperMultiRead)), body: 'always' }],
+  [OpCode.filteredList, list(filteredList)],
+  [OpCode.listWithStatAndData, list(listWithStatAndData)],
+  [OpCode.listRecursive, list(listRecursive)],
+  [OpCode.checkNotExists, read('CHEC', withKeeperTree(checkNotExists))],
+  [OpCode.checkStat, read('CHEC', withKeeperTree(checkStat))],
+  [OpCode.createIfNotExists, write('CREA', pathIfAny)],
+  [OpCode.tryRemove, write('DELE', nothing)],
+  [OpCode.removeRecursive, write('DELE', nothing)],
+  [OpCode.keeperMulti, write('MULT', writeKeeperResults)],
+]);
+
+/** The operations of one server. It finds them faster than a Map does. */
+export class OperationTable {
+  readonly #operations: ReadonlyMap<number, Operation>;
+  /** The same by type. Only closeSession has a negative one. */
+  readonly #byType: readonly (Operation | undefined)[];
+
+  constructor(operations: ReadonlyMap<number, Operation>) {
+    this.#operations = operations;
+    const length = Math.max(...operations.keys()) + 1;
+    this.#byType = Array.from({ length }, (_, type) => operations.get(type));
+  }
+
+  get(type: number): Operation | undefined {
+    const byType = this.#byType;
+    return type >= 0 && type < byType.length ? byType[type] : this.#operations.get(type);
+  }
 }

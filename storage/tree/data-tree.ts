@@ -147,6 +147,26 @@ export class DataTree {
     return this.#store.childNames(node);
   }
 
+  /** Returns the oldest child; −1 if there is none. */
+  firstChild(node: number): number {
+    return this.#store.get(node, ZnodeField.FIRST_CHILD);
+  }
+
+  /** Returns the next younger child of the same parent; −1 if there is none. */
+  nextSibling(node: number): number {
+    return this.#store.get(node, ZnodeField.NEXT_SIBLING);
+  }
+
+  /** Returns the node after `node` in the subtree of `top`, parents first; −1 after the last. */
+  nextInSubtree(node: number, top: number): number {
+    return this.#store.nextInSubtree(node, top);
+  }
+
+  /** Returns the length of the path in bytes; 0 for the root. */
+  pathLength(node: number): number {
+    return this.#store.get(node, ZnodeField.PATH_BYTES);
+  }
+
   /** Returns the number of nodes below `node`, at any depth. Visits each of them. */
   descendantCount(node: number): number {
     if (node === ROOT_SLOT) return this.#store.count - 1;
@@ -160,6 +180,16 @@ export class DataTree {
   /** Writes data and Stat as in the reply to getData: data:buffer, then 68 bytes of Stat. */
   writeDataAndStat(node: number, writer: JuteWriter): void {
     this.#store.blocks.writeDataAndStat(node, writer);
+  }
+
+  /** Writes the data as a buffer. */
+  writeData(node: number, writer: JuteWriter): void {
+    this.#store.blocks.writeData(node, writer);
+  }
+
+  /** Writes the path without its first bytes, as a ustring. */
+  writePath(node: number, skippedBytes: number, writer: JuteWriter): void {
+    this.#store.blocks.writePath(node, skippedBytes, writer);
   }
 
   /** Writes the Stat, 68 bytes. */
@@ -201,6 +231,12 @@ export class DataTree {
 
   version(node: number): number {
     return this.#store.blocks.statInt(node, StatOffset.VERSION);
+  }
+
+  /** Returns whether a session owns the node, as its Stat shows. */
+  isEphemeral(node: number): boolean {
+    const { hi, lo } = this.#store.blocks.statLong(node, StatOffset.EPHEMERAL_OWNER);
+    return hi !== 0 || lo !== 0;
   }
 
   aversion(node: number): number {

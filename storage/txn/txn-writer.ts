@@ -134,6 +134,16 @@ export class TxnWriter {
     return new EncodedOp(type);
   }
 
+  /** Number of complete operations in the list. */
+  get opCount(): number {
+    return this.#ops?.length ?? 0;
+  }
+
+  /** Returns whether this many bytes fit into the transaction, besides its digest. */
+  hasSpace(bytes: number): boolean {
+    return this.#out.offset - this.#start + bytes + DIGEST_BYTES <= this.maxBytes;
+  }
+
   /** Adds a delete, which was written last, to a closeSession. */
   addDelete(op: EncodedOp): void {
     this.#ops?.push(op);

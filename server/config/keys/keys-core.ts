@@ -132,7 +132,21 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   ),
   used('skipACL', yesNo(false), 'yes: check no ACLs'),
   used('enforceQuota', boolean(false), 'reject writes that exceed a hard quota'),
-  used('extendedTypesEnabled', boolean(false), 'enable TTL znodes'),
+  used(
+    'extendedTypesEnabled',
+    boolean(false),
+    'enable TTL znodes; with clickhouse.enabled, the default is true',
+  ),
+  own(
+    'clickhouse.enabled',
+    boolean(false),
+    'true: answer the requests of ClickHouse Keeper, and announce them in /keeper once all members have this key',
+  ),
+  own(
+    'clickhouse.availabilityZone',
+    text(),
+    'zone of this server in /keeper/availability_zone, by which ClickHouse can prefer it',
+  ),
   used('emulate353TTLNodes', boolean(false), 'read TTL znodes in the format of version 3.5.3'),
   used(
     '4lw.commands.whitelist',

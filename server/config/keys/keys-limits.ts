@@ -139,7 +139,11 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
     'maximum bytes of all pending large requests',
   ),
   used('largeRequestThreshold', integer(-1), 'bytes above which a request is large; -1: no limit'),
-  used('multiRead.maxOps', integer(1000), 'maximum number of reads in a multiRead; 0: no limit'),
+  used(
+    'multiRead.maxOps',
+    integer(1000),
+    'maximum number of reads in a multiRead; 0: no limit, which is the default with clickhouse.enabled',
+  ),
   used(
     'multiRead.maxResponseBytes',
     integer(67_108_864, { max: 2 ** 63 }),

@@ -13,6 +13,7 @@ import { readAccess } from './build-access.ts';
 import { readAudit } from './build-audit.ts';
 import { readEnsemble } from './build-ensemble.ts';
 import { readHttp } from './build-http.ts';
+import { readKeeper } from './build-keeper.ts';
 import { readLimits } from './build-limits.ts';
 import { readStorage } from './build-storage.ts';
 import { readClientTls } from './build-tls.ts';
@@ -68,6 +69,7 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
     stopDelayMs: settings.number('stopDelayMs'),
     stopTimeoutMs: settings.number('stopTimeoutMs'),
     slowRequestMs: settings.limit('slowRequestThresholdMs'),
+    keeper: readKeeper(settings, findings),
     audit: readAudit(settings, findings),
     http: readHttp(settings, findings),
   };
@@ -200,6 +202,7 @@ function readFourLetterWords(settings: Settings, findings: Findings): ReadonlySe
     if (word === '*') return new Set(FOUR_LETTER_WORDS);
     words.add(word);
     if ((FOUR_LETTER_WORDS as readonly string[]).includes(word)) continue;
+    if (word === 'ftfl' && settings.boolean('clickhouse.enabled')) continue;
     const meant = nearestName(word, FOUR_LETTER_WORDS);
     const otherwise = /\s/.test(word) ? 'separate words by commas' : 'it has no effect';
     const hint = meant === undefined ? otherwise : `did you mean ${meant}?`;

@@ -1,5 +1,6 @@
 import type { Config, ConnectionThrottleConfig, RequestThrottleConfig } from '../config-type.ts';
 import type { Settings } from '../settings.ts';
+import { isLeftToKeeper } from './build-keeper.ts';
 
 const INT_MAX = 0x7fff_ffff;
 
@@ -37,7 +38,10 @@ export function readLimits(settings: Settings): Limits {
     throttledOpWaitMs: settings.limit('throttled_op_wait_time'),
     maxChildrenReplyBytes: settings.numberOrNull('maxChildrenReplyBytes'),
     multiRead: {
-      maxOps: settings.limit('multiRead.maxOps'),
+      // ClickHouse reads all rows of a block with one multiRead.
+      maxOps: isLeftToKeeper(settings, 'multiRead.maxOps')
+        ? null
+        : settings.limit('multiRead.maxOps'),
       maxResponseBytes: settings.limit('multiRead.maxResponseBytes'),
     },
     connectionThrottle: readConnectionThrottle(settings),

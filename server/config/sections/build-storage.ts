@@ -2,6 +2,7 @@ import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-for
 import type { Findings } from '../config-error.ts';
 import type { Config } from '../config-type.ts';
 import type { Settings } from '../settings.ts';
+import { isLeftToKeeper } from './build-keeper.ts';
 
 const KIB = 1024;
 const AUTOPURGE_KEYS = [
@@ -90,7 +91,8 @@ export function readStorage(file: string | null, settings: Settings, findings: F
     recordsAuthors: settings.boolean('history.authors'),
     replacedRetainDays: settings.limit('replacedRetainDays'),
     digestEnabled: settings.boolean('digest.enabled'),
-    extendedTypesEnabled: settings.boolean('extendedTypesEnabled'),
+    extendedTypesEnabled:
+      settings.boolean('extendedTypesEnabled') || isLeftToKeeper(settings, 'extendedTypesEnabled'),
     emulate353TtlNodes: settings.boolean('emulate353TTLNodes'),
     enforceQuota: settings.boolean('enforceQuota'),
     reconfigEnabled: settings.boolean('reconfigEnabled'),

@@ -3,6 +3,7 @@ import { copyWords, WORD_COPY_BYTES } from '../../../lib/copy-bytes.ts';
 import { readInt32 } from '../../../lib/int32.ts';
 import { viewOf } from '../../../lib/view-of.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { isKeeperPath } from '../../../protocol/keeper.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { exists } from '../../request/read/exists.ts';
 import { getChildren, getChildren2 } from '../../request/read/get-children.ts';
@@ -75,7 +76,8 @@ export class ReadExecutor {
     if (pathBytes < 0 || readInt32(bytes, start + BODY_AT) !== pathBytes) return false;
     const xid = readInt32(bytes, start);
     const isWatching = bytes[end - 1] !== 0;
-    if (xid <= 0 || isWatching) return false;
+    // Only the main thread knows whether the server has a `/keeper` of its own.
+    if (xid <= 0 || isWatching || isKeeperPath(bytes, start + BODY_AT + 4, pathBytes)) return false;
     const writer = this.#writer;
     const view = read.tree;
     let err: ErrorCode | null;

@@ -1,6 +1,7 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { TxnHeader } from '../../../protocol/generated/txn.ts';
+import { isKeeperWrite } from '../../../protocol/keeper.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { LeaderAbilities, LearnerRequest } from '../../../protocol/quorum-bodies.ts';
 import { isRaising } from '../../../protocol/raising.ts';
@@ -37,7 +38,8 @@ export class Forwarder implements WritePath {
   submit(request: Request, pipeline: RequestPipeline): void {
     const { origin, type, buffer, start, end } = request;
     // Apache's leader would drop the request without a reply.
-    if (isRaising(type) && !this.#parts.leader.canRaise) {
+    const { canRaise, keeper } = this.#parts.leader;
+    if (isRaising(type) ? !canRaise : isKeeperWrite(type) && keeper === 'none') {
       pipeline.answer(request, ErrorCode.UNIMPLEMENTED);
       return;
     }

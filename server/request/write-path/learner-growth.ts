@@ -4,7 +4,12 @@ import { isMalformed } from '../../../protocol/malformed-request-error.ts';
 import { readMultiRequest } from '../../../protocol/multi-codec.ts';
 import { isMulti, OpCode } from '../../../protocol/op-code.ts';
 import { RecentAcl } from '../../../protocol/recent-acl.ts';
-import { isCreate, readWriteRequest, type WriteRequest } from '../../../protocol/write-request.ts';
+import {
+  isCreate,
+  readKeeperRequest,
+  readWriteRequest,
+  type WriteRequest,
+} from '../../../protocol/write-request.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { RequestPipeline, WritePath } from '../pipeline.ts';
 import type { Request } from '../request.ts';
@@ -53,14 +58,23 @@ function growsTree({ type, buffer, start, end }: Request, tree: DataTree): boole
     const node = request.hasPath ? nodeOf(request) : -1;
     return node >= 0 && request.dataBytes > tree.dataLength(node);
   };
+  const isNew = (request: WriteRequest): boolean =>
+    request.type === OpCode.createIfNotExists && nodeOf(request) < 0;
   try {
     // The name of a sequential node does not exist yet. If another node exists, the leader replies
     // with the correct error.
     if (isCreate(type)) return nodeOf(readWriteRequest(reader, type, new RecentAcl())) < 0;
+    if (type === OpCode.createIfNotExists)
+      return isNew(readKeeperRequest(reader, type, new RecentAcl()));
     if (type === OpCode.setData) return isLonger(readWriteRequest(reader, type, new RecentAcl()));
     if (!isMulti(type)) return false;
     const multi = readMultiRequest(reader, type);
-    return multi.kind === 'write' && multi.ops.some((op) => isCreate(op.type) || isLonger(op));
+    return (
+      multi.kind === 'write' &&
+      multi.ops.some(
+        (op) => isCreate(op.type) || (op.type === OpCode.setData ? isLonger(op) : isNew(op)),
+      )
+    );
   } catch (error) {
     if (!isMalformed(error)) throw error;
     return false;

@@ -58,8 +58,10 @@ function makesEphemeral({ type, buffer, start, end }: Request): boolean {
     switch (type) {
       case OpCode.create:
       case OpCode.create2:
+      case OpCode.createIfNotExists:
         return hasEphemeralMode(readCreateRequest(reader).flags);
       case OpCode.multi:
+      case OpCode.keeperMulti:
       case OpCode.raisingMulti: {
         const multi = readMultiRequest(reader, type);
         if (multi.kind === 'read') return false;

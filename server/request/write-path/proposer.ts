@@ -1,3 +1,5 @@
+import { isKeeperWrite } from '../../../protocol/keeper.ts';
+import { OPS_PER_STEP } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
 import type { TxnWriter } from '../../../storage/txn/txn-writer.ts';
@@ -58,7 +60,7 @@ export class Proposer implements WritePath {
     this.#parts.quorum.confirm(() => pipeline.synced(sync));
   }
 
-  /** Prepares a multi or a closeSession in steps, and proposes it; see `WriteQueue`. */
+  /** Prepares a write that can be long in steps, and proposes it; see `WriteQueue`. */
   *proposeInSteps(request: Request): Generator<void, void> {
     const { preparer, clock } = this.#parts;
     const { session, owner } = request.origin;
@@ -66,7 +68,8 @@ export class Proposer implements WritePath {
     if (request.type === OpCode.closeSession && session?.owner === owner) session.closing = true;
     this.#identify(request);
     const prepared = yield* preparer.prepareInSteps(request, clock.wallMs());
-    yield;
+    // Most writes of ClickHouse are short, and are proposed in the turn in which they arrive.
+    if (!isKeeperWrite(request.type) || prepared.ops.length >= OPS_PER_STEP) yield;
     this.#propose(request, prepared);
   }
 

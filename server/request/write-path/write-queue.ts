@@ -60,7 +60,8 @@ export class WriteQueue implements WritePath {
   #isLong({ type, start, end, origin }: Request): boolean {
     if (type === OpCode.multi) return end - start >= TurnBudget.LONG_MULTI_BYTES;
     // Its transaction can be many times as long as the request.
-    if (type === OpCode.raisingMulti) return true;
+    if (type === OpCode.raisingMulti || type === OpCode.keeperMulti) return true;
+    if (type === OpCode.removeRecursive) return true;
     if (type !== OpCode.closeSession) return false;
     return (
       this.#parts.tree.ephemeralCountOf(origin.sessionId) >= TurnBudget.LONG_SESSION_EPHEMERALS
@@ -81,7 +82,8 @@ export class WriteQueue implements WritePath {
       return;
     }
     this.#steps = null;
-    this.#drain();
+    // A waiting write that has taken a single step returns to the loop that runs it.
+    if (!this.#isDraining) this.#drain();
   }
 
   /** Runs the waiting jobs, up to the next long write. */

@@ -18,7 +18,9 @@ import { isMalformedQuota } from '../../../storage/tree/quota.ts';
 import { listedBytes } from './node-state.ts';
 import {
   checkSession,
+  isReserved,
   isSessionNode,
+  missing,
   type PrepareContext,
   type Prepared,
   permits,
@@ -57,7 +59,7 @@ export function prepareCreate(
 
   const { pending } = context;
   const parent = pending.findParent(parentPath);
-  if (parent === undefined) return ErrorCode.NONODE;
+  if (parent === undefined) return missing(context, request);
   if (!permits(context, parent, Permission.CREATE, origin)) return ErrorCode.NOAUTH;
   const sequence = isSequential(mode) ? context.sequences.next(parentPath, parent.cversion) : null;
   // With any number, a path is as valid as with this one.
@@ -71,6 +73,7 @@ export function prepareCreate(
   // Only the transaction has the whole path of a sequential node.
   const creation = { sequence, acl, isEphemeral: isEphemeral(mode), parentCVersion };
   const op = context.txn.create(request, creation);
+  if (isReserved(context, op)) return ErrorCode.BADARGUMENTS;
   op.hash = context.tree.hash(op);
   if (pending.find(op, op.hash) !== undefined) return ErrorCode.NODEEXISTS;
   if (isSessionNode(context, parent)) return ErrorCode.NOCHILDRENFOREPHEMERALS;
@@ -94,7 +97,8 @@ export function prepareCreate(
 }
 
 function checkMode(context: PrepareContext, mode: CreateMode, op: WriteRequest): ErrorCode {
-  if (isTtl(mode) && !context.options.extendedTypesEnabled) return ErrorCode.UNIMPLEMENTED;
+  const acceptsTtl = context.options.extendedTypesEnabled && context.keeper?.acceptsTtl !== false;
+  if (isTtl(mode) && !acceptsTtl) return ErrorCode.UNIMPLEMENTED;
   // The operation and the mode must either both have a TTL or both have none.
   // deviates: Apache's server accepts createTTL with a negative TTL for a mode without a TTL, and
   // terminates when it applies the transaction.

@@ -14,6 +14,7 @@ import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { listedBytes, type NodeState } from './node-state.ts';
 import {
   checkSession,
+  missing,
   type PrepareContext,
   type Prepared,
   permits,
@@ -40,10 +41,10 @@ export function prepareDelete(
   const parentPath = deletableFrom(request);
   if (parentPath === null) return ErrorCode.BADARGUMENTS;
   const parent = context.pending.findParent(parentPath);
-  if (parent === undefined) return ErrorCode.NONODE;
+  if (parent === undefined) return missing(context, request);
   if (!permits(context, parent, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
   const node = context.pending.find(request);
-  if (node === undefined) return ErrorCode.NONODE;
+  if (node === undefined) return missing(context, request);
   if (!versionMatches(request.version, node.version)) return ErrorCode.BADVERSION;
   if (node.childCount > 0) return ErrorCode.NOTEMPTY;
   return writeDelete(context, request.type, { path: request, parentPath, node, parent }, origin);
@@ -76,7 +77,7 @@ export function prepareDeleteContainer(
 }
 
 /** Returns the parent's path, or null if a node with this path must not be deleted. */
-function deletableFrom(path: PathBytes): PathBytes | null {
+export function deletableFrom(path: PathBytes): PathBytes | null {
   if (isPlainPath(path) && !startsWith(path, ZOOKEEPER_BYTES)) return parentOf(path);
   const text = pathText(path);
   return text.includes('\0') || isSpecialPath(text) ? null : parentOf(path);

@@ -5,6 +5,7 @@ import { OPS_PER_STEP, readMultiInSteps } from '../../../protocol/multi-codec.ts
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { RecentAcl } from '../../../protocol/recent-acl.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
+import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import { prepareCheckVersion } from './check-version.ts';
 import { prepareCreate } from './create.ts';
@@ -51,7 +52,28 @@ export function* prepareMulti(
   return op;
 }
 
-/** Reads the operations of a multi or raisingMulti. Throws as `prepareMulti` does. */
+/**
+ * Replaces the transaction in preparation by a failed multi that has one operation for each of the
+ * request. For multis whose operations can become several.
+ */
+export function* writeFailure(
+  { txn, pending }: PrepareContext,
+  requests: readonly WriteRequest[],
+  failure: { readonly index: number; readonly code: ErrorCode },
+): Generator<void, EncodedOp> {
+  pending.rollBack();
+  txn.restart();
+  const multi = txn.beginList(OpCode.multi);
+  for (const [index, request] of requests.entries()) {
+    const code = index === failure.index ? failure.code : ErrorCode.RUNTIMEINCONSISTENCY;
+    txn.beginOp();
+    txn.endOp(index < failure.index ? txn.check(request, 0) : txn.error(code));
+    if ((index + 1) % OPS_PER_STEP === 0) yield;
+  }
+  return multi;
+}
+
+/** Reads the operations of any kind of multi. Throws as `prepareMulti` does. */
 export function* readWrites(
   reader: JuteReader,
   acls: RecentAcl,

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
-import type { PathBytes } from '../../../protocol/path-bytes.ts';
+import { encodePath, isBelowPath, type PathBytes, pathText } from '../../../protocol/path-bytes.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { DigestSum, isExcluded, nodeDigestOf } from '../../../storage/tree/digest.ts';
 import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
@@ -12,6 +12,18 @@ import { PendingOwners } from './pending-owners.ts';
 const MAX_APPLIED = 2048;
 /** Number of copies that are kept for the next transactions. */
 const MAX_COPIES = 1024;
+
+/** A node and its descendants. */
+export type Subtree = {
+  /** Number of nodes. If it exceeds the limit of the search, there may be more. */
+  readonly count: number;
+  /** Total length of their paths. */
+  readonly pathBytes: number;
+  /** Number of nodes and pending creates that the search has looked at. */
+  readonly visitedCount: number;
+  /** Children before their parents. Each path is valid until the tree changes. */
+  readonly paths: Iterable<PathBytes>;
+};
 
 /**
  * The tree after all pending transactions. Requests are prepared against it, so that a write sees
@@ -230,6 +242,51 @@ export class PendingChanges {
     this.#lastParent = null;
   }
 
+  // -- subtrees -----------------------------------------------------------------------------------
+
+  /**
+   * Returns the nodes at and below a path that exists, unless there are more than `maxCount`.
+   * Pending transactions may be applied before `paths` is read, because they delete none of them.
+   */
+  subtree(top: PathBytes, maxCount: number): Subtree {
+    const tree = this.#tree;
+    const topSlot = tree.findHashed(top, tree.hash(top));
+    const slots: number[] = [];
+    const creates: PathBytes[] = [];
+    let pathBytes = 0;
+    let visitedCount = 0;
+    // The top, and the children of all nodes that are found.
+    let expectedCount = 1;
+    for (
+      let at = topSlot;
+      at >= 0 && slots.length <= maxCount;
+      at = tree.nextInSubtree(at, topSlot)
+    ) {
+      visitedCount += 1;
+      const node = this.#inSlot(at);
+      if (node?.exists === false) continue;
+      slots.push(at);
+      pathBytes += tree.pathLength(at);
+      expectedCount += node?.childCount ?? tree.childCount(at);
+    }
+    if (slots.length <= maxCount && slots.length < expectedCount) {
+      for (const op of this.#creates) {
+        visitedCount += 1;
+        if (!stateOf(op).exists || stateOf(op).slot >= 0 || !isBelowPath(op, top)) continue;
+        creates.push(copyOfPath(op));
+        pathBytes += op.pathBytes;
+      }
+    }
+    const count = slots.length + creates.length;
+    return { count, pathBytes, visitedCount, paths: this.#childrenFirst(slots, creates) };
+  }
+
+  /** Both lists have parents first, and no pending create is the parent of a node in a slot. */
+  *#childrenFirst(slots: number[], creates: PathBytes[]): Generator<PathBytes> {
+    yield* creates.reverse();
+    for (const slot of slots.reverse()) yield this.#tree.pathBytes(slot);
+  }
+
   // -- ephemeral nodes ----------------------------------------------------------------------------
 
   /**
@@ -241,9 +298,9 @@ export class PendingChanges {
     const slots = [...this.#tree.ephemeralsOf(session)].filter(
       (slot) => this.#inSlot(slot)?.exists !== false,
     );
-    const creates = [...this.#owners.createsOf(session)].filter(
-      (op) => stateOf(op).exists && stateOf(op).slot < 0,
-    );
+    const creates = [...this.#owners.createsOf(session)]
+      .filter((op) => stateOf(op).exists && stateOf(op).slot < 0)
+      .map(copyOfPath);
     for (const slot of slots) yield this.#tree.pathBytes(slot);
     yield* creates;
   }
@@ -252,4 +309,9 @@ export class PendingChanges {
 /** Returns the node of a pending create. */
 function stateOf({ known }: EncodedOp): NodeState {
   return known as NodeState;
+}
+
+/** A create with long data lies in its request, whose memory is used again once it is applied. */
+function copyOfPath(create: EncodedOp): PathBytes {
+  return encodePath(pathText(create));
 }

@@ -26,6 +26,11 @@ export class PendingCreates {
     return this.#ops[this.#first & this.#mask()];
   }
 
+  /** Yields the creates, the oldest first. None may be added or removed meanwhile. */
+  *[Symbol.iterator](): Generator<EncodedOp> {
+    for (let n = this.#first; n < this.#end; n++) yield this.#ops[n & this.#mask()]!;
+  }
+
   #mask(): number {
     return this.#ops.length - 1;
   }

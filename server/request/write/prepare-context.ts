@@ -5,6 +5,7 @@ import type { Log } from '../../../lib/log.ts';
 import type { RepeatLimit } from '../../../lib/repeat-limit.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
+import { isKeeperPath } from '../../../protocol/keeper.ts';
 import { MalformedRequestError } from '../../../protocol/malformed-request-error.ts';
 import { validatePath } from '../../../protocol/path.ts';
 import { type PathBytes, pathText } from '../../../protocol/path-bytes.ts';
@@ -72,6 +73,11 @@ export type PrepareContext = {
   readonly growthLimit: GrowthLimit;
   /** Null on a standalone server. */
   readonly ensemble: ChangeableEnsemble | null;
+  /** Null unless this server has the requests of ClickHouse Keeper. */
+  readonly keeper: {
+    /** Whether every member is known to accept znodes with a time to live. */
+    readonly acceptsTtl: boolean;
+  } | null;
   /** Lets each warning pass once a minute, because clients retry failed requests. */
   readonly warnings: RepeatLimit;
   /** Called when a hard quota has rejected a write below `path`. */
@@ -130,11 +136,24 @@ export function checkSession({ session, owner }: WriteOrigin): ErrorCode {
  * Returns the node at the path of a request, or the error if there is none. The path of a node is
  * valid, so that only other paths need a check.
  */
-export function findNode({ pending }: PrepareContext, path: PathBytes): NodeState | ErrorCode {
+export function findNode(context: PrepareContext, path: PathBytes): NodeState | ErrorCode {
   // The empty path would find the root.
-  const node = path.pathBytes === 0 ? undefined : pending.find(path);
+  const node = path.pathBytes === 0 ? undefined : context.pending.find(path);
   if (node !== undefined) return node;
-  return validatePath(pathText(path)) === null ? ErrorCode.NONODE : ErrorCode.BADARGUMENTS;
+  return validatePath(pathText(path)) === null ? missing(context, path) : ErrorCode.BADARGUMENTS;
+}
+
+/**
+ * Whether a path belongs to `/keeper`, which the server does not store. What was stored there
+ * before can only be deleted.
+ */
+export function isReserved({ keeper }: PrepareContext, path: PathBytes): boolean {
+  return keeper !== null && isKeeperPath(path.bytes, path.pathAt, path.pathBytes);
+}
+
+/** Returns the error of a write whose node, or its parent, is not stored. */
+export function missing(context: PrepareContext, path: PathBytes): ErrorCode {
+  return isReserved(context, path) ? ErrorCode.BADARGUMENTS : ErrorCode.NONODE;
 }
 
 export function permits(

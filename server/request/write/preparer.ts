@@ -9,6 +9,7 @@ import {
   int64FromNumber,
   int64ToNumber,
 } from '../../../protocol/int64.ts';
+import { isKeeperWrite } from '../../../protocol/keeper.ts';
 import { isMalformed } from '../../../protocol/malformed-request-error.ts';
 import { isMulti, OpCode } from '../../../protocol/op-code.ts';
 import { RecentAcl } from '../../../protocol/recent-acl.ts';
@@ -17,6 +18,7 @@ import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts'
 import type { Request } from '../request.ts';
 import { prepareCreate } from './create.ts';
 import { prepareDelete, prepareDeleteContainer } from './delete.ts';
+import { prepareKeeperWrite } from './keeper-writes.ts';
 import { prepareMulti } from './multi.ts';
 import {
   isRefused,
@@ -72,12 +74,13 @@ export class Preparer {
 
   /** Returns the transaction of a write. `encoded` of the TxnWriter has its bytes. */
   prepare(request: Request, wallMs: number): EncodedTxn {
-    if (isMulti(request.type) || request.type === OpCode.closeSession) {
+    const { type } = request;
+    if (isMulti(type) || type === OpCode.closeSession || isKeeperWrite(type)) {
       return finish(this.prepareInSteps(request, wallMs));
     }
     const origin = this.#originOf(request, wallMs);
     try {
-      const prepared = this.#open(request, origin) ?? this.#dispatch(request.type, origin);
+      const prepared = this.#open(request, origin) ?? this.#dispatch(type, origin);
       return this.#end(request, origin, prepared);
     } catch (error) {
       return this.#end(request, origin, this.#refusalOf(request, error));
@@ -85,8 +88,9 @@ export class Preparer {
   }
 
   /**
-   * Returns the transaction of a multi or a closeSession. Between the steps, reads can be executed
-   * and earlier transactions can be applied, but no other write can be prepared.
+   * Returns the transaction of a multi, a closeSession or a write of ClickHouse Keeper. Between the
+   * steps, reads can be executed and earlier transactions can be applied, but no other write can be
+   * prepared.
    */
   *prepareInSteps(request: Request, wallMs: number): Generator<void, EncodedTxn> {
     const origin = this.#originOf(request, wallMs);
@@ -191,6 +195,10 @@ export class Preparer {
 
   #stepsOf(type: number, origin: WriteOrigin): Generator<void, Prepared> {
     if (type === OpCode.closeSession) return prepareCloseSession(this.#context, origin);
+    if (isKeeperWrite(type)) {
+      const body = { reader: this.#reader, acls: this.#acls };
+      return prepareKeeperWrite(this.#context, type, body, origin);
+    }
     const prepare = type === OpCode.multi ? prepareMulti : prepareRaisingMulti;
     return prepare(this.#context, this.#reader, this.#acls, origin);
   }

@@ -13,12 +13,13 @@ import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import { prepareCreate } from './create.ts';
 import { writeDelete } from './delete.ts';
-import { prepareOp, readWrites } from './multi.ts';
+import { prepareOp, readWrites, writeFailure } from './multi.ts';
 import { listedBytes, type NodeState } from './node-state.ts';
 import {
   checkSession,
   findNode,
   isRefused,
+  isReserved,
   isSessionNode,
   type PrepareContext,
   type Prepared,
@@ -59,23 +60,6 @@ export function* prepareRaisingMulti(
     if ((index + 1) % OPS_PER_STEP === 0) yield;
   }
   while (!pending.complete(TurnBudget.DIGESTS)) yield;
-  return multi;
-}
-
-function* writeFailure(
-  { txn, pending }: PrepareContext,
-  requests: readonly WriteRequest[],
-  failure: { readonly index: number; readonly code: ErrorCode },
-): Generator<void, EncodedOp> {
-  pending.rollBack();
-  txn.restart();
-  const multi = txn.beginList(OpCode.multi);
-  for (const [index, request] of requests.entries()) {
-    const code = index === failure.index ? failure.code : ErrorCode.RUNTIMEINCONSISTENCY;
-    txn.beginOp();
-    txn.endOp(index < failure.index ? txn.check(request, 0) : txn.error(code));
-    if ((index + 1) % OPS_PER_STEP === 0) yield;
-  }
   return multi;
 }
 
@@ -137,7 +121,7 @@ function raiseSequence(
   origin: WriteOrigin,
 ): Prepared {
   const { minimum } = request;
-  if (minimum < 0) return ErrorCode.BADARGUMENTS;
+  if (minimum < 0 || isReserved(context, request)) return ErrorCode.BADARGUMENTS;
   const isAllowed = mayRaise(context, node, origin);
   if (minimum === 0 || minimum <= node.cversion) {
     // The reply tells something about the Stat.

@@ -7,6 +7,7 @@ import { nextVersion } from '../../../protocol/raising.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
 import {
   checkSession,
+  isReserved,
   type PrepareContext,
   type Prepared,
   permits,
@@ -27,6 +28,7 @@ export function prepareSetACL(
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
   if (validatePath(pathText(request)) !== null) return ErrorCode.BADARGUMENTS;
+  if (isReserved(context, request)) return ErrorCode.BADARGUMENTS;
   const acl = context.access.resolve(request.acl, origin.ids, context.txn.maxBytes);
   if (acl === ErrorCode.INVALIDACL) return acl;
   const node = context.pending.find(request);

@@ -8,6 +8,7 @@ import type { NodeState } from './node-state.ts';
 import {
   checkSession,
   findNode,
+  isReserved,
   type PrepareContext,
   type Prepared,
   permits,
@@ -26,7 +27,7 @@ export function prepareSetData(
   const node = findNode(context, request);
   if (typeof node === 'number') return node;
   if (!permits(context, node, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
-  if (isMalformedQuota(request)) return ErrorCode.BADARGUMENTS;
+  if (isMalformedQuota(request) || isReserved(context, request)) return ErrorCode.BADARGUMENTS;
   const dataBytes = Math.max(request.dataBytes, 0);
   if (exceedsQuota(context, request, dataBytes - node.dataBytes, 0)) {
     return ErrorCode.QUOTAEXCEEDED;

@@ -138,6 +138,7 @@ function makePreparer(
     access,
     log,
     growthLimit,
+    keeper: parts.keeper,
     warnings: new RepeatLimit({ intervalMs: WARNING_INTERVAL_MS }),
     onQuotaExceeded: (path: string) =>
       metrics.quotaExceededErrorPerNamespace.add(namespaceOf(path), 1),

@@ -13,7 +13,7 @@ import { DeadlineTimer } from '../../../lib/deadline-timer.ts';
 import { compareInt64, equalInt64, int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { PacketType, packetTypeName } from '../../../protocol/packet-type.ts';
-import { LEASE_QUESTION } from '../../../protocol/quorum-bodies.ts';
+import { LEASE_QUESTION, type LeaderAbilities } from '../../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../../protocol/quorum-packet.ts';
 import { type Zxid, zxidToString } from '../../../protocol/zxid.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
@@ -29,6 +29,7 @@ import { TurnBudget } from '../../turn-budgets.ts';
 import { ClientBalance } from '../client-balance.ts';
 import type { Role, RoleParts } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
+import { KeeperMembers } from './keeper-members.ts';
 import { LeaderMembers } from './leader-members.ts';
 import { LeaderService } from './leader-service.ts';
 import { LearnerConnections } from './learner-connections.ts';
@@ -71,6 +72,9 @@ export class LeadingRole implements Role, Quorum, LogListener {
   #establishedMs = 0;
   readonly #times = new TxnTimes();
   readonly #followers: FollowersMemory;
+  /** Null without `clickhouse.enabled`. */
+  readonly #keeperMembers: KeeperMembers | null;
+  #abilities: LeaderAbilities = { canRaise: true, keeper: 'none' };
   readonly proposalSizes: BufferStats = new BufferStats();
   readonly masterId: null = null;
   /**
@@ -133,8 +137,22 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#leader.onTimeout(nowMs);
         this.#connections.logProgress();
         this.#followers.update(this.#leader.learners);
+        if (this.#service !== null) this.#updateAbilities();
       },
     );
+    const { keeper } = parts.clients;
+    this.#keeperMembers =
+      keeper === null
+        ? null
+        : new KeeperMembers({
+            wasAnnounced: keeper.isAnnounced,
+            candidates: () =>
+              [...membership.committed.voters].filter(
+                (id) => id !== serverId && !ensemble.witnesses.has(id),
+              ),
+            learners: () => this.#leader.learners,
+            log: parts.log,
+          });
     this.#followers = new FollowersMemory(parts);
     this.balance = new ClientBalance({
       sid: serverId,
@@ -309,6 +327,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       onClientCount: (learner, count) => this.balance.onCount(learner, count),
       onProfile: (learner, data) =>
         this.#parts.directory.onProfile(learner, data, this.#leader.learners),
+      abilities: () => this.#updateAbilities(),
       onActive: (learner, joined) => {
         this.#parts.directory.onLearnerActive(learner);
         if (joined === 'later' && this.#parts.ensemble.rebalancesClients) this.balance.onJoined();
@@ -340,6 +359,16 @@ export class LeadingRole implements Role, Quorum, LogListener {
       },
       ended: (why) => this.#end(why),
     };
+  }
+
+  /** Returns the abilities for the present members, and tells all servers if they have changed. */
+  #updateAbilities(): LeaderAbilities {
+    const keeper = this.#keeperMembers?.decide() ?? 'none';
+    if (keeper === this.#abilities.keeper) return this.#abilities;
+    this.#abilities = { ...this.#abilities, keeper };
+    this.#parts.clients.keeper?.follow(keeper);
+    for (const learner of this.#leader.learners) learner.updateAbilities(this.#abilities);
+    return this.#abilities;
   }
 
   /**
@@ -402,6 +431,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     }
     // The change that this leader has completed makes another server lead.
     if (this.#leader.isLeaving) return;
+    this.#updateAbilities();
     const parts = serviceParts();
     const growthLimit = new CombinedGrowthLimits([parts.growthLimit, this.#followers]);
     const service = new LeaderService(

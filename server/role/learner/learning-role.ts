@@ -63,6 +63,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         lastZxid: history.syncZxid,
         origin: { hasZnodes: history.hasZnodes, epochIds: epochs.ids },
         isLogging: history.isLogging,
+        keeper: parts.clients.keeper?.support ?? 'none',
         servesObservers: kind === 'follower' && ensemble.observerMasterPort !== null,
         configVersion: parts.host.membership.versionFor(master?.sid),
         tickTimeMs: config.tickTimeMs,
@@ -215,6 +216,10 @@ export class LearningRole implements Role, LogListener, CommitListener {
       },
       onSynced: () => this.#running.forwarder.onSynced(),
       onHandOver: (next) => this.#onHandOver(next),
+      onAbilities: () => {
+        clients.keeper?.follow(this.#learner.leaderAbilities.keeper);
+        this.#observers?.onAbilities();
+      },
       onProfile: (data) => {
         const reply = this.#parts.directory.onLeaderNote(data);
         if (reply === null) return;
@@ -282,6 +287,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#endSnapshot();
     this.#endFor(this.#members.onUpToDate(history.database.lastProcessedZxid));
     if (this.#isOver) return;
+    this.#parts.clients.keeper?.follow(this.#learner.leaderAbilities.keeper);
     this.#service = new LearnerService(this.#kind, serviceParts(), {
       ...this.#learner.leaderAbilities,
       // Requests of clients whose connections are being closed are not forwarded.

@@ -61,7 +61,9 @@ export class ObserverMasterPort {
       {
         sid: serverId,
         epoch: learner.epoch,
-        leaderAbilities: learner.leaderAbilities,
+        get leaderAbilities() {
+          return learner.leaderAbilities;
+        },
         origin: () => ({ hasZnodes: history.hasZnodes, epochIds: parts.epochs.ids }),
         get configVersion() {
           return membership.current.version;
@@ -94,6 +96,11 @@ export class ObserverMasterPort {
     );
     const { memory } = parts.serviceParts();
     this.connections = new LearnerConnections({ ...parts, host, memory });
+  }
+
+  /** Called when the abilities of the leader have changed. */
+  onAbilities(): void {
+    this.#master.onAbilities();
   }
 
   get syncedCount(): number {

@@ -137,6 +137,7 @@ export class WitnessRole implements Role {
       onRevalidated: () => {},
       onSynced: () => {},
       onMoved: () => {},
+      onAbilities: () => {},
     };
   }
 

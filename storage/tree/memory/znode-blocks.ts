@@ -150,6 +150,11 @@ export class ZnodeBlocks {
     this.#copyTo(writer, slot, this.pathAt(slot) + skippedBytes, bytes);
   }
 
+  /** Writes data:buffer. */
+  writeData(slot: number, writer: JuteWriter): void {
+    this.#copyTo(writer, slot, this.dataAt(slot), LENGTH_BYTES + this.dataLength(slot));
+  }
+
   /** Writes data:buffer and Stat, as in the reply to getData. */
   writeDataAndStat(slot: number, writer: JuteWriter): void {
     const at = this.dataAt(slot);

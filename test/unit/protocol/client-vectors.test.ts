@@ -35,7 +35,7 @@ describe(`frames recorded from Apache ZooKeeper ${server}`, () => {
   it('include every opcode of the client port', () => {
     const internal: readonly number[] = [OpCode.notification, OpCode.createSession, OpCode.error];
     const wanted = Object.values(OpCode).filter(
-      (op) => !internal.includes(op) && op < OpCode.explainAccess,
+      (op) => !internal.includes(op) && op < OpCode.filteredList,
     );
     const recorded = new Set(exchanges.map(({ op }) => op));
     assert.deepEqual(

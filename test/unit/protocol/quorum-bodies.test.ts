@@ -68,6 +68,7 @@ test('other bodies are decoded as they were encoded', () => {
       storesHistory: (abilities & 16) !== 0,
       knowsProfiles: (abilities & 32) !== 0,
       knowsProgress: (abilities & 64) !== 0,
+      keeper: (['none', 'withheld', 'announced'] as const)[abilities % 3]!,
     };
     assert.deepEqual(decodeEpochAck(encodeEpochAck(ack)), ack);
     // Apache's leader reads only these bytes.

@@ -107,7 +107,7 @@ test('a server with the written file has the value of its members for each share
     4lw.commands.whitelist=conf,ruok allowSaslFailedClients=true http.history=false http.console=readOnly http.ipAcls=true
     history.retainHours=2 history.authors=false IPAuthenticationProvider.usexforwardedfor=true
     admin.enableServer=false admin.snapshot.enabled=false admin.restore.enabled=false
-    digest.enabled=false closeSessionTxn.enabled=false maxChildrenReplyBytes=100000 ${CONFIG.text.replace(/version.*/, '')}`.replace(
+    clickhouse.enabled=true digest.enabled=false closeSessionTxn.enabled=false maxChildrenReplyBytes=100000 ${CONFIG.text.replace(/version.*/, '')}`.replace(
       /\s+/g,
       '\n',
     ),

@@ -92,6 +92,7 @@ export class LeaderScript {
         onClientCount: ({ sid }, count) => this.#note(`${count} clients of ${sid}`),
         onActive: () => {},
         onProfile: () => {},
+        abilities: () => ({ canRaise: true, keeper: 'none' }),
         isIdle: () => this.isIdle,
         handedOver: (next) => this.#note(`handed over to ${next}`),
         handOverCancelled: (why) => this.#note(`leads on: ${why}`),
@@ -183,7 +184,7 @@ export class LeaderScript {
       isWitness,
       storesHistory: isOkapi && !isWitness,
     };
-    const data = encodeEpochAck({ currentEpoch, ...abilities });
+    const data = encodeEpochAck({ currentEpoch, keeper: 'none', ...abilities });
     this.says(sid, PacketType.ACKEPOCH, lastZxid, data);
   }
 

@@ -28,7 +28,7 @@ class MasterScript {
       {
         sid: toServerId(1),
         epoch: 2,
-        leaderAbilities: { canRaise: true },
+        leaderAbilities: { canRaise: true, keeper: 'none' },
         origin: () => ({ hasZnodes: true, epochIds: new Map([[2, '00000002']]) }),
         configVersion: zxid('0:7'),
         configText: Buffer.from('config'),
@@ -154,6 +154,7 @@ function epochAck(currentEpoch: number): Buffer {
     storesHistory: true,
     knowsProfiles: true,
     knowsProgress: false,
+    keeper: 'none',
   });
 }
 

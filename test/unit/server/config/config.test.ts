@@ -124,6 +124,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
     replacedRetainDays: 7,
     digestEnabled: true,
     extendedTypesEnabled: false,
+    keeper: null,
     emulate353TtlNodes: false,
     enforceQuota: false,
     reconfigEnabled: false,
@@ -265,6 +266,18 @@ test('parseConfig converts each key to the unit of its field', () => {
     ['skipACL=yes', { skipAcl: true }],
     ['enforceQuota=true', { enforceQuota: true }],
     ['extendedTypesEnabled=true', { extendedTypesEnabled: true }],
+    [
+      'clickhouse.enabled=true',
+      {
+        keeper: { availabilityZone: null, impliesTtl: true },
+        extendedTypesEnabled: true,
+        multiRead: { maxOps: null, maxResponseBytes: 67_108_864 },
+      },
+    ],
+    [
+      'clickhouse.enabled=true\nclickhouse.availabilityZone=eu-1a\nextendedTypesEnabled=false\nmultiRead.maxOps=1000',
+      { keeper: { availabilityZone: 'eu-1a', impliesTtl: false } },
+    ],
     ['emulate353TTLNodes=true', { emulate353TtlNodes: true }],
     ['digest.enabled=false', { digestEnabled: false }],
     ['closeSessionTxn.enabled=false', { closeSessionTxnEnabled: false }],

@@ -128,6 +128,7 @@ export class PrepareFixture {
       log: this.log,
       growthLimit: this.growthLimit,
       ensemble,
+      keeper: null,
       warnings: new RepeatLimit({ intervalMs: 60_000 }),
       onQuotaExceeded: (path) => this.quotaExceeded.push(path),
     };

@@ -1,0 +1,173 @@
+import { JuteReader } from 'jute-ts';
+import { shortened } from '../../lib/client-text.ts';
+import type { Log } from '../../lib/log.ts';
+import { RepeatLimit } from '../../lib/repeat-limit.ts';
+import {
+  API_VERSION_PATH,
+  FEATURE_FLAGS,
+  FEATURE_FLAGS_PATH,
+  type KeeperSupport,
+} from '../../protocol/keeper.ts';
+import { isMalformed } from '../../protocol/malformed-request-error.ts';
+import { hasKeeperOp } from '../../protocol/multi-codec.ts';
+import { OpCode } from '../../protocol/op-code.ts';
+import { RecentAcl } from '../../protocol/recent-acl.ts';
+import type { DataTree } from '../../storage/tree/data-tree.ts';
+import type { Config } from '../config/config-type.ts';
+import type { ServerMetrics } from '../metrics/server-metrics.ts';
+import type { Clock } from '../ports.ts';
+import { featureFlagsOf, keeperTreeOf } from '../request/read/keeper-tree.ts';
+import { MAX_LISTED_NODES } from '../request/read/list-budget.ts';
+import type { KeeperReads } from '../request/read/read-context.ts';
+import type { Session } from '../request/request.ts';
+import type { Watcher } from '../watch/watch-manager.ts';
+import type { ClientConnection } from './client-connection.ts';
+import type { ClientMoves } from './client-moves.ts';
+
+export type KeeperClientsParts = {
+  readonly config: Config;
+  readonly connections: ReadonlySet<ClientConnection>;
+  readonly moves: Pick<ClientMoves, 'dismiss'>;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly metrics: ServerMetrics;
+};
+
+/**
+ * What a client believes. If ClickHouse finds no flags, it also asks for the version of the API.
+ * That tells it from a person who looks at the flags.
+ */
+type Belief = 'flags' | 'no flags yet' | 'no flags';
+
+const WARNING_INTERVAL_MS = 60_000;
+const MAX_LOGGED_PATH_LENGTH = 1024;
+
+/**
+ * The clients of a server with `clickhouse.enabled`: which feature flags they get, and how their
+ * requests are admitted.
+ *
+ * ClickHouse reads the flags once for each connection. So a connection is closed when its belief
+ * must change: it has the flags and the leader lacks the requests, or it has none and they are
+ * announced. ClickHouse then opens another, and reads them again.
+ */
+export class KeeperClients implements KeeperReads {
+  readonly #parts: KeeperClientsParts;
+  readonly #beliefs = new WeakMap<Watcher, Belief>();
+  readonly #warnings = new RepeatLimit({ intervalMs: WARNING_INTERVAL_MS });
+  readonly #reader = new JuteReader({ maxBufferBytes: 0x7fff_ffff });
+  readonly #acls = new RecentAcl();
+  #tree: DataTree | null = null;
+  /** What the last leader has decided; null before the first. */
+  #ofLeader: KeeperSupport | null = null;
+
+  constructor(parts: KeeperClientsParts) {
+    this.#parts = parts;
+    parts.metrics.registry.gauge('keeper_flags_announced', 'integer', () =>
+      this.isAnnounced ? 1 : 0,
+    );
+  }
+
+  get isAnnounced(): boolean {
+    return this.#ofLeader === 'announced';
+  }
+
+  /** What this server tells the next leader. */
+  get support(): KeeperSupport {
+    return this.isAnnounced ? 'announced' : 'withheld';
+  }
+
+  /** As in PrepareContext. */
+  get acceptsTtl(): boolean {
+    return this.isAnnounced || this.#parts.config.keeper?.impliesTtl !== true;
+  }
+
+  get tree(): DataTree | null {
+    if (!this.isAnnounced) return null;
+    this.#tree ??= keeperTreeOf(this.#parts.config);
+    return this.#tree;
+  }
+
+  /** Returns the reply to the word `ftfl`. */
+  flagsWord(): string {
+    const announced = this.isAnnounced ? featureFlagsOf(this.#parts.config) : [];
+    return FEATURE_FLAGS.map((flag) => `${flag}\t${announced.includes(flag) ? 1 : 0}\n`).join('');
+  }
+
+  /** Called before this server serves under a leader, and when that leader decides anew. */
+  follow(ofLeader: KeeperSupport): void {
+    if (ofLeader === this.#ofLeader) return;
+    this.#ofLeader = ofLeader;
+    const { log, clock } = this.#parts;
+    if (ofLeader === 'announced') {
+      log.info({}, 'announcing the feature flags of ClickHouse Keeper');
+      clock.afterTurn(() => this.#dismissUninformed());
+    } else if (ofLeader === 'withheld') {
+      log.info(
+        {},
+        'withholding the feature flags of ClickHouse Keeper; the log of the leader names the members that it waits for',
+      );
+    } else {
+      log.warn(
+        {},
+        'withholding the feature flags of ClickHouse Keeper: the leader lacks its requests; run a release of Okapi with clickhouse.enabled=true on all members',
+      );
+      for (const connection of this.#believing('flags')) {
+        connection.refuse('the leader lacks the requests of ClickHouse Keeper');
+      }
+    }
+  }
+
+  onAsked(client: Watcher, path: string): void {
+    if (path === API_VERSION_PATH && this.#beliefs.get(client) === 'no flags yet') {
+      this.#beliefs.set(client, 'no flags');
+      // The flags were announced between its two questions.
+      if (this.isAnnounced) this.#parts.clock.afterTurn(() => this.#dismissUninformed());
+    } else if (this.isAnnounced && (path === FEATURE_FLAGS_PATH || path === API_VERSION_PATH)) {
+      this.#beliefs.set(client, 'flags');
+    } else if (path === FEATURE_FLAGS_PATH && !this.#beliefs.has(client)) {
+      this.#beliefs.set(client, 'no flags yet');
+    }
+  }
+
+  #dismissUninformed(): void {
+    const uninformed = this.isAnnounced ? this.#believing('no flags') : [];
+    if (uninformed.length === 0) return;
+    const { log, moves } = this.#parts;
+    log.info(
+      { count: uninformed.length },
+      'closing the connections of ClickHouse that have no feature flags, so that it reads them again',
+    );
+    for (const connection of uninformed) moves.dismiss(connection);
+  }
+
+  #believing(belief: Belief): readonly ClientConnection[] {
+    return [...this.#parts.connections].filter((it) => this.#beliefs.get(it) === belief);
+  }
+
+  onLongList(session: Session, path: string): void {
+    const { clock, config, log } = this.#parts;
+    if (!this.#warnings.passes('list', clock.monotonicMs())) return;
+    log.warn(
+      {
+        session: session.hex,
+        path: shortened(path, MAX_LOGGED_PATH_LENGTH),
+        limitBytes: config.multiRead.maxResponseBytes,
+        limitNodes: MAX_LISTED_NODES,
+      },
+      'read rejected: its reply exceeds multiRead.maxResponseBytes, or lists too many znodes; read less at once, or raise that key',
+    );
+  }
+
+  // -- requests -----------------------------------------------------------------------------------
+
+  /** Returns the type under which a multi is executed. Its body is `buffer[start, end)`. */
+  typeOfMulti(buffer: Buffer, start: number, end: number): number {
+    try {
+      const isKeepers = hasKeeperOp(this.#reader.reset(buffer, start, end), this.#acls);
+      return isKeepers ? OpCode.keeperMulti : OpCode.multi;
+    } catch (error) {
+      if (!isMalformed(error)) throw error;
+      return OpCode.multi;
+    }
+  }
+}

@@ -1,0 +1,79 @@
+/** How the reads of a server with `clickhouse.enabled` find `/keeper`, and keep to their limits. */
+import { readInt32 } from '../../../lib/int32.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import {
+  API_VERSION_PATH,
+  AVAILABILITY_ZONE_PATH,
+  FEATURE_FLAGS_PATH,
+  isKeeperPath,
+  KEEPER_PATH,
+  MAX_REQUEST_SIZE_PATH,
+} from '../../../protocol/keeper.ts';
+import type { DataTree } from '../../../storage/tree/data-tree.ts';
+import { getData } from './get-data.ts';
+import type { ReadContext } from './read-context.ts';
+
+type Answer = (read: ReadContext) => ErrorCode;
+
+const OWN_PATHS: readonly string[] = [
+  FEATURE_FLAGS_PATH,
+  API_VERSION_PATH,
+  MAX_REQUEST_SIZE_PATH,
+  AVAILABILITY_ZONE_PATH,
+];
+
+/**
+ * Returns a read of one path that also finds the server's own `/keeper`. If one is stored, the read
+ * shows that instead, so that it can be exported and removed.
+ */
+export function withKeeperTree(answer: Answer): Answer {
+  return (read) => {
+    const own = keeperPathOf(read) === null ? null : (read.keeper?.tree ?? null);
+    return own === null || read.tree.find(KEEPER_PATH) >= 0
+      ? answer(read)
+      : answerOn(own, read, answer);
+  };
+}
+
+const getAnyData: Answer = withKeeperTree(getData);
+
+/**
+ * Executes a getData that is not part of a multiRead. ClickHouse learns by it which requests it may
+ * send, so no stored znode must answer for the server.
+ */
+export function getDataOrFeatures(read: ReadContext): ErrorCode {
+  const path = keeperPathOf(read);
+  const { keeper } = read;
+  if (path === null) return getData(read);
+  if (keeper === null || !OWN_PATHS.includes(path)) return getAnyData(read);
+  keeper.onAsked(read.watcher, path);
+  return keeper.tree === null ? ErrorCode.NONODE : answerOn(keeper.tree, read, getData);
+}
+
+/** Returns a request that has a ListBudget of its own, and that is logged if it exceeds it. */
+export function withBudget(answer: Answer): Answer {
+  return (read) => {
+    read.budget.reset(read.multiRead.maxResponseBytes);
+    const err = answer(read);
+    if (read.budget.isExceeded) read.keeper?.onLongList(read.session, read.path);
+    return err;
+  };
+}
+
+/** Returns the path with which the request begins, if that is at or below `/keeper`; else null. */
+function keeperPathOf({ reader }: ReadContext): string | null {
+  const { buffer, offset, remaining } = reader;
+  const length = remaining < 4 ? -1 : readInt32(buffer, offset);
+  if (length > remaining - 4 || !isKeeperPath(buffer, offset + 4, length)) return null;
+  return buffer.toString('utf8', offset + 4, offset + 4 + length);
+}
+
+function answerOn(tree: DataTree, read: ReadContext, answer: Answer): ErrorCode {
+  const data = read.tree;
+  read.tree = tree;
+  try {
+    return answer(read);
+  } finally {
+    read.tree = data;
+  }
+}

@@ -1,0 +1,65 @@
+import assert from 'node:assert';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
+import { INT64_ZERO } from '../../../protocol/int64.ts';
+import {
+  API_VERSION_PATH,
+  AVAILABILITY_ZONE_PATH,
+  encodeFeatureFlags,
+  FEATURE_FLAGS,
+  FEATURE_FLAGS_PATH,
+  type FeatureFlag,
+  KEEPER_PATH,
+  MAX_REQUEST_SIZE_PATH,
+} from '../../../protocol/keeper.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import { READ_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { DataTree } from '../../../storage/tree/data-tree.ts';
+import { EncodedOp, encodedTxn, NO_OPS } from '../../../storage/txn/encoded-txn.ts';
+import type { Config } from '../../config/config-type.ts';
+
+/** The last version, from before the feature flags: filteredList, multiRead and checkNotExists. */
+const API_VERSION = 3;
+/** ClickHouse rejects a smaller limit of requests. */
+const MIN_REQUEST_LIMIT_BYTES = 1024;
+
+/** Returns the feature flags that a server announces. */
+export function featureFlagsOf({ extendedTypesEnabled }: Config): readonly FeatureFlag[] {
+  return FEATURE_FLAGS.filter((flag) => flag !== 'create_ttl' || extendedTypesEnabled);
+}
+
+/**
+ * Returns a tree with `/keeper`, apart from the data. Every read can be executed on it, so that
+ * these znodes look like others, although no transaction has created them.
+ */
+export function keeperTreeOf(config: Config): DataTree {
+  const maxBytes = Math.min(config.juteMaxBufferBytes, MAX_FRAME_BYTES);
+  const nodes: [path: string, data: Buffer | string | null][] = [
+    [KEEPER_PATH, ''],
+    [API_VERSION_PATH, `${API_VERSION}`],
+    [FEATURE_FLAGS_PATH, encodeFeatureFlags(featureFlagsOf(config))],
+    [MAX_REQUEST_SIZE_PATH, `${maxBytes < MIN_REQUEST_LIMIT_BYTES ? 0 : maxBytes}`],
+    [AVAILABILITY_ZONE_PATH, config.keeper?.availabilityZone ?? null],
+  ];
+  const tree = new DataTree({
+    digestEnabled: false,
+    extendedTypesEnabled: false,
+    emulate353TtlNodes: false,
+  });
+  const header = {
+    clientId: INT64_ZERO,
+    cxid: 0,
+    zxid: INT64_ZERO,
+    time: INT64_ZERO,
+    type: OpCode.create,
+  };
+  for (const [path, data] of nodes) {
+    if (data === null) continue;
+    const op = EncodedOp.of(OpCode.create, path, Buffer.from(data));
+    op.acl = READ_ACL_UNSAFE;
+    op.value = -1;
+    const { err } = tree.apply(encodedTxn(header, op, NO_OPS, null));
+    assert(err === ErrorCode.OK, 'the znodes of /keeper follow their parent');
+  }
+  return tree;
+}

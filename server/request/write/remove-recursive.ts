@@ -52,7 +52,8 @@ export function* prepareRemoveRecursive(
   }
   if (!permits(context, top, Permission.DELETE, origin)) return ErrorCode.NOAUTH;
 
-  const limit = request.version >>> 0;
+  // Keeper removes a node without children whatever the limit is.
+  const limit = Math.max(request.version >>> 0, 1);
   const maxCount = Math.min(limit, MAX_REMOVED_NODES - txn.opCount);
   const subtree = pending.subtree(request, maxCount);
   if (subtree.visitedCount > TurnBudget.SHORT_REMOVAL) yield;

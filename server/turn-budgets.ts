@@ -20,10 +20,6 @@ export const TurnBudget = {
   /** Input of a client that never waits for its first share, and the time for longer input. */
   SHORT_INPUT_BYTES: 2048,
   LONG_INPUT_MS: 5,
-  /** Time after which a list of ClickHouse ends the share of its client. */
-  LIST_MS: 5,
-  /** Children from which on no request is read behind such a list while it waits for a write. */
-  LONG_LIST_CHILDREN: 10_000,
   /** Reads from sockets in a turn, and their time: one read can set thousands of watches. */
   INPUTS: 256,
   INPUT_MS: 10,
@@ -43,6 +39,16 @@ export const TurnBudget = {
   WATCHERS: 256,
   /** Bytes of a snapshot that are sent to a learner in a turn. */
   SNAPSHOT_BYTES: 262_144,
+
+  // -- lists of ClickHouse ------------------------------------------------------------------------
+
+  /** Visits of nodes in a step of one list, and in the steps of all lists in a turn. */
+  LIST_STEP_NODES: 8000,
+  LIST_TURN_NODES: 16_000,
+  /** Visits with which a list is answered at once, even if the turn has none left. */
+  SHORT_LIST_NODES: 200,
+  /** Cost of one read of a multiRead, in visits. */
+  LIST_PART_NODES: 8,
 
   // -- long writes --------------------------------------------------------------------------------
 

@@ -22,6 +22,7 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock, Transport, TransportHandler } from '../ports.ts';
 import {
+  type LateReply,
   type RequestOrigin,
   RequestQueue,
   type Session,
@@ -32,6 +33,7 @@ import type { Expiring } from '../session/expiry-queue.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import { ConnectionStats } from './connection-stats.ts';
 import type { EventEncoder } from './event-encoder.ts';
+import { LateReplies } from './late-replies.ts';
 import { PauseReason } from './pause-reason.ts';
 import { REFUSALS, type Refusal, type RefusalFacts, type RefusalLog } from './refusal-log.ts';
 import { ReplyOutput, type SlabPool } from './reply-output.ts';
@@ -47,7 +49,8 @@ const WAITING_REASONS =
   PauseReason.OUTSTANDING |
   PauseReason.THROTTLED |
   PauseReason.DEFERRED |
-  PauseReason.SHARE;
+  PauseReason.SHARE |
+  PauseReason.LATE_REPLY;
 
 const CLOSE_SESSION = OPERATIONS.get(OpCode.closeSession)?.shortName;
 
@@ -82,6 +85,8 @@ export interface ConnectionHost {
   readonly defersEvents: boolean;
   /** Whether a client may ask for xids of eight bytes. */
   readonly acceptsWideXids: boolean;
+  /** Returns the length of the longest frame of this client; null if it is the usual one. */
+  maxFrameBytesOf(connection: ClientConnection): number | null;
   /** Whether this server has no quorum and serves read-only clients. */
   readonly readOnly: boolean;
   /**
@@ -170,6 +175,8 @@ export class ClientConnection
   readonly #context: ConnectionContext;
   readonly #input: RequestInput;
   readonly #output: ReplyOutput;
+  /** Null until the first of them. */
+  #lateReplies: LateReplies | null = null;
   #state: State = 'new';
   #unsentBytes = 0;
   /** Length of the longest frame that is not sent yet. */
@@ -280,6 +287,11 @@ export class ClientConnection
     return this.#input.awaitsShare;
   }
 
+  /** Whether a reply takes further turns. All output after it waits. */
+  get hasLateReply(): boolean {
+    return this.#lateReplies?.isEmpty === false;
+  }
+
   /** As in SessionConnection; false if the client does not read its replies. */
   get hasWaitingRequests(): boolean {
     if (this.#state === 'closed' || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
@@ -336,17 +348,13 @@ export class ClientConnection
     this.#context.listener.onReleased(this);
   }
 
-  /** As in RequestInput, like the next three. */
+  /** As in RequestInput, like the next two. */
   pauseFor(reason: number): void {
     this.#input.pauseFor(reason);
   }
 
   resumeFor(reason: number): void {
     this.#input.resumeFor(reason);
-  }
-
-  endShare(): void {
-    this.#input.endShare();
   }
 
   processRest(): void {
@@ -386,6 +394,25 @@ export class ClientConnection
   reply(xid: number, zxid: Int64, err: number): void {
     this.#output.begin(xid, zxid);
     this.endReply(err);
+  }
+
+  /** As in Requester. */
+  replyLater(xid: number, zxid: Int64, reply: LateReply): void {
+    const { clock, host } = this.#context;
+    this.#lateReplies ??= new LateReplies(
+      {
+        send: (bytes, done) => this.#write(bytes, done),
+        onWritten: (frameBytes) => this.#sent(frameBytes),
+        onCaughtUp: () => {
+          host.output.onReply(this);
+          this.resumeFor(PauseReason.LATE_REPLY);
+        },
+      },
+      this.#output,
+      clock,
+    );
+    this.pauseFor(PauseReason.LATE_REPLY);
+    this.#lateReplies.add(xid, zxid, reply);
   }
 
   onWatchEvent(type: EventType, path: string, zxid: Int64, acl: readonly ACL[] | null): void {
@@ -467,13 +494,18 @@ export class ClientConnection
 
   /** Sends the output of this turn. */
   flush(): void {
-    if (this.#output.bytes === 0 || this.#state === 'closed') return;
-    const bytes = this.#output.take();
+    if (this.#output.bytes === 0 || this.#state === 'closed' || this.hasLateReply) return;
+    this.#write(this.#output.take(), null);
+  }
+
+  /** @param done null for bytes of `#output`, which are returned to it */
+  #write(bytes: Buffer, done: (() => void) | null): void {
     this.#unsentBytes += bytes.length;
     this.transport.write(bytes, () => {
       this.#unsentBytes -= bytes.length;
       if (this.unsentBytes === 0) this.#longestUnsentBytes = 0;
-      this.#output.release(bytes);
+      if (done === null) this.#output.release(bytes);
+      else done();
       if (this.#unsentBytes < this.#context.limits.outputHighWaterBytes / 2) {
         this.resumeFor(PauseReason.BACKLOG);
       }
@@ -502,7 +534,9 @@ export class ClientConnection
     this.pauseFor(PauseReason.BACKLOG);
     // Only bytes that the transport has not sent yet count. A single long reply is not a backlog.
     const limitBytes = limits.outputLimitBytes + this.#longestUnsentBytes;
-    if (this.#unsentBytes > limitBytes) this.disconnectSlowReader();
+    // Behind a late reply that the client does not read, nothing else reaches the transport.
+    const isStuck = this.hasLateReply && this.#unsentBytes > 0;
+    if ((isStuck ? this.unsentBytes : this.#unsentBytes) > limitBytes) this.disconnectSlowReader();
   }
 
   processFrame(frames: FrameReader): boolean {
@@ -519,7 +553,10 @@ export class ClientConnection
       this.#onExtendedHandshake(extended);
       return true;
     }
-    switch (frames.next()) {
+    let found = frames.next();
+    const maxFrameBytes = found === 'invalid' ? host.maxFrameBytesOf(this) : null;
+    if (maxFrameBytes !== null) found = frames.next(maxFrameBytes);
+    switch (found) {
       case 'more':
         return false;
       case 'invalid':
@@ -690,6 +727,7 @@ export class ClientConnection
       this.#warn('longRequest', this.#longRequest.facts);
     }
     this.#state = 'closed';
+    this.#lateReplies?.cancel();
     this.#context.host.closed(this);
   }
 }

@@ -34,7 +34,6 @@ import type { ClientConnection, ConnectionHost } from './client-connection.ts';
 import { ClientMoves } from './client-moves.ts';
 import { KeeperClients } from './keeper-clients.ts';
 import { LeaseGuard } from './lease-guard.ts';
-import { isList, spaceLists } from './long-lists.ts';
 import { PauseReason } from './pause-reason.ts';
 import { recordReads } from './record-reads.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
@@ -407,6 +406,10 @@ export class ClientService implements ConnectionHost {
     this.moves.onClosed(connection);
   }
 
+  maxFrameBytesOf(connection: ClientConnection): number | null {
+    return this.keeper?.maxFrameBytesOf(connection) ?? null;
+  }
+
   mayConfirm(session: Session): boolean {
     return this.#leases.admit(session);
   }
@@ -476,7 +479,7 @@ export class ClientService implements ConnectionHost {
    * server (ZooKeeperServer.processPacket).
    */
   submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void {
-    const { authenticator, metrics, log } = this.#parts;
+    const { authenticator, config, metrics, log } = this.#parts;
     if (connection.heardMs >= this.#leases.untilMs) this.#leases.check();
     if (!connection.isOpen) return;
     const { admission, sessions, pipeline } = this.#service;
@@ -488,7 +491,10 @@ export class ClientService implements ConnectionHost {
     const bodyStart = start + 8;
     const { keeper } = this;
     let type = readInt32(buffer, start + 4);
-    if (type === OpCode.multi && keeper !== null) type = keeper.typeOfMulti(buffer, bodyStart, end);
+    const isTooLong = keeper?.isTooLong(type, end - start) === true;
+    if (type === OpCode.multi && keeper !== null && !isTooLong) {
+      type = keeper.typeOfMulti(buffer, bodyStart, end);
+    }
     if (type === OpCode.auth) {
       authenticator.authenticate(connection, xid, buffer, bodyStart, end);
       return;
@@ -509,28 +515,27 @@ export class ClientService implements ConnectionHost {
       connection.closeAfterReplies();
       return;
     }
+    if (isTooLong) {
+      keeper?.onLongRequest(connection, buffer.subarray(start, end));
+      if (xid > 0) connection.outstandingCount += 1;
+      pipeline.submitRefused(connection, xid, type, ErrorCode.BADARGUMENTS);
+      return;
+    }
     const requestBytes = end - start;
     const isThrottled =
       admission.waitedTooLong(connection) && type !== OpCode.ping && type !== OpCode.closeSession;
     if (!isThrottled && !admission.reserve(connection, requestBytes)) {
       const { head } = readRequestHead(buffer.subarray(start, Math.min(end, start + HEAD_BYTES)));
-      const limitBytes = this.#parts.config.largeRequestMaxBytes;
+      const limitBytes = config.largeRequestMaxBytes;
       connection.reject('largeRequests', { requestBytes, limitBytes, ...head });
       return;
     }
     if (xid > 0) connection.outstandingCount += 1;
     if (isThrottled) {
       metrics.throttledOps.add(1);
-      pipeline.submitThrottled(connection, xid, type);
+      pipeline.submitRefused(connection, xid, type, ErrorCode.THROTTLEDOP);
     } else if (pipeline.submit(connection, operation, xid, type, buffer, bodyStart, end)) {
       admission.release(connection, requestBytes);
-    }
-    if (keeper !== null && isList(type) && connection.isOpen) {
-      const { tree } = this.#service.database;
-      spaceLists(connection, type, buffer.subarray(bodyStart, end), {
-        tree,
-        clock: this.#parts.clock,
-      });
     }
   }
 

@@ -16,13 +16,13 @@ import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
-import { featureFlagsOf, keeperTreeOf } from '../request/read/keeper-tree.ts';
-import { MAX_LISTED_NODES } from '../request/read/list-budget.ts';
+import { featureFlagsOf, keeperTreeOf, maxRequestBytesOf } from '../request/read/keeper-tree.ts';
 import type { KeeperReads } from '../request/read/read-context.ts';
 import type { Session } from '../request/request.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { ClientMoves } from './client-moves.ts';
+import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 
 export type KeeperClientsParts = {
   readonly config: Config;
@@ -39,6 +39,17 @@ export type KeeperClientsParts = {
  */
 type Belief = 'flags' | 'no flags yet' | 'no flags';
 
+const LONG_LISTS = {
+  'too long':
+    'read rejected: its reply would exceed multiRead.maxResponseBytes, or 256 MiB; read less at once, or raise that key',
+  'too many':
+    'multiRead rejected: it has more reads than multiRead.maxOps, or more than 25,000 watches; remove that key, or read less at once',
+  'too slow':
+    'read rejected: too much of the tree has changed while its reply was written; read less at once, or receive replies faster',
+} as const;
+
+/** long xid, int type. */
+const HEADER_BYTES = 12;
 const WARNING_INTERVAL_MS = 60_000;
 const MAX_LOGGED_PATH_LENGTH = 1024;
 
@@ -129,6 +140,10 @@ export class KeeperClients implements KeeperReads {
     }
   }
 
+  hasFlags(client: Watcher): boolean {
+    return this.#beliefs.get(client) === 'flags';
+  }
+
   #dismissUninformed(): void {
     const uninformed = this.isAnnounced ? this.#believing('no flags') : [];
     if (uninformed.length === 0) return;
@@ -144,21 +159,46 @@ export class KeeperClients implements KeeperReads {
     return [...this.#parts.connections].filter((it) => this.#beliefs.get(it) === belief);
   }
 
-  onLongList(session: Session, path: string): void {
-    const { clock, config, log } = this.#parts;
-    if (!this.#warnings.passes('list', clock.monotonicMs())) return;
+  onLongList(session: Session, path: string, why: keyof typeof LONG_LISTS): void {
+    const { clock, log } = this.#parts;
+    if (!this.#warnings.passes(why, clock.monotonicMs())) return;
     log.warn(
-      {
-        session: session.hex,
-        path: shortened(path, MAX_LOGGED_PATH_LENGTH),
-        limitBytes: config.multiRead.maxResponseBytes,
-        limitNodes: MAX_LISTED_NODES,
-      },
-      'read rejected: its reply exceeds multiRead.maxResponseBytes, or lists too many znodes; read less at once, or raise that key',
+      { session: session.hex, path: shortened(path, MAX_LOGGED_PATH_LENGTH) },
+      LONG_LISTS[why],
     );
   }
 
-  // -- requests -----------------------------------------------------------------------------------
+  /** Returns the length of the longest frame of a client; null if that is `jute.maxbuffer`. */
+  maxFrameBytesOf(client: Watcher): number | null {
+    // The client may not count all of the header.
+    return this.hasFlags(client) ? maxRequestBytesOf(this.#parts.config) + HEADER_BYTES : null;
+  }
+
+  /** Returns whether a request that has arrived is rejected for its length. */
+  isTooLong(type: number, bytes: number): boolean {
+    if (bytes <= this.#parts.config.juteMaxBufferBytes) return false;
+    // A closeSession with any reply ends the session.
+    return type !== OpCode.multiRead && type !== OpCode.closeSession;
+  }
+
+  /** Called with such a request, from its xid on. */
+  onLongRequest(connection: ClientConnection, request: Buffer): void {
+    const { clock, config, log, metrics } = this.#parts;
+    metrics.longRequestCount.add(1);
+    metrics.okapi.longRequestBytes.add(request.length);
+    if (!this.#warnings.passes('request', clock.monotonicMs())) return;
+    const { head } = readRequestHead(request.subarray(0, HEAD_BYTES));
+    log.warn(
+      {
+        client: connection.remote,
+        session: connection.sessionHex,
+        requestBytes: request.length,
+        limitBytes: config.juteMaxBufferBytes,
+        ...head,
+      },
+      'request rejected: it is longer than jute.maxbuffer; write fewer rows at once, or increase jute.maxbuffer of all servers',
+    );
+  }
 
   /** Returns the type under which a multi is executed. Its body is `buffer[start, end)`. */
   typeOfMulti(buffer: Buffer, start: number, end: number): number {

@@ -14,4 +14,6 @@ export const PauseReason = {
   DEFERRED: 32,
   /** The client has had its share of this turn. */
   SHARE: 64,
+  /** A reply takes several turns. */
+  LATE_REPLY: 128,
 } as const;

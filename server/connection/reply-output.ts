@@ -185,6 +185,15 @@ export class ReplyOutput {
     return bytes;
   }
 
+  /** Like `take`, for bytes that must wait long. They need no `release`. */
+  takeCopy(): Buffer {
+    if (this.bytes === 0) return EMPTY;
+    const bytes = this.take();
+    const copy = Buffer.from(bytes);
+    this.release(bytes);
+    return copy;
+  }
+
   /** Returns the buffer of `take` to the pool, once the bytes are sent. */
   release(bytes: Buffer): void {
     this.#pool.release(bytes);

@@ -105,11 +105,6 @@ export class RequestInput {
     else this.#processShare();
   }
 
-  /** Lets the next request wait for another share, because the present one has taken long. */
-  endShare(): void {
-    this.#shareCount = TurnBudget.SHARE_REQUESTS;
-  }
-
   /** Processes the requests that only wait for their share, because the connection ends. */
   processRest(): void {
     while (this.awaitsShare) this.resumeFor(PauseReason.SHARE);

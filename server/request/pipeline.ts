@@ -14,13 +14,22 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';
 import { TurnBudget } from '../turn-budgets.ts';
+import { ListRunner } from './read/list-runner.ts';
 import type { ReadContext } from './read/read-context.ts';
 import { ping } from './read/sync.ts';
 import type { ReplyReports } from './reply-reports.ts';
-import { originOf, ownOrigin, Request, type Requester, type RequestOrigin } from './request.ts';
+import {
+  originOf,
+  ownOrigin,
+  Request,
+  type Requester,
+  type RequestOrigin,
+  type Session,
+} from './request.ts';
 import type { RequestObserver } from './request-observer.ts';
 import {
   KEEPER_OPERATIONS,
+  type ListOperation,
   OPERATIONS,
   type Operation,
   OperationTable,
@@ -86,10 +95,12 @@ export class RequestPipeline {
   readonly #parts: PipelineParts;
   /** Syncs of the server itself, with what waits for each. */
   readonly #ownSyncs = new Map<Request, () => void>();
+  readonly #lists: ListRunner;
   #requestCount = 0;
 
   constructor(parts: PipelineParts) {
     this.#parts = parts;
+    this.#lists = new ListRunner(parts.clock);
     this.operations = new OperationTable(
       parts.read.keeper === null ? OPERATIONS : KEEPER_OPERATIONS,
     );
@@ -118,7 +129,15 @@ export class RequestPipeline {
     const { writes, confirmsSyncs } = this.#parts;
     const isWaiting = operation.kind === 'write' || (type === OpCode.sync && confirmsSyncs);
     if (!isWaiting && connection.queue.isEmpty) {
-      this.#answerRead(connection, operation as ReadOperation, xid, buffer, start, end);
+      this.#answerRead(
+        connection,
+        operation as ReadOperation | ListOperation,
+        xid,
+        type,
+        buffer,
+        start,
+        end,
+      );
       this.recordRead(connection, operation, xid, type, buffer, start, end);
       return true;
     }
@@ -150,12 +169,12 @@ export class RequestPipeline {
     replies.add(connection, type, buffer, start, end, latencyMs, receivedMs, heardMs, null);
   }
 
-  /** Rejects a request that waited too long in the throttle. The reply is sent in order. */
-  submitThrottled(connection: Requester, xid: number, type: number): void {
+  /** Rejects a request without reading its body. The reply is sent in order. */
+  submitRefused(connection: Requester, xid: number, type: number, verdict: ErrorCode): void {
     const request = new Request(originOf(connection), xid, type, connection.receivedMs);
     connection.queue.push(request);
     this.#requestCount += 1;
-    this.answer(request, ErrorCode.THROTTLEDOP);
+    this.answer(request, verdict);
   }
 
   /**
@@ -267,9 +286,9 @@ export class RequestPipeline {
       if (request.verdict !== null) {
         this.#parts.observer.onRefused(request, request.verdict);
         connection.reply(request.xid, this.#lastZxid(), request.verdict);
-      } else if (operation.kind === 'read') {
-        const { buffer, start, end, origin, xid } = request;
-        this.#answerRead(connection, operation, xid, buffer, start, end, origin.ids);
+      } else if (operation.kind !== 'write') {
+        const { buffer, start, end, origin, xid, type } = request;
+        this.#answerRead(connection, operation, xid, type, buffer, start, end, origin.ids);
       }
       const nowMs = this.#parts.clock.monotonicMs();
       this.#answeredQueued(connection, request, operation, null, nowMs);
@@ -282,8 +301,9 @@ export class RequestPipeline {
 
   #answerRead(
     connection: Requester,
-    operation: ReadOperation,
+    operation: ReadOperation | ListOperation,
     xid: number,
+    type: number,
     buffer: Buffer,
     start: number,
     end: number,
@@ -297,22 +317,35 @@ export class RequestPipeline {
     read.ids = ids;
     read.session = session;
     const zxid = this.#lastZxid();
+    if (operation.kind === 'list') {
+      try {
+        this.#lists.answer(connection, { type, xid, zxid }, operation.steps, read);
+      } catch (error) {
+        connection.reply(xid, zxid, this.#refusalOf(session, operation, error));
+      }
+      return;
+    }
     if (operation.body !== 'none') read.writer = connection.beginReply(xid, zxid);
     let err: ErrorCode;
     try {
       err = operation.answer(read);
     } catch (error) {
-      if (!isMalformed(error)) throw error;
-      this.#parts.log.info(
-        { session: session.hex, operation: operation.shortName, error: error.message },
-        'malformed request',
-      );
-      err = ErrorCode.MARSHALLINGERROR;
+      err = this.#refusalOf(session, operation, error);
     }
     if (operation.body === 'unless error') connection.endReply(err);
     else if (operation.body === 'always') connection.endReplyWithBody(err);
     // The reply to a ping has the xid of pings, whatever the xid of the request is.
     else connection.reply(operation.answer === ping ? Xid.PING : xid, zxid, err);
+  }
+
+  /** Returns the error of a read that is malformed; throws any other `error` again. */
+  #refusalOf(session: Session, { shortName }: Operation, error: unknown): ErrorCode {
+    if (!isMalformed(error)) throw error;
+    this.#parts.log.info(
+      { session: session.hex, operation: shortName, error: error.message },
+      'malformed request',
+    );
+    return ErrorCode.MARSHALLINGERROR;
   }
 
   #answerWrite(

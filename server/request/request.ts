@@ -8,6 +8,14 @@ import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 
+/** A reply whose body takes several turns to write. */
+export interface LateReply {
+  /** Writes the body, and passes it to `done` in a later turn. Called when its turn has come. */
+  write(done: (err: number, body: readonly Buffer[]) => void): void;
+  /** Called if the connection was closed before `done`. */
+  cancel(): void;
+}
+
 /** What a request needs of the connection that it comes from. */
 export interface Requester extends Watcher {
   /** Whether the client can still receive replies. */
@@ -46,6 +54,8 @@ export interface Requester extends Watcher {
   endReply(err: number): void;
   /** Ends a reply that has a body even if there is an error. */
   endReplyWithBody(err: number): void;
+  /** Reserves the place of a reply. Later replies and events wait for it. */
+  replyLater(xid: number, zxid: Int64, reply: LateReply): void;
   /** Called with the `buffer` of a write that is done. If that has no other, it is overwritten. */
   releaseRequest(buffer: Buffer): void;
   /** Reads further requests, unless the connection is also paused for another reason. */

@@ -7,7 +7,7 @@ import { checkNotExists } from './read/check-not-exists.ts';
 import { checkStat } from './read/check-stat.ts';
 import { exists } from './read/exists.ts';
 import { explainAccess } from './read/explain-access.ts';
-import { filteredList, listWithStatAndData } from './read/filtered-list.ts';
+import { filteredList } from './read/filtered-list.ts';
 import { getACL } from './read/get-acl.ts';
 import { getAllChildrenNumber, getChildren, getChildren2 } from './read/get-children.ts';
 import { getData } from './read/get-data.ts';
@@ -15,7 +15,8 @@ import { getEphemerals } from './read/get-ephemerals.ts';
 import { getLifetimes } from './read/get-lifetimes.ts';
 import { httpTicket } from './read/http-ticket.ts';
 import { keeperMultiRead } from './read/keeper-multi-read.ts';
-import { getDataOrFeatures, withBudget, withKeeperTree } from './read/keeper-reads.ts';
+import { getDataOrFeatures, withKeeperTree } from './read/keeper-reads.ts';
+import type { ListSteps } from './read/list-read.ts';
 import { listRecursive } from './read/list-recursive.ts';
 import { multiRead } from './read/multi-read.ts';
 import type { ReadContext } from './read/read-context.ts';
@@ -54,7 +55,14 @@ export type WriteOperation = {
   ) => void;
 };
 
-export type Operation = ReadOperation | WriteOperation;
+/** A read that can cover very many nodes. The ListRunner executes it. */
+export type ListOperation = {
+  readonly kind: 'list';
+  readonly shortName: string;
+  readonly steps: ListSteps;
+};
+
+export type Operation = ReadOperation | ListOperation | WriteOperation;
 
 function read(shortName: string, answer: ReadOperation['answer']): ReadOperation {
   return { kind: 'read', shortName, body: 'unless error', answer };
@@ -62,6 +70,10 @@ function read(shortName: string, answer: ReadOperation['answer']): ReadOperation
 
 function readWithoutBody(shortName: string, answer: ReadOperation['answer']): ReadOperation {
   return { kind: 'read', shortName, body: 'none', answer };
+}
+
+function list(shortName: string, steps: ListSteps): ListOperation {
+  return { kind: 'list', shortName, steps };
 }
 
 function write(shortName: string, answer: WriteOperation['answer']): WriteOperation {
@@ -130,10 +142,6 @@ export const OPERATIONS: ReadonlyMap<number, Operation> = new Map<number, Operat
 const pathIfAny: WriteOperation['answer'] = (writer, _result, { op, ops }) =>
   (ops[0] ?? op).writePath(writer);
 
-function list(answer: ReadOperation['answer']): ReadOperation {
-  return read('GETC', withBudget(withKeeperTree(answer)));
-}
-
 /** Operations of a server with `clickhouse.enabled`: all of the above, and those of Keeper. */
 export const KEEPER_OPERATIONS: ReadonlyMap<number, Operation> = new Map<number, Operation>([
   ...OPERATIONS,
@@ -143,10 +151,10 @@ export const KEEPER_OPERATIONS: ReadonlyMap<number, Operation> = new Map<number,
   [OpCode.getChildren, read('GETC', withKeeperTree(getChildren))],
   [OpCode.getChildren2, read('GETC', withKeeperTree(getChildren2))],
   [OpCode.getAllChildrenNumber, read('GETACN', withKeeperTree(getAllChildrenNumber))],
-  [OpCode.multiRead, { ...read('MLTR', withBudget(keeperMultiRead)), body: 'always' }],
-  [OpCode.filteredList, list(filteredList)],
-  [OpCode.listWithStatAndData, list(listWithStatAndData)],
-  [OpCode.listRecursive, list(listRecursive)],
+  [OpCode.multiRead, list('MLTR', keeperMultiRead)],
+  [OpCode.filteredList, list('GETC', filteredList)],
+  [OpCode.listWithStatAndData, list('GETC', filteredList)],
+  [OpCode.listRecursive, list('GETC', listRecursive)],
   [OpCode.checkNotExists, read('CHEC', withKeeperTree(checkNotExists))],
   [OpCode.checkStat, read('CHEC', withKeeperTree(checkStat))],
   [OpCode.createIfNotExists, write('CREA', pathIfAny)],

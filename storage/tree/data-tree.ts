@@ -18,6 +18,7 @@ import { SubtreeSizes } from './subtree-sizes.ts';
 import { type CutKind, type CutSink, TreeChanges, type TreeCut } from './tree-cut.ts';
 import { TreeDigest } from './tree-digest.ts';
 import { TreeLoader } from './tree-loader.ts';
+import type { TreeMoment } from './tree-moment.ts';
 import type { TreeObserver } from './tree-observer.ts';
 import { TreeSharing, type TreeSharingOptions } from './tree-sharing.ts';
 import { type TreeParts, TreeWriter } from './tree-writer.ts';
@@ -147,16 +148,6 @@ export class DataTree {
     return this.#store.childNames(node);
   }
 
-  /** Returns the oldest child; −1 if there is none. */
-  firstChild(node: number): number {
-    return this.#store.get(node, ZnodeField.FIRST_CHILD);
-  }
-
-  /** Returns the next younger child of the same parent; −1 if there is none. */
-  nextSibling(node: number): number {
-    return this.#store.get(node, ZnodeField.NEXT_SIBLING);
-  }
-
   /** Returns the node after `node` in the subtree of `top`, parents first; −1 after the last. */
   nextInSubtree(node: number, top: number): number {
     return this.#store.nextInSubtree(node, top);
@@ -180,16 +171,6 @@ export class DataTree {
   /** Writes data and Stat as in the reply to getData: data:buffer, then 68 bytes of Stat. */
   writeDataAndStat(node: number, writer: JuteWriter): void {
     this.#store.blocks.writeDataAndStat(node, writer);
-  }
-
-  /** Writes the data as a buffer. */
-  writeData(node: number, writer: JuteWriter): void {
-    this.#store.blocks.writeData(node, writer);
-  }
-
-  /** Writes the path without its first bytes, as a ustring. */
-  writePath(node: number, skippedBytes: number, writer: JuteWriter): void {
-    this.#store.blocks.writePath(node, skippedBytes, writer);
   }
 
   /** Writes the Stat, 68 bytes. */
@@ -231,12 +212,6 @@ export class DataTree {
 
   version(node: number): number {
     return this.#store.blocks.statInt(node, StatOffset.VERSION);
-  }
-
-  /** Returns whether a session owns the node, as its Stat shows. */
-  isEphemeral(node: number): boolean {
-    const { hi, lo } = this.#store.blocks.statLong(node, StatOffset.EPHEMERAL_OWNER);
-    return hi !== 0 || lo !== 0;
   }
 
   aversion(node: number): number {
@@ -470,6 +445,11 @@ export class DataTree {
    */
   beginCut(kind: CutKind, sink: CutSink): TreeCut {
     return this.#changes.begin(kind, sink);
+  }
+
+  /** Returns a view that can be kept while the tree changes. */
+  moment(): TreeMoment {
+    return this.#changes.moments.now();
   }
 
   /** Approximate number of nodes that have changed since the last 'changed' cut that was kept. */

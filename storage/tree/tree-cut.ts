@@ -4,6 +4,7 @@ import { SlotBits, SlotSet } from './memory/slot-set.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
 import { NodeImage } from './node-image.ts';
+import { TreeMoments } from './tree-moment.ts';
 
 /**
  * 'all': every node, parents before children. 'changed': nodes that were created, changed or
@@ -62,6 +63,7 @@ const STEP_BYTES = 128 * 1024;
  * node was added.
  */
 export class TreeChanges {
+  readonly moments: TreeMoments;
   readonly #store: ZnodeStore;
   readonly #acls: AclCache;
   /** Running cuts of all nodes; each advances separately. */
@@ -82,6 +84,7 @@ export class TreeChanges {
   constructor(store: ZnodeStore, acls: AclCache) {
     this.#store = store;
     this.#acls = acls;
+    this.moments = new TreeMoments(store, acls);
   }
 
   /** Approximate number of nodes that a 'changed' cut would emit now. */
@@ -138,6 +141,7 @@ export class TreeChanges {
 
   /** Called before a persisted part of the node changes. */
   beforeChange(slot: number): void {
+    this.moments.beforeChange(slot);
     for (const cut of this.#all) cut.beforeChange(slot);
     this.#changed?.beforeChange(slot);
     this.#dirty.add(slot);
@@ -145,6 +149,7 @@ export class TreeChanges {
 
   /** Called before the node is removed. */
   beforeRemove(slot: number): void {
+    this.moments.beforeRemove(slot);
     for (const cut of this.#all) cut.beforeChange(slot);
     this.#changed?.beforeChange(slot);
     const nodeId = this.#store.nodeId(slot);

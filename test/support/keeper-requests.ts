@@ -232,12 +232,18 @@ function readBody(request: KeeperRequest, body: JuteReader): Omit<Outcome, 'err'
   }
 }
 
-/** result = MultiHeader(type of the request, false, 0), body | MultiHeader(-1, false, err), err */
+/**
+ *   result = MultiHeader(type of the request, false, 0), body
+ *          | MultiHeader(type of the request, false, err)       Keeper's form, only for reads
+ *          | MultiHeader(-1, false, err), err
+ */
 function readResult(request: KeeperRequest, body: JuteReader): Outcome {
   const header = readMultiHeader(body);
   if (header.type !== -1) {
-    assert.deepEqual(header, { type: OP_OF[request.kind], done: false, err: ErrorCode.OK });
-    return { err: ErrorCode.OK, ...readBody(request, body) };
+    const isRead = 'watch' in request || request.kind === 'listRecursive';
+    const err = isRead ? header.err : ErrorCode.OK;
+    assert.deepEqual(header, { type: OP_OF[request.kind], done: false, err });
+    return err === ErrorCode.OK ? { err, ...readBody(request, body) } : { err };
   }
   assert(!header.done, `there is no result for ${request.kind}`);
   assert.equal(body.readInt(), header.err, 'an error is repeated in the body');

@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { Permission } from '../../../protocol/permission.ts';
-import type { NodeRead } from './node-read.ts';
+import type { NodeRead, ReadableNodes } from './node-read.ts';
 
 /** Executes exists. If the node does not exist, the reply is an error, but the watch is set. */
-export function exists(read: NodeRead): ErrorCode {
+export function exists(read: NodeRead<ReadableNodes>): ErrorCode {
   const node = read.readNode('ExistsRequest.path');
   const watch = read.reader.readBool();
   if (read.pathHasNul) return ErrorCode.BADARGUMENTS;

@@ -1,92 +1,93 @@
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { ListFilter } from '../../../protocol/keeper.ts';
-import { Permission } from '../../../protocol/permission.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
 import { STAT_BYTES } from '../../../storage/tree/memory/stat-layout.ts';
-import type { ReadContext } from './read-context.ts';
+import type { ListRead } from './list-read.ts';
 
 const LENGTH_BYTES = 4;
 
-/** What a list returns of each child besides its name. */
-type Details = { readonly withStat: boolean; readonly withData: boolean };
+/** Which children a list returns, and what of each besides its name. */
+type Wanted = { readonly filter: number; readonly withStat: boolean; readonly withData: boolean };
 
-const NAMES_ONLY: Details = { withStat: false, withData: false };
-
-/** Executes filteredList: getChildren2, for all children or for those of one kind. */
-export function filteredList(read: ReadContext): ErrorCode {
-  return list(read, false);
-}
-
-/** Executes listWithStatAndData: a filteredList, followed by Stats and data of the children. */
-export function listWithStatAndData(read: ReadContext): ErrorCode {
-  return list(read, true);
-}
-
-/** Names alone need READ on the parent. Anything else needs it on every child, too. */
-function list(read: ReadContext, hasDetails: boolean): ErrorCode {
+/**
+ * Executes filteredList and listWithStatAndData, and getChildren and getChildren2 within their
+ * multiRead. Each is the one before it with more fields. The names of all children need READ on the
+ * parent; anything else needs it on every child, too.
+ */
+export function* filteredList(read: ListRead): Generator<void, ErrorCode> {
+  const { type } = read.part;
+  const node = read.readNode('ListRequest.path');
   const { reader, tree, writer } = read;
-  const node = read.readNode('FilteredListRequest.path');
   const watch = reader.readBool();
-  const filter = reader.readByte();
-  const details = hasDetails
-    ? { withStat: reader.readBool(), withData: reader.readBool() }
-    : NAMES_ONLY;
+  const hasDetails = type === OpCode.listWithStatAndData;
+  const filter = hasDetails || type === OpCode.filteredList ? reader.readByte() : ListFilter.ALL;
+  const withStat = hasDetails && reader.readBool();
+  const withData = hasDetails && reader.readBool();
   if (filter < ListFilter.ALL || filter > ListFilter.EPHEMERAL) return ErrorCode.BADARGUMENTS;
   if (node < 0) return ErrorCode.NONODE;
-  if (!read.permits(node, Permission.READ)) return ErrorCode.NOAUTH;
-  const start = writer.offset;
-  let children: readonly number[] = [];
-  if (filter === ListFilter.ALL && !details.withStat && !details.withData) {
-    // It costs what getChildren2 does, which has no limit outside of a multiRead.
-    tree.writeChildren(node, writer);
-  } else {
-    const selected = select(read, node, filter, details);
-    if (typeof selected === 'number') return selected;
-    children = selected;
-    writer.writeCount(children.length);
-    const skippedBytes = tree.pathLength(node) + 1;
-    for (const child of children) tree.writePath(child, skippedBytes, writer);
+  if (!read.mayRead(node)) return ErrorCode.NOAUTH;
+
+  if (read.type === OpCode.filteredList && filter === ListFilter.ALL) read.liftLimit();
+  const children: number[] = [];
+  const bytes = yield* select(read, node, { filter, withStat, withData }, children);
+  if (bytes < 0) return bytes as ErrorCode;
+  writer.writeCount(children.length);
+  const skippedBytes = tree.pathLength(node) + 1;
+  for (let i = 0; i < children.length; i++) {
+    const { offset } = writer;
+    tree.writePath(children[i]!, skippedBytes, writer);
+    if (read.isDue(writer.offset - offset)) yield;
   }
-  tree.writeStat(node, writer);
-  if (hasDetails) writeDetails(read, children, details);
+  if (type !== OpCode.getChildren) tree.writeStat(node, writer);
+  if (hasDetails) {
+    yield* writeEach(read, withStat ? children : [], 'writeStat');
+    yield* writeEach(read, withData ? children : [], 'writeData');
+  }
   if (watch) read.watch('children');
-  read.recordBytes(writer.offset - start);
+  read.recordBytes(bytes);
   return ErrorCode.OK;
 }
 
-/** Returns the children that pass the filter, and reserves the space for them in the reply. */
-function select(
-  read: ReadContext,
+/** Collects the children that pass the filter. Returns their bytes, or a negative error code. */
+function* select(
+  read: ListRead,
   parent: number,
-  filter: number,
-  { withStat, withData }: Details,
-): readonly number[] | ErrorCode {
-  const { tree, budget } = read;
-  if (!budget.spend(tree.childCount(parent), 0)) return ErrorCode.BADARGUMENTS;
-  const mayRead = read.readableNodes();
-  const fixedBytes = LENGTH_BYTES - tree.pathLength(parent) - 1 + (withStat ? STAT_BYTES : 0);
-  const children: number[] = [];
-  let bytes = 0;
+  { filter, withStat, withData }: Wanted,
+  children: number[],
+): Generator<void, number> {
+  const { tree } = read;
+  const needsRead = filter !== ListFilter.ALL || withStat || withData;
+  const skippedBytes = tree.pathLength(parent) + 1;
+  let totalBytes = 0;
   for (let child = tree.firstChild(parent); child >= 0; child = tree.nextSibling(child)) {
-    if (!mayRead(child)) return ErrorCode.NOAUTH;
-    const isWanted =
-      filter === ListFilter.ALL || tree.isEphemeral(child) === (filter === ListFilter.EPHEMERAL);
-    if (!isWanted) continue;
-    children.push(child);
-    bytes += fixedBytes + tree.pathLength(child);
-    if (withData) bytes += LENGTH_BYTES + tree.dataLength(child);
+    if (needsRead && !read.mayRead(child)) return ErrorCode.NOAUTH;
+    // A child that is left out counts, too: the limit also bounds the work of a request.
+    let bytes = LENGTH_BYTES;
+    if (
+      filter === ListFilter.ALL ||
+      tree.isEphemeral(child) === (filter === ListFilter.EPHEMERAL)
+    ) {
+      children.push(child);
+      bytes += tree.pathLength(child) - skippedBytes + (withStat ? STAT_BYTES : 0);
+      if (withData) bytes += LENGTH_BYTES + tree.dataLength(child);
+      totalBytes += bytes;
+    }
+    if (!read.spend(bytes)) return ErrorCode.BADARGUMENTS;
+    if (read.isDue()) yield;
   }
-  if (!budget.spend(0, bytes)) return ErrorCode.BADARGUMENTS;
-  read.writer.reserve(bytes + STAT_BYTES + 3 * LENGTH_BYTES);
-  return children;
+  return totalBytes;
 }
 
-function writeDetails(
-  { tree, writer }: ReadContext,
-  children: readonly number[],
-  { withStat, withData }: Details,
-): void {
-  writer.writeCount(withStat ? children.length : 0);
-  if (withStat) for (const child of children) tree.writeStat(child, writer);
-  writer.writeCount(withData ? children.length : 0);
-  if (withData) for (const child of children) tree.writeData(child, writer);
+function* writeEach(
+  read: ListRead,
+  nodes: readonly number[],
+  write: 'writeStat' | 'writeData',
+): Generator<void, void> {
+  const { tree, writer } = read;
+  writer.writeCount(nodes.length);
+  for (let i = 0; i < nodes.length; i++) {
+    const { offset } = writer;
+    tree[write](nodes[i]!, writer);
+    if (read.isDue(writer.offset - offset)) yield;
+  }
 }

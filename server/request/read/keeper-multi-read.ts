@@ -1,88 +1,132 @@
 import type { JuteReader } from 'jute-ts';
+import { readInt32 } from '../../../lib/int32.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { readMultiHeader, writeErrorResponse } from '../../../protocol/generated/proto.ts';
+import { MalformedRequestError } from '../../../protocol/malformed-request-error.ts';
 import { writeMultiEnd, writeMultiResultHeader } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { STAT_BYTES } from '../../../storage/tree/memory/stat-layout.ts';
+import { TurnBudget } from '../../turn-budgets.ts';
 import { exists } from './exists.ts';
-import { filteredList, listWithStatAndData } from './filtered-list.ts';
-import { getChildren, getChildren2 } from './get-children.ts';
+import { filteredList } from './filtered-list.ts';
 import { getData } from './get-data.ts';
-import { withKeeperTree } from './keeper-reads.ts';
+import type { ListRead } from './list-read.ts';
 import { listRecursive } from './list-recursive.ts';
-import { multiRead } from './multi-read.ts';
-import type { ReadContext } from './read-context.ts';
 
-type Part = {
-  readonly answer: (read: ReadContext) => ErrorCode;
-  /** Length of its request after the path. */
-  readonly tailBytes: number;
-  /** Bytes of its result that are neither data nor names. */
-  readonly fixedBytes: number;
-};
+/** int type, boolean done, int err. */
+const HEADER_BYTES = 9;
+/** Largest number of watches of a request. They are all set in one turn. */
+const MAX_WATCHES = 25_000;
 
-const LENGTH_BYTES = 4;
-
-function part(answer: Part['answer'], tailBytes: number, fixedBytes: number): Part {
-  return { answer: withKeeperTree(answer), tailBytes, fixedBytes };
-}
-
-const PARTS: ReadonlyMap<number, Part> = new Map([
-  [OpCode.exists, part(exists, 1, STAT_BYTES)],
-  [OpCode.getData, part(getData, 1, LENGTH_BYTES + STAT_BYTES)],
-  [OpCode.getChildren, part(getChildren, 1, LENGTH_BYTES)],
-  [OpCode.getChildren2, part(getChildren2, 1, LENGTH_BYTES + STAT_BYTES)],
-  [OpCode.filteredList, part(filteredList, 2, LENGTH_BYTES + STAT_BYTES)],
-  [OpCode.listWithStatAndData, part(listWithStatAndData, 4, 3 * LENGTH_BYTES + STAT_BYTES)],
-  [OpCode.listRecursive, part(listRecursive, 4, LENGTH_BYTES)],
+/** The reads that can be part of a multiRead, with the length of each request after its path. */
+const TAIL_BYTES: ReadonlyMap<number, number> = new Map([
+  [OpCode.exists, 1],
+  [OpCode.getData, 1],
+  [OpCode.getChildren, 1],
+  [OpCode.getChildren2, 1],
+  [OpCode.filteredList, 2],
+  [OpCode.listWithStatAndData, 4],
+  [OpCode.listRecursive, 4],
 ]);
 
 /**
  * Executes multiRead on a server with `clickhouse.enabled`. It takes more kinds of reads than that
- * of Apache ZooKeeper, and sets their watches. Results and limits have the same form.
+ * of Apache ZooKeeper, and sets their watches.
  *
- * deviates: Keeper gives a failed read a header with its type, and no body. ClickHouse also accepts
- * Apache's form, which other clients need.
+ * A failed read has two forms, and no client reads both: Apache's has the type −1 and repeats the
+ * error, and Keeper's has the type of the read and no body. Keeper's is for a client that has read
+ * the feature flags, or that sends a read which Apache's multiRead lacks.
  */
-export function keeperMultiRead(read: ReadContext): ErrorCode {
-  const { reader, writer, budget } = read;
-  const first = reader.offset;
-  const count = countParts(reader);
-  reader.offset = first;
-  if (count === null) return multiRead(read);
-  if (count > (read.multiRead.maxOps ?? Infinity)) return ErrorCode.BADARGUMENTS;
-  for (let i = 0; i < count && !budget.isExceeded; i++) {
+export function* keeperMultiRead(read: ListRead): Generator<void, ErrorCode> {
+  const { reader, writer, context } = read;
+  const { count, watchCount, isApaches } = survey(reader);
+  if (count > (context.multiRead.maxOps ?? Infinity) || watchCount > MAX_WATCHES) {
+    context.keeper?.onLongList(context.session, '', 'too many');
+    return ErrorCode.BADARGUMENTS;
+  }
+  read.hasWatches = watchCount === 0;
+  const hasKeepersForm = !isApaches || context.keeper?.hasFlags(context.watcher) === true;
+  for (let i = 0; i < count; i++) {
     const { type } = readMultiHeader(reader);
-    const { answer, fixedBytes } = PARTS.get(type)!;
-    const start = writer.offset;
+    read.part = { type, offset: reader.offset };
+    const start = read.mark();
     writeMultiResultHeader(writer, type, ErrorCode.OK);
-    const bodyStart = writer.offset;
-    const leftBytes = budget.leftBytes;
-    const err = answer(read);
-    // Some lists have counted their bytes before they wrote them.
-    const countedBytes = leftBytes - budget.leftBytes;
-    if (err === ErrorCode.OK)
-      budget.spend(0, writer.offset - bodyStart - fixedBytes - countedBytes);
-    if (err !== ErrorCode.OK || budget.isExceeded) writer.offset = start;
-    if (err === ErrorCode.OK || budget.isExceeded) continue;
-    writeMultiResultHeader(writer, OpCode.error, err);
-    writeErrorResponse(writer, { err });
+    let err: ErrorCode;
+    if (type === OpCode.exists) err = exists(read);
+    else if (type === OpCode.getData) err = getData(read);
+    else err = yield* (type === OpCode.listRecursive ? listRecursive : filteredList)(read);
+    if (read.isTooLong) return ErrorCode.BADARGUMENTS;
+    if (err !== ErrorCode.OK) {
+      read.rewind(start);
+      writeMultiResultHeader(writer, hasKeepersForm ? type : OpCode.error, err);
+      if (!hasKeepersForm) writeErrorResponse(writer, { err });
+    }
+    read.visitedCount += TurnBudget.LIST_PART_NODES;
+    if (read.isDue(Math.max(writer.offset - start.offset, 0))) yield;
   }
   writeMultiEnd(writer);
-  return budget.isExceeded ? ErrorCode.BADARGUMENTS : ErrorCode.OK;
+  return ErrorCode.OK;
 }
 
 /**
- * Returns the number of reads; null if there is anything else, which Apache's multiRead rejects.
- *
- * @throws JuteError if the request ends early
+ * Sets the watches of the read in progress and of those after it. Called before the tree can
+ * change, if a request takes further turns: a watch must report every change after its moment.
+ * A list that then fails at a child without READ has left a watch, whose event a client ignores.
  */
-function countParts(reader: JuteReader): number | null {
-  for (let count = 0; ; count++) {
-    const { type, done } = readMultiHeader(reader);
-    if (done) return count;
-    const tailBytes = PARTS.get(type)?.tailBytes;
-    if (tailBytes === undefined || reader.skipBuffer() < 0) return null;
-    for (let i = 0; i < tailBytes; i++) reader.readByte();
+export function setWatchesAhead(read: ListRead): void {
+  if (read.hasWatches) return;
+  const { reader, tree } = read;
+  const { offset } = reader;
+  reader.offset = read.part.offset;
+  for (let { type } = read.part; ; ) {
+    const start = reader.offset;
+    reader.skipBuffer();
+    const next = reader.offset + TAIL_BYTES.get(type)!;
+    if (type !== OpCode.listRecursive && reader.readBool()) {
+      reader.offset = start;
+      const node = read.readNode('path');
+      const isData = type === OpCode.exists || type === OpCode.getData;
+      if (node < 0 ? type === OpCode.exists && !read.pathHasNul : read.mayRead(node)) {
+        read.watch(isData ? 'data' : 'children');
+      }
+    }
+    reader.offset = next;
+    const header = read.type === OpCode.multiRead ? readMultiHeader(reader) : null;
+    if (header === null || header.done) break;
+    type = header.type;
   }
+  read.hasWatches = true;
+  // The read in progress goes on with its own path.
+  reader.offset = read.part.offset;
+  read.readNode('path');
+  read.tree = tree;
+  reader.offset = offset;
+}
+
+/** What a multiRead contains. */
+type Survey = { readonly count: number; readonly watchCount: number; readonly isApaches: boolean };
+
+/**
+ * Checks the form of all reads, without moving the reader. There can be millions.
+ *
+ * @throws MalformedRequestError
+ */
+function survey({ buffer, offset, end, maxBufferBytes }: JuteReader): Survey {
+  let watchCount = 0;
+  let isApaches = true;
+  for (let at = offset, count = 0; at + HEADER_BYTES <= end; count++) {
+    if (buffer[at + 4] !== 0) return { count, watchCount, isApaches };
+    const type = readInt32(buffer, at);
+    const tailBytes = TAIL_BYTES.get(type);
+    if (tailBytes === undefined)
+      throw new MalformedRequestError(`operation of type ${type} can't be part of a multiRead`);
+    at += HEADER_BYTES + 4;
+    const pathBytes = at > end ? 0 : readInt32(buffer, at - 4);
+    if (pathBytes < 0 || pathBytes > maxBufferBytes)
+      throw new MalformedRequestError(`a path has the length ${pathBytes}`);
+    at += pathBytes;
+    if (type !== OpCode.listRecursive && at < end && buffer[at] !== 0) watchCount += 1;
+    if (type !== OpCode.getData && type !== OpCode.getChildren) isApaches = false;
+    at += tailBytes;
+  }
+  throw new MalformedRequestError('a multiRead ends before its last header');
 }

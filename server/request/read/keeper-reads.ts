@@ -1,4 +1,5 @@
-/** How the reads of a server with `clickhouse.enabled` find `/keeper`, and keep to their limits. */
+/** How the reads of a server with `clickhouse.enabled` find `/keeper`. */
+import type { JuteReader } from 'jute-ts';
 import { readInt32 } from '../../../lib/int32.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import {
@@ -11,7 +12,8 @@ import {
 } from '../../../protocol/keeper.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { getData } from './get-data.ts';
-import type { ReadContext } from './read-context.ts';
+import type { ReadableNodes } from './node-read.ts';
+import type { KeeperReads, ReadContext } from './read-context.ts';
 
 type Answer = (read: ReadContext) => ErrorCode;
 
@@ -22,16 +24,27 @@ const OWN_PATHS: readonly string[] = [
   AVAILABILITY_ZONE_PATH,
 ];
 
+const KEEPER_BYTES: Buffer = Buffer.from(KEEPER_PATH);
+
 /**
- * Returns a read of one path that also finds the server's own `/keeper`. If one is stored, the read
- * shows that instead, so that it can be exported and removed.
+ * Returns the tree with the server's own `/keeper` if the path at `reader` is in it; else null.
+ * If a `/keeper` is stored, reads show that instead, so that it can be exported and removed.
  */
+export function ownTreeOf(
+  reader: JuteReader,
+  data: ReadableNodes,
+  keeper: KeeperReads | null,
+): DataTree | null {
+  if (keeperPathOf(reader) === null || data.findBytes(KEEPER_BYTES, 0, KEEPER_BYTES.length) >= 0)
+    return null;
+  return keeper?.tree ?? null;
+}
+
+/** Returns a read of one path that also finds the server's own `/keeper`. */
 export function withKeeperTree(answer: Answer): Answer {
   return (read) => {
-    const own = keeperPathOf(read) === null ? null : (read.keeper?.tree ?? null);
-    return own === null || read.tree.find(KEEPER_PATH) >= 0
-      ? answer(read)
-      : answerOn(own, read, answer);
+    const own = ownTreeOf(read.reader, read.tree, read.keeper);
+    return own === null ? answer(read) : answerOn(own, read, answer);
   };
 }
 
@@ -42,7 +55,7 @@ const getAnyData: Answer = withKeeperTree(getData);
  * send, so no stored znode must answer for the server.
  */
 export function getDataOrFeatures(read: ReadContext): ErrorCode {
-  const path = keeperPathOf(read);
+  const path = keeperPathOf(read.reader);
   const { keeper } = read;
   if (path === null) return getData(read);
   if (keeper === null || !OWN_PATHS.includes(path)) return getAnyData(read);
@@ -50,19 +63,8 @@ export function getDataOrFeatures(read: ReadContext): ErrorCode {
   return keeper.tree === null ? ErrorCode.NONODE : answerOn(keeper.tree, read, getData);
 }
 
-/** Returns a request that has a ListBudget of its own, and that is logged if it exceeds it. */
-export function withBudget(answer: Answer): Answer {
-  return (read) => {
-    read.budget.reset(read.multiRead.maxResponseBytes);
-    const err = answer(read);
-    if (read.budget.isExceeded) read.keeper?.onLongList(read.session, read.path);
-    return err;
-  };
-}
-
 /** Returns the path with which the request begins, if that is at or below `/keeper`; else null. */
-function keeperPathOf({ reader }: ReadContext): string | null {
-  const { buffer, offset, remaining } = reader;
+function keeperPathOf({ buffer, offset, remaining }: JuteReader): string | null {
   const length = remaining < 4 ? -1 : readInt32(buffer, offset);
   if (length > remaining - 4 || !isKeeperPath(buffer, offset + 4, length)) return null;
   return buffer.toString('utf8', offset + 4, offset + 4 + length);

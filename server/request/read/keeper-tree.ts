@@ -20,8 +20,19 @@ import type { Config } from '../../config/config-type.ts';
 
 /** The last version, from before the feature flags: filteredList, multiRead and checkNotExists. */
 const API_VERSION = 3;
-/** ClickHouse rejects a smaller limit of requests. */
-const MIN_REQUEST_LIMIT_BYTES = 1024;
+/**
+ * ClickHouse reads a block of 65,409 rows of a KeeperMap with one multiRead, and fails if that
+ * exceeds `max_request_size`. This is enough for paths of 1000 bytes.
+ */
+const LONG_MULTI_READ_BYTES = 64 << 20;
+
+/**
+ * Returns the length of the longest request of a client that has read the feature flags. Above
+ * `jute.maxbuffer`, only a multiRead is executed, but no request costs the connection.
+ */
+export function maxRequestBytesOf({ juteMaxBufferBytes }: Config): number {
+  return Math.min(Math.max(juteMaxBufferBytes, LONG_MULTI_READ_BYTES), MAX_FRAME_BYTES);
+}
 
 /** Returns the feature flags that a server announces. */
 export function featureFlagsOf({ extendedTypesEnabled }: Config): readonly FeatureFlag[] {
@@ -33,12 +44,11 @@ export function featureFlagsOf({ extendedTypesEnabled }: Config): readonly Featu
  * these znodes look like others, although no transaction has created them.
  */
 export function keeperTreeOf(config: Config): DataTree {
-  const maxBytes = Math.min(config.juteMaxBufferBytes, MAX_FRAME_BYTES);
   const nodes: [path: string, data: Buffer | string | null][] = [
     [KEEPER_PATH, ''],
     [API_VERSION_PATH, `${API_VERSION}`],
     [FEATURE_FLAGS_PATH, encodeFeatureFlags(featureFlagsOf(config))],
-    [MAX_REQUEST_SIZE_PATH, `${maxBytes < MIN_REQUEST_LIMIT_BYTES ? 0 : maxBytes}`],
+    [MAX_REQUEST_SIZE_PATH, `${maxRequestBytesOf(config)}`],
     [AVAILABILITY_ZONE_PATH, config.keeper?.availabilityZone ?? null],
   ];
   const tree = new DataTree({

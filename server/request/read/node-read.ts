@@ -1,12 +1,16 @@
 import { JuteReader, type JuteReaderOptions, type JuteWriter } from 'jute-ts';
 import { MalformedRequestError } from '../../../protocol/malformed-request-error.ts';
 
-/** What exists, getData and getChildren need of a tree: a DataTree, or a TreeView of one. */
-export interface ReadableTree {
+/** What exists and getData need of a tree: a DataTree, or a TreeView or TreeMoment of one. */
+export interface ReadableNodes {
   /** Returns the node whose path is in `bytes[offset, offset + length)`; −1 if there is none. */
   findBytes(bytes: Uint8Array, offset: number, length: number): number;
   writeStat(node: number, writer: JuteWriter): void;
   writeDataAndStat(node: number, writer: JuteWriter): void;
+}
+
+/** What getChildren needs, too. */
+export interface ReadableTree extends ReadableNodes {
   writeChildren(node: number, writer: JuteWriter): void;
 }
 
@@ -17,8 +21,8 @@ export type NodePart = 'stat' | 'data' | 'children';
  * A read of one node, which the main thread (ReadContext) or a socket thread (ViewRead) executes.
  * An instance is reused for every read, so that a read allocates nothing.
  */
-export abstract class NodeRead {
-  abstract readonly tree: ReadableTree;
+export abstract class NodeRead<Tree extends ReadableNodes = ReadableTree> {
+  abstract readonly tree: Tree;
   /** Positioned at the body of the request. */
   readonly reader: JuteReader;
   /** Writer for the body of the reply. */

@@ -1,5 +1,4 @@
 import type { Id } from '../../../protocol/generated/data.ts';
-import { Permission } from '../../../protocol/permission.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { ConnectionTickets } from '../../auth/connection-tickets.ts';
@@ -8,7 +7,6 @@ import type { NamespaceTraffic } from '../../metrics/namespace-traffic.ts';
 import type { Watcher, WatchManager } from '../../watch/watch-manager.ts';
 import { WatchMode } from '../../watch/watch-table.ts';
 import type { Session } from '../request.ts';
-import { ListBudget } from './list-budget.ts';
 import { type NodePart, NodeRead } from './node-read.ts';
 
 /** What reads need of a server that has the requests of ClickHouse Keeper. */
@@ -17,8 +15,10 @@ export interface KeeperReads {
   readonly tree: DataTree | null;
   /** Called before a client gets the reply about a child of `/keeper`. */
   onAsked(client: Watcher, path: string): void;
-  /** Called when a request has exceeded its ListBudget, at this path. */
-  onLongList(session: Session, path: string): void;
+  /** Returns whether a client has read the feature flags on its connection. */
+  hasFlags(client: Watcher): boolean;
+  /** Called when a list was rejected at this path, because of its size. */
+  onLongList(session: Session, path: string, why: 'too long' | 'too many' | 'too slow'): void;
 }
 
 /** The read that the main thread executes. A server has one instance. */
@@ -35,7 +35,6 @@ export class ReadContext extends NodeRead {
   readonly canRaise: boolean;
   /** Null without `clickhouse.enabled`. */
   readonly keeper: KeeperReads | null;
-  readonly budget: ListBudget = new ListBudget();
   watcher!: Watcher;
   ids: readonly Id[] = [];
   session!: Session;
@@ -74,27 +73,7 @@ export class ReadContext extends NodeRead {
     let bytes = 0;
     if (part === 'data') bytes = this.tree.dataLength(node);
     else if (part === 'children') bytes = this.tree.childNamesBytes(node);
-    this.recordBytes(bytes);
-  }
-
-  /** Counts a read of this size in the metrics of the path's namespace. */
-  recordBytes(bytes: number): void {
     this.traffic.read(this.reader.buffer, this.pathStart, this.pathEnd, bytes);
-  }
-
-  /** Returns a test for READ on many nodes of one request. It evaluates each ACL once. */
-  readableNodes(): (node: number) => boolean {
-    const verdicts = new Map<number, boolean>();
-    let lastId = 0;
-    let last = false;
-    return (node) => {
-      const aclId = this.tree.aclId(node);
-      if (aclId === lastId && verdicts.size > 0) return last;
-      lastId = aclId;
-      last = verdicts.get(aclId) ?? this.permits(node, Permission.READ);
-      verdicts.set(aclId, last);
-      return last;
-    };
   }
 
   permits(node: number, permissions: number): boolean {

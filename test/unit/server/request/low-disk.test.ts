@@ -4,6 +4,7 @@ import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { errorCodeName } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
+import { encodeRequest } from '../../../support/keeper-requests.ts';
 import {
   check,
   create,
@@ -38,6 +39,7 @@ const GROWTH: readonly Operation[] = [
   create('/new', { flags: CreateMode.EPHEMERAL }),
   create('/new-', { flags: CreateMode.EPHEMERAL_SEQUENTIAL }),
   createTtl('/new', 1000),
+  encodeRequest({ kind: 'createIfNotExists', path: '/new', data: '' }),
   setData('/a', '123456'),
   setData('/empty', 'x'),
   setAcl('/a', LONG_ACL),

@@ -1,0 +1,152 @@
+/** When an ensemble announces the feature flags of ClickHouse Keeper. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { toServerId } from '../../../../election/server-id.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { API_VERSION_PATH, encodeRequest, FLAGS_PATH } from '../../../support/keeper-requests.ts';
+import { create, createTtl, read } from '../../../vectors/requests.ts';
+import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
+import { WITH_KEY } from '../keeper-fixture.ts';
+
+const ENSURE = { kind: 'createIfNotExists', path: '/a', data: '' } as const;
+
+function start(withKey: readonly number[], options = {}): Promise<EnsembleScript> {
+  const configOf = Object.fromEntries(withKey.map((sid) => [sid, WITH_KEY]));
+  return EnsembleScript.start({ configOf, ...options });
+}
+
+/** Connects as ClickHouse does. */
+async function connect(
+  script: EnsembleScript,
+  sid: number,
+): Promise<{ client: ScriptClient; hasFlags: boolean }> {
+  const client = await script.session(sid, { timeOutMs: 10_000 });
+  const hasFlags = (await client.errorOf(read(OpCode.getData, FLAGS_PATH))) === ErrorCode.OK;
+  if (!hasFlags) await client.ask(read(OpCode.getData, API_VERSION_PATH));
+  return { client, hasFlags };
+}
+
+/** Returns the running servers that announce the flags. */
+async function announcing(script: EnsembleScript): Promise<number[]> {
+  await script.run(50);
+  const sids = [];
+  for (const sid of script.sids.filter((it) => script.modeOf(it) !== null)) {
+    if ((await script.client(sid).word('ftfl')).startsWith('filtered_list\t1')) sids.push(sid);
+  }
+  return sids;
+}
+
+async function restart(script: EnsembleScript, sid: number, hasKey: boolean): Promise<void> {
+  const member = script.ensemble.member(sid);
+  if (member.isUp) member.stop('kill');
+  Object.assign(member.config, hasKey ? WITH_KEY : { keeper: null });
+  member.start();
+  await script.until(() => script.sids.every((it) => script.modeOf(it) !== null));
+}
+
+async function makeLeader(script: EnsembleScript, sid: number): Promise<void> {
+  if (script.modeOf(sid) === 'leader') return;
+  void script.ensemble
+    .member(script.inMode('leader'))
+    .peer!.member!.handOvers.request(toServerId(sid));
+  await script.until(
+    () => script.modeOf(sid) === 'leader' && script.sids.every((it) => script.modeOf(it) !== null),
+  );
+}
+
+test('the flags appear with the last member, and only ClickHouse is made to read them again', async () => {
+  const script = await start([2, 3]);
+  await makeLeader(script, 3);
+  assert.match(script.narrative.join('\n'), /withholding the feature flags.*withoutRequests\D+1/);
+  const [clickHouse, person] = [await connect(script, 2), await script.session(2)];
+  assert.equal(clickHouse.hasFlags, false);
+  assert.equal(await person.errorOf(read(OpCode.getData, FLAGS_PATH)), ErrorCode.NONODE);
+  assert.equal(
+    await person.errorOf(createTtl('/t', 1000)),
+    ErrorCode.UNIMPLEMENTED,
+    'server 1 lacks TTLs',
+  );
+
+  script.ensemble.member(1).stop('kill');
+  assert.deepEqual(await announcing(script), [], 'server 1 may come back as it was');
+  await restart(script, 1, true);
+  assert.deepEqual(await announcing(script), [1, 2, 3]);
+  assert.deepEqual([clickHouse.client.isClosed, person.isClosed], [true, false]);
+  assert.equal((await connect(script, 2)).hasFlags, true);
+  assert.equal(await person.errorOf(createTtl('/t', 1000)), ErrorCode.OK);
+});
+
+test('they outlast a hand-over, the loss of the leader, and then a restart of each other member', async () => {
+  const script = await start([1, 2, 3]);
+  await makeLeader(script, 1);
+  const { client } = await connect(script, 2);
+  await makeLeader(script, 3);
+  assert.equal(await client.errorOf(encodeRequest(ENSURE)), ErrorCode.OK);
+  script.ensemble.member(3).stop('kill');
+  for (const sid of [null, 1, 2]) {
+    if (sid !== null) script.ensemble.member(sid).stop('kill');
+    if (sid !== null) script.ensemble.member(sid).start();
+    await script.until(
+      () =>
+        [1, 2]
+          .map((it) => script.modeOf(it))
+          .sort()
+          .join() === 'follower,leader',
+    );
+    assert.deepEqual(await announcing(script), [1, 2]);
+  }
+});
+
+test('after a start of all servers, they wait for a member that nobody has seen', async () => {
+  const script = EnsembleScript.make({ config: WITH_KEY });
+  for (const sid of [1, 2]) script.ensemble.member(sid).start();
+  await script.until(() => script.modeOf(1) !== null && script.modeOf(2) !== null);
+  assert.deepEqual(await announcing(script), []);
+  assert.match(script.narrative.join('\n'), /withholding the feature flags.*notSeen\D+3/);
+  await restart(script, 3, true);
+  assert.deepEqual(await announcing(script), [1, 2, 3]);
+});
+
+test('an older follower ends the flags for new sessions; an older leader disconnects those that have them', async () => {
+  const script = await start([1, 2, 3]);
+  await makeLeader(script, 3);
+  const [clickHouse, other] = [await connect(script, 2), await script.session(2)];
+  await restart(script, 1, false);
+  assert.deepEqual(await announcing(script), []);
+  const multi = encodeRequest({ kind: 'multi', ops: [ENSURE] });
+  assert.equal(await clickHouse.client.errorOf(multi), ErrorCode.OK);
+  const ofOlder = await script.session(1);
+  assert.equal(
+    await ofOlder.errorOf(multi),
+    ErrorCode.MARSHALLINGERROR,
+    'it could not write the reply',
+  );
+
+  await makeLeader(script, 1);
+  assert.equal(await other.errorOf(multi), ErrorCode.UNIMPLEMENTED);
+  assert.equal(await other.errorOf(encodeRequest(ENSURE)), ErrorCode.UNIMPLEMENTED);
+  assert.equal(await other.errorOf(create('/b')), ErrorCode.OK);
+  assert.equal(clickHouse.client.isClosed, true);
+  assert.match(script.narrative.join('\n'), /the leader lacks its requests/);
+});
+
+test('a witness needs no key', async () => {
+  const script = await start([1, 2], { settings: { witness: 3 } });
+  assert.deepEqual(await announcing(script), [1, 2]);
+});
+
+test('an observer behind a follower learns of each change', async () => {
+  const script = await start([1, 2, 3, 4], {
+    observerCount: 1,
+    settings: { observerMasterPort: 2191 },
+  });
+  const masterId = script.ensemble.member(4).peer?.member?.role?.masterId;
+  const sid = [1, 2, 3].find((it) => it !== masterId && script.modeOf(it) === 'follower')!;
+  assert.equal(script.modeOf(masterId!), 'follower');
+  assert.equal(await (await script.session(4)).errorOf(encodeRequest(ENSURE)), ErrorCode.OK);
+  await restart(script, sid, false);
+  assert.deepEqual(await announcing(script), []);
+  await restart(script, sid, true);
+  assert.deepEqual(await announcing(script), [1, 2, 3, 4]);
+});

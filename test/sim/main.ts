@@ -4,15 +4,16 @@
  *
  * Runs N seeds, starting with S (both default to 1). The filter selects a kind of faults or a
  * simulation: `ensemble` simulates whole ensembles, `zab` those with wrong elections,
- * `election-all` and similar ones elections, `failover` leases of virtual addresses, `recipes` the
- * client's recipes, and `threads` a server with socket threads. Stops at the first failure, prints
- * how to reproduce it, and exits with code 1.
+ * `keeper` those with the requests of ClickHouse Keeper, `election-all` and similar ones elections,
+ * `failover` leases of virtual addresses, `recipes` the client's recipes, and `threads` a server
+ * with socket threads. Stops at the first failure, prints how to reproduce it, and exits with code
+ * 1.
  */
 import { parseArgs } from 'node:util';
 import { FAULTS as ELECTION_FAULTS } from './election/election-profile.ts';
 import { ElectionRun, ElectionRunFailure } from './election/election-run.ts';
 import { EnsembleRun, EnsembleRunFailure } from './ensemble/ensemble-run.ts';
-import { ZAB } from './ensemble/profile.ts';
+import { KEEPER, ZAB } from './ensemble/profile.ts';
 import { FailoverRun, FailoverRunFailure } from './failover/failover-run.ts';
 import { recipesRun } from './recipes/recipes-run.ts';
 import { Counts } from './storage/counts.ts';
@@ -37,6 +38,10 @@ const threads = new ThreadsSimulation();
 const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>([
   ['ensemble', async (seed) => Object.entries(await new EnsembleRun({ seed }).run())],
   ['zab', async (seed) => Object.entries(await new EnsembleRun({ seed, profile: ZAB }).run())],
+  [
+    'keeper',
+    async (seed) => Object.entries(await new EnsembleRun({ seed, profile: KEEPER }).run()),
+  ],
   ['recipes', async (seed) => Object.entries(await recipesRun({ seed }).run())],
   ['failover', (seed) => new FailoverRun({ seed }).run()],
   ['threads', async (seed) => (await threads.run(seed)).counts],

@@ -19,6 +19,8 @@ import {
 import { INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { takesZxid } from '../../support/keeper-model.ts';
+import { encodeRequest, type KeeperRequest } from '../../support/keeper-requests.ts';
 import type { SentOperation } from '../network-client.ts';
 
 export type WriteOperation =
@@ -61,7 +63,11 @@ export type ClientOperation =
       readonly joining: string | null;
       readonly leaving: string | null;
     }
-  | { readonly kind: 'close' };
+  | { readonly kind: 'close' }
+  /** A request of ClickHouse Keeper, or an ordinary one that its model judges. */
+  | { readonly kind: 'keeper'; readonly request: KeeperRequest }
+  /** Reads a znode below /keeper. */
+  | { readonly kind: 'flags'; readonly path: string };
 
 /** Content of a reply, without zxid and error code. */
 export type OperationResult = {
@@ -77,8 +83,32 @@ export function isRead(operation: ClientOperation): operation is ReadOperation {
   return kind === 'getData' || kind === 'exists' || kind === 'getChildren';
 }
 
+/** Returns whether an operation shows a state of the tree, without a transaction. */
+export function showsState(operation: ClientOperation): boolean {
+  return operation.kind === 'keeper' ? !takesZxid(operation.request) : isRead(operation);
+}
+
+/**
+ * Returns whether a server has answered that it does not know a request of ClickHouse Keeper. For
+ * Apache's server, a multi that contains one is malformed.
+ */
+export function isRefused({ kind }: ClientOperation, err: number): boolean {
+  return (
+    kind === 'keeper' && (err === ErrorCode.UNIMPLEMENTED || err === ErrorCode.MARSHALLINGERROR)
+  );
+}
+
+/** Returns the request of an operation of the kind `keeper` or `flags`; null for others. */
+export function keeperRequestOf(operation: ClientOperation): KeeperRequest | null {
+  if (operation.kind === 'flags') return { kind: 'getData', path: operation.path, watch: false };
+  return operation.kind === 'keeper' ? operation.request : null;
+}
+
 export function encodeOperation(operation: ClientOperation): SentOperation {
   switch (operation.kind) {
+    case 'keeper':
+    case 'flags':
+      return encodeRequest(keeperRequestOf(operation)!);
     case 'getData':
       return { op: OpCode.getData, write: (w) => writeGetDataRequest(w, operation) };
     case 'exists':
@@ -128,6 +158,8 @@ export function decodeResult(operation: ClientOperation, body: JuteReader): Oper
     case 'delete':
     case 'sync':
     case 'close':
+    case 'keeper':
+    case 'flags':
       return NOTHING;
   }
 }
@@ -157,6 +189,12 @@ export function describeOperation(operation: ClientOperation): string {
   switch (operation.kind) {
     case 'close':
       return 'close';
+    case 'keeper': {
+      const { request } = operation;
+      const ops = 'ops' in request ? request.ops : [request];
+      const text = ops.map(({ kind, path }) => `${kind} ${path}`).join(', ');
+      return 'ops' in request ? `${request.kind}(${text})` : text;
+    }
     case 'reconfig':
       return `reconfig +${operation.joining} -${operation.leaving}`;
     case 'multi':

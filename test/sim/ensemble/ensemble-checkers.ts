@@ -1,9 +1,11 @@
 import type { Int64 } from 'jute-ts';
 import { int64Key } from '../../../protocol/int64.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { rareShapesIn } from '../checkers/txn-shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { DirectoryView } from './checkers/directory-view.ts';
+import { KeeperFlags } from './checkers/keeper-flags.ts';
 import { type Proposal, Proposals } from './checkers/proposals.ts';
 import { ReferenceTree } from './checkers/reference-tree.ts';
 import { ReplacedHistories } from './checkers/replaced-histories.ts';
@@ -40,6 +42,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
   readonly watches: Watches;
   readonly directories: DirectoryView = new DirectoryView();
   readonly replaced: ReplacedHistories;
+  readonly flags: KeeperFlags;
   #promises: ZabPromises | null = null;
   readonly #world: World;
   readonly #meddle: Meddle;
@@ -55,6 +58,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
       (proposal) => {
         this.owners.onCommitting(proposal.txn, world.nowMs);
         this.tree.apply(proposal.txn);
+        if (proposal.txn.type === OpCode.reconfig) this.flags.onMembers(this.tree.members!);
         this.life.onCommitted(proposal);
         this.writes.onCommitted(proposal.txn);
         for (const shape of rareShapesIn(proposal.txn)) world.count(shape);
@@ -63,6 +67,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     );
     this.order = new SessionOrder(this.proposals, this.tree);
     this.watches = new Watches(this.proposals, this.tree);
+    this.flags = new KeeperFlags(world, this.proposals);
     this.replaced = new ReplacedHistories(this.proposals, (error) => world.fail(error));
   }
 
@@ -88,6 +93,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     const fail = (error: unknown): void => this.#world.fail(error);
     this.directories.onRecovered(member, peer.history.database).catch(fail);
     this.#probes.set(member, new ServerProbe(member.sid, peer, this.proposals, fail));
+    this.flags.onRecovered(member);
     this.#promises?.watch(member, peer);
     this.#meddle(peer, member);
     this.replaced.watch(member, peer.history);
@@ -97,6 +103,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     const probe = this.#probes.get(member);
     if (probe === undefined) return;
     probe.look();
+    this.flags.onTurn(member, probe);
     this.#promises?.onTurn(member);
     if (probe.peer.metrics.digestMismatchesCount.value > 0) {
       throw new Violation('Digests', `${member.name} has another tree than its leader`);
@@ -115,6 +122,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
       this.life.onHeard(client.sessionId, client.timeoutMs, session.askedAtMs);
     }
     this.watches.onSession(client, session);
+    this.flags.onSession(client, session);
   }
 
   onConfirmed(client: SimClient, askedAtMs: number): void {
@@ -151,6 +159,7 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
       this.life.onHeard(request.sessionId, client.timeoutMs, request.sentAtMs);
     }
     this.#check(client, () => {
+      this.flags.onAnswer(client, request, answer);
       this.order.onAnswer(request, answer);
       this.watches.onAnswer(client, request, answer);
     });

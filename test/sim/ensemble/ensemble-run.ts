@@ -11,6 +11,8 @@ import { EnsembleCheckers } from './ensemble-checkers.ts';
 import { endEpochsAfter } from './epoch-end.ts';
 import { Faults } from './faults.ts';
 import { HandOvers } from './hand-overs.ts';
+import { KeeperKeys } from './keeper-keys.ts';
+import { KeeperWorkload } from './keeper-workload.ts';
 import { MemberChanges } from './member-changes.ts';
 import { completeProfile, drawProfile, type Profile, ZAB } from './profile.ts';
 import { SessionEnds } from './session-ends.ts';
@@ -110,6 +112,8 @@ export class EnsembleRun {
   readonly #memberChanges: MemberChanges | null;
   readonly #handOvers: HandOvers | null;
   readonly #sessionEnds: SessionEnds | null;
+  readonly #keeperWorkload: KeeperWorkload | null;
+  readonly #keeperKeys: KeeperKeys | null;
   readonly #applications: Applications | null;
   #clients: SimClient[] = [];
   #clientCount = 0;
@@ -159,8 +163,16 @@ export class EnsembleRun {
     this.#memberChanges = this.#profile.changesMembers ? new MemberChanges(changes) : null;
     this.#handOvers = this.#profile.handsOver ? new HandOvers(this.world, this.ensemble) : null;
     this.#sessionEnds = this.#profile.endsSessions ? new SessionEnds(changes) : null;
+    const { hasKeeper } = this.#profile;
+    const { world, ensemble, checkers } = this;
+    checkers.flags.start(ensemble.members, ensemble.initialMembers);
+    this.#keeperWorkload = hasKeeper
+      ? new KeeperWorkload(random.fork(), this.#workload, checkers)
+      : null;
+    this.#keeperKeys = hasKeeper && random.chance(70) ? new KeeperKeys(world, ensemble) : null;
     this.#applications = applications?.(this) ?? null;
-    this.#filter = this.#applications?.filter ?? (profile === ZAB ? 'zab' : 'ensemble');
+    const filter = profile === ZAB ? 'zab' : 'ensemble';
+    this.#filter = this.#applications?.filter ?? (hasKeeper ? 'keeper' : filter);
   }
 
   /** @throws EnsembleRunFailure */
@@ -178,8 +190,10 @@ export class EnsembleRun {
     process.on('unhandledRejection', onRejection);
     try {
       const workload = this.#workload;
+      const next: NextOperation = (client) => this.#keeperWorkload?.next(client) ?? workload.next();
+      this.#keeperKeys?.start();
       this.ensemble.start();
-      for (let i = 0; i < this.#profile.clientCount; i++) this.#addClient(() => workload.next());
+      for (let i = 0; i < this.#profile.clientCount; i++) this.#addClient(next);
       this.#addClient(({ sessionId }) => workload.nextOfHolder(sessionId));
       await this.#volumeFaults.start();
       this.#memberChanges?.start();
@@ -192,6 +206,7 @@ export class EnsembleRun {
       this.#memberChanges?.end();
       this.#handOvers?.end();
       this.#sessionEnds?.end();
+      this.#keeperKeys?.end();
       this.#applications?.endFaults();
       this.#faults.healAll();
       this.#isCalm = true;
@@ -230,6 +245,7 @@ export class EnsembleRun {
     const { sessionTimeoutMs } = this.#profile;
     await world.run(2 * sessionTimeoutMs);
     checkers.life.allIsWell();
+    checkers.flags.allIsWell();
     this.#isWell = true;
     await world.run(2 * sessionTimeoutMs);
     const before = checkers.order.acknowledgedCount;

@@ -74,6 +74,8 @@ export type Profile = {
   readonly endsSessions: boolean;
   /** Whether the last voter is a witness. */
   readonly hasWitness: boolean;
+  /** Whether clients send the requests of ClickHouse Keeper. In most such runs, keys change. */
+  readonly hasKeeper: boolean;
   /** Duration of the phase with faults, in ms. */
   readonly faultyMs: number;
 };
@@ -86,6 +88,9 @@ export const ZAB: Partial<Profile> = {
   faults: ['wrong election', 'lost write', 'crash', 'reset', 'partition', 'slow disk', 'pause'],
   faultMs: 600,
 };
+
+/** Runs with `clickhouse.enabled`. Its changes are restarts, so other faults are less frequent. */
+export const KEEPER: Partial<Profile> = { hasKeeper: true, volumeFaults: [], faultMs: 2000 };
 
 export function drawProfile(random: Random): Profile {
   const profile = drawAll(random);
@@ -113,13 +118,20 @@ export function drawProfile(random: Random): Profile {
     handsOver: random.chance(50),
     hasWitness: random.chance(25),
     endsSessions: random.chance(40),
+    hasKeeper: false,
     ensemble: { ...ensemble, settings, configVersions },
   };
 }
 
 /** Completes a profile: some settings exclude others. */
 export function completeProfile(profile: Profile): Profile {
-  return withChanges(profile.hasWitness ? withWitness(profile) : profile);
+  return withKeeper(withChanges(profile.hasWitness ? withWitness(profile) : profile));
+}
+
+function withKeeper(profile: Profile): Profile {
+  if (!profile.hasKeeper) return profile;
+  const settings = { ...profile.ensemble.settings, 'clickhouse.enabled': true };
+  return { ...profile, ensemble: { ...profile.ensemble, settings } };
 }
 
 /** The last voter has no data, so its volume cannot be exchanged with that of another server. */
@@ -164,6 +176,7 @@ function drawAll(
   | 'handsOver'
   | 'hasWitness'
   | 'endsSessions'
+  | 'hasKeeper'
 > {
   const tickTimeMs = random.pick([200, 500]);
   const isRare = random.chance(20);

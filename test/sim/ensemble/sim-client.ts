@@ -6,6 +6,8 @@ import { type SetWatches, writeSetWatches } from '../../../protocol/generated/pr
 import { compareInt64, INT64_ZERO, int64ToHex } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { EventType, Xid } from '../../../protocol/watch-event.ts';
+import { watchesOf } from '../../support/keeper-model.ts';
+import { decodeOutcome, type Outcome } from '../../support/keeper-requests.ts';
 import type { Random } from '../../support/random.ts';
 import { handshakeFrame, type Received, ReceivedFrames, requestFrame } from '../network-client.ts';
 import type { SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
@@ -16,6 +18,7 @@ import {
   encodeOperation,
   errorOfMulti,
   isRead,
+  keeperRequestOf,
   type OperationResult,
 } from './client-operation.ts';
 import { CLIENT_PORT } from './sim-process.ts';
@@ -40,8 +43,8 @@ export type SentRequest = {
   readonly xid: number;
   readonly sessionId: Int64;
   readonly sentAtMs: number;
-  /** The watch that the request sets; null if there is none. */
-  readonly watch: WatchKey | null;
+  /** The watches that the request has set. */
+  readonly watches: readonly WatchKey[];
   readonly onAnswer: (answer: Answer) => void;
 };
 
@@ -50,6 +53,8 @@ export type Answer = {
   readonly err: number;
   /** Null if there was an error. */
   readonly result: OperationResult | null;
+  /** The whole reply to an operation of the kind `keeper` or `flags`; null for others. */
+  readonly outcome: Outcome | null;
 };
 
 export type WatchKind = 'data' | 'exist' | 'child';
@@ -182,7 +187,7 @@ export class SimClient {
       xid: ++this.#xid,
       sessionId: this.#sessionId,
       sentAtMs: this.#world.nowMs,
-      watch: null,
+      watches: [],
       onAnswer,
     };
     this.#sent.push(request);
@@ -374,7 +379,10 @@ export class SimClient {
       this.#observer.onWatchesSet(this, zxid);
       return;
     }
-    const request = this.#sent.shift();
+    // As Apache's, a server answers an unknown type at once, without a zxid, and then closes.
+    const isAtOnce = err === ErrorCode.UNIMPLEMENTED && zxid.hi === -1;
+    const at = isAtOnce ? this.#sent.findIndex((it) => it.xid === xid) : 0;
+    const [request] = this.#sent.splice(at, 1);
     if (request?.xid !== xid) {
       this.#world.fail(new Error(`${this.name}: xid ${xid} was answered out of turn`));
       return;
@@ -384,12 +392,15 @@ export class SimClient {
     const error = isMulti ? errorOfMulti(body) : err;
     const result = error === ErrorCode.OK ? decodeResult(operation, body) : null;
     if (compareInt64(zxid, this.#lastZxid) > 0) this.#lastZxid = zxid;
-    const watch = watchOf(operation, error);
-    if (watch !== null) this.#watches[watch.kind].add(watch.path);
+    const asked = keeperRequestOf(operation);
+    const outcome = asked && decodeOutcome(asked, err, body);
+    const read = isRead(operation) ? operation : asked;
+    const watches = read === null ? [] : watchesOf(read, outcome ?? { err });
+    for (const { kind, path } of watches) this.#watches[kind].add(path);
     this.#tell(`${describeOperation(operation)}: ${errorCodeName(error)} ${int64ToHex(zxid)}`);
-    const answer = { zxid, err: error, result };
+    const answer = { zxid, err: error, result, outcome };
     if (error !== ErrorCode.SESSIONEXPIRED) this.#observer.onConfirmed(this, request.sentAtMs);
-    this.#observer.onAnswer(this, { ...request, watch }, answer);
+    this.#observer.onAnswer(this, { ...request, watches }, answer);
     request.onAnswer(answer);
     if (operation.kind === 'close') this.#closed();
   }
@@ -407,14 +418,4 @@ export class SimClient {
   #tell(what: string): void {
     this.#world.tell(this.name, what);
   }
-}
-
-/** Returns the watch that a successful operation has set; null if there is none. */
-function watchOf(operation: ClientOperation, err: number): WatchKey | null {
-  if (!isRead(operation) || !operation.watch) return null;
-  const { kind, path } = operation;
-  if (err !== ErrorCode.OK) {
-    return kind === 'exists' && err === ErrorCode.NONODE ? { kind: 'exist', path } : null;
-  }
-  return { kind: kind === 'getChildren' ? 'child' : 'data', path };
 }

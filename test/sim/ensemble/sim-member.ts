@@ -62,6 +62,10 @@ export class SimMember implements Actor {
   readonly sid: ServerId;
   readonly name: string;
   readonly config: Config;
+  /** Settings that replace those of the configuration from the next start on. */
+  configChanges: Partial<Config> = {};
+  /** The configuration of the present or last process. */
+  startedConfig: Config;
   /** Minimum and maximum duration of a disk operation, in ms. */
   diskMs: readonly [low: number, high: number] = [0, 2];
   /** Source of memory usage for the next process. Null for unlimited memory. */
@@ -96,6 +100,7 @@ export class SimMember implements Actor {
     this.sid = options.sid;
     this.name = hostName(options.sid);
     this.config = options.config;
+    this.startedConfig = options.config;
     this.isWitness = isWitness(options.config);
     this.#random = new Random(options.seed);
     // A server may reject data whose writes were torn by sectors. `sim/storage` tests this case;
@@ -193,7 +198,9 @@ export class SimMember implements Actor {
 
   async #readConfig(): Promise<Config> {
     const { file } = this.#options;
-    return file === null ? this.config : file.complete(await readSimConfig(this.#disk));
+    const config = file === null ? this.config : file.complete(await readSimConfig(this.#disk));
+    this.startedConfig = { ...config, ...this.configChanges };
+    return this.startedConfig;
   }
 
   /**

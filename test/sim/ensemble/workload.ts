@@ -40,6 +40,11 @@ export class Workload {
     });
   }
 
+  /** The parents and their children. */
+  get paths(): readonly string[] {
+    return [...this.#parents, ...this.#children];
+  }
+
   next(): ClientOperation {
     const random = this.#random;
     return random.weighted<() => ClientOperation>([

@@ -12,6 +12,9 @@ export function isTxnOf(operation: ClientOperation, err: number, txn: Txn): bool
   switch (operation.kind) {
     case 'close':
       return txn.type === OpCode.closeSession;
+    case 'keeper':
+      // Its model decides, with the tree before the transaction.
+      return true;
     case 'multi': {
       if (txn.type !== OpCode.multi) return false;
       const { ops } = txn.body;

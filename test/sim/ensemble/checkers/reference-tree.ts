@@ -13,6 +13,8 @@ export type ReferenceNode = {
   readonly czxid: Zxid;
   readonly mzxid: Zxid;
   readonly pzxid: Zxid;
+  readonly ctime: Int64;
+  readonly mtime: Int64;
   readonly version: number;
   /** Number of creates and deletes of children, starting at -1 for the root node. */
   readonly cversion: number;
@@ -36,6 +38,8 @@ const ROOT: ReferenceNode = {
   czxid: INT64_ZERO,
   mzxid: INT64_ZERO,
   pzxid: INT64_ZERO,
+  ctime: INT64_ZERO,
+  mtime: INT64_ZERO,
   version: 0,
   cversion: -1,
   owner: INT64_ZERO,
@@ -84,7 +88,7 @@ export class ReferenceTree {
       }
       case OpCode.multi:
         if (txn.body.ops.some(({ type }) => type === OpCode.error)) break;
-        for (const op of txn.body.ops) this.#apply(op, clientId, zxid);
+        for (const op of txn.body.ops) this.#apply(op, txn.header);
         break;
       case OpCode.reconfig:
         this.members = Buffer.from(txn.body.data ?? []).toString();
@@ -92,7 +96,7 @@ export class ReferenceTree {
       case OpCode.setACL:
         throw new Error(`no client of the simulation sends ${txn.type}`);
       default:
-        this.#apply(txn, clientId, zxid);
+        this.#apply(txn, txn.header);
     }
   }
 
@@ -110,15 +114,16 @@ export class ReferenceTree {
     return this.#changes.get(path) ?? [];
   }
 
-  #apply(op: MultiOp, session: Int64, zxid: Zxid): void {
+  #apply(op: MultiOp, header: Txn['header']): void {
+    const { clientId: session, zxid, time } = header;
     switch (op.type) {
       case OpCode.create:
       case OpCode.create2:
-        this.#create(op.body, op.body.ephemeral ? session : INT64_ZERO, zxid);
+        this.#create(op.body, op.body.ephemeral ? session : INT64_ZERO, header);
         break;
       case OpCode.createContainer:
       case OpCode.createTTL:
-        this.#create(op.body, INT64_ZERO, zxid);
+        this.#create(op.body, INT64_ZERO, header);
         break;
       case OpCode.delete:
       case OpCode.deleteContainer:
@@ -134,7 +139,7 @@ export class ReferenceTree {
             `${path} gets version ${version} after ${node.version}`,
           );
         const text = Buffer.from(data ?? []).toString();
-        this.#put(path ?? '', { ...node, data: text, version, mzxid: zxid }, 'data');
+        this.#put(path ?? '', { ...node, data: text, version, mzxid: zxid, mtime: time }, 'data');
         break;
       }
       case OpCode.check:
@@ -146,13 +151,15 @@ export class ReferenceTree {
   #create(
     { path, data, parentCVersion }: Pick<CreateTxn, 'path' | 'data' | 'parentCVersion'>,
     owner: Int64,
-    zxid: Zxid,
+    { zxid, time }: Txn['header'],
   ): void {
     const node: ReferenceNode = {
       data: Buffer.from(data ?? []).toString(),
       czxid: zxid,
       mzxid: zxid,
       pzxid: zxid,
+      ctime: time,
+      mtime: time,
       version: 0,
       cversion: 0,
       owner,

@@ -3,8 +3,9 @@ import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
 import { compareInt64, equalInt64, INT64_ZERO, int64Key } from '../../../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import { Violation } from '../../checkers/violation.ts';
-import { describeOperation, isRead } from '../client-operation.ts';
+import { describeOperation, isRead, isRefused, showsState } from '../client-operation.ts';
 import type { Answer, SentRequest } from '../sim-client.ts';
+import { keeperProblem, modelAt } from './keeper-answers.ts';
 import { isTxnOf } from './own-txn.ts';
 import type { Proposals } from './proposals.ts';
 import type { ReferenceNode, ReferenceTree } from './reference-tree.ts';
@@ -18,6 +19,7 @@ import type { ReferenceNode, ReferenceTree } from './reference-tree.ts';
  * - A read returns the state at its zxid.
  * - The state that a session sees never goes back, and includes its own writes.
  * - After a sync, a session sees all writes acknowledged before it.
+ * - A request of ClickHouse Keeper has the reply and the transaction that its model has.
  */
 export class SessionOrder {
   readonly #proposals: Proposals;
@@ -47,6 +49,7 @@ export class SessionOrder {
     // The request was rejected before it became a transaction, so the reply does not describe the
     // tree.
     if (err === ErrorCode.SESSIONEXPIRED || err === ErrorCode.SESSIONMOVED) return;
+    if (isRefused(operation, err)) return;
     const what = `${describeOperation(operation)} (${errorCodeName(err)}, ${zxidToString(zxid)})`;
     const key = int64Key(sessionId);
     const seen = this.#seen.get(key) ?? INT64_ZERO;
@@ -77,8 +80,14 @@ export class SessionOrder {
       if (compareInt64(zxid, before) < 0) {
         throw new Violation('SyncIsUpToDate', `${what}, and ${zxidToString(before)} was known`);
       }
-    } else {
+    } else if (operation.kind !== 'flags' && !showsState(operation)) {
       this.#onWrite(request, answer, before, what);
+    }
+    if (operation.kind === 'keeper') {
+      const txn = showsState(operation) ? null : this.#proposals.committedAt(zxid)!.txn;
+      const model = modelAt(this.#tree, txn === null ? count : count - 1);
+      const problem = keeperProblem(model, operation.request, answer.outcome!, txn);
+      if (problem !== null) throw new Violation('KeeperAnswers', `${what}: ${problem}`);
     }
   }
 

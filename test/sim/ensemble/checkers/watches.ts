@@ -2,7 +2,7 @@ import { compareInt64 } from '../../../../protocol/int64.ts';
 import { EventType } from '../../../../protocol/watch-event.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import { Violation } from '../../checkers/violation.ts';
-import { isRead } from '../client-operation.ts';
+import { describeOperation, isRefused, showsState } from '../client-operation.ts';
 import type { Answer, SentRequest, SimClient, WatchKey, WatchKind } from '../sim-client.ts';
 import type { Proposals } from './proposals.ts';
 import type { PathChange, ReferenceTree } from './reference-tree.ts';
@@ -22,6 +22,8 @@ type ClientWatches = {
    * changes arrive before that.
    */
   isCatchingUp: boolean;
+  /** Deleted paths with both kinds of watch, for each of which setWatches sends an event. */
+  readonly toldOnce: Set<string>;
   /** Number of transactions that the next read must include, because an event has reported them. */
   reportedCount: number;
 };
@@ -69,18 +71,23 @@ export class Watches {
     this.#of(client).pending.clear();
   }
 
-  onAnswer(client: SimClient, { operation, watch }: SentRequest, { zxid }: Answer): void {
+  onAnswer(client: SimClient, request: SentRequest, { zxid, err }: Answer): void {
+    const { operation } = request;
+    if (isRefused(operation, err)) return;
     const watches = this.#of(client);
     const count = this.#proposals.countAt(zxid);
-    if (isRead(operation) && count < watches.reportedCount) {
-      throw new Violation('WatchesAreNotAhead', `${operation.path} is read as it was before`);
+    if (showsState(operation) && count < watches.reportedCount) {
+      throw new Violation(
+        'WatchesAreNotAhead',
+        `${describeOperation(operation)} shows an earlier state`,
+      );
     }
     if (!watches.isCatchingUp) {
       for (const pending of watches.pending.values()) this.#checkNotMissed(pending, count);
     }
-    if (watch === null) return;
-    const key = `${watch.kind} ${watch.path}`;
-    watches.pending.set(key, { ...watch, sinceCount: count });
+    for (const watch of request.watches) {
+      watches.pending.set(`${watch.kind} ${watch.path}`, { ...watch, sinceCount: count });
+    }
   }
 
   onEvent(
@@ -95,6 +102,7 @@ export class Watches {
       .filter((pending) => pending !== undefined);
     const [first] = fired;
     if (first === undefined) {
+      if (type === EventType.NodeDeleted && watches.toldOnce.delete(path)) return;
       throw new Violation('Watches', `event ${type} of ${path}, which was not watched`);
     }
     this.eventCount += 1;
@@ -104,7 +112,10 @@ export class Watches {
       .find(({ kind, count }) => count > first.sinceCount && kind === told.change);
     // After a reconnect, the server compares the present state with the last seen one. Its events
     // need not match single changes.
-    if (watches.isCatchingUp) return;
+    if (watches.isCatchingUp) {
+      if (type === EventType.NodeDeleted && fired.length > 1) watches.toldOnce.add(path);
+      return;
+    }
     if (change === undefined) {
       throw new Violation('WatchesAreNotAhead', `event ${type} of ${path}, where nothing was`);
     }
@@ -115,6 +126,7 @@ export class Watches {
   onWatchesSet(client: SimClient, zxid: Zxid): void {
     const watches = this.#of(client);
     watches.isCatchingUp = false;
+    watches.toldOnce.clear();
     const count = this.#proposals.countAt(zxid);
     const seen = client.lastZxid;
     for (const [key, pending] of watches.pending) {
@@ -147,7 +159,7 @@ export class Watches {
   #of(client: SimClient): ClientWatches {
     let watches = this.#clients.get(client);
     if (watches === undefined) {
-      watches = { pending: new Map(), isCatchingUp: false, reportedCount: 0 };
+      watches = { pending: new Map(), isCatchingUp: false, toldOnce: new Set(), reportedCount: 0 };
       this.#clients.set(client, watches);
     }
     return watches;

@@ -1,0 +1,209 @@
+import { QuorumConfig } from '../../../../election/quorum-config.ts';
+import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
+import { epochOf } from '../../../../protocol/zxid.ts';
+import { takesZxid } from '../../../support/keeper-model.ts';
+import { API_VERSION_PATH, OP_OF } from '../../../support/keeper-requests.ts';
+import { Violation } from '../../checkers/violation.ts';
+import { describeOperation, isRefused } from '../client-operation.ts';
+import type { ServerProbe } from '../server-probe.ts';
+import type { Answer, OpenedSession, SentRequest, SimClient } from '../sim-client.ts';
+import type { SimMember } from '../sim-member.ts';
+import type { World } from '../world.ts';
+import type { Proposals } from './proposals.ts';
+
+/** One process of a server. */
+type Life = {
+  readonly hasKey: boolean;
+  readonly startedAtMs: number;
+  /** The time from which it has served in each epoch. */
+  readonly servedAtMs: Map<number, number>;
+};
+
+type Connection = {
+  readonly life: Life;
+  readonly openedAtMs: number;
+  told: 'announced' | 'withheld' | null;
+  /** Whether it has found no flags, and then no api_version. ClickHouse asks no more then. */
+  hasGivenUp: boolean;
+  hasMissedFlags: boolean;
+};
+
+/**
+ * Checks what servers say about the requests of ClickHouse Keeper:
+ *
+ * - FlagsAreTrue: they are announced only by a server that has the key, under a leader that has
+ *   it, and while no voter is unknown or was last seen without it.
+ * - FlagsAreKept: a request is refused only if its server lacks the key, or, for a write, its
+ *   leader. A connection that has read the flags is never refused.
+ * - FlagsAreTold: without faults, they are announced if all have the key, and else not, and no
+ *   connection stays that was told otherwise.
+ */
+export class KeeperFlags {
+  readonly #world: World;
+  readonly #proposals: Proposals;
+  readonly #lives = new Map<SimMember, Life[]>();
+  readonly #leaders = new Map<number, Life>();
+  readonly #connections = new WeakMap<SimClient, Connection>();
+  /** The members that have always been voters, and are no witnesses. */
+  #voters: readonly SimMember[] = [];
+  /** From when on all servers know each other; null before that. */
+  #wellAtMs: number | null = null;
+
+  constructor(world: World, proposals: Proposals) {
+    this.#world = world;
+    this.#proposals = proposals;
+  }
+
+  /** Must be called with the first configuration, and `onMembers` with each further one. */
+  start(members: readonly SimMember[], config: string): void {
+    this.#voters = members.filter(({ isWitness }) => !isWitness);
+    this.onMembers(config);
+  }
+
+  onMembers(config: string): void {
+    const { voters } = QuorumConfig.parse(config);
+    this.#voters = this.#voters.filter(({ sid }) => voters.has(sid));
+  }
+
+  allIsWell(): void {
+    this.#wellAtMs = this.#world.nowMs;
+  }
+
+  /** Returns the last answer about the flags on the client's connection; null if there is none. */
+  toldTo(client: SimClient): Connection['told'] {
+    return this.#connections.get(client)?.told ?? null;
+  }
+
+  hasGivenUp(client: SimClient): boolean {
+    return this.#connections.get(client)?.hasGivenUp === true;
+  }
+
+  onRecovered(member: SimMember): void {
+    const hasKey = member.startedConfig.keeper !== null;
+    const life = { hasKey, startedAtMs: this.#world.nowMs, servedAtMs: new Map() };
+    this.#lives.set(member, [...(this.#lives.get(member) ?? []), life]);
+  }
+
+  onTurn(member: SimMember, { service, epoch, isLeading }: ServerProbe): void {
+    const life = this.#lives.get(member)!.at(-1)!;
+    if (service === null || life.servedAtMs.has(epoch)) return;
+    life.servedAtMs.set(epoch, this.#world.nowMs);
+    if (isLeading) this.#leaders.set(epoch, life);
+  }
+
+  onSession(client: SimClient, { server, askedAtMs }: OpenedSession): void {
+    const [, lives] = [...this.#lives].find(([{ name }]) => name === server)!;
+    const life = lives.findLast(({ startedAtMs }) => startedAtMs <= askedAtMs)!;
+    this.#connections.set(client, {
+      life,
+      openedAtMs: askedAtMs,
+      told: null,
+      hasGivenUp: false,
+      hasMissedFlags: false,
+    });
+  }
+
+  onAnswer(client: SimClient, request: SentRequest, answer: Answer): void {
+    const connection = this.#connections.get(client)!;
+    const { operation, sentAtMs } = request;
+    const { err } = answer;
+    if (err === ErrorCode.SESSIONEXPIRED || err === ErrorCode.SESSIONMOVED) return;
+    const what = `${client.server} answers ${describeOperation(operation)} with ${errorCodeName(err)}`;
+    const { hasGivenUp } = connection;
+    if (operation.kind === 'flags') this.#onFlags(connection, operation.path, answer, what);
+    if (operation.kind === 'keeper') this.#onRequest(connection, request, answer, what);
+    if (this.#wellAtMs === null || sentAtMs < this.#wellAtMs) return;
+    const lacking = [...this.#lives]
+      .filter(([{ isWitness }, lives]) => !isWitness && !lives.at(-1)!.hasKey)
+      .map(([member]) => member);
+    const allHaveKey = lacking.length === 0;
+    const isWrong = err === ErrorCode.OK ? lacking.some(isSeenByLeader) : allHaveKey;
+    if (operation.kind === 'flags' && isWrong) {
+      const names = lacking.map(({ name }) => name);
+      throw new Violation('FlagsAreTold', `${what}; the servers without the key are [${names}]`);
+    }
+    if (allHaveKey && hasGivenUp) {
+      throw new Violation('FlagsAreTold', `${what} on a connection that was told of no flags`);
+    }
+  }
+
+  #onFlags(connection: Connection, path: string, answer: Answer, what: string): void {
+    if (answer.err === ErrorCode.NONODE) {
+      // The promise of an earlier announcement remains.
+      connection.told ??= 'withheld';
+      if (path === API_VERSION_PATH) connection.hasGivenUp = connection.hasMissedFlags;
+      else connection.hasMissedFlags = connection.told === 'withheld';
+      this.#world.count(connection.life.hasKey ? 'flags withheld' : 'flags unknown');
+      return;
+    }
+    const data = answer.outcome?.data;
+    const problem =
+      data === (path === API_VERSION_PATH ? '3' : '\xff\xfe')
+        ? this.#obstacle(connection, answer)
+        : `the data is ${JSON.stringify(data)}`;
+    if (problem !== null) throw new Violation('FlagsAreTrue', `${what}, but ${problem}`);
+    Object.assign(connection, { told: 'announced', hasGivenUp: false, hasMissedFlags: false });
+    this.#world.count('flags announced');
+  }
+
+  /** Returns a reason against an announcement; null if its server need not know of one. */
+  #obstacle(connection: Connection, { zxid }: Answer): string | null {
+    if (!connection.life.hasKey) return 'it lacks the key';
+    if (!this.#leadersOf(connection).some(({ hasKey }) => hasKey))
+      return 'its leader lacks the key';
+    // The server has what its leader has sent before this transaction.
+    const knownAtMs = this.#proposals.committedAt(zxid)?.proposedAtMs ?? 0;
+    const isLastEpoch = epochOf(zxid) === Math.max(...connection.life.servedAtMs.keys());
+    for (const voter of this.#voters) {
+      const lives = this.#lives.get(voter) ?? [];
+      const lastWithKey = lives.findLastIndex(({ hasKey }) => hasKey);
+      if (lastWithKey < 0) return `${voter.name} has never had the key`;
+      const wasSeen = ({ servedAtMs }: Life): boolean =>
+        (servedAtMs.get(epochOf(zxid)) ?? Infinity) < knownAtMs;
+      if (isLastEpoch && lives.slice(lastWithKey + 1).some(wasSeen)) {
+        return `${voter.name} was last seen without the key`;
+      }
+    }
+    return null;
+  }
+
+  #onRequest(
+    connection: Connection,
+    { operation }: SentRequest,
+    answer: Answer,
+    what: string,
+  ): void {
+    if (operation.kind !== 'keeper') return;
+    const { request } = operation;
+    const ops = 'ops' in request ? request.ops : [request];
+    const isNew = ops.some(({ kind }) => OP_OF[kind] >= OP_OF.filteredList);
+    const leaders = isNew && takesZxid(request) ? this.#leadersOf(connection) : [];
+    const { hasKey } = connection.life;
+    if (!isRefused(operation, answer.err)) {
+      if (isNew && !(hasKey && (leaders.length === 0 || leaders.some((it) => it.hasKey)))) {
+        throw new Violation('FlagsAreKept', `${what}, although it or its leader lacks the key`);
+      }
+      if (isNew) this.#world.count(takesZxid(request) ? "Keeper's writes" : "Keeper's reads");
+      return;
+    }
+    if (connection.told === 'announced') {
+      throw new Violation('FlagsAreKept', `${what} on a connection that has read the flags`);
+    }
+    if (hasKey && (answer.err !== ErrorCode.UNIMPLEMENTED || leaders.every((it) => it.hasKey))) {
+      throw new Violation('FlagsAreKept', `${what}, although it has the key`);
+    }
+    this.#world.count(hasKey ? 'refused for the leader' : 'refused for the server');
+  }
+
+  /** Returns the leaders that the server of a connection has had since that was opened. */
+  #leadersOf({ life, openedAtMs }: Connection): Life[] {
+    const served = [...life.servedAtMs];
+    const first = served.findLastIndex(([, atMs]) => atMs <= openedAtMs);
+    return served.slice(Math.max(first, 0)).flatMap(([epoch]) => this.#leaders.get(epoch) ?? []);
+  }
+}
+
+/** A leader does not know the observers of its followers. */
+function isSeenByLeader({ peer, config }: SimMember): boolean {
+  return peer?.mode !== 'observer' || config.ensemble?.observerMasterPort === null;
+}

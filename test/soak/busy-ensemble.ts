@@ -37,7 +37,7 @@ export type BusyOptions = {
   readonly seed?: number;
   /** Of each member. Default: 4, or 1 where Node.js cannot have several. */
   readonly socketThreads?: number;
-  /** Further lines of each zoo.cfg. */
+  /** Further lines of each zoo.cfg. `clickhouse.enabled` is true, unless they say `false`. */
   readonly config?: Readonly<Record<string, string>>;
   /** Strength of the load, above 0. The default, 1, takes all processors; 0.1 leaves most free. */
   readonly load?: number;
@@ -230,6 +230,7 @@ export class BusyEnsemble {
     // Now every member has the catalog.
     await untilAtRest(members);
     for (const [name, workload] of Object.entries(WORKLOADS)) {
+      if (name === 'keeper' && this.#options.config?.['clickhouse.enabled'] === 'false') continue;
       const stage: Stage = {
         seed: this.seed,
         load,

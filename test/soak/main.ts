@@ -70,6 +70,8 @@ function readOptions(): SoakOptions {
     load: numberOf('load', 0.01, 1),
     incidents: incidents as IncidentName[] | undefined,
     program,
+    // An earlier build lacks these requests.
+    config: main === undefined ? undefined : { 'clickhouse.enabled': 'false' },
   };
   return {
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),

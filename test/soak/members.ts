@@ -32,6 +32,7 @@ const CONFIG = {
   secureClientPortAddress: HOST,
   'admin.enableServer': 'false',
   '4lw.commands.whitelist': '*',
+  'clickhouse.enabled': 'true',
   // A run of hours must fit a small disk.
   'history.retainSizeInKb': '262144',
   snapSizeLimitInKb: '262144',

@@ -11,6 +11,7 @@ export type Check =
   | 'UniqueNumber'
   | 'LockExclusion'
   | 'QueueDelivery'
+  | 'KeeperModel'
   | 'Probe'
   | 'Progress'
   | 'SessionsFirst'

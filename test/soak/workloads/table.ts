@@ -1,6 +1,7 @@
 import type { Workload } from '../stage.ts';
 import { treeCaches, watchers } from './caches.ts';
 import { ids } from './ids.ts';
+import { keeper } from './keeper.ts';
 import { locks } from './locks.ts';
 import { pipelines } from './pipelines.ts';
 import { probes } from './probes.ts';
@@ -25,4 +26,5 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ids,
   reconnects,
   probes,
+  keeper,
 };

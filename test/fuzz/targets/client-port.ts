@@ -3,6 +3,15 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { FOUR_LETTER_WORDS } from '../../../server/config/four-letter-words.ts';
 import { speaksHttp } from '../../../server/http/first-bytes.ts';
 import { handshakeFrame, requestFrame, type SentOperation } from '../../sim/network-client.ts';
+import {
+  ANY_STAT,
+  encodeRequest,
+  extendedHandshakeFrame,
+  FLAGS_PATH,
+  type KeeperRead,
+  type KeeperWrite,
+  wideRequestFrame,
+} from '../../support/keeper-requests.ts';
 import * as requests from '../../vectors/requests.ts';
 import { inChunks, shared, type Target } from '../target.ts';
 import { assertUnharmed, startServer } from './sim-server.ts';
@@ -11,14 +20,43 @@ const { auth, create, multi, onPath, read } = requests;
 const IDS = { world: 'anyone', ip: '10.0.0.0/8', digest: 'ann:aGFzaA==', sasl: 'ann/host@REALM' };
 const ACL = Object.entries(IDS).map(([scheme, id]) => ({ perms: 31, id: { scheme, id } }));
 
+const KEEPER_WRITES: readonly KeeperWrite[] = [
+  { kind: 'checkNotExists', path: '/a/k', version: -1 },
+  { kind: 'createIfNotExists', path: '/a/k', data: 'x', acl: ACL },
+  { kind: 'createIfNotExists', path: '/a/k/l', data: '', flags: 1 },
+  { kind: 'checkStat', path: '/a/k', version: 0, stat: { ...ANY_STAT, numChildren: 1 } },
+  { kind: 'tryRemove', path: '/a/k', version: 0 },
+  { kind: 'removeRecursive', path: '/a/k', limit: 2 },
+];
+const LIST = { path: '/a', watch: true, filter: 'persistent' } as const;
+const KEEPER_READS: readonly KeeperRead[] = [
+  { kind: 'getData', path: FLAGS_PATH, watch: false },
+  { kind: 'exists', path: '/a/k', watch: true },
+  { kind: 'getChildren2', path: '/keeper', watch: true },
+  { kind: 'filteredList', ...LIST },
+  { kind: 'listWithStatAndData', ...LIST, withStat: true, withData: true },
+  { kind: 'listRecursive', path: '/', limit: 5 },
+];
+const KEEPER_REQUESTS = [
+  ...[...KEEPER_WRITES, ...KEEPER_READS].map(encodeRequest),
+  encodeRequest({ kind: 'multi', ops: KEEPER_WRITES }),
+  encodeRequest({ kind: 'multiRead', ops: KEEPER_READS }),
+];
+const WIDE_HANDSHAKE = extendedHandshakeFrame(11, [false]);
+
 /**
  * The client port of a whole server, from the first byte to the requests of an anonymous session.
  */
 export function clientPortTarget(): Target {
   const withServer = shared(500, startServer);
-  const send = (input: Buffer, start: 'client' | 'session') =>
+  const send = (input: Buffer, start: 'client' | 'session' | 'wide session') =>
     withServer((server) => {
-      const { connection } = server[start]();
+      const { connection } = start === 'session' ? server.session() : server.client();
+      if (start === 'wide session') {
+        connection.send(WIDE_HANDSHAKE);
+        server.settle();
+        connection.take();
+      }
       for (const chunk of inChunks(firstFrames(input))) {
         connection.send(chunk);
         server.settle();
@@ -35,7 +73,7 @@ export function clientPortTarget(): Target {
   const words = [...FOUR_LETTER_WORDS.filter((it) => it !== 'hash'), 'GET / HTTP/1.1\r\n'];
   return {
     sources:
-      /^(protocol\/(client-codec|framing|multi|path|write)|server\/(connection\/(auth|client-connection|request-)|auth\/.*-provider|admin\/four|http\/first|session\/handshake))/,
+      /^(protocol\/(client-codec|framing|keeper|multi|path|write)|server\/(connection\/(auth|client-connection|keeper|long-lists|request-|wide)|request\/read\/(keeper|filtered|list|check)|auth\/.*-provider|admin\/four|http\/first|session\/handshake))/,
     entries: [
       {
         ...common,
@@ -48,6 +86,10 @@ export function clientPortTarget(): Target {
         name: 'connect request',
         seeds: [
           Buffer.concat([handshakeFrame(), framesOf(auth('digest', 'a:b'), { op: OpCode.ping })]),
+          Buffer.concat([
+            WIDE_HANDSHAKE,
+            wideRequestFrame({ op: OpCode.ping }, { hi: -1, lo: -2 }),
+          ]),
           handshakeFrame({ readOnly: undefined }),
           handshakeFrame({ sessionId: { hi: 1, lo: 1 }, readOnly: true }),
         ],
@@ -86,6 +128,23 @@ export function clientPortTarget(): Target {
           multi(OpCode.multiRead, [read(OpCode.getData, '/a'), read(OpCode.getChildren, '/')]),
         ].map((it) => framesOf(it)),
         run: (input) => send(input, 'session'),
+      },
+      {
+        ...common,
+        name: 'request of ClickHouse Keeper',
+        seeds: [...KEEPER_REQUESTS.map((it) => framesOf(it)), framesOf(...KEEPER_REQUESTS)],
+        run: (input) => send(input, 'session'),
+      },
+      {
+        ...common,
+        name: 'request with an xid of 64 bits',
+        seeds: [
+          ...KEEPER_REQUESTS.map((it, lo) => wideRequestFrame(it, { hi: 1, lo })),
+          wideRequestFrame(auth('digest', 'a:b'), { hi: -1, lo: -4 }),
+          wideRequestFrame({ op: OpCode.ping }, { hi: -1, lo: -2 }),
+          wideRequestFrame({ op: OpCode.closeSession }, { hi: 2 ** 31 - 1, lo: -1 }),
+        ],
+        run: (input) => send(input, 'wide session'),
       },
     ],
   };

@@ -8,7 +8,13 @@ import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { encodeNotification } from '../../../protocol/notification.ts';
 import { PacketType } from '../../../protocol/packet-type.ts';
 import { encodeAuthMessage, MAX_AUTH_TOKEN_BYTES } from '../../../protocol/quorum-auth.ts';
-import { encodeInt, encodeLearnerInfo, PROTOCOL_VERSION } from '../../../protocol/quorum-bodies.ts';
+import {
+  decodeEpochAck,
+  encodeEpochAck,
+  encodeInt,
+  encodeLearnerInfo,
+  PROTOCOL_VERSION,
+} from '../../../protocol/quorum-bodies.ts';
 import { encodePacket, encodeQuorumPacket } from '../../../protocol/quorum-packet.ts';
 import { hostName } from '../../sim/ensemble/sim-member.ts';
 import { EnsembleScript } from '../../unit/server/ensemble-script.ts';
@@ -43,9 +49,11 @@ export async function peerPortsTarget(): Promise<Target> {
     encodeQuorumPacket({ type, zxid: INT64_ZERO, data, authinfo }),
   );
   const epochAck = encodePacket(PacketType.ACKEPOCH, INT64_ZERO, encodeInt(0));
+  const abilities = encodeEpochAck({ ...decodeEpochAck(encodeInt(0)), keeper: 'announced' });
+  const keeperAck = encodePacket(PacketType.ACKEPOCH, INT64_ZERO, abilities);
   return {
     sources:
-      /^(protocol\/(election-|notification|quorum-(auth|packet-r))|election\/(quorum-config|server-line|sasl\/accepted|vote\/(connection-m|notified|pending)))/,
+      /^(protocol\/(election-|notification|quorum-(auth|bodies|packet-r))|election\/(quorum-config|server-line|sasl\/accepted|vote\/(connection-m|notified|pending)))/,
     entries: [
       openPort(
         'election',
@@ -55,7 +63,7 @@ export async function peerPortsTarget(): Promise<Target> {
       ),
       openPort(
         'quorum',
-        infos.map((it) => Buffer.concat([it, epochAck])),
+        infos.flatMap((it) => [epochAck, keeperAck].map((rest) => Buffer.concat([it, rest]))),
       ),
       await portWithSasl('election', greeting(3)),
       await portWithSasl('quorum', infos[0]!),
@@ -66,7 +74,10 @@ export async function peerPortsTarget(): Promise<Target> {
 /** The caller counts as a member, so it may cause an election. It must not crash a server. */
 function openPort(port: PeerPort, seeds: readonly Buffer[]): Entry {
   const withEnsemble = shared(100, async () => {
-    const script = EnsembleScript.make({ latencyMs: [0, 0] });
+    const script = EnsembleScript.make({
+      latencyMs: [0, 0],
+      settings: { 'clickhouse.enabled': true },
+    });
     for (const sid of [1, 2]) script.ensemble.member(sid).start();
     await script.until(() => script.modeOf(2) === 'leader');
     return { script, caller: script.ensemble.network.startHost('caller') };

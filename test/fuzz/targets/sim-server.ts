@@ -6,6 +6,7 @@ import { create } from '../../vectors/requests.ts';
 const CONFIG = configWith([
   '4lw.commands.whitelist=*',
   'extendedTypesEnabled=true',
+  'clickhouse.enabled=true',
   'audit.enable=true',
   'http.tokenFile=/token',
   'authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',

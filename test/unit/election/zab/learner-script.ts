@@ -54,7 +54,7 @@ export class LearnerScript {
         onSynced: () => this.#note('synced'),
         onHandOver: (next) => this.#note(`hand over to ${next?.lo ?? 'another server'}`),
         onProfile: () => {},
-        onAbilities: () => {},
+        onAbilities: () => this.#note(`abilities: ${this.learner.leaderAbilities.keeper}`),
         onClientBalance: (target) => this.#note(`clients: ${target}`),
         onMoved: ({ lo }) => this.#note(`moved ${lo}`),
         rejected: ({ conflict, leaderEpoch, historyEpoch }) =>

@@ -582,3 +582,18 @@ test('a witness leaves a leader that takes it for an observer', () => {
   script.hears(INFORM, '1:6', 'six');
   assert.match(script.take().join('\n'), /^ended: .*only observers receive INFORM$/);
 });
+
+test('each ABILITIES replaces what the leader has said before, whatever its length', () => {
+  const script = serving();
+  for (const [hex, keeper] of [
+    ['00000601', 'announced'],
+    [null, 'none'],
+    ['00000200', 'withheld'],
+    ['000006', 'none'],
+    ['ffffffffff', 'announced'],
+    ['', 'none'],
+  ] as const) {
+    script.hears(PacketType.ABILITIES, '-1', hex === null ? null : Buffer.from(hex, 'hex'));
+    assert.deepEqual(script.take(), [`abilities: ${keeper}`]);
+  }
+});

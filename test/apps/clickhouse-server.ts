@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { skipUnless } from '../interop/program.ts';
 import { freePort } from '../support/free-port.ts';
-import { AppProcess, post } from './app-process.ts';
+import { AppProcess, numbersIn, post } from './app-process.ts';
+import type { RecordStore } from './numbered-records.ts';
 
 const PROGRAM = '/usr/sbin/clickhouse-server';
 
@@ -34,6 +35,21 @@ export async function startClickHouse(options: ClickHouseOptions): Promise<Click
     ready: /Ready for connections/,
   })).start(options.connectString);
   return Object.assign(started, { query: (sql: string) => post(ports.http, '/', sql) });
+}
+
+/** Creates a replicated table. An insert takes a block number, and commits its part by a multi. */
+export async function createTable(
+  servers: readonly ClickHouseServer[],
+  name: string,
+): Promise<RecordStore> {
+  const engine = `ReplicatedMergeTree('/clickhouse/${name}', '{replica}')`;
+  const sql = `CREATE TABLE ${name} (n UInt32) ENGINE = ${engine} ORDER BY n`;
+  for (const server of servers) await server.query(sql);
+  return {
+    name,
+    write: (record, replica) => servers[replica]!.query(`INSERT INTO ${name} VALUES (${record})`),
+    read: async (replica) => numbersIn(await servers[replica]!.query(`SELECT n FROM ${name}`)),
+  };
 }
 
 const USERS = `<yandex>

@@ -4,11 +4,12 @@ import { numbersIn } from './app-process.ts';
 import { writeThroughFaults } from './app-scenario.ts';
 import {
   type ClickHouseServer,
+  createTable,
   skipWithoutClickHouse,
   startClickHouse,
 } from './clickhouse-server.ts';
 import { enterLoopbackOnly } from './loopback-only.ts';
-import { eventually, type RecordStore } from './numbered-records.ts';
+import { eventually } from './numbered-records.ts';
 
 const skip = skipWithoutClickHouse() || enterLoopbackOnly();
 
@@ -26,21 +27,6 @@ test('ClickHouse keeps each acknowledged row through kills, undo and copy', { sk
     };
   }),
 );
-
-/** Each insert takes a block number, and commits its part with a multi. */
-async function createTable(
-  servers: readonly ClickHouseServer[],
-  name: string,
-): Promise<RecordStore> {
-  const engine = `ReplicatedMergeTree('/clickhouse/${name}', '{replica}')`;
-  const sql = `CREATE TABLE ${name} (n UInt32) ENGINE = ${engine} ORDER BY n`;
-  for (const server of servers) await server.query(sql);
-  return {
-    name,
-    write: (record, replica) => servers[replica]!.query(`INSERT INTO ${name} VALUES (${record})`),
-    read: async (replica) => numbersIn(await servers[replica]!.query(`SELECT n FROM ${name}`)),
-  };
-}
 
 function restartReplicas(servers: readonly ClickHouseServer[], name: string): Promise<unknown> {
   return Promise.all(servers.map((it) => it.query(`SYSTEM RESTART REPLICA ${name}`)));

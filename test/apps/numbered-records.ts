@@ -72,10 +72,12 @@ export class NumberedRecords {
    */
   async assertKeptBy(replica: number): Promise<void> {
     const place = `replica ${replica} of ${this.store.name}`;
+    // Writers may go on meanwhile.
+    const acknowledged = [...this.#acknowledged.keys()];
     const records = await eventually(async () => {
       const found = await this.store.read(replica);
       const present = new Set(found);
-      const missing = [...this.#acknowledged.keys()].filter((record) => !present.has(record));
+      const missing = acknowledged.filter((record) => !present.has(record));
       assert(missing.length === 0, `${place} lacks the acknowledged records ${missing.join()}`);
       return found;
     });

@@ -95,6 +95,11 @@ const SIM_COMMAND: TestFile = { ...fileOf('sim', 'main'), env: { OKAPI_SIM_SEEDS
 
 const SHORT_SOAK: TestFile = { ...fileOf('soak', 'soak'), env: { OKAPI_SOAK_SECONDS: '30' } };
 
+/** The longest is first. */
+const CLICKHOUSE = ['clickhouse', 'clickhouse-migration', 'clickhouse-keeper'].map((name) =>
+  fileOf('apps', name),
+);
+
 /** A file for each stock client, and for Okapi's own. */
 const CLIENTS = ['curator', 'zkcli', 'kazoo', 'go-zookeeper', 'c-client', 'client-operations'];
 
@@ -140,7 +145,7 @@ export function planOfAll(): Plan {
         concurrency: 3,
       },
       // These have a light load, and mostly wait. The full load needs both cores.
-      { files: [...filesOf('soak', '!soak.test'), fileOf('apps', 'clickhouse')], concurrency: 3 },
+      { files: [...filesOf('soak', '!soak.test'), ...CLICKHOUSE], concurrency: 3 },
       { files: [fileOf('soak', 'soak')], concurrency: 1 },
     ],
     // One of these writes the client again, which another one packs.

@@ -1,0 +1,18 @@
+"""Runs queries in one session of chdb: queries.py DIRECTORY CONFIG_FILE.
+
+Each line of stdin is a query, as a string of JSON. Each line of stdout is its result.
+"""
+import json
+import sys
+import time
+
+from chdb.session import Session
+
+session = Session(f"{sys.argv[1]}?config-file={sys.argv[2]}")
+for line in sys.stdin:
+    start = time.perf_counter()
+    try:
+        result = {"rows": session.query(json.loads(line), "TabSeparated").bytes().decode()}
+    except Exception as error:
+        result = {"error": str(error)}
+    print(json.dumps({**result, "ms": (time.perf_counter() - start) * 1000}), flush=True)

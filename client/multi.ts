@@ -243,6 +243,9 @@ function decodeResults(
           stat: null,
         });
         break;
+      // ClickHouse Keeper repeats the type of the request; other servers say create2 for all three.
+      case OpCode.createContainer:
+      case OpCode.createTTL:
       case OpCode.create2: {
         const { path, stat } = proto.readCreate2Response(r);
         results.push({ kind: 'create', path: chroot.toClient(path ?? ''), stat: toNodeStat(stat) });
@@ -271,10 +274,11 @@ function decodeResults(
   return new MultiError({ index, codes, path: ops[index]?.path ?? null });
 }
 
+/** A failed read has the type −1 and a body; on ClickHouse Keeper, its own type and no body. */
 function decodeReads(r: JuteReader, ops: readonly MultiReadOp[]): readonly MultiReadResult[] {
   const results: MultiReadResult[] = [];
   for (let header = proto.readMultiHeader(r); !header.done; header = proto.readMultiHeader(r)) {
-    switch (header.type) {
+    switch (header.err === ErrorCode.OK ? header.type : OpCode.error) {
       case OpCode.getData:
         results.push({ kind: 'getData', ...decodeNodeData(r) });
         break;
@@ -283,7 +287,7 @@ function decodeReads(r: JuteReader, ops: readonly MultiReadOp[]): readonly Multi
         break;
       default: {
         const op = ops[results.length];
-        const code = proto.readErrorResponse(r).err;
+        const code = header.type === OpCode.error ? proto.readErrorResponse(r).err : header.err;
         const error = new ZkError({
           code,
           path: op?.path ?? null,

@@ -5,7 +5,11 @@ import { Chroot } from '../../../client/chroot.ts';
 import { MultiError, type MultiOp, multi, multiRead } from '../../../client/multi.ts';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { writeCreateResponse, writeErrorResponse } from '../../../protocol/generated/proto.ts';
+import {
+  writeCreateResponse,
+  writeErrorResponse,
+  writeGetChildrenResponse,
+} from '../../../protocol/generated/proto.ts';
 import {
   readMultiRequest,
   writeMultiEnd,
@@ -90,6 +94,22 @@ test('results are returned in order, without the chroot', () => {
     writeMultiEnd(w);
   });
   assert.deepEqual(results, [{ kind: 'create', path: '/a', stat: null }, { kind: 'check' }]);
+});
+
+test('a failed read is understood in the forms of Apache ZooKeeper and of ClickHouse Keeper', () => {
+  const ops = ['/a', '/b', '/c'].map((path) => ({ kind: 'getChildren', path }) as const);
+  const results = answer(multiRead(ops, CHROOT), (w) => {
+    writeMultiResultHeader(w, OpCode.error, ErrorCode.NOAUTH);
+    writeErrorResponse(w, { err: ErrorCode.NOAUTH });
+    writeMultiResultHeader(w, OpCode.getChildren, ErrorCode.NONODE);
+    writeMultiResultHeader(w, OpCode.getChildren, 0);
+    writeGetChildrenResponse(w, { children: ['x'] });
+    writeMultiEnd(w);
+  });
+  assert.deepEqual(
+    results.map((it) => (it.kind === 'error' ? [it.error.name, it.error.path] : it)),
+    [['NOAUTH', '/a'], ['NONODE', '/b'], { kind: 'getChildren', children: ['x'] }],
+  );
 });
 
 test('a rejected multi results in an error that names the first failed operation', () => {

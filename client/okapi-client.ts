@@ -7,6 +7,7 @@ import { ErrorCode } from '../protocol/error-code.ts';
 import { FEATURES_PATH, type Features, featuresFromAcl } from '../protocol/features.ts';
 import type { ACL, ClientInfo } from '../protocol/generated/data.ts';
 import { INT64_MINUS_ONE, INT64_ZERO } from '../protocol/int64.ts';
+import { KEEPER_PATH } from '../protocol/keeper.ts';
 import type { NodeLifetime } from '../protocol/lifetimes.ts';
 import { CONFIG_PATH } from '../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../protocol/permission.ts';
@@ -779,6 +780,24 @@ export class OkapiClient {
     } catch (error) {
       const refusals = [ErrorCode.NONODE, ErrorCode.BADARGUMENTS, ErrorCode.NOAUTH];
       if (refusals.some((code) => isZkError(error, code))) return featuresFromAcl([]);
+      throw withCallerStack(error);
+    }
+  }
+
+  /**
+   * Resolves with whether the server is ClickHouse Keeper, whose Stat counts differently, and which
+   * ends the session at a request that it lacks, such as whoAmI. Every server can be asked.
+   */
+  async isClickHouseKeeper(options?: RequestOptions): Promise<boolean> {
+    checkNoCallback(arguments, 0, 'isClickHouseKeeper');
+    REQUEST_OPTIONS(options, 'isClickHouseKeeper: options');
+    const request = operations.getACL({ client: KEEPER_PATH, server: KEEPER_PATH });
+    try {
+      const named = { ...request, operation: 'isClickHouseKeeper', path: null };
+      // Other servers can have this znode, but never an empty ACL.
+      return (await this.#call(named, options)).acl.length === 0;
+    } catch (error) {
+      if (isZkError(error, ErrorCode.NONODE) || isZkError(error, ErrorCode.NOAUTH)) return false;
       throw withCallerStack(error);
     }
   }

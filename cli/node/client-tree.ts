@@ -73,6 +73,7 @@ export class ClientTree implements TreePort {
   #client: OkapiClient | null = null;
   #lastStats: StatsRead | null = null;
   #hasMultiRead = true;
+  #isKeeper: boolean | null = null;
   #user: Promise<TreeUser> | null = null;
   /** The answers of the server about a permission and an ACL. */
   readonly #permitted = new Map<string, boolean>();
@@ -243,17 +244,22 @@ export class ClientTree implements TreePort {
       ...groups.map((it) => this.#readData(client, it)),
     ]);
     const reads = lists.flat();
+    // A server that tells the lifetimes is Okapi.
+    if (parts === 'all' && reads.length > lifetimes.length)
+      this.#isKeeper ??= await client.isClickHouseKeeper();
     const entries = heads.slice(0, count);
     for (let at = 0, readCount = 0; at < count; at++) {
       const head = heads[at]!;
       if (typeof head === 'string') continue;
       const lifetime = lifetimes[readCount];
-      const entry = toEntry(reads[readCount++]!, head.acl, lifetime ?? undefined);
+      const read = toEntry(reads[readCount++]!, head.acl, lifetime ?? undefined);
+      const entry =
+        this.#isKeeper && typeof read !== 'string' ? { ...read, isOfKeeper: true } : read;
       // The data must not get the ACL that the znode, or its predecessor, had a moment ago.
       const isWhole =
         parts === 'data' ||
         typeof entry === 'string' ||
-        (lifetime !== null && hasSameAcl(entry, head));
+        ((lifetime !== null || isBuiltIn(entry)) && hasSameAcl(entry, head));
       entries[at] = isWhole ? entry : (await this.read([paths[at]!], parts))[0]!;
     }
     return entries;
@@ -329,6 +335,11 @@ function toEntry(read: DataRead, acl: readonly ACL[], lifetime?: NodeLifetime): 
   return typeof read === 'string'
     ? read
     : { stat: toStat(read.stat), data: read.data, acl, lifetime };
+}
+
+/** Returns whether no transaction has created a znode. The server has no lifetime for `/keeper`. */
+function isBuiltIn({ stat }: TreeEntry): boolean {
+  return equalInt64(stat.czxid, INT64_ZERO);
 }
 
 function hasSameAcl({ stat: a }: TreeEntry, { stat: b }: TreeEntry): boolean {

@@ -1,7 +1,8 @@
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { isSystemPath } from '../../protocol/path.ts';
-import { countersOf, lowerCounters } from '../../znodes/tree/counters.ts';
+import { isKeepersOwn } from '../../znodes/transfer/copy-source.ts';
+import { countersToKeep, lowerCounters } from '../../znodes/tree/counters.ts';
 import { hasOwner, isOtherKind } from '../../znodes/tree/present-nodes.ts';
 import type { TreeReader } from '../../znodes/tree/tree-port.ts';
 import type { Arguments } from '../command/arguments.ts';
@@ -62,6 +63,8 @@ export const diff: Command = {
 const SHOWN_LINES = 5;
 /** Lists the members, so it differs between any two ensembles. */
 const CONFIG_PATH = '/zookeeper/config';
+const HIDDEN_COUNTERS =
+  'ClickHouse Keeper does not show its counters of sequential children, so a lower one can go unnoticed';
 
 async function run(args: Arguments, outer: Context): Promise<Exit> {
   const first = resolveAddress(args.operand(0), outer);
@@ -89,6 +92,8 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
   const visit = new TreeVisit(context);
   let isEmpty = true;
   let differs = false;
+  let hasKeeper = false;
+  let hidesCounters = false;
   context.progress.begin('comparing', null, 'znodes');
   for await (const { left, right } of pairs) {
     isEmpty = false;
@@ -96,6 +101,12 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     if (visit.note(entry)) await context.out.drained();
     if (left?.kind === 'denied' || right?.kind === 'denied') continue;
     if (entry.path === CONFIG_PATH && entry.depth > 0 && first.servers !== second.servers) continue;
+    hidesCounters ||= right?.isOfKeeper === true;
+    // ClickHouse Keeper has /keeper instead of /zookeeper, which comes later in the walk.
+    const isOwn = [left, right].some((it) => it !== null && isKeepersOwn(it.path, it.stat));
+    hasKeeper ||= isOwn;
+    if ((isOwn && (left === null || right === null)) || (hasKeeper && isSystemPath(entry.path)))
+      continue;
     const change = changeOf(left, right, side);
     if (change === null) continue;
     differs = true;
@@ -103,6 +114,7 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     else printChange(change, args, context);
   }
   context.progress.end();
+  if (hidesCounters) context.out.error(HIDDEN_COUNTERS);
   if (isEmpty)
     throw new CommandError(`${first.path}: the node exists neither then nor now; check the path`);
   return visit.end() === Exit.FINE && !differs ? Exit.FINE : Exit.FOUND_PROBLEM;
@@ -160,7 +172,7 @@ function changeOf(
 }
 
 function counterLines(left: TreeNode, right: TreeNode): string[] {
-  const [before, after] = [countersOf(left.stat), countersOf(right.stat)];
+  const [before, after] = [countersToKeep(left), countersToKeep(right)];
   return lowerCounters(after, before).map(
     (name) =>
       `${name === 'sequence' ? 'counter of sequential children' : name} is lower: ${before[name]} -> ${after[name]}`,
@@ -185,7 +197,7 @@ function changeJson({ left, right, parts }: Change, { withAcl }: Side): Record<s
       path: node.path,
       ...dataJson(node.data),
       ...(withAcl && { acl: aclText(node.acl) }),
-      ...(parts.includes('counters') && { counters: countersOf(node.stat) }),
+      ...(parts.includes('counters') && { counters: countersToKeep(node) }),
       ...(parts.includes('kind') && { kind: node.lifetime?.kind, ttlMs: node.lifetime?.ttlMs }),
     };
   return {

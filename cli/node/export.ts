@@ -1,4 +1,9 @@
-import { toSourceNode, UNKNOWN_KINDS } from '../../znodes/transfer/copy-source.ts';
+import {
+  isKeepersOwn,
+  KEEPER_LEFT_OUT,
+  toSourceNode,
+  UNKNOWN_KINDS,
+} from '../../znodes/transfer/copy-source.ts';
 import { ExportWriter } from '../../znodes/transfer/export-writer.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
@@ -35,8 +40,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   await visit.each(walkEntries(tree, { path, parts: 'all' }), (entry) => {
     if (entry.kind === 'denied') return;
     if (writer.count === 0) out.line(writer.header(path));
-    const { data, acl, stat, lifetime } = entry;
-    out.line(writer.node(toSourceNode(entry.path, { data, acl: acl!, stat, lifetime })));
+    const { data, acl, stat, lifetime, isOfKeeper } = entry;
+    const node = toSourceNode(entry.path, { data, acl: acl!, stat, lifetime, isOfKeeper });
+    if (entry.depth > 0 && isKeepersOwn(entry.path, stat)) out.error(KEEPER_LEFT_OUT);
+    else out.line(writer.node(node));
   });
   out.line(writer.end(visit.deniedCount));
   // A scheduled export stays quiet. The file notes it, and its import says it.

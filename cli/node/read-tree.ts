@@ -24,6 +24,7 @@ export type TreeNode = {
   /** Null if it was not asked for. Without ADMIN, the hash of a digest id is `x`. */
   readonly acl: readonly ACL[] | null;
   readonly lifetime: TreeEntry['lifetime'];
+  readonly isOfKeeper?: TreeEntry['isOfKeeper'];
 };
 
 /** A step of a walk. `depth` is 0 for the first znode. */
@@ -77,7 +78,7 @@ export async function* walkEntries(tree: TreeReader, query: WalkQuery): AsyncGen
 function toEntry(
   path: string,
   depth: number,
-  { stat, data, acl, lifetime }: TreeEntry,
+  { stat, data, acl, lifetime, isOfKeeper }: TreeEntry,
 ): WalkEntry & TreeNode {
   return {
     kind: 'node',
@@ -87,6 +88,7 @@ function toEntry(
     data,
     acl: acl.length === 0 ? null : acl,
     lifetime,
+    isOfKeeper,
   };
 }
 

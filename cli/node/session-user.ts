@@ -28,7 +28,7 @@ export async function sessionUser(
     return name === undefined ? [] : [{ scheme: 'digest', id: digestId(name, password!) }];
   });
   // A digest of whoAmI lacks its hash. It matches no entry, but shows that there is a login.
-  const infos = await identitiesOf(client);
+  const infos = (await client.isClickHouseKeeper()) ? [] : await identitiesOf(client);
   return userOfIds([...digests, ...infos.map((it) => ({ scheme: it.authScheme, id: it.user }))]);
 }
 

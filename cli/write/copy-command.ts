@@ -127,6 +127,8 @@ const OBSTACLES: Readonly<Record<CopyObstacle, string>> = {
   tooLong: 'path, data and ACL exceed 1 MiB, the limit of a request; shorten the data',
   kept: 'the destination has other data or another ACL',
   keeper: '/keeper belongs to ClickHouse Keeper',
+  ownKeeper:
+    'the destination has a /keeper of its own, for ClickHouse; copy these znodes to another path',
   noTtl:
     'it has a TTL, which the destination lacks; set extendedTypesEnabled=true there, or add --persistent',
 };

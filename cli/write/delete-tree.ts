@@ -1,12 +1,14 @@
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { isKeepersOwn } from '../../znodes/transfer/copy-source.ts';
 import { hasOwner } from '../../znodes/tree/present-nodes.ts';
 import { IN_FLIGHT, SHORT_MULTI_BYTES } from '../../znodes/write/multis.ts';
 import type { NodeChange } from '../../znodes/write/node-change.ts';
 import type { WriterTally } from '../../znodes/write/node-writer.ts';
 import { unlessGone, writeNodes } from '../../znodes/write/node-writer.ts';
 import type { Environment } from '../command/environment.ts';
+import { CommandError } from '../command/exit.ts';
 import { ClientTree } from '../node/client-tree.ts';
 import { walkEntries } from '../node/read-tree.ts';
 import { lineText } from '../tool/value-text.ts';
@@ -32,6 +34,12 @@ export async function listSubtree(
     parts: 'stat',
   })) {
     const { kind, path } = entry;
+    if (kind === 'node' && isKeepersOwn(path, entry.stat)) {
+      if (path !== top) continue;
+      throw new CommandError(
+        `${path} cannot be deleted: it belongs to the server, and is not stored`,
+      );
+    }
     if (kind === 'node' && hasOwner(entry.stat)) ephemeralCount += 1;
     if (kind === 'denied' && unreadable === 'fail') {
       throw new ZkError({ code: ErrorCode.NOAUTH, path, operation: 'getChildren' });

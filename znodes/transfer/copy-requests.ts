@@ -161,6 +161,7 @@ function notesOf({ behind, otherKind, skipped }: CopyResult): string[] {
     ...about(otherKind, OTHER_KIND),
     ...about(skipped.of('unreadable'), 'it may not be read, and keeps its value and counters'),
     ...about(skipped.of('keeper'), 'it belongs to ClickHouse Keeper, and is left out'),
+    ...about(skipped.of('ownKeeper'), 'this server has a /keeper of its own, so it is left out'),
   ];
 }
 
@@ -183,7 +184,7 @@ async function checkFile({ clock }: TreeRequest, file: Buffer): Promise<CheckedE
 
 function obstacleError(path: string, why: CopyObstacle): ApiError {
   if (why === 'unreadable') return unreadError(path, 'denied');
-  if (why === 'reserved')
+  if (why === 'reserved' || why === 'ownKeeper')
     return new ApiError(
       'BAD_REQUEST',
       `cannot write ${path}: it belongs to the server`,

@@ -2,17 +2,17 @@
 
 import { escapeUnprintable } from '../../lib/client-text.ts';
 import type { Stat } from '../../protocol/generated/data.ts';
-import { compareInt64 } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { KEEPER_PATH } from '../../protocol/keeper.ts';
 import { isBelow, isSystemPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { countersOf } from '../tree/counters.ts';
+import { countersToKeep } from '../tree/counters.ts';
 import { hasOwner } from '../tree/present-nodes.ts';
 import type { TreeEntry } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { unreadError, walkTree } from '../tree/tree-walk.ts';
 import type { SourceNode } from './export-reader.ts';
 
-const KEEPER_PATH = '/keeper';
 /** ClickHouse Keeper has one of these, and a few more at most. */
 const KEEPER_MARKS = ['/keeper/api_version', '/keeper/feature_flags'];
 const MAX_KEEPER_ZNODES = 20;
@@ -20,15 +20,28 @@ const MAX_KEEPER_ZNODES = 20;
 /** Returns what a copy keeps of a znode. */
 export function toSourceNode(
   path: string,
-  {
+  entry: Omit<TreeEntry, 'stat'> & { readonly stat: Omit<Stat, 'ctime' | 'mtime'> },
+): SourceNode {
+  const { data, acl, stat, lifetime } = entry;
+  return {
+    path,
     data,
     acl,
-    stat,
+    isEphemeral: hasOwner(stat),
     lifetime,
-  }: Omit<TreeEntry, 'stat'> & { readonly stat: Omit<Stat, 'ctime' | 'mtime'> },
-): SourceNode {
-  return { path, data, acl, isEphemeral: hasOwner(stat), lifetime, counters: countersOf(stat) };
+    counters: countersToKeep(entry),
+  };
 }
+
+/**
+ * Returns whether a znode is the `/keeper` of the server itself, which no transaction has created.
+ * Only ClickHouse Keeper lists it in `/`. There its Stat has no children, so a walk visits none.
+ */
+export function isKeepersOwn(path: string, { czxid }: Pick<Stat, 'czxid'>): boolean {
+  return path === KEEPER_PATH && equalInt64(czxid, INT64_ZERO);
+}
+
+export const KEEPER_LEFT_OUT: string = '/keeper belongs to ClickHouse Keeper, and is left out';
 
 /** A present subtree, which clients can change while it is read. */
 export class CopySource {
@@ -39,6 +52,7 @@ export class CopySource {
   #startZxid: Zxid | null = null;
   #changed: string | null = null;
   #hasKinds = true;
+  #hasKeeper = false;
 
   constructor(
     request: TreeRequest,
@@ -53,6 +67,7 @@ export class CopySource {
   /** Sentences about what a copy of the znodes that were read can lack. */
   notes(pathText: (path: string) => string, { isMove }: { readonly isMove: boolean }): string[] {
     return [
+      ...(this.#hasKeeper ? [KEEPER_LEFT_OUT] : []),
       ...(this.#hasKinds ? [] : [UNKNOWN_KINDS]),
       // A move compares its source again.
       ...(this.#changed === null || isMove
@@ -63,7 +78,7 @@ export class CopySource {
     ];
   }
 
-  /** Yields the znodes. A copy of `/` leaves out /zookeeper. @throws ApiError NO_NODE, NO_AUTH */
+  /** Yields the znodes; of `/`, not the server's own. @throws ApiError NO_NODE, NO_AUTH */
   async *read(onNode?: (path: string, stat: Stat) => Promise<void>): AsyncGenerator<SourceNode> {
     const { isRecursive, chroot } = this.#options;
     const { tree } = this.request;
@@ -76,6 +91,10 @@ export class CopySource {
         if (this.path === ROOT_PATH && isSystemPath(chroot + path)) continue;
         if (entry === 'denied') throw unreadError(escapeUnprintable(path), entry);
         const { stat, lifetime } = entry;
+        if (this.path === ROOT_PATH && isKeepersOwn(path, stat)) {
+          this.#hasKeeper = true;
+          continue;
+        }
         if (isLater(stat.mzxid) || isLater(stat.pzxid)) this.#changed ??= path;
         this.#hasKinds &&= lifetime !== undefined;
         if (onNode !== undefined) await onNode(path, stat);
@@ -89,8 +108,8 @@ export const UNKNOWN_KINDS: string =
   'the server of the source does not show which znodes are containers or have a TTL, so all count as persistent; okapi export --from DATADIR reads that from its files';
 
 /**
- * Yields the znodes of a whole tree without those in which ClickHouse Keeper describes itself. On
- * another server they would make ClickHouse send requests that only Keeper has.
+ * Yields the znodes of a whole tree without stored copies of those in which ClickHouse Keeper
+ * describes itself. They would make ClickHouse send requests that the destination may lack.
  */
 export async function* withoutKeeper(
   nodes: AsyncIterable<SourceNode> | Iterable<SourceNode>,

@@ -1,8 +1,10 @@
 /** Compares a subtree or an export with the place to which it is copied. */
 
+import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
-import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { KEEPER_PATH } from '../../protocol/keeper.ts';
+import { isBelow, isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { isMaskedAcl, looksEqual, permitsAll } from '../tree/acls.ts';
 import { countersOf, lowerCounters, NO_COUNTERS, shortfall } from '../tree/counters.ts';
@@ -17,7 +19,7 @@ import {
 import type { TreePort, Unread } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { isPlainInterim } from '../write/interim-acl.ts';
-import { IN_FLIGHT, opBytes } from '../write/multis.ts';
+import { IN_FLIGHT, opBytes, refusalOf } from '../write/multis.ts';
 import type { NodeChange, NodeCreation } from '../write/node-change.ts';
 import { opsOf, replacing } from '../write/node-change.ts';
 import { withoutKeeper } from './copy-source.ts';
@@ -54,6 +56,7 @@ export type CopyObstacle =
   | 'tooLong'
   | 'kept'
   | 'keeper'
+  | 'ownKeeper'
   | 'noTtl';
 
 export type CopyStep = {
@@ -100,12 +103,27 @@ export async function* copySteps(
           ofKeeper.push({ outcome: 'skipped', why: 'keeper', path }),
         )
       : job.read();
+  let ownsKeeper: boolean | undefined;
+  const isInKeeper = ({ path }: Wanted): boolean => job.chroot === '' && isBelow(path, KEEPER_PATH);
+  // The rest of a whole tree is still of use.
+  const outcome = job.to === ROOT_PATH && !job.isMove ? 'skipped' : 'refused';
   for await (const chunk of chunksOf(nodes, job)) {
+    if (chunk.some(isInKeeper)) ownsKeeper ??= await refusesKeeper(tree);
     for await (const pairs of present.beside(chunk)) {
-      yield pairs.map(([wanted, node]) => stepFor(wanted, node, job, tree));
+      yield pairs.map(([wanted, node]) =>
+        ownsKeeper === true && isInKeeper(wanted)
+          ? { outcome, why: 'ownKeeper', path: wanted.path }
+          : stepFor(wanted, node, job, tree),
+      );
     }
   }
   yield ofKeeper;
+}
+
+/** Asks whether `/keeper` is the server's, as on Keeper and with `clickhouse.enabled`. */
+async function refusesKeeper(tree: TreePort): Promise<boolean> {
+  const ops = opsOf({ kind: 'create', path: KEEPER_PATH, data: null, acl: OPEN_ACL_UNSAFE });
+  return (await refusalOf(tree, ops)) === ErrorCode.BADARGUMENTS;
 }
 
 async function* chunksOf(

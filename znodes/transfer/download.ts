@@ -1,7 +1,7 @@
 import { fromApiNode } from '../api/api-json.ts';
 import type { ApiDenied, ApiNode, ApiStart } from '../api/api-types.ts';
 import { type TreeRequest, walkTree } from '../tree/tree-walk.ts';
-import { toSourceNode } from './copy-source.ts';
+import { isKeepersOwn, toSourceNode } from './copy-source.ts';
 import { ExportWriter } from './export-writer.ts';
 
 /** Characters at which the lines about the past are sent. */
@@ -22,7 +22,8 @@ export async function* downloadPresent(
         deniedCount += 1;
         continue;
       }
-      text += `${writer.node(toSourceNode(path, entry))}\n`;
+      if (path === top || !isKeepersOwn(path, entry.stat))
+        text += `${writer.node(toSourceNode(path, entry))}\n`;
     }
     yield Buffer.from(text);
     text = '';

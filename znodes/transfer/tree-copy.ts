@@ -7,7 +7,7 @@ import type { Finding } from '../tree/findings.ts';
 import { Findings } from '../tree/findings.ts';
 import type { TreePort, WriteSession } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
-import { FAILING_CHECKS } from '../write/multis.ts';
+import { refusalOf } from '../write/multis.ts';
 import type { NodeCreation } from '../write/node-change.ts';
 import { opsOf } from '../write/node-change.ts';
 import { NodeWriter, REHEARSAL } from '../write/node-writer.ts';
@@ -152,6 +152,5 @@ export class TreeCopy {
 /** Asks whether the server has this kind of znode, by a multi that cannot succeed. */
 async function hasKind(tree: TreePort, { path, lifetime }: NodeCreation): Promise<boolean> {
   const ops = opsOf({ kind: 'create', path, data: null, acl: OPEN_ACL_UNSAFE, lifetime });
-  const outcome = await tree.write((session) => session.multi([...ops, ...FAILING_CHECKS]));
-  return outcome.kind === 'done' || outcome.code !== ErrorCode.UNIMPLEMENTED;
+  return (await refusalOf(tree, ops)) !== ErrorCode.UNIMPLEMENTED;
 }

@@ -13,16 +13,27 @@ export const NO_COUNTERS: Counters = { sequence: 0, version: 0, aversion: 0 };
 export const COUNTER_NAMES = ['sequence', 'version', 'aversion'] as const;
 export const MAX_SEQUENCE = 0x7fff_ffff;
 
-/**
- * `cversion` counts creates and deletes, and wraps; the sequence counts creates. ClickHouse Keeper
- * also counts changes of children in `cversion`, so its sequence is at most this one.
- */
-export function countersOf(
-  stat: Pick<Stat, 'cversion' | 'numChildren' | 'version' | 'aversion'>,
-): Counters {
+type CountingStat = Pick<Stat, 'cversion' | 'numChildren' | 'version' | 'aversion'>;
+
+/** `cversion` counts creates and deletes, and wraps; the sequence counts creates. */
+export function countersOf(stat: CountingStat): Counters {
   const { cversion, numChildren, version, aversion } = stat;
   const sequence = Math.min(Math.ceil(((cversion + numChildren) >>> 0) / 2), MAX_SEQUENCE);
   return { sequence, version, aversion };
+}
+
+/**
+ * Returns counters that are at least those of a znode. ClickHouse Keeper does not show the
+ * sequence, which lies between `numChildren` and `cversion`. Its converter starts `cversion` at
+ * the sequence (ZooKeeperDataReader.cpp), so {@link countersOf} can give as little as half of it.
+ */
+export function countersToKeep(node: {
+  readonly stat: CountingStat;
+  readonly isOfKeeper?: boolean | undefined;
+}): Counters {
+  const counters = countersOf(node.stat);
+  if (node.isOfKeeper !== true) return counters;
+  return { ...counters, sequence: Math.min(node.stat.cversion >>> 0, MAX_SEQUENCE) };
 }
 
 /** Returns by how much a number is below another one, or 0. Versions wrap to negative numbers. */

@@ -63,7 +63,15 @@ export async function readPresent(
     return typeof head === 'string' ? head : { ...head, data: 'unknown' };
   };
   const entries = await tree.read(paths, 'all');
-  return Promise.all(entries.map((it, at) => (it === 'denied' ? withoutData(paths[at]!) : it)));
+  return Promise.all(
+    entries.map((it, at) => (it === 'denied' ? withoutData(paths[at]!) : withCertainSequence(it))),
+  );
+}
+
+/** Of the sequence on ClickHouse Keeper, it is only certain that each child has taken a number. */
+function withCertainSequence(entry: TreeEntry | 'missing'): TreeEntry | 'missing' {
+  if (entry === 'missing' || entry.isOfKeeper !== true) return entry;
+  return { ...entry, stat: { ...entry.stat, cversion: entry.stat.numChildren } };
 }
 
 /** Returns whether a znode exists, also if it may not be read. */

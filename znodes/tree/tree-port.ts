@@ -93,6 +93,8 @@ export type TreeEntry = {
   readonly acl: readonly ACL[];
   /** Absent if it was not asked for, or if the server does not tell it. */
   readonly lifetime?: NodeLifetime | undefined;
+  /** Whether the Stat is ClickHouse Keeper's, which hides the counter. Only 'all' tells it. */
+  readonly isOfKeeper?: boolean | undefined;
 };
 
 /** Methods reject with ApiError OUTCOME_UNKNOWN if the connection ends before the reply. */

@@ -2,7 +2,7 @@
 
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
-import type { WriteOp } from '../tree/tree-port.ts';
+import type { TreePort, WriteOp } from '../tree/tree-port.ts';
 
 /** A little less than the default of `jute.maxbuffer`, which a client cannot ask for. */
 export const MAX_MULTI_BYTES = 1_000_000;
@@ -23,6 +23,12 @@ export const FAILING_CHECKS: readonly WriteOp[] = [0, 1].map((version) => ({
   path: ROOT_PATH,
   version,
 }));
+
+/** Resolves with the ErrorCode of a multi that tries these operations, and cannot succeed. */
+export async function refusalOf(tree: TreePort, ops: readonly WriteOp[]): Promise<number> {
+  const outcome = await tree.write((session) => session.multi([...ops, ...FAILING_CHECKS]));
+  return outcome.kind === 'done' ? ErrorCode.OK : outcome.code;
+}
 
 /** Returns an upper limit of the bytes that an operation adds to a multi. */
 export function opBytes(op: WriteOp): number {

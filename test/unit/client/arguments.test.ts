@@ -185,6 +185,7 @@ const METHODS: Readonly<Record<string, readonly Argument[]>> = {
   explainAccess: [PATH],
   httpTicket: [],
   getFeatures: [],
+  isClickHouseKeeper: [],
   getLifetimes: [['paths', ['/a'], [undefined, '/a', [1]]]],
   close: [],
 };

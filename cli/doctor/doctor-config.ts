@@ -9,6 +9,7 @@ import type { Arguments } from '../command/arguments.ts';
 import { type DataSource, findDataSource } from '../tool/data-source.ts';
 import type { DiskPorts } from '../tool/disk-ports.ts';
 import type { Diagnosis } from './diagnosis.ts';
+import { examineKeeperSettings } from './doctor-keeper.ts';
 import { examineKeytab } from './doctor-keytab.ts';
 import { examinePeerTickets } from './doctor-tickets.ts';
 
@@ -60,6 +61,7 @@ export async function examineConfig(
       remedy: 'remove this key after the first successful start',
     });
   }
+  if (source.config !== null) examineKeeperSettings(source.config, diagnosis);
   const withLogins = source.config && (await examineSaslUsers(source.config, ports, diagnosis));
   return examineMyid(source, withLogins, ports, diagnosis);
 }

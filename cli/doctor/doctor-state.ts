@@ -7,6 +7,7 @@ import { NO_LOGS_TEXT, orphansText } from '../tool/origin-text.ts';
 import { toPlural } from '../tool/text-table.ts';
 import { hexText } from '../tool/value-text.ts';
 import type { Diagnosis } from './diagnosis.ts';
+import { examineStoredKeeper } from './doctor-keeper.ts';
 import { examineLimits } from './doctor-limits.ts';
 import { examineDisk, examineMemory } from './doctor-needs.ts';
 import { examinePurge, historyText } from './doctor-purge.ts';
@@ -159,12 +160,13 @@ function examineContent(
       topic: 'znodes',
       what: orphansText(orphans),
       remedy:
-        'set extendedTypesEnabled=true, as on the server that created the znodes; for znodes of Apache ZooKeeper 3.5.3 also emulate353TTLNodes=true',
+        'set extendedTypesEnabled=true, as on the server that created the znodes (clickhouse.enabled=true implies it); for znodes of Apache ZooKeeper 3.5.3 also emulate353TTLNodes=true',
     });
   } else if (orphans.count > 0) {
     diagnosis.note({ topic: 'znodes', what: orphansText(orphans), remedy: null });
   }
   examineLimits(database, config, diagnosis);
+  examineStoredKeeper(database, config, diagnosis);
 }
 
 async function examineEpochs(

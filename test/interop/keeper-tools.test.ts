@@ -1,6 +1,6 @@
 /** Copies from and to a mock of ClickHouse Keeper, and the commands with `clickhouse.enabled`. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { runCommand } from '../../cli/command/run-command.ts';
@@ -10,7 +10,7 @@ import { MockKeeper } from '../support/mock-keeper.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
-import { contextOf, KeptOutput, parseOkapi } from '../support/tool-run.ts';
+import { contextOf, KeptOutput, parseOkapi, runOkapiTool } from '../support/tool-run.ts';
 
 const KEY = { 'clickhouse.enabled': 'true' };
 
@@ -123,4 +123,43 @@ test('an ordinary /keeper is named where the destination has its own', async (t)
     assert.match(whole.err, /skipping 2 znodes: .* of its own.*\n {2}\/keeper\n {2}\/keeper\/mine/);
   }
   assert.ok(keeper.nodes.has('/other') && (await client.exists('/other')));
+});
+
+test('the doctor names a stored /keeper, and its remedy works with the key', async (t) => {
+  const dataDir = join(folder.path, 'stored');
+  const examine = async (...lines: string[]): Promise<string> => {
+    const file = join(folder.path, 'zoo.cfg');
+    await writeFile(file, [`dataDir=${dataDir}`, 'clientPort=0', ...lines].join('\n'));
+    const { out } = await runOkapiTool(['doctor', file]);
+    return out
+      .filter((it) => /^\w+ +(clickhouse|znodes):|^ +-> .*(\/keeper|clickhouse)/.test(it))
+      .join('\n');
+  };
+  await mkdir(dataDir);
+  const plain = await startOkapi({ dataDir });
+  t.after(() => plain.stop());
+  const create = (path: string) =>
+    run(['create', '-p', path, '3', '-s', `127.0.0.1:${plain.port}`]);
+  await create('/keeper/app/a');
+  assert.match(await examine(), /^note .*\n.*before you set that key/);
+  await create('/keeper/api_version');
+  await create('/keeper/feature_flags/below');
+  assert.match(await examine(), /^warning .*feature_flags is stored.*believes.*\n.*rm -r \/keeper/);
+  await plain.stop();
+  assert.match(await examine('clickhouse.enabled=true'), /cannot be changed.*\n.*rm -r \/keeper$/);
+  const keyed = await startOkapi({ dataDir, config: KEY });
+  t.after(() => keyed.stop());
+  const servers = ['-s', `127.0.0.1:${keyed.port}`];
+  assert.match((await run(['rm', '-r', '/keeper', ...servers])).out, /^deleted 6 znodes/);
+  assert.match((await run(['rm', '-r', '/keeper', ...servers], 1)).err, /is not stored$/);
+  const owner = await connect(servers[1]!);
+  await owner.create('/ttl', null, { mode: CreateMode.PERSISTENT_WITH_TTL, ttlMs: 3_600_000 });
+  await owner.close();
+  await keyed.stop();
+  assert.equal(await examine('clickhouse.enabled=true'), '');
+  assert.match(await examine(), /^error .*\n.*clickhouse.enabled=true implies it/);
+  assert.match(
+    await examine('clickhouse.enabled=true', 'multiRead.maxOps=1000', 'extendedTypesEnabled=false'),
+    /^warning .*more than 1,000 reads.*\nwarning .*CREATE_TTL/,
+  );
 });

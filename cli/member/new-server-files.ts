@@ -59,7 +59,11 @@ export function newServerFiles(config: QuorumConfig, facts: NewServerFacts): New
     // The line of a member can still have the id of a removed witness, which this server may get.
     witness: witnesses.join(),
   };
-  const set = SHARED_SETTINGS.filter(({ key, omitted }) => (values[key] ?? omitted) !== omitted);
+  // With clickhouse.enabled, a missing extendedTypesEnabled would mean true.
+  const needed = values['clickhouse.enabled'] === 'true' ? 'extendedTypesEnabled' : null;
+  const set = SHARED_SETTINGS.filter(
+    ({ key, omitted }) => key in values && (values[key] !== omitted || key === needed),
+  );
   const byHand = set.filter(({ key, form }) => form === 'summary' || values[key] === HIDDEN);
   const remarks = remarksOn(
     settings,

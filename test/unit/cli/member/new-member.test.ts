@@ -91,6 +91,13 @@ test('newServerFiles has the shared settings, names the secrets, and has all ser
   );
 });
 
+test('with clickhouse.enabled, the file also says that extendedTypesEnabled is false', () => {
+  const settings = { ...SETTINGS, extendedTypesEnabled: 'false' };
+  assert.doesNotMatch(filesFor('zk4', { settings }).zooCfg, /extendedTypesEnabled/);
+  const { zooCfg } = filesFor('zk4', { settings: { ...settings, 'clickhouse.enabled': 'true' } });
+  assert.match(zooCfg, /^extendedTypesEnabled=false$[\s\S]*^clickhouse.enabled=true$/m);
+});
+
 test('a server with the written file has the value of its members for each shared setting', () => {
   const read = (text: string): SettingValues =>
     sharedSettingsOf(

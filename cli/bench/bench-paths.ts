@@ -15,6 +15,9 @@ export const NAMES = 'names';
 export const NAME_COUNT = 10_000;
 /** Parent of the znodes that a case creates. */
 export const CREATED = 'created';
+/** Parent of the tables of the case clickhouse. */
+export const TABLES = 'tables';
+export const TABLE_COUNT = 16;
 /** Most znodes that the cases for `create` create in a round. */
 export const MAX_CREATED = 100_000;
 /** Znodes with the same parent, where there can be a million. */

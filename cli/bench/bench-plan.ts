@@ -10,8 +10,9 @@ import type { Arguments } from '../command/arguments.ts';
 import { InvocationError } from '../command/exit.ts';
 import { parseAcl } from '../node/acl-operand.ts';
 import { toCountText, toPlural } from '../tool/text-table.ts';
-import { DATA_BYTES, KEY_COUNT, MAX_CREATED, NAME_COUNT } from './bench-paths.ts';
-import { type BenchCase, CASES, selectCases } from './cases.ts';
+import { DATA_BYTES, KEY_COUNT, MAX_CREATED, NAME_COUNT, TABLE_COUNT } from './bench-paths.ts';
+import { type BenchCase, CASES, CLICKHOUSE_CASE, selectCases } from './cases.ts';
+import { TABLE_ZNODES } from './insert-source.ts';
 import type { TimeWindow } from './measurement.ts';
 import { MULTI_SIZE } from './request-source.ts';
 
@@ -175,6 +176,7 @@ export function maxZnodeCount({ cases, znodeCount }: BenchPlan): number {
   const created = cases.map((benchCase) => {
     if (isBulk(benchCase)) return znodeCount;
     if (isCreating(benchCase)) return MAX_CREATED;
+    if (benchCase === CLICKHOUSE_CASE) return TABLE_COUNT * TABLE_ZNODES;
     return benchCase.name === 'children' ? NAME_COUNT : 0;
   });
   return KEY_COUNT + Math.max(0, ...created);

@@ -9,9 +9,11 @@ export const benchText: CommandText = {
     'Measures throughput and latency of a server of Okapi or Apache ZooKeeper under load. In the ' +
     'name of a case, 16x32 means 16 connections with 32 requests outstanding on each. The ' +
     `cases are ${CASES.map(({ name }) => name).join(', ')}.\n\n` +
-    'Two more cases run only with --case. In greedy, one client has 1,000 writes outstanding, ' +
+    'Three more cases run only with --case. In greedy, one client has 1,000 writes outstanding, ' +
     'while two others read and write. In crowd, sessions are opened and closed, while 3,000 ' +
-    'clients read and one writes.\n\n' +
+    'clients read and one writes. In clickhouse, 16 clients repeat the four multis, two lists and ' +
+    'one read of an insert into a replicated table; each request is one operation. They use the ' +
+    'requests of ClickHouse Keeper if the server announces them, and the report says so.\n\n' +
     'With --rate, requests are due at fixed times, and latencies count from then, so that they ' +
     'include the time for which a slow server delays further requests. Without it, each reply ' +
     'causes the next request, which measures the highest throughput.\n\n' +
@@ -45,7 +47,8 @@ export const benchText: CommandText = {
       name: 'case',
       value: 'names',
       isRepeatable: true,
-      describe: 'only these cases, as in get-1x1,create; default: all but greedy and crowd',
+      describe:
+        'only these cases, as in get-1x1,create; default: all but greedy, crowd and clickhouse',
     },
     {
       name: 'seconds',

@@ -1,11 +1,13 @@
 import { nearestName } from '../../lib/nearest-name.ts';
 import { InvocationError } from '../command/exit.ts';
+import { TABLE_COUNT } from './bench-paths.ts';
 import type { Operation } from './request-source.ts';
 
 /** Requests of one kind, with their own row in the report. */
 export type LoadGroup = {
   readonly row: string;
-  readonly operation: Operation;
+  /** 'insert' is the mix of `InsertSource`. */
+  readonly operation: Operation | 'insert';
   readonly connectionCount: number;
   /** Number of requests of a connection that wait for a reply. */
   readonly depth: number;
@@ -91,7 +93,15 @@ const FAIRNESS_CASES: readonly BenchCase[] = [
     ],
   },
 ];
-const ALL_CASES: readonly BenchCase[] = [...CASES, ...FAIRNESS_CASES];
+
+/** Runs only if named, because its requests depend on the server. */
+export const CLICKHOUSE_CASE: BenchCase = {
+  name: 'clickhouse',
+  summary: "the multis and lists of ClickHouse's inserts, into 16 replicated tables",
+  kind: 'requests',
+  groups: [{ row: 'clickhouse', operation: 'insert', connectionCount: TABLE_COUNT, depth: 1 }],
+};
+const ALL_CASES: readonly BenchCase[] = [...CASES, ...FAIRNESS_CASES, CLICKHOUSE_CASE];
 
 function requests(operation: Operation, connectionCount: number, depth: number): BenchCase {
   const name = `${operation}-${connectionCount}x${depth}`;

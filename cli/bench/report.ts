@@ -23,6 +23,8 @@ export type ResultRow = {
     readonly address: string;
     /** One for each round. */
     readonly samples: readonly Sample[];
+    /** Whether the requests were those of ClickHouse Keeper; absent if the case has no choice. */
+    readonly hasKeeperRequests?: boolean | undefined;
   }[];
 };
 
@@ -74,10 +76,11 @@ export class BenchTable {
       return this.#line(i === 0 ? name : '', address, (it) => figureText(it, figures[it]));
     });
     const [first, second] = rounds;
-    if (first === undefined || second === undefined) return [...lines, ...threadLines(servers)];
+    const below = [...requestLines(servers), ...threadLines(servers)];
+    if (first === undefined || second === undefined) return [...lines, ...below];
     const ratios = ratiosOf(first, second);
     const ratioLine = this.#line('', 'ratio', (it) => ratioText(ratios[it]));
-    return [...lines, ratioLine, ...threadLines(servers), ''];
+    return [...lines, ratioLine, ...below, ''];
   }
 
   #line(name: string, server: string, cell: (name: FigureName) => string): string {
@@ -86,6 +89,17 @@ export class BenchTable {
     const place = this.#serverColumns === 0 ? '' : `  ${server.padEnd(this.#serverColumns)}`;
     return name.padEnd(NAME_COLUMNS) + place + cells.join('');
   }
+}
+
+/** Returns a line for each server on which the case has chosen its requests. */
+function requestLines(servers: ResultRow['servers']): readonly string[] {
+  return servers.flatMap(({ address, hasKeeperRequests }) => {
+    if (hasKeeperRequests === undefined) return [];
+    const kind = hasKeeperRequests
+      ? "ClickHouse Keeper's"
+      : "ZooKeeper's; the server does not announce Keeper's";
+    return [`  requests${servers.length > 1 ? ` to ${address}` : ''}: ${kind}`];
+  });
 }
 
 /** Returns a line for each server whose threads were measured; of two, also their ratio. */
@@ -161,8 +175,9 @@ export function rowJson({ name, servers }: ResultRow): Record<string, unknown> {
   const [first, second] = rounds;
   return {
     case: name,
-    servers: servers.map(({ address, samples }, i) => ({
+    servers: servers.map(({ address, samples, hasKeeperRequests }, i) => ({
       server: address,
+      ...(hasKeeperRequests !== undefined && { keeperRequests: hasKeeperRequests }),
       ...medianFigures(rounds[i]!),
       ...threadsJson(samples),
       rounds: samples.map((sample, round) => ({

@@ -29,6 +29,8 @@ export type SourceOptions = {
   readonly dataBytes: number;
   /** ACL of the znodes that are created. */
   readonly acl: readonly ACL[];
+  /** Whether to use the requests of ClickHouse Keeper. Default false. */
+  readonly hasKeeperRequests?: boolean;
 };
 
 /** Operations in a multi. */

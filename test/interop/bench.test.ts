@@ -128,6 +128,13 @@ for (const kind of SERVERS.slice(0, 2)) {
       await withClient(assertUnchanged);
     });
 
+    test('clickhouse uses ordinary requests where the server has no others', async () => {
+      const { out, err, status } = await run([address, '--case', 'clickhouse', ...SHORT]);
+      assert.equal(status, 0, err);
+      assert.match(out, /^clickhouse .*\n {2}requests: ZooKeeper's/m);
+      await withClient(assertUnchanged);
+    });
+
     test('--rate sends requests at fixed times, and --against compares two servers', async () => {
       const pids = ['--pid', `${server.pid}`, '--against-pid', `${server.pid}`];
       const { out, err, status } = await run([

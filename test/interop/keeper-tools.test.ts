@@ -1,17 +1,22 @@
 /** Copies from and to a mock of ClickHouse Keeper, and the commands with `clickhouse.enabled`. */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
+import { promisify } from 'node:util';
 import { runCommand } from '../../cli/command/run-command.ts';
+import { hexText } from '../../cli/tool/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import { Permission } from '../../protocol/permission.ts';
+import { newSession, RawConnection, requestOf } from '../soak/raw-connection.ts';
 import { MockKeeper } from '../support/mock-keeper.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { contextOf, KeptOutput, parseOkapi, runOkapiTool } from '../support/tool-run.ts';
 
+const MAIN = resolve(import.meta.dirname, '../../cli/main.js');
 const KEY = { 'clickhouse.enabled': 'true' };
 
 let server: TestServer;
@@ -162,4 +167,25 @@ test('the doctor names a stored /keeper, and its remedy works with the key', asy
     await examine('clickhouse.enabled=true', 'multiRead.maxOps=1000', 'extendedTypesEnabled=false'),
     /^warning .*more than 1,000 reads.*\nwarning .*CREATE_TTL/,
   );
+});
+
+test('history shows a recursive remove, and undo restores its subtree', async (t) => {
+  for (const path of ['/gone/a/b', '/gone/c']) await client.create(path, 'x', { parents: true });
+  const before = hexText(client.lastZxidSeen);
+  const raw = new RawConnection({ port: server.port }, newSession(30_000));
+  t.after(() => raw.destroy());
+  // The second one finds nothing, and is logged as a check.
+  for (const _ of [1, 2]) assert.equal(await raw.codeOf(requestOf(503, '/gone', 100)), 0);
+  const { out } = await run(['history', '-r', '/gone', '--since', before, '-s', okapi]);
+  assert.equal(out.match(/ 0x\w+ {2}deleted /g)?.length, 1, out);
+  await run(['undo', '/gone', '--to', before, '--yes', '-s', okapi]);
+  await run(['diff', '/gone', '--at', before, '-s', okapi]);
+});
+
+test("okapi bench uses Keeper's requests, also below a chroot, and leaves nothing", async () => {
+  await client.create('/bench');
+  const line = ['bench', `${okapi}/bench`, '--case', 'clickhouse', '--seconds', '0.2', '--yes'];
+  const { stdout } = await promisify(execFile)(process.execPath, [MAIN, ...line]);
+  assert.match(stdout, /^clickhouse +[1-9].*\n {2}requests: ClickHouse Keeper's$/m);
+  assert.deepEqual(await client.getChildren('/bench'), []);
 });

@@ -7,7 +7,7 @@ import { CommandError, Exit } from '../../command/exit.ts';
 import { oneServer } from '../../command/one-server.ts';
 import { systemEnsemblePorts } from '../../ensemble/io/system-ensemble-ports.ts';
 import { type BenchPlan, planText, windowOf } from '../bench-plan.ts';
-import { type BenchCase, rowsOf } from '../cases.ts';
+import { type BenchCase, CLICKHOUSE_CASE, rowsOf } from '../cases.ts';
 import type { Sample } from '../figures.ts';
 import { BenchTable, type ResultRow, remarksOf, rowJson, threadRemarksOf } from '../report.ts';
 import { SkippedCaseError } from '../skipped-case-error.ts';
@@ -136,11 +136,17 @@ export class BenchRun {
   async #runCase(benchCase: BenchCase): Promise<readonly ResultRow[]> {
     /** By server and round, a sample for each row. */
     const samples = this.#targets.map((): (readonly Sample[])[] => []);
+    const hasKeeperRequests =
+      benchCase === CLICKHOUSE_CASE
+        ? await Promise.all(this.#targets.map((it) => it.hasKeeperRequests()))
+        : [];
     for (let round = 0; round < this.#plan.roundCount; round++) {
       for (const [i, target] of this.#targets.entries()) {
         this.#signal.throwIfAborted();
         await target.prepareCase(benchCase, this.#plan.znodeCount);
-        const measured = await this.#measure(benchCase, target).catch((error: unknown) => {
+        const measured = await this.#measure(benchCase, target, {
+          hasKeeperRequests: hasKeeperRequests[i] === true,
+        }).catch((error: unknown) => {
           if (error instanceof SkippedCaseError) return error;
           throw error;
         });
@@ -158,11 +164,16 @@ export class BenchRun {
       servers: this.#targets.map(({ server }, i) => ({
         address: server.address,
         samples: samples[i]!.map((round) => round[row]!),
+        hasKeeperRequests: hasKeeperRequests[i],
       })),
     }));
   }
 
-  async #measure(benchCase: BenchCase, target: BenchTarget): Promise<readonly Sample[]> {
+  async #measure(
+    benchCase: BenchCase,
+    target: BenchTarget,
+    { hasKeeperRequests }: { readonly hasKeeperRequests: boolean },
+  ): Promise<readonly Sample[]> {
     const { rate, znodeCount, dataBytes, acl } = this.#plan;
     const { address, root } = target;
     const context: LoadContext = {
@@ -172,7 +183,7 @@ export class BenchRun {
       windowAt: (nowMs) => windowOf(benchCase, this.#plan, nowMs),
       signal: this.#signal,
     };
-    const sources = { root, znodeCount, dataBytes, acl };
+    const sources = { root, znodeCount, dataBytes, acl, hasKeeperRequests };
     switch (benchCase.kind) {
       case 'requests':
         return runRequestLoad(benchCase.groups, sources, context);

@@ -7,6 +7,8 @@ import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { loginHostOf } from '../../../client/session/sasl-dialer.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { FEATURE_FLAGS_PATH } from '../../../protocol/keeper.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { examineMember, type MemberAnswer } from '../../../server/ensemble/member-answer.ts';
 import { CommandError } from '../../command/exit.ts';
@@ -23,11 +25,14 @@ import {
   NAME_COUNT,
   NAMES,
   numberName,
+  TABLE_COUNT,
+  TABLES,
 } from '../bench-paths.ts';
 import type { BenchPlan, BenchServer } from '../bench-plan.ts';
 import { createParent, createRoot, deleteTree, findRootChildren } from '../bench-tree.ts';
 import type { BenchCase } from '../cases.ts';
 import { findOtherUse } from '../guards.ts';
+import { hasInsertFlags, tableOps, tablePath } from '../insert-source.ts';
 import type { LoadAddress } from './load-connection.ts';
 import { findServerProcess, type ServerProcess } from './server-process.ts';
 
@@ -108,16 +113,19 @@ export class BenchTarget {
 
   /** Returns the reasons for which the load could disturb others, see `findOtherUse`. */
   async findOtherUse(member: MemberAnswer): Promise<readonly string[]> {
-    const { chroot } = this.server;
-    if (chroot !== '') {
-      const client = await openClient(this.server, '', this.#access);
-      try {
-        return findOtherUse(member, await findRootChildren(client));
-      } finally {
-        await client.close();
-      }
+    return findOtherUse(member, await this.#withoutChroot(findRootChildren));
+  }
+
+  /** Resolves with whether the server announces the requests of Keeper that an insert uses. */
+  async hasKeeperRequests(): Promise<boolean> {
+    try {
+      const { data, stat } = await this.#withoutChroot((it) => it.getData(FEATURE_FLAGS_PATH));
+      // Flags that a client has stored say nothing about the server.
+      return equalInt64(stat.czxid, INT64_ZERO) && hasInsertFlags(data);
+    } catch (error) {
+      if (isZkError(error, ErrorCode.NONODE) || isZkError(error, ErrorCode.NOAUTH)) return false;
+      throw error;
     }
-    return findOtherUse(member, await findRootChildren(this.#client));
   }
 
   /** Deletes what interrupted runs have left, and creates what all cases need. */
@@ -151,6 +159,12 @@ export class BenchTarget {
       await this.#createParent(NAMES, numbers(NAME_COUNT));
     }
     if (operations.includes('create')) await this.#createParent(CREATED, []);
+    if (operations.includes('insert')) {
+      await this.#createParent(TABLES, []);
+      for (let table = 0; table < TABLE_COUNT; table++) {
+        await this.#client.multi(tableOps(tablePath(this.#path, table)));
+      }
+    }
     if (operations.includes('createMany')) {
       const groupCount = Math.ceil(znodeCount / GROUP_SIZE);
       const groups = Array.from({ length: groupCount }, (_, group) => groupName(group));
@@ -161,7 +175,8 @@ export class BenchTarget {
   /** Deletes what `prepareCase` and the case have created. */
   async cleanUpCase(): Promise<void> {
     await this.#whenConnected();
-    for (const name of [NAMES, CREATED]) await deleteTree(this.#client, `${this.#path}/${name}`);
+    for (const name of [NAMES, CREATED, TABLES])
+      await deleteTree(this.#client, `${this.#path}/${name}`);
   }
 
   /** Deletes all znodes of this run, and closes the session. */
@@ -186,6 +201,16 @@ export class BenchTarget {
       await Promise.race([client.whenConnected(), tooLate]);
     } finally {
       giveUp.abort();
+    }
+  }
+
+  async #withoutChroot<T>(read: (client: OkapiClient) => Promise<T>): Promise<T> {
+    if (this.server.chroot === '') return read(this.#client);
+    const client = await openClient(this.server, '', this.#access);
+    try {
+      return await read(client);
+    } finally {
+      await client.close();
     }
   }
 

@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks';
 import { CommandError } from '../../command/exit.ts';
 import type { LoadGroup } from '../cases.ts';
 import type { Sample } from '../figures.ts';
+import { InsertSource } from '../insert-source.ts';
 import { Lane } from '../lane.ts';
 import { Measurement, type Pace } from '../measurement.ts';
 import { createSource, type RequestSource, type SourceOptions } from '../request-source.ts';
@@ -47,7 +48,7 @@ async function runGroups(
     // Only the first group has a pace; the others show what their clients notice of it.
     const rate = i === 0 ? context.rate : null;
     return new RunningGroup(group, own, {
-      source: createSource(group.operation, sources),
+      sources: sourcesOf(group, sources),
       measurement: new Measurement(context.windowAt(startMs)),
       startMs,
       rate,
@@ -65,6 +66,16 @@ async function runGroups(
     serverCpuShare: i === 0 ? usage.serverCpuShare : null,
     threadUsage: i === 0 ? usage.threadUsage : null,
   }));
+}
+
+/** Returns the source of each connection. */
+function sourcesOf(
+  { operation, connectionCount: length }: LoadGroup,
+  options: SourceOptions,
+): RequestSource[] {
+  return operation === 'insert'
+    ? Array.from({ length }, (_, connection) => new InsertSource(connection, options))
+    : new Array<RequestSource>(length).fill(createSource(operation, options));
 }
 
 /** Sends requests until all groups are finished, or the server takes too long. */
@@ -92,7 +103,7 @@ async function drive(
 }
 
 type GroupOptions = {
-  readonly source: RequestSource;
+  readonly sources: readonly RequestSource[];
   readonly measurement: Measurement;
   readonly startMs: number;
   /** Operations per second; null if each reply causes the next request. */
@@ -110,15 +121,18 @@ class RunningGroup {
   constructor(
     { depth }: LoadGroup,
     connections: readonly LoadConnection[],
-    { source, measurement, startMs, rate }: GroupOptions,
+    { sources, measurement, startMs, rate }: GroupOptions,
   ) {
-    const gapMs = rate === null ? null : (1000 * source.operationsPerRequest) / rate;
+    const gapMs = rate === null ? null : (1000 * sources[0]!.operationsPerRequest) / rate;
     this.#measurement = measurement;
     this.#pace = gapMs === null ? null : { startMs, gapMs };
     this.lanes = connections.map((connection, i) => {
       const pace =
         gapMs === null ? null : { startMs: startMs + i * gapMs, gapMs: gapMs * connections.length };
-      return new DrivenLane(new Lane({ source, measurement, depth, pace }), connection);
+      return new DrivenLane(
+        new Lane({ source: sources[i]!, measurement, depth, pace }),
+        connection,
+      );
     });
   }
 

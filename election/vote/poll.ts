@@ -96,7 +96,7 @@ export class Poll {
     // Such servers must not elect one of themselves.
     if (isUnknown(vote.zxid) || (this.#own !== null && isUnknown(this.#own.zxid))) return false;
     const byRound = compareInt64(vote.electionEpoch, this.#round);
-    if (byRound < 0) return false;
+    if (byRound < 0) return this.#onEarlierVote(from, vote);
     const isNewRound = byRound > 0;
     if (isNewRound) {
       this.#round = vote.electionEpoch;
@@ -109,6 +109,17 @@ export class Poll {
     }
     this.#received.cast(from, vote);
     return isNewRound || isBetter;
+  }
+
+  /**
+   * Lets a voter without a proposal, such as a witness, propose a server that stands in an earlier
+   * round. That server takes the later round only from a vote, so both would wait for ever.
+   */
+  #onEarlierVote(from: ServerId, vote: CastVote): boolean {
+    const isWaiting = this.#proposal === null && this.#view.voters.has(this.#myId);
+    if (!isWaiting || vote.leader !== from || !this.#isBetter(vote)) return false;
+    this.#proposal = { leader: vote.leader, zxid: vote.zxid, peerEpoch: vote.peerEpoch };
+    return true;
   }
 
   /**

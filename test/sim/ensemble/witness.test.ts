@@ -68,6 +68,27 @@ test('a witness takes the place of a server that stands still, and supports no s
   equal((await scenario.ask(client, exists('/b'))).err, ErrorCode.OK);
 });
 
+test('a witness that has rejected one server elects the other, which starts in an earlier round', async () => {
+  const scenario = await Scenario.start(OPTIONS);
+  const [complete, behind] = pairOf(scenario);
+  const { network } = scenario.ensemble;
+  const setLinks = (how: 'block' | 'unblock'): void => {
+    for (const { name } of [complete, scenario.ensemble.member(WITNESS)]) {
+      network[how](behind.name, name);
+      network[how](name, behind.name);
+    }
+  };
+  setLinks('block');
+  await scenario.world.run(10_000);
+  await scenario.ask(await scenario.client([complete]), create('/a'));
+  complete.stop('kill');
+  setLinks('unblock');
+  await scenario.world.run(20_000);
+  behind.stop('kill');
+  complete.start();
+  await scenario.until('it leads', () => scenario.leads(complete));
+});
+
 /** Cuts the power of the witness and of the only server with data, which is writing to its disk. */
 async function cutPower(sabotage: (leader: QuorumPeer) => void): Promise<void> {
   const scenario = await Scenario.start(OPTIONS);

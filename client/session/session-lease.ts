@@ -110,6 +110,11 @@ export class SessionLease {
     };
   }
 
+  /** Returns whether a server has answered the request to resume this session with another one. */
+  isReplacedBy({ sessionId }: ConnectResponse): boolean {
+    return this.#isResumable && !equalInt64(sessionId, this.#id);
+  }
+
   /** Records the session that a server has granted. */
   grant(response: ConnectResponse): void {
     this.#id = response.sessionId;

@@ -293,7 +293,8 @@ export class Session<R extends SessionRequest> {
 
   #onConnectResponse(endpoint: Endpoint): void {
     const response = readConnectResponse(this.#reader);
-    if (response.timeOut <= 0) {
+    // ClickHouse Keeper resumes no session, and can grant a new one instead.
+    if (response.timeOut <= 0 || this.#lease.isReplacedBy(response)) {
       this.#finish({ state: 'expired', reason: 'the server does not know the session' });
       return;
     }

@@ -259,6 +259,15 @@ test('a session has expired permanently when the response has timeout 0', () => 
   assert.equal(stage.session.deadline, undefined);
 });
 
+test('a session has expired when a server grants another one in its place', () => {
+  const stage = Stage.connected();
+  stage.step({ kind: 'socketClosed', reason: 'reset' });
+  stage.waitForDeadline();
+  stage.take();
+  stage.accept(connectResponse({ sessionId: { hi: 0, lo: 987 } }));
+  assert.deepEqual(stage.take(), ['close', 'expired']);
+});
+
 test('a session tries every server in turn, with longer delays after each round', () => {
   const stage = new Stage();
   stage.step({ kind: 'start' });

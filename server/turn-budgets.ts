@@ -45,6 +45,8 @@ export const TurnBudget = {
   /** Visits of nodes in a step of one list, and in the steps of all lists in a turn. */
   LIST_STEP_NODES: 8000,
   LIST_TURN_NODES: 16_000,
+  /** Children above which getChildren takes steps, too. */
+  LONG_LIST_CHILDREN: 50_000,
   /** Visits with which a list is answered at once, even if the turn has none left. */
   SHORT_LIST_NODES: 200,
   /** Cost of one read of a multiRead, in visits. */

@@ -41,9 +41,11 @@ type Belief = 'flags' | 'no flags yet' | 'no flags';
 
 const LONG_LISTS = {
   'too long':
-    'read rejected: its reply would exceed multiRead.maxResponseBytes, or 256 MiB; read less at once, or raise that key',
+    'read rejected: its reply would exceed multiRead.maxResponseBytes, or 512 MiB; read less at once, as with a lower max_block_size of ClickHouse, or raise that key',
   'too many':
     'multiRead rejected: it has more reads than multiRead.maxOps, or more than 25,000 watches; remove that key, or read less at once',
+  'no memory':
+    'read rejected: its reply is long, and this server has too little memory; read less at once, or give the server more memory',
   'too slow':
     'read rejected: too much of the tree has changed while its reply was written; read less at once, or receive replies faster',
 } as const;

@@ -101,6 +101,7 @@ export class Service implements PipelineOwner {
         traffic: metrics.namespaceTraffic,
         tickets: config.http === null ? null : parts.tickets,
       }),
+      memory: parts.memory,
       sessionEvents: role.sessions,
       observer: parts.observer,
       owner: this,

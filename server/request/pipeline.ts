@@ -1,5 +1,6 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
+import { readInt32 } from '../../lib/int32.ts';
 import type { Log } from '../../lib/log.ts';
 import { visitInTurns } from '../../lib/turn-queue.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
@@ -35,6 +36,7 @@ import {
   OperationTable,
   type ReadOperation,
 } from './table.ts';
+import type { GrowthLimit } from './write/prepare-context.ts';
 
 /** Receives the creation and the end of sessions. */
 export interface SessionEvents {
@@ -74,6 +76,8 @@ export type PipelineParts = {
   /** Whether a sync goes to `writes`, for the leader to confirm. If not, it is a read. */
   readonly confirmsSyncs: boolean;
   readonly read: ReadContext;
+  /** Memory of this server; absent or null if it is not limited. */
+  readonly memory?: GrowthLimit | null;
   readonly sessionEvents: SessionEvents;
   readonly observer: RequestObserver;
   readonly owner: PipelineOwner;
@@ -100,7 +104,7 @@ export class RequestPipeline {
 
   constructor(parts: PipelineParts) {
     this.#parts = parts;
-    this.#lists = new ListRunner(parts.clock);
+    this.#lists = new ListRunner(parts.clock, parts.memory ?? null);
     this.operations = new OperationTable(
       parts.read.keeper === null ? OPERATIONS : KEEPER_OPERATIONS,
     );
@@ -301,7 +305,7 @@ export class RequestPipeline {
 
   #answerRead(
     connection: Requester,
-    operation: ReadOperation | ListOperation,
+    asked: ReadOperation | ListOperation,
     xid: number,
     type: number,
     buffer: Buffer,
@@ -317,6 +321,7 @@ export class RequestPipeline {
     read.ids = ids;
     read.session = session;
     const zxid = this.#lastZxid();
+    const operation = asked.kind === 'read' ? asked : chooseList(asked, read);
     if (operation.kind === 'list') {
       try {
         this.#lists.answer(connection, { type, xid, zxid }, operation.steps, read);
@@ -428,3 +433,16 @@ const SYNC_ROOT = Buffer.from([0, 0, 0, 1, 0x2f]);
 
 /** Last operation that `cons` shows after a handshake. */
 const SESSION = 'SESS';
+
+/** Returns the form in which a list is executed. `read` stays at the beginning of the request. */
+function chooseList(
+  list: ListOperation,
+  { reader, tree }: ReadContext,
+): ReadOperation | ListOperation {
+  const { buffer, offset, remaining } = reader;
+  const pathBytes = list.short === null || remaining < 4 ? -1 : readInt32(buffer, offset);
+  const node =
+    pathBytes < 0 || pathBytes > remaining - 4 ? -1 : tree.findBytes(buffer, offset + 4, pathBytes);
+  const isLong = node >= 0 && tree.childCount(node) > TurnBudget.LONG_LIST_CHILDREN;
+  return isLong ? list : (list.short ?? list);
+}

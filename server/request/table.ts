@@ -60,6 +60,8 @@ export type ListOperation = {
   readonly kind: 'list';
   readonly shortName: string;
   readonly steps: ListSteps;
+  /** The same read in one step, which is faster unless the node has very many children. */
+  readonly short: ReadOperation | null;
 };
 
 export type Operation = ReadOperation | ListOperation | WriteOperation;
@@ -73,7 +75,11 @@ function readWithoutBody(shortName: string, answer: ReadOperation['answer']): Re
 }
 
 function list(shortName: string, steps: ListSteps): ListOperation {
-  return { kind: 'list', shortName, steps };
+  return { kind: 'list', shortName, steps, short: null };
+}
+
+function childList(answer: ReadOperation['answer']): ListOperation {
+  return { ...list('GETC', filteredList), short: read('GETC', withKeeperTree(answer)) };
 }
 
 function write(shortName: string, answer: WriteOperation['answer']): WriteOperation {
@@ -148,8 +154,8 @@ export const KEEPER_OPERATIONS: ReadonlyMap<number, Operation> = new Map<number,
   [OpCode.exists, read('EXIS', withKeeperTree(exists))],
   [OpCode.getData, read('GETD', getDataOrFeatures)],
   [OpCode.getACL, read('GETA', withKeeperTree(getACL))],
-  [OpCode.getChildren, read('GETC', withKeeperTree(getChildren))],
-  [OpCode.getChildren2, read('GETC', withKeeperTree(getChildren2))],
+  [OpCode.getChildren, childList(getChildren)],
+  [OpCode.getChildren2, childList(getChildren2)],
   [OpCode.getAllChildrenNumber, read('GETACN', withKeeperTree(getAllChildrenNumber))],
   [OpCode.multiRead, list('MLTR', keeperMultiRead)],
   [OpCode.filteredList, list('GETC', filteredList)],

@@ -147,7 +147,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'multiRead.maxResponseBytes',
     integer(67_108_864, { max: 2 ** 63 }),
-    'maximum bytes of data and names that a multiRead returns; 0: only the fixed limit of 512 MiB',
+    'maximum bytes of data and names that a multiRead returns; 0: only the fixed limit of 512 MiB; with clickhouse.enabled, the default is 256 MiB',
   ),
   own(
     'maxChildrenReplyBytes',

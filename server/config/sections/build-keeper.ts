@@ -21,7 +21,7 @@ export function readKeeper(settings: Settings, findings: Findings): KeeperConfig
 /** Returns whether a key is not set, and has the default that ClickHouse needs. */
 export function isLeftToKeeper(
   settings: Settings,
-  key: 'extendedTypesEnabled' | 'multiRead.maxOps',
+  key: 'extendedTypesEnabled' | 'multiRead.maxOps' | 'multiRead.maxResponseBytes',
 ): boolean {
   return settings.boolean('clickhouse.enabled') && settings.get(key) === undefined;
 }

@@ -3,6 +3,8 @@ import type { Settings } from '../settings.ts';
 import { isLeftToKeeper } from './build-keeper.ts';
 
 const INT_MAX = 0x7fff_ffff;
+/** Enough for a block of a KeeperMap, 65,409 rows, with values of 4 KB. */
+const KEEPER_RESPONSE_BYTES = 256 << 20;
 
 type Limits = Pick<
   Config,
@@ -42,7 +44,9 @@ export function readLimits(settings: Settings): Limits {
       maxOps: isLeftToKeeper(settings, 'multiRead.maxOps')
         ? null
         : settings.limit('multiRead.maxOps'),
-      maxResponseBytes: settings.limit('multiRead.maxResponseBytes'),
+      maxResponseBytes: isLeftToKeeper(settings, 'multiRead.maxResponseBytes')
+        ? KEEPER_RESPONSE_BYTES
+        : settings.limit('multiRead.maxResponseBytes'),
     },
     connectionThrottle: readConnectionThrottle(settings),
   };

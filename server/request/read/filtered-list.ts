@@ -10,9 +10,9 @@ const LENGTH_BYTES = 4;
 type Wanted = { readonly filter: number; readonly withStat: boolean; readonly withData: boolean };
 
 /**
- * Executes filteredList and listWithStatAndData, and getChildren and getChildren2 within their
- * multiRead. Each is the one before it with more fields. The names of all children need READ on the
- * parent; anything else needs it on every child, too.
+ * Executes getChildren, getChildren2, filteredList and listWithStatAndData in steps. Each is the
+ * one before it with more fields. The names of all children need READ on the parent; anything else
+ * needs it on every child, too.
  */
 export function* filteredList(read: ListRead): Generator<void, ErrorCode> {
   const { type } = read.part;
@@ -27,7 +27,7 @@ export function* filteredList(read: ListRead): Generator<void, ErrorCode> {
   if (node < 0) return ErrorCode.NONODE;
   if (!read.mayRead(node)) return ErrorCode.NOAUTH;
 
-  if (read.type === OpCode.filteredList && filter === ListFilter.ALL) read.liftLimit();
+  if (read.type !== OpCode.multiRead && !hasDetails && filter === ListFilter.ALL) read.liftLimit();
   const children: number[] = [];
   const bytes = yield* select(read, node, { filter, withStat, withData }, children);
   if (bytes < 0) return bytes as ErrorCode;

@@ -16,8 +16,8 @@ export type ListSteps = (read: ListRead) => Generator<void, ErrorCode>;
 /** A place in the body of a reply. */
 export type Mark = { readonly chunkCount: number; readonly offset: number };
 
-/** Size of the longest list, whatever `multiRead.maxResponseBytes` is. ClickHouse reads no more. */
-const MAX_BYTES = 256 << 20;
+/** Size of the longest list, whatever `multiRead.maxResponseBytes` is. */
+const MAX_BYTES = 512 << 20;
 /** Size from which on a chunk of the reply is complete. */
 const CHUNK_BYTES = 256 << 10;
 /** Bytes that take as long to copy as a node takes to visit. */

@@ -4,9 +4,13 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Clock } from '../../ports.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { LateReply, Requester, Session } from '../request.ts';
+import type { GrowthLimit } from '../write/prepare-context.ts';
 import { setWatchesAhead } from './keeper-multi-read.ts';
 import { ListRead, type ListSteps } from './list-read.ts';
 import type { ReadContext } from './read-context.ts';
+
+/** Number of chunks, 16 MiB or more, beyond which a reply does not grow while memory is low. */
+const CHUNKS_IF_LOW = 64;
 
 /** A list that takes further turns. */
 type Running = {
@@ -25,13 +29,16 @@ type Running = {
  */
 export class ListRunner {
   readonly #clock: Pick<Clock, 'afterTurn'>;
+  readonly #memory: Pick<GrowthLimit, 'isLow'> | null;
   /** At most one list of each connection; they take their steps in turns. */
   readonly #running = new Fifo<Running>();
   /** Nodes that the first steps of this turn have visited. */
   #visitedCount = 0;
   #isScheduled = false;
 
-  constructor(clock: Pick<Clock, 'afterTurn'>) {
+  /** @param memory null if it is not limited */
+  constructor(clock: Pick<Clock, 'afterTurn'>, memory: Pick<GrowthLimit, 'isLow'> | null) {
+    this.#memory = memory;
     this.#clock = clock;
   }
 
@@ -98,8 +105,13 @@ export class ListRunner {
   #step(running: Running): void {
     const { read, steps, connection, session, done } = running;
     if (!connection.isOpen) return;
-    if (read.data.isOver) {
-      read.context.keeper?.onLongList(session, read.path, 'too slow');
+    if (read.data.isOver || (read.chunks.length > CHUNKS_IF_LOW && this.#memory?.isLow === true)) {
+      read.context.keeper?.onLongList(
+        session,
+        read.path,
+        read.data.isOver ? 'too slow' : 'no memory',
+      );
+      read.data.release();
       done(ErrorCode.SYSTEMERROR, []);
       return;
     }

@@ -9,6 +9,9 @@ import { WatchMode } from '../../watch/watch-table.ts';
 import type { Session } from '../request.ts';
 import { type NodePart, NodeRead } from './node-read.ts';
 
+/** Why a list is rejected. */
+export type LongListRefusal = 'too long' | 'too many' | 'too slow' | 'no memory';
+
 /** What reads need of a server that has the requests of ClickHouse Keeper. */
 export interface KeeperReads {
   /** The tree with `/keeper`; null while the feature flags are withheld. */
@@ -18,7 +21,7 @@ export interface KeeperReads {
   /** Returns whether a client has read the feature flags on its connection. */
   hasFlags(client: Watcher): boolean;
   /** Called when a list was rejected at this path, because of its size. */
-  onLongList(session: Session, path: string, why: 'too long' | 'too many' | 'too slow'): void;
+  onLongList(session: Session, path: string, why: LongListRefusal): void;
 }
 
 /** The read that the main thread executes. A server has one instance. */

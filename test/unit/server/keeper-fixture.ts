@@ -14,7 +14,7 @@ import {
 export const WITH_KEY: Partial<Config> = {
   keeper: { availabilityZone: null, impliesTtl: true },
   extendedTypesEnabled: true,
-  multiRead: { maxOps: null, maxResponseBytes: 64 << 20 },
+  multiRead: { maxOps: null, maxResponseBytes: 256 << 20 },
 };
 
 export function startWithKey(config: Partial<Config> = {}): Promise<InProcessServer> {

@@ -271,11 +271,11 @@ test('parseConfig converts each key to the unit of its field', () => {
       {
         keeper: { availabilityZone: null, impliesTtl: true },
         extendedTypesEnabled: true,
-        multiRead: { maxOps: null, maxResponseBytes: 67_108_864 },
+        multiRead: { maxOps: null, maxResponseBytes: 256 << 20 },
       },
     ],
     [
-      'clickhouse.enabled=true\nclickhouse.availabilityZone=eu-1a\nextendedTypesEnabled=false\nmultiRead.maxOps=1000',
+      'clickhouse.enabled=true\nclickhouse.availabilityZone=eu-1a\nextendedTypesEnabled=false\nmultiRead.maxOps=1000\nmultiRead.maxResponseBytes=67108864',
       { keeper: { availabilityZone: 'eu-1a', impliesTtl: false } },
     ],
     ['emulate353TTLNodes=true', { emulate353TtlNodes: true }],

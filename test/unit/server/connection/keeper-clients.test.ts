@@ -57,6 +57,14 @@ test('/keeper describes the server, and is neither listed nor stored nor writabl
     values,
   );
   assert.deepEqual(ask(client, list('/')).names, ['zookeeper']);
+  const { body } = client.request({
+    op: OpCode.getLifetimes,
+    write: (writer) => {
+      writer.writeCount(1);
+      writer.writeString('/keeper');
+    },
+  });
+  assert.deepEqual([body.readInt(), body.readInt()], [1, 0], 'it is persistent');
   for (const write of [
     create('/keeper'),
     create('/keeper/a'),

@@ -1,11 +1,14 @@
 /** Members with different amounts of memory, in a whole ensemble. */
+
 import { equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import type { MemoryLevel, MemorySource } from '../../../../server/memory/memory-levels.ts';
+import { encodeRequest } from '../../../support/keeper-requests.ts';
 import { create, multi, onPath, read, remove, setData } from '../../../vectors/requests.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
+import { WITH_KEY } from '../keeper-fixture.ts';
 
 const MIB = 1 << 20;
 
@@ -23,8 +26,12 @@ class Memory implements MemorySource {
   }
 }
 
-async function start(lowSid: number, observerCount = 0): Promise<[EnsembleScript, Memory]> {
-  const script = EnsembleScript.make({ observerCount });
+async function start(
+  lowSid: number,
+  observerCount = 0,
+  config = {},
+): Promise<[EnsembleScript, Memory]> {
+  const script = EnsembleScript.make({ observerCount, config });
   const memory = new Memory();
   script.ensemble.member(lowSid).memory = memory;
   script.ensemble.start();
@@ -83,4 +90,20 @@ test('a learner with low memory rejects growth, and forwards all other requests 
   equal(await client.errorOf(onPath(OpCode.sync, '/')), ErrorCode.OK);
   const { metrics } = script.ensemble.member(4).peer!;
   equal(metrics.memoryLowRefusedCount.value, 3);
+});
+
+test('a learner with low memory rejects a createIfNotExists only if it creates', async () => {
+  const [script, memory] = await start(4, 1, WITH_KEY);
+  const client = await script.session(4);
+  await client.ask(create('/a'));
+  memory.availableBytes = 0;
+  await script.run(3000);
+  for (const [path, err] of [
+    ['/a', ErrorCode.OK],
+    ['/b', ErrorCode.SYSTEMERROR],
+  ] as const) {
+    const op = { kind: 'createIfNotExists', path, data: 'long' } as const;
+    equal(await client.errorOf(encodeRequest(op)), err);
+    equal(await client.errorOf(encodeRequest({ kind: 'multi', ops: [op] })), err);
+  }
 });

@@ -6,6 +6,7 @@ import { defaultLowWaterBytes } from '../../../../server/memory/memory-guard.ts'
 import type { MemoryLevel, MemorySource } from '../../../../server/memory/memory-levels.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { create, read, remove, setData } from '../../../vectors/requests.ts';
+import { ask, fill, WITH_KEY } from '../keeper-fixture.ts';
 
 const MIB = 1 << 20;
 const DATA = 'x'.repeat(100_000);
@@ -27,8 +28,11 @@ class Memory implements MemorySource {
   }
 
   /** Starts a server on this machine. */
-  async start(memoryLowWaterBytes: number | null): Promise<InProcessServer> {
-    const server = await InProcessServer.start({ memory: this, config: { memoryLowWaterBytes } });
+  async start(memoryLowWaterBytes: number | null, more = {}): Promise<InProcessServer> {
+    const server = await InProcessServer.start({
+      memory: this,
+      config: { memoryLowWaterBytes, ...more },
+    });
     this.#treeBytes = () => server.peer.history.database.tree.memory.arenaReservedBytes;
     return server;
   }
@@ -110,6 +114,34 @@ test('a server rejects growth while other processes leave too little memory', as
   memory.othersBytes = 0;
   await pass(server, 1000);
   equal(client.request(create('/a')).err, 0);
+});
+
+test('with low memory, ClickHouse can remove and read, but neither create nor get a very long list', async () => {
+  const memory = new Memory(200 * MIB);
+  const server = await memory.start(8 * MIB, { ...WITH_KEY, juteMaxBufferBytes: 32 * MIB });
+  const client = server.session({ timeOutMs: 40_000 });
+  fill(client, '/a', 300, DATA);
+  memory.othersBytes = 200 * MIB;
+  await pass(server, 1000);
+  const list = {
+    kind: 'listWithStatAndData',
+    path: '/a',
+    watch: false,
+    filter: 'all',
+    withStat: true,
+  } as const;
+  const requests = [
+    { ...list, withData: true },
+    { ...list, withData: false },
+    { kind: 'createIfNotExists', path: '/b', data: '' },
+    { kind: 'createIfNotExists', path: '/a', data: '' },
+    { kind: 'removeRecursive', path: '/a', limit: -1 },
+  ] as const;
+  deepEqual(
+    requests.map((it) => ask(client, it).err),
+    [REFUSED, 0, REFUSED, 0, 0],
+  );
+  equal(server.log.matching('too little memory').length, 1);
 });
 
 test('a server collects garbage before it rejects growth', async () => {

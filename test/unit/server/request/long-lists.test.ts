@@ -1,9 +1,11 @@
 /** Lists of ClickHouse that take several turns. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { EventType } from '../../../../protocol/watch-event.ts';
+import { TurnBudget } from '../../../../server/turn-budgets.ts';
 import { noteOf, type Received } from '../../../sim/network-client.ts';
 import {
   decodeOutcome,
@@ -75,6 +77,21 @@ for (const [request, event] of [
     assert.deepEqual(outcomeOf(request, frames[0]), expected);
   });
 }
+
+test('getChildren2, by which ClickHouse lists all children, takes steps too', async () => {
+  const server = await startWithKey({ multiRead: { maxOps: null, maxResponseBytes: 1000 } });
+  const [reader, other] = [server.session(), server.session()];
+  const names = fill(other, '/p', TurnBudget.LONG_LIST_CHILDREN + 1);
+  const request = { kind: 'getChildren2', path: '/p', watch: true } as const;
+  reader.send(encodeRequest(request));
+  other.send(remove(`/p/${names.at(-1)}`));
+  while (other.take().length === 0) assert(server.turn());
+  assert.deepEqual(reader.take(), [], 'the write is answered first');
+  server.settle();
+  const [reply, event] = reader.take();
+  assert.deepEqual(outcomeOf(request, reply).names, names);
+  assert.equal(event?.kind, 'event');
+});
 
 test('long lists between the writes of their own session each show the writes before them', async () => {
   const { server, reader } = await start();

@@ -40,7 +40,7 @@ async function announcing(script: EnsembleScript): Promise<number[]> {
 async function restart(script: EnsembleScript, sid: number, hasKey: boolean): Promise<void> {
   const member = script.ensemble.member(sid);
   if (member.isUp) member.stop('kill');
-  Object.assign(member.config, hasKey ? WITH_KEY : { keeper: null });
+  member.configChanges = hasKey ? WITH_KEY : { keeper: null };
   member.start();
   await script.until(() => script.sids.every((it) => script.modeOf(it) !== null));
 }

@@ -5,13 +5,18 @@
  *
  *   npm run bench:clickhouse -- --rounds 7 --dir /var/tmp
  */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { OpCode } from '../../protocol/op-code.ts';
 import { Chdb, skipWithoutChdb } from '../apps/chdb.ts';
 import { enterLoopbackOnly } from '../apps/loopback-only.ts';
+import { requestFrame } from '../sim/network-client.ts';
+import { create, multi } from '../vectors/requests.ts';
+import { RawConnection } from './at-size/raw-connection.ts';
 import { table } from './at-size/report.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
 
@@ -27,11 +32,17 @@ const CASES = {
   insert: 'insert 12,000 rows into a KeeperMap',
   scan: 'scan them',
   drop: 'drop a KeeperMap of 10,000 rows',
+  dropReplicated: 'drop a replicated table with 10,000 znodes',
 } as const;
 
 type Case = keyof typeof CASES;
 type Times = Readonly<Record<Case, number>>;
-type Contestant = { readonly name: string; readonly chdb: Chdb; readonly rounds: Times[] };
+type Contestant = {
+  readonly name: string;
+  readonly port: number;
+  readonly chdb: Chdb;
+  readonly rounds: Times[];
+};
 
 const { values } = parseArgs({
   options: {
@@ -52,8 +63,8 @@ try {
   const all = [withKey, ...others];
   for (let round = 0; round < WARM_UP_ROUNDS + Number(values.rounds); round++) {
     for (let turn = 0; turn < all.length; turn++) {
-      const { name, chdb, rounds } = all[(round + turn) % all.length]!;
-      const times = await measure(chdb, `map${round}`);
+      const { name, port, chdb, rounds } = all[(round + turn) % all.length]!;
+      const times = await measure(chdb, port, `map${round}`);
       if (round >= WARM_UP_ROUNDS) rounds.push(times);
       const figures = Object.entries(times).map(([what, ms]) => `${what} ${Math.round(ms)} ms`);
       say(`${name}, ${round < WARM_UP_ROUNDS ? 'warm-up' : 'round'}: ${figures.join(', ')}`);
@@ -82,10 +93,10 @@ async function start(
   const server = await BenchServer.start(kind, path.join(directory, name), config);
   const chdb = new Chdb({ connectString: `127.0.0.1:${server.port}` });
   processes.push(server, chdb);
-  return { name, chdb, rounds: [] };
+  return { name, port: server.port, chdb, rounds: [] };
 }
 
-async function measure(chdb: Chdb, name: string): Promise<Times> {
+async function measure(chdb: Chdb, port: number, name: string): Promise<Times> {
   const fill = async (map: string, rowCount: number): Promise<number> => {
     const engine = `KeeperMap('/${map}') PRIMARY KEY n`;
     await chdb.query(`CREATE TABLE ${map} (n UInt32, value UInt32) ENGINE = ${engine}`);
@@ -98,7 +109,19 @@ async function measure(chdb: Chdb, name: string): Promise<Times> {
   await chdb.query(`DROP TABLE ${name} SYNC`);
   await fill(`${name}_dropped`, DROPPED_ROWS);
   const drop = await chdb.measure(`DROP TABLE ${name}_dropped SYNC`);
-  return { insert, scan: scan.ms, drop: drop.ms };
+  const engine = `ReplicatedMergeTree('/${name}_table', 'a') ORDER BY n`;
+  await chdb.query(`CREATE TABLE ${name}_table (n UInt32) ENGINE = ${engine}`);
+  await addBlocks(port, `/${name}_table/blocks`);
+  const dropReplicated = await chdb.measure(`DROP TABLE ${name}_table SYNC`);
+  return { insert, scan: scan.ms, drop: drop.ms, dropReplicated: dropReplicated.ms };
+}
+
+/** chdb cannot insert into a replicated table. Each insert would leave such a znode. */
+async function addBlocks(port: number, parent: string): Promise<void> {
+  const connection = await RawConnection.open(port);
+  const creates = Array.from({ length: DROPPED_ROWS }, (_, i) => create(`${parent}/all_${i}`));
+  assert.equal(await connection.request(requestFrame(multi(OpCode.multi, creates), 1)), 0);
+  await connection.close();
 }
 
 function say(text: string): void {

@@ -48,12 +48,11 @@ function longestBusyMs(log: string, fromMs: number): number {
 /** Longer than the span of a line of `pause-monitor.ts`. */
 const SPAN_MS = 300;
 
-async function measure({ name, prepare }: Case, rounds: number): Promise<void> {
-  const server = await BenchServer.start(
-    kind(),
-    mkdtempSync(path.join(directory, 'server-')),
-    CONFIG,
-  );
+async function measure({ name, config, prepare }: Case, rounds: number): Promise<void> {
+  const server = await BenchServer.start(kind(), mkdtempSync(path.join(directory, 'server-')), {
+    ...CONFIG,
+    ...config,
+  });
   const probe = await Probe.start(server.port);
   const found: string[] = [];
   for (let round = 0; round < rounds; round++) {

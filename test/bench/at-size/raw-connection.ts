@@ -1,11 +1,10 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { JuteWriter } from 'jute-ts';
-import { FrameReader } from '../../../protocol/framing.ts';
+import { FrameReader, MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
 import { writeConnectRequest } from '../../../protocol/generated/proto.ts';
 import { Xid } from '../../../protocol/watch-event.ts';
 
-const MAX_FRAME_BYTES = 4 << 20;
 const SESSION_TIMEOUT_MS = 30_000;
 const REPLY_ERR_OFFSET = 12;
 const LONG_ZERO = { hi: 0, lo: 0 };

@@ -9,6 +9,7 @@ import {
   writeSetWatches,
 } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { encodeRequest, type KeeperRequest } from '../../support/keeper-requests.ts';
 import { RawConnection } from '../at-size/raw-connection.ts';
 import { RequestEncoder } from '../at-size/tree.ts';
 import { openMany } from './many-connections.ts';
@@ -19,6 +20,8 @@ export const SESSION_TIMEOUT_MS = 15_000;
 /** What a client does that can delay the others. */
 export type Case = {
   readonly name: string;
+  /** Further lines of the server's zoo.cfg. */
+  readonly config?: Readonly<Record<string, string>>;
   /** Prepares the step on a server, unmeasured, and returns it. */
   readonly prepare: (port: number) => Promise<() => Promise<void>>;
 };
@@ -118,7 +121,52 @@ export const CASES: readonly Case[] = [
       };
     },
   },
+  ofClickHouse('list with Stats and data', 500_000, (path) => ({
+    kind: 'listWithStatAndData',
+    path,
+    watch: false,
+    filter: 'all',
+    withStat: true,
+    withData: true,
+  })),
+  ofClickHouse('getChildren2', 1_000_000, (path) => ({ kind: 'getChildren2', path, watch: false })),
+  ofClickHouse('recursive list', 1_000_000, (path) => ({ kind: 'listRecursive', path, limit: -1 })),
+  ofClickHouse('multiRead', 65_409, (top, count) => ({
+    kind: 'multiRead',
+    ops: pathsBelow(top, 0, count).map((path) => ({ kind: 'getData', path, watch: false })),
+  })),
+  ...[10_000, 49_999].map((count) =>
+    ofClickHouse('recursive remove', count, (path) => ({
+      kind: 'removeRecursive',
+      path,
+      limit: -1,
+    })),
+  ),
 ];
+
+/** A request of ClickHouse Keeper for a node with this many children. */
+function ofClickHouse(
+  name: string,
+  count: number,
+  requestOf: (top: string, count: number) => KeeperRequest,
+): Case {
+  return {
+    name: `ClickHouse: ${name} of ${count} znodes`,
+    config: { 'clickhouse.enabled': 'true' },
+    prepare: async (port) => {
+      const connection = await RawConnection.open(port);
+      const top = await createTop(connection);
+      await createChildren(connection, top, count, 0);
+      const { op, write } = encodeRequest(requestOf(top, count));
+      const frame = encoder.frame(1, op, write);
+      await delay(SETTLE_MS);
+      return async () => {
+        await expectOk(connection.request(frame));
+        await connection.close();
+      };
+    },
+  };
+}
 
 /** A multi of one type, after multis of `before` on the same nodes. */
 function multi(

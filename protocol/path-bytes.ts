@@ -42,12 +42,6 @@ export function startsWith({ view, pathAt, pathBytes }: PathBytes, prefix: PathB
   return pathBytes >= length && isSameBytes(view, pathAt, prefix.view, prefix.pathAt, length);
 }
 
-/** Returns whether a path is `top`, or below it. `top` must not be the root. */
-export function isBelowPath(path: PathBytes, top: PathBytes): boolean {
-  if (!startsWith(path, top)) return false;
-  return path.pathBytes === top.pathBytes || path.bytes[path.pathAt + top.pathBytes] === SLASH;
-}
-
 /** Returns whether two paths have the same bytes. */
 export function isSamePath(a: PathBytes, b: PathBytes): boolean {
   return a.pathBytes === b.pathBytes && startsWith(a, b);

@@ -59,6 +59,8 @@ const LONG_OUTPUT_BYTES = 64 << 10;
 
 /** Time for which a request that is too long may take to show its operation and path, in ms. */
 const HEAD_WAIT_MS = 500;
+/** Time for which a closed connection goes on sending replies that take several turns, in ms. */
+const LINGER_MS = 3000;
 /** First bytes of a TLS connection: a record of the handshake, and the major version. */
 const TLS_START = 0x1603;
 
@@ -104,7 +106,7 @@ export interface ConnectionHost {
    * change until `releaseRequest`.
    */
   submit(connection: ClientConnection, buffer: Buffer, start: number, end: number): void;
-  /** Called when a request of an open session waits unread behind those of other clients. */
+  /** Called when the requests of an open session wait unread, although its client is active. */
   requestDeferred(connection: ClientConnection): void;
   /** Called when reads of an open session were answered by a socket thread. */
   readsAnswered(connection: ClientConnection, reads: AnsweredReads): void;
@@ -177,6 +179,8 @@ export class ClientConnection
   readonly #output: ReplyOutput;
   /** Null until the first of them. */
   #lateReplies: LateReplies | null = null;
+  /** Runs while a closed connection still sends its late replies. */
+  #lingering: Timer | null = null;
   #state: State = 'new';
   #unsentBytes = 0;
   /** Length of the longest frame that is not sent yet. */
@@ -295,6 +299,7 @@ export class ClientConnection
   /** As in SessionConnection; false if the client does not read its replies. */
   get hasWaitingRequests(): boolean {
     if (this.#state === 'closed' || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
+    if (this.hasLateReply && this.#unsentBytes > 0) return false;
     return !this.queue.isEmpty || this.#input.isPausedFor(WAITING_REASONS);
   }
 
@@ -334,6 +339,7 @@ export class ClientConnection
   }
 
   onClose(): void {
+    this.#dropLateReplies();
     this.processRest();
     if (this.#state !== 'closed') {
       this.#context.metrics.connectionDropCount.add(1);
@@ -398,21 +404,42 @@ export class ClientConnection
 
   /** As in Requester. */
   replyLater(xid: number, zxid: Int64, reply: LateReply): void {
-    const { clock, host } = this.#context;
     this.#lateReplies ??= new LateReplies(
       {
-        send: (bytes, done) => this.#write(bytes, done),
+        send: (bytes, done) => this.#sendLate(bytes, done),
         onWritten: (frameBytes) => this.#sent(frameBytes),
-        onCaughtUp: () => {
-          host.output.onReply(this);
-          this.resumeFor(PauseReason.LATE_REPLY);
-        },
+        onCaughtUp: () => this.#onCaughtUp(),
       },
       this.#output,
-      clock,
+      this.#context.clock,
     );
     this.pauseFor(PauseReason.LATE_REPLY);
     this.#lateReplies.add(xid, zxid, reply);
+  }
+
+  #sendLate(bytes: Buffer, done: () => void): void {
+    this.#write(bytes, () => {
+      // The client's pings wait unread, but it is alive as long as it receives.
+      this.heardMs = this.#context.clock.monotonicMs();
+      if (this.#state === 'open') this.#context.host.requestDeferred(this);
+      done();
+    });
+  }
+
+  #onCaughtUp(): void {
+    if (this.#state !== 'closed') {
+      this.#context.host.output.onReply(this);
+      this.resumeFor(PauseReason.LATE_REPLY);
+      return;
+    }
+    this.#dropLateReplies();
+    this.#write(this.#output.take(), null);
+    this.transport.end(!this.hasClosedSession);
+  }
+
+  #dropLateReplies(): void {
+    this.#lateReplies?.cancel();
+    this.#lingering?.cancel();
   }
 
   onWatchEvent(type: EventType, path: string, zxid: Int64, acl: readonly ACL[] | null): void {
@@ -456,9 +483,16 @@ export class ClientConnection
   closeAfterReplies(): void {
     if (this.#state === 'closed') return;
     const discardsEvents = this.session !== null && this.#context.host.defersEvents;
-    if (discardsEvents) this.#output.release(this.#output.take());
-    else this.flush();
-    this.transport.end(!this.hasClosedSession);
+    if (this.hasLateReply && !discardsEvents) {
+      this.#lingering = this.#context.clock.setTimer(LINGER_MS, () => {
+        this.#dropLateReplies();
+        this.transport.destroy();
+      });
+    } else {
+      if (discardsEvents) this.#output.release(this.#output.take());
+      else this.flush();
+      this.transport.end(!this.hasClosedSession);
+    }
     this.#closeState();
   }
 
@@ -510,7 +544,7 @@ export class ClientConnection
         this.resumeFor(PauseReason.BACKLOG);
       }
     });
-    this.#context.host.touch(this);
+    if (this.#state !== 'closed') this.#context.host.touch(this);
   }
 
   #replied(frameBytes: number): void {
@@ -530,7 +564,7 @@ export class ClientConnection
     // The next long reply can then use the same memory. Not while changes are applied: `flush` can
     // resume the connection, which processes requests.
     if (this.#input.isProcessing && this.#output.bytes >= LONG_OUTPUT_BYTES) this.flush();
-    if (this.unsentBytes <= limits.outputHighWaterBytes) return;
+    if (this.unsentBytes <= limits.outputHighWaterBytes || this.#state === 'closed') return;
     this.pauseFor(PauseReason.BACKLOG);
     // Only bytes that the transport has not sent yet count. A single long reply is not a backlog.
     const limitBytes = limits.outputLimitBytes + this.#longestUnsentBytes;
@@ -727,7 +761,7 @@ export class ClientConnection
       this.#warn('longRequest', this.#longRequest.facts);
     }
     this.#state = 'closed';
-    this.#lateReplies?.cancel();
+    if (this.#lingering === null) this.#dropLateReplies();
     this.#context.host.closed(this);
   }
 }

@@ -521,7 +521,9 @@ export class ClientService implements ConnectionHost {
       pipeline.submitRefused(connection, xid, type, ErrorCode.BADARGUMENTS);
       return;
     }
-    const requestBytes = end - start;
+    // A closeSession has no body. If the leader rejected it for one, the session would never end.
+    const bodyEnd = type === OpCode.closeSession ? bodyStart : end;
+    const requestBytes = bodyEnd - start;
     const isThrottled =
       admission.waitedTooLong(connection) && type !== OpCode.ping && type !== OpCode.closeSession;
     if (!isThrottled && !admission.reserve(connection, requestBytes)) {
@@ -534,7 +536,7 @@ export class ClientService implements ConnectionHost {
     if (isThrottled) {
       metrics.throttledOps.add(1);
       pipeline.submitRefused(connection, xid, type, ErrorCode.THROTTLEDOP);
-    } else if (pipeline.submit(connection, operation, xid, type, buffer, bodyStart, end)) {
+    } else if (pipeline.submit(connection, operation, xid, type, buffer, bodyStart, bodyEnd)) {
       admission.release(connection, requestBytes);
     }
   }

@@ -43,7 +43,7 @@ const LONG_LISTS = {
   'too long':
     'read rejected: its reply would exceed multiRead.maxResponseBytes, or 512 MiB; read less at once, as with a lower max_block_size of ClickHouse, or raise that key',
   'too many':
-    'multiRead rejected: it has more reads than multiRead.maxOps, or more than 25,000 watches; remove that key, or read less at once',
+    'multiRead rejected: it has more reads than multiRead.maxOps or than 1,048,576, or it sets watches and exceeds 25,000 of them or 2 MiB; remove that key, or read less at once',
   'no memory':
     'read rejected: its reply is long, and this server has too little memory; read less at once, or give the server more memory',
   'too slow':
@@ -179,7 +179,7 @@ export class KeeperClients implements KeeperReads {
   /** Returns whether a request that has arrived is rejected for its length. */
   isTooLong(type: number, bytes: number): boolean {
     if (bytes <= this.#parts.config.juteMaxBufferBytes) return false;
-    // A closeSession with any reply ends the session.
+    // A closeSession cannot be rejected, and its body is ignored.
     return type !== OpCode.multiRead && type !== OpCode.closeSession;
   }
 

@@ -15,8 +15,8 @@ export interface LateRepliesOwner {
   onCaughtUp(): void;
 }
 
-/** A reply, and the output before it. That ends with the header of the reply. */
-type Place = { readonly before: Buffer; readonly headerBytes: number; readonly reply: LateReply };
+/** A reply with its header, and the output before it. */
+type Place = { readonly before: Buffer; readonly header: Buffer; readonly reply: LateReply };
 
 /**
  * The replies of a connection whose bodies take several turns, in their order. One is written at a
@@ -41,26 +41,36 @@ export class LateReplies {
 
   add(xid: number, zxid: Int64, reply: LateReply): void {
     const output = this.#output;
-    const earlierBytes = output.bytes;
+    const before = output.takeCopy();
     output.begin(xid, zxid);
-    const headerBytes = output.bytes - earlierBytes;
-    this.#places.push({ before: output.takeCopy(), headerBytes, reply });
+    this.#places.push({ before, header: output.takeCopy(), reply });
     if (this.#places.count === 1) this.#writeFirst();
   }
 
-  /** Called when the connection is closed. */
+  /** Called when nothing more can be sent. */
   cancel(): void {
     for (const { reply } of this.#places.drain()) reply.cancel();
   }
 
   #writeFirst(): void {
-    const { before, headerBytes, reply } = this.#places.first!;
-    reply.write((err, body) => {
-      const frameBytes = body.reduce((sum, { length }) => sum + length, headerBytes - 4);
-      writeInt32(before, before.length - headerBytes, frameBytes);
-      writeInt32(before, before.length - 4, err);
-      this.#owner.onWritten(frameBytes);
-      this.#send([before, ...body].reverse());
+    const { before, header, reply } = this.#places.first!;
+    const write = (): void => {
+      if (this.isEmpty) return;
+      reply.write((err, body) => {
+        const frameBytes = body.reduce((sum, { length }) => sum + length, header.length - 4);
+        writeInt32(header, 0, frameBytes);
+        writeInt32(header, header.length - 4, err);
+        this.#owner.onWritten(frameBytes);
+        this.#send([header, ...body].reverse());
+      });
+    };
+    if (before.length === 0) {
+      write();
+      return;
+    }
+    // Not now: sending can resume the connection, while a transaction is being applied.
+    this.#clock.afterTurn(() => {
+      if (!this.isEmpty) this.#owner.send(before, write);
     });
   }
 

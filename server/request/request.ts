@@ -12,7 +12,7 @@ import type { Watcher } from '../watch/watch-manager.ts';
 export interface LateReply {
   /** Writes the body, and passes it to `done` in a later turn. Called when its turn has come. */
   write(done: (err: number, body: readonly Buffer[]) => void): void;
-  /** Called if the connection was closed before `done`. */
+  /** Called if the reply can no longer be sent. `done` is not called afterwards. */
   cancel(): void;
 }
 

@@ -18,7 +18,7 @@ import { SubtreeSizes } from './subtree-sizes.ts';
 import { type CutKind, type CutSink, TreeChanges, type TreeCut } from './tree-cut.ts';
 import { TreeDigest } from './tree-digest.ts';
 import { TreeLoader } from './tree-loader.ts';
-import type { TreeMoment } from './tree-moment.ts';
+import { TreeMoment } from './tree-moment.ts';
 import type { TreeObserver } from './tree-observer.ts';
 import { TreeSharing, type TreeSharingOptions } from './tree-sharing.ts';
 import { type TreeParts, TreeWriter } from './tree-writer.ts';
@@ -449,7 +449,7 @@ export class DataTree {
 
   /** Returns a view that can be kept while the tree changes. */
   moment(): TreeMoment {
-    return this.#changes.moments.now();
+    return new TreeMoment(this.#store, this.#acls, this.#changes.earlier);
   }
 
   /** Approximate number of nodes that have changed since the last 'changed' cut that was kept. */

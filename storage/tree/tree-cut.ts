@@ -1,10 +1,10 @@
 import assert from 'node:assert';
 import type { AclCache } from './acl.ts';
+import { EarlierNodes } from './earlier-nodes.ts';
 import { SlotBits, SlotSet } from './memory/slot-set.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
 import { NodeImage } from './node-image.ts';
-import { TreeMoments } from './tree-moment.ts';
 
 /**
  * 'all': every node, parents before children. 'changed': nodes that were created, changed or
@@ -63,7 +63,7 @@ const STEP_BYTES = 128 * 1024;
  * node was added.
  */
 export class TreeChanges {
-  readonly moments: TreeMoments;
+  readonly earlier: EarlierNodes;
   readonly #store: ZnodeStore;
   readonly #acls: AclCache;
   /** Running cuts of all nodes; each advances separately. */
@@ -84,7 +84,7 @@ export class TreeChanges {
   constructor(store: ZnodeStore, acls: AclCache) {
     this.#store = store;
     this.#acls = acls;
-    this.moments = new TreeMoments(store, acls);
+    this.earlier = new EarlierNodes(store, acls);
   }
 
   /** Approximate number of nodes that a 'changed' cut would emit now. */
@@ -141,7 +141,7 @@ export class TreeChanges {
 
   /** Called before a persisted part of the node changes. */
   beforeChange(slot: number): void {
-    this.moments.beforeChange(slot);
+    this.earlier.beforeChange(slot);
     for (const cut of this.#all) cut.beforeChange(slot);
     this.#changed?.beforeChange(slot);
     this.#dirty.add(slot);
@@ -149,7 +149,7 @@ export class TreeChanges {
 
   /** Called before the node is removed. */
   beforeRemove(slot: number): void {
-    this.moments.beforeRemove(slot);
+    this.earlier.beforeRemove(slot);
     for (const cut of this.#all) cut.beforeChange(slot);
     this.#changed?.beforeChange(slot);
     const nodeId = this.#store.nodeId(slot);

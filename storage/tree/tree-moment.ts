@@ -1,134 +1,56 @@
-import { JuteWriter } from 'jute-ts';
+import type { JuteWriter } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { AclCache } from './acl.ts';
+import type { EarlierNode, EarlierNodes } from './earlier-nodes.ts';
 import { STAT_BYTES, StatOffset } from './memory/stat-layout.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
 
-/** A node before its first change. */
-type Before = {
-  /** path:ustring data:buffer Stat */
-  readonly bytes: Buffer;
-  readonly pathBytes: number;
-  readonly aclId: number;
-  readonly acl: readonly ACL[];
-  readonly firstChild: number;
-};
-
-/** What has changed since a moment, by slot. */
-type Copies = {
-  readonly nodes: Map<number, Before>;
-  readonly nextSiblings: Map<number, number>;
-  /** Slots of the removed nodes, by their paths in Latin-1. */
-  readonly removed: Map<string, number>;
-};
-
 const LENGTH_BYTES = 4;
-/** Memory of a kept node besides its bytes, roughly. */
-const ENTRY_BYTES = 256;
-
-/** Memory that all moments of a tree can use together. Beyond it, the oldest one is lost. */
-export const MAX_MOMENT_BYTES: number = 128 << 20;
-
-/** The moments that are kept while a tree changes. */
-export class TreeMoments {
-  readonly #store: ZnodeStore;
-  readonly #acls: AclCache;
-  /** The oldest first. */
-  readonly #kept = new Set<TreeMoment>();
-  #bytes = 0;
-
-  constructor(store: ZnodeStore, acls: AclCache) {
-    this.#store = store;
-    this.#acls = acls;
-  }
-
-  /** Returns the present moment. It costs nothing unless it is kept. */
-  now(): TreeMoment {
-    return new TreeMoment(this.#store, this.#acls, this);
-  }
-
-  keep(moment: TreeMoment): void {
-    this.#kept.add(moment);
-  }
-
-  release(moment: TreeMoment): void {
-    if (this.#kept.delete(moment)) this.#bytes -= moment.bytes;
-  }
-
-  beforeChange(slot: number): void {
-    if (this.#kept.size > 0) this.#tell((moment) => moment.saveNode(slot));
-  }
-
-  /** Called before a node gets a child, which follows its youngest one. */
-  beforeInsert(parent: number): void {
-    if (this.#kept.size === 0) return;
-    const first = this.#store.get(parent, ZnodeField.FIRST_CHILD);
-    this.#tell((moment) => {
-      moment.saveNode(parent);
-      if (first >= 0) moment.saveLink(this.#store.get(first, ZnodeField.PREVIOUS_SIBLING));
-    });
-  }
-
-  beforeRemove(slot: number): void {
-    if (this.#kept.size > 0) this.#tell((moment) => moment.saveRemoved(slot));
-  }
-
-  #tell(save: (moment: TreeMoment) => void): void {
-    for (const moment of this.#kept) {
-      const { bytes } = moment;
-      save(moment);
-      this.#bytes += moment.bytes - bytes;
-    }
-    for (const oldest of this.#kept) {
-      if (this.#bytes <= MAX_MOMENT_BYTES) return;
-      oldest.release();
-    }
-  }
-}
+/** Number of a moment that is not kept. No copy has it, or a later one. */
+const PRESENT = Number.MAX_SAFE_INTEGER;
 
 /**
  * The tree as it was at one moment, for a read that takes several turns. It reads the tree itself,
- * except for the nodes and links that have changed since: those are copied before their first
- * change. A node is identified by the slot that it had; the methods are those of DataTree.
+ * except for the nodes and links that have changed since. A node is identified by the slot that it
+ * had; the methods are those of DataTree.
  */
 export class TreeMoment {
   readonly #store: ZnodeStore;
   readonly #acls: AclCache;
-  readonly #moments: TreeMoments;
+  readonly #earlier: EarlierNodes;
   /** Nodes with larger ids were created later. */
   readonly #lastNodeId: number;
-  /** Null until a node has changed. */
-  #saved: Copies | null = null;
-  /** Memory of the copies. */
-  bytes = 0;
-  /** Whether it can no longer be read: it was released, or needed too much memory. */
-  isOver = false;
+  #number = PRESENT;
 
-  constructor(store: ZnodeStore, acls: AclCache, moments: TreeMoments) {
+  constructor(store: ZnodeStore, acls: AclCache, earlier: EarlierNodes) {
     this.#store = store;
     this.#acls = acls;
-    this.#moments = moments;
+    this.#earlier = earlier;
     this.#lastNodeId = store.lastNodeId;
   }
 
   /** Keeps this moment until `release`. The tree must not have changed since it was taken. */
   keep(): void {
-    this.#moments.keep(this);
+    this.#number = this.#earlier.keep();
   }
 
   release(): void {
-    this.#moments.release(this);
-    this.#saved = null;
-    this.isOver = true;
+    this.#earlier.release(this.#number);
   }
 
-  // --- reads ---
+  /** Whether it was kept, and can no longer be read: it was released, or needed too much memory. */
+  get isOver(): boolean {
+    return this.#number !== PRESENT && !this.#earlier.isKept(this.#number);
+  }
 
   findBytes(bytes: Uint8Array, offset: number, length: number): number {
     const slot = this.#store.find(bytes, offset, length);
-    if (slot >= 0 && !this.#isLater(slot)) return slot;
-    return this.#saved?.removed.get(keyOf(bytes, offset, length)) ?? -1;
+    if (slot >= 0 && this.#store.nodeId(slot) <= this.#lastNodeId) return slot;
+    if (this.#number === PRESENT) return -1;
+    const path = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
+    const removed = this.#earlier.removed.at(path, this.#number);
+    return removed !== undefined && removed.nodeId <= this.#lastNodeId ? removed.slot : -1;
   }
 
   firstChild(node: number): number {
@@ -136,7 +58,10 @@ export class TreeMoment {
   }
 
   nextSibling(node: number): number {
-    return this.#saved?.nextSiblings.get(node) ?? this.#store.get(node, ZnodeField.NEXT_SIBLING);
+    return (
+      this.#earlier.nextSiblings.at(node, this.#number) ??
+      this.#store.get(node, ZnodeField.NEXT_SIBLING)
+    );
   }
 
   /** Returns the length of the path in bytes; 0 for the root. */
@@ -196,68 +121,16 @@ export class TreeMoment {
     this.writeStat(node, writer);
   }
 
-  #before(node: number): Before | undefined {
-    return this.#saved?.nodes.get(node);
+  #before(node: number): EarlierNode | undefined {
+    return this.#earlier.nodes.at(node, this.#number);
   }
-
-  #isLater(slot: number): boolean {
-    return this.#store.nodeId(slot) > this.#lastNodeId;
-  }
-
-  // --- for TreeMoments, before a change ---
-
-  saveNode(slot: number): void {
-    if (this.#isLater(slot) || this.#before(slot) !== undefined) return;
-    const pathBytes = this.pathLength(slot);
-    const bytes = Buffer.allocUnsafe(
-      2 * LENGTH_BYTES + pathBytes + this.dataLength(slot) + STAT_BYTES,
-    );
-    const writer = new JuteWriter().reset(bytes);
-    this.writePath(slot, 0, writer);
-    this.writeDataAndStat(slot, writer);
-    const before = {
-      bytes,
-      pathBytes,
-      aclId: this.aclId(slot),
-      acl: this.acl(slot),
-      firstChild: this.firstChild(slot),
-    };
-    this.#copies().nodes.set(slot, before);
-    this.bytes += ENTRY_BYTES + bytes.length;
-  }
-
-  saveLink(slot: number): void {
-    if (this.#isLater(slot) || this.#saved?.nextSiblings.has(slot) === true) return;
-    this.#copies().nextSiblings.set(slot, this.#store.get(slot, ZnodeField.NEXT_SIBLING));
-    this.bytes += ENTRY_BYTES;
-  }
-
-  saveRemoved(slot: number): void {
-    // Its parent and its older sibling were saved when a later node was added.
-    if (this.#isLater(slot)) return;
-    this.saveNode(this.#store.get(slot, ZnodeField.PARENT));
-    this.saveLink(this.#store.get(slot, ZnodeField.PREVIOUS_SIBLING));
-    this.saveNode(slot);
-    this.saveLink(slot);
-    const { bytes, pathBytes } = this.#before(slot)!;
-    this.#copies().removed.set(keyOf(bytes, LENGTH_BYTES, pathBytes), slot);
-  }
-
-  #copies(): Copies {
-    this.#saved ??= { nodes: new Map(), nextSiblings: new Map(), removed: new Map() };
-    return this.#saved;
-  }
-}
-
-function keyOf(bytes: Uint8Array, offset: number, length: number): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
 }
 
 /** Returns data:buffer. */
-function dataOf({ bytes, pathBytes }: Before): Buffer {
+function dataOf({ bytes, pathBytes }: EarlierNode): Buffer {
   return bytes.subarray(LENGTH_BYTES + pathBytes, bytes.length - STAT_BYTES);
 }
 
-function statOf({ bytes }: Before): Buffer {
+function statOf({ bytes }: EarlierNode): Buffer {
   return bytes.subarray(bytes.length - STAT_BYTES);
 }

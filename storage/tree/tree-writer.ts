@@ -89,7 +89,7 @@ export class TreeWriter {
       return resultOf(type, ErrorCode.NODEEXISTS);
     }
     this.#raiseCversion(parent, op, zxid);
-    this.#changes.moments.beforeInsert(parent);
+    this.#changes.earlier.beforeInsert(parent);
     const node = store.insert(parent, op, { shownOwner: this.#owners.shown(owner), zxid, time });
     this.#changes.created(node);
     store.set(node, ZnodeField.ACL, aclId);

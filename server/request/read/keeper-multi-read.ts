@@ -14,8 +14,11 @@ import { listRecursive } from './list-recursive.ts';
 
 /** int type, boolean done, int err. */
 const HEADER_BYTES = 9;
-/** Largest number of watches of a request. They are all set in one turn. */
+/** Largest number of reads. Their form is checked in one turn. ClickHouse inserts blocks of 2²⁰. */
+const MAX_READS = 1 << 20;
+/** Limits of a request that sets watches. They are all set in one turn. */
 const MAX_WATCHES = 25_000;
+const MAX_WATCHING_BYTES = 2 << 20;
 
 /** The reads that can be part of a multiRead, with the length of each request after its path. */
 const TAIL_BYTES: ReadonlyMap<number, number> = new Map([
@@ -39,7 +42,8 @@ const TAIL_BYTES: ReadonlyMap<number, number> = new Map([
 export function* keeperMultiRead(read: ListRead): Generator<void, ErrorCode> {
   const { reader, writer, context } = read;
   const { count, watchCount, isApaches } = survey(reader);
-  if (count > (context.multiRead.maxOps ?? Infinity) || watchCount > MAX_WATCHES) {
+  const watchesTooMuch = watchCount > (reader.remaining > MAX_WATCHING_BYTES ? 0 : MAX_WATCHES);
+  if (count > Math.min(context.multiRead.maxOps ?? MAX_READS, MAX_READS) || watchesTooMuch) {
     context.keeper?.onLongList(context.session, '', 'too many');
     return ErrorCode.BADARGUMENTS;
   }
@@ -106,7 +110,7 @@ export function setWatchesAhead(read: ListRead): void {
 type Survey = { readonly count: number; readonly watchCount: number; readonly isApaches: boolean };
 
 /**
- * Checks the form of all reads, without moving the reader. There can be millions.
+ * Checks the form of the reads, up to one more than MAX_READS, without moving the reader.
  *
  * @throws MalformedRequestError
  */
@@ -114,7 +118,7 @@ function survey({ buffer, offset, end, maxBufferBytes }: JuteReader): Survey {
   let watchCount = 0;
   let isApaches = true;
   for (let at = offset, count = 0; at + HEADER_BYTES <= end; count++) {
-    if (buffer[at + 4] !== 0) return { count, watchCount, isApaches };
+    if (buffer[at + 4] !== 0 || count > MAX_READS) return { count, watchCount, isApaches };
     const type = readInt32(buffer, at);
     const tailBytes = TAIL_BYTES.get(type);
     if (tailBytes === undefined)

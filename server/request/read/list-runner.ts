@@ -16,9 +16,9 @@ const CHUNKS_IF_LOW = 64;
 type Running = {
   readonly read: ListRead;
   readonly steps: Generator<void, ErrorCode>;
-  readonly connection: Requester;
   readonly session: Session;
-  readonly done: (err: ErrorCode, body: readonly Buffer[]) => void;
+  done: (err: ErrorCode, body: readonly Buffer[]) => void;
+  isCancelled: boolean;
 };
 
 /**
@@ -73,12 +73,17 @@ export class ListRunner {
     }
     read.data.keep();
     setWatchesAhead(read);
+    const running: Running = { read, steps, session, done: () => {}, isCancelled: false };
     const reply: LateReply = {
       write: (done) => {
-        this.#running.push({ read, steps, connection, session, done });
+        running.done = done;
+        this.#running.push(running);
         this.#schedule();
       },
-      cancel: () => read.data.release(),
+      cancel: () => {
+        running.isCancelled = true;
+        read.data.release();
+      },
     };
     connection.replyLater(xid, zxid, reply);
   }
@@ -103,8 +108,8 @@ export class ListRunner {
   };
 
   #step(running: Running): void {
-    const { read, steps, connection, session, done } = running;
-    if (!connection.isOpen) return;
+    const { read, steps, session, done } = running;
+    if (running.isCancelled) return;
     if (read.data.isOver || (read.chunks.length > CHUNKS_IF_LOW && this.#memory?.isLow === true)) {
       read.context.keeper?.onLongList(
         session,

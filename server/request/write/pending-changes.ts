@@ -1,10 +1,11 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
-import { encodePath, isBelowPath, type PathBytes, pathText } from '../../../protocol/path-bytes.ts';
+import { encodePath, type PathBytes, pathText } from '../../../protocol/path-bytes.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { DigestSum, isExcluded, nodeDigestOf } from '../../../storage/tree/digest.ts';
 import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { NodeState } from './node-state.ts';
+import { PendingChildren } from './pending-children.ts';
 import { PendingCreates } from './pending-creates.ts';
 import { PendingOwners } from './pending-owners.ts';
 
@@ -48,6 +49,8 @@ export class PendingChanges {
   #maxNodes = MAX_APPLIED;
   readonly #creates = new PendingCreates();
   readonly #owners = new PendingOwners();
+  /** Null unless the current transaction has needed it. */
+  #children: PendingChildren | null = null;
   /** The last parent that was found, if it is in `#nodes`. */
   #lastParent: NodeState | null = null;
   /** zxid of the last transaction that changes a node, and of the last one that the tree has. */
@@ -131,6 +134,7 @@ export class PendingChanges {
 
   /** Starts a transaction. The one before can no longer be rolled back. */
   begin(): void {
+    this.#children = null;
     this.#changedCount = 0;
     this.#createdCount = 0;
     this.#completedCount = 0;
@@ -252,7 +256,8 @@ export class PendingChanges {
     const tree = this.#tree;
     const topSlot = tree.findHashed(top, tree.hash(top));
     const slots: number[] = [];
-    const creates: PathBytes[] = [];
+    /** Those of them that can have pending children. */
+    const changedSlots: number[] = [];
     let pathBytes = 0;
     let visitedCount = 0;
     // The top, and the children of all nodes that are found.
@@ -266,25 +271,34 @@ export class PendingChanges {
       const node = this.#inSlot(at);
       if (node?.exists === false) continue;
       slots.push(at);
+      if (node !== undefined && node.childCount > 0) changedSlots.push(at);
       pathBytes += tree.pathLength(at);
       expectedCount += node?.childCount ?? tree.childCount(at);
     }
+    let creates: readonly string[] = [];
     if (slots.length <= maxCount && slots.length < expectedCount) {
-      for (const op of this.#creates) {
-        visitedCount += 1;
-        if (!stateOf(op).exists || stateOf(op).slot >= 0 || !isBelowPath(op, top)) continue;
-        creates.push(copyOfPath(op));
-        pathBytes += op.pathBytes;
-      }
+      this.#children ??= new PendingChildren(this.#creates);
+      const children = this.#children;
+      visitedCount += children.update();
+      const first =
+        slots.length === 0
+          ? [pathText(top)]
+          : changedSlots.flatMap((at) => children.of(tree.path(at)));
+      creates = withDescendants(first, children);
+      for (const path of creates) pathBytes += Buffer.byteLength(path);
     }
-    const count = slots.length + creates.length;
-    return { count, pathBytes, visitedCount, paths: this.#childrenFirst(slots, creates) };
+    return {
+      count: slots.length + creates.length,
+      pathBytes,
+      visitedCount: visitedCount + creates.length,
+      paths: this.#childrenFirst(slots, creates),
+    };
   }
 
   /** Both lists have parents first, and no pending create is the parent of a node in a slot. */
-  *#childrenFirst(slots: number[], creates: PathBytes[]): Generator<PathBytes> {
-    yield* creates.reverse();
-    for (const slot of slots.reverse()) yield this.#tree.pathBytes(slot);
+  *#childrenFirst(slots: readonly number[], creates: readonly string[]): Generator<PathBytes> {
+    for (const path of creates.toReversed()) yield encodePath(path);
+    for (const slot of slots.toReversed()) yield this.#tree.pathBytes(slot);
   }
 
   // -- ephemeral nodes ----------------------------------------------------------------------------
@@ -314,4 +328,10 @@ function stateOf({ known }: EncodedOp): NodeState {
 /** A create with long data lies in its request, whose memory is used again once it is applied. */
 function copyOfPath(create: EncodedOp): PathBytes {
   return encodePath(pathText(create));
+}
+
+/** Appends the pending descendants of pending nodes to their paths, parents first. */
+function withDescendants(paths: string[], children: PendingChildren): readonly string[] {
+  for (const path of paths) for (const child of children.of(path)) paths.push(child);
+  return paths;
 }

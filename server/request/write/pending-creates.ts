@@ -26,9 +26,15 @@ export class PendingCreates {
     return this.#ops[this.#first & this.#mask()];
   }
 
-  /** Yields the creates, the oldest first. None may be added or removed meanwhile. */
-  *[Symbol.iterator](): Generator<EncodedOp> {
-    for (let n = this.#first; n < this.#end; n++) yield this.#ops[n & this.#mask()]!;
+  /** Number of the next create. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** Yields the creates from a number on. None may be added or removed meanwhile. */
+  *from(number: number): Generator<EncodedOp> {
+    for (let n = Math.max(number, this.#first); n < this.#end; n++)
+      yield this.#ops[n & this.#mask()]!;
   }
 
   #mask(): number {

@@ -139,7 +139,7 @@ export class Preparer {
   #open(request: Request, origin: WriteOrigin): ErrorCode | null {
     const { buffer, start, end } = request;
     this.#reader.reset(buffer, start, end);
-    if (end - start <= this.#maxRequestBytes) return null;
+    if (end - start <= this.#maxRequestBytes || request.type === OpCode.closeSession) return null;
     this.#warnOfLongRequest(request, int64ToNumber(origin.time));
     return ErrorCode.MARSHALLINGERROR;
   }

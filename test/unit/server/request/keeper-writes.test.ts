@@ -74,6 +74,20 @@ test('thousands of short ones can wait for a long one', async () => {
   );
 });
 
+test('removes of thousands of pending znodes take few turns', async () => {
+  const server = await startWithKey();
+  const client = server.session();
+  const paths = Array.from({ length: 3000 }, (_, i) => `/n${i}`);
+  const ops = [...paths.map((path) => ensure(path)), ...paths.map(removeAll)];
+  client.send(encodeRequest({ kind: 'multi', ops }));
+  let turnCount = 0;
+  while (client.take().length === 0 && server.turn()) turnCount += 1;
+  assert(turnCount < 100, `${turnCount} turns`);
+  assert.deepEqual(ask(client, { kind: 'getChildren', path: '/', watch: false }).names, [
+    'zookeeper',
+  ]);
+});
+
 test('quotas apply, and count what a recursive remove frees', async () => {
   const server = await startWithKey({ enforceQuota: true });
   const client = server.session();

@@ -144,14 +144,45 @@ test('multiRead.maxResponseBytes rejects a list with a warning, unless it equals
   assert.deepEqual(ask(reader, all).names, names);
 });
 
-test('a client that does not read a long list delays nobody, and is disconnected', async () => {
-  const { server, reader, other } = await start();
+test('a client that does not read a long list delays nobody, and its session ends in time', async () => {
+  const { server, other } = await start();
+  const reader = server.session({ timeOutMs: 10_000 });
+  reader.request(create('/lock', { flags: 1 }));
   reader.connection.stall();
   reader.send(encodeRequest(DETAILS));
   server.settle();
   assert.equal(ask(other, DETAILS).names?.length, COUNT);
-  server.advance(120_000);
-  assert.equal(server.log.matching('does not read its replies').length, 1);
+  server.advance(13_000);
+  assert.equal(server.session().request(read(OpCode.exists, '/lock')).err, ErrorCode.NONODE);
+  server.advance(20_000);
+  assert.equal(reader.connection.isOver, true);
+});
+
+test('a close waits for the long lists before it', async () => {
+  const { server, reader } = await start();
+  const list = encodeRequest(DETAILS);
+  const xids = reader.sendTogether([create('/a'), list, list, { op: OpCode.closeSession }]);
+  server.settle();
+  assert.deepEqual(
+    reader.takeNotes(),
+    xids.map((xid) => `reply ${xid} 0`),
+  );
+  assert.notEqual(reader.ended, undefined);
+});
+
+test('a closeSession of any length ends its session', async () => {
+  const { server, reader, other } = await start({
+    juteMaxBufferBytes: 50_000,
+    juteMaxBufferExtraBytes: 1024,
+  });
+  ask(reader, { kind: 'getData', path: FLAGS_PATH, watch: false });
+  reader.request(create('/lock', { flags: 1 }));
+  reader.send({
+    op: OpCode.closeSession,
+    write: (writer) => writer.writeBytes(Buffer.alloc(60_000)),
+  });
+  server.settle();
+  assert.equal(other.request(read(OpCode.exists, '/lock')).err, ErrorCode.NONODE);
 });
 
 test('above jute.maxbuffer, ClickHouse can read; a write fails, and the connection stays', async () => {

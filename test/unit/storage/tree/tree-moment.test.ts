@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { JuteWriter } from 'jute-ts';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
-import { MAX_MOMENT_BYTES, type TreeMoment } from '../../../../storage/tree/tree-moment.ts';
+import { MAX_MOMENT_BYTES } from '../../../../storage/tree/earlier-nodes.ts';
+import type { TreeMoment } from '../../../../storage/tree/tree-moment.ts';
 import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
 import { randomTxn } from '../random-txns.ts';
@@ -45,7 +46,9 @@ test('moments stay as they were, whatever transactions follow', () => {
     const kept = [];
     for (let zxid = 1; zxid <= 200; zxid++) {
       tree.apply(encoded(randomTxn(random, zxid, pathsOf(tree))));
-      if (zxid % 40 !== 10) continue;
+      if (kept.length > 0 && random.chance(4))
+        kept.splice(random.between(0, kept.length - 1), 1)[0]!.moment.release();
+      if (!random.chance(7)) continue;
       const moment = tree.moment();
       moment.keep();
       kept.push({ moment, content: contentOf(moment), paths: pathsOf(tree) });
@@ -62,17 +65,26 @@ test('moments stay as they were, whatever transactions follow', () => {
   }
 });
 
-test('the oldest moment is lost when the copies need too much memory', () => {
+test('moments share their copies; the oldest is lost when those need too much memory', () => {
   const tree = make.newTree();
-  const count = 8;
   const data = Buffer.alloc(MAX_MOMENT_BYTES / 128);
-  for (let i = 0; i < count; i++) tree.apply(make.logged(i + 1, make.create(`/n${i}`, { data })));
-  const moments = Array.from({ length: 128 / count }, () => tree.moment());
-  for (const moment of moments) moment.keep();
-  for (let i = 0; i < count; i++) tree.apply(make.logged(i + 100, make.remove(`/n${i}`)));
+  const moments: TreeMoment[] = [];
+  const keep = (): void => {
+    moments.push(tree.moment());
+    moments.at(-1)!.keep();
+  };
+  tree.apply(make.logged(1, make.create('/a', { data })));
+  for (let i = 0; i < 1000; i++) keep();
+  tree.apply(make.logged(2, make.setData('/a', data)));
+  assert(moments.every(({ isOver }) => !isOver));
+  for (const moment of moments.splice(0)) moment.release();
+
+  for (let i = 0; i < 128; i++) {
+    keep();
+    tree.apply(make.logged(i + 3, make.setData('/a', data)));
+  }
   assert.deepEqual(
     moments.map(({ isOver }) => isOver),
     moments.map((_, i) => i === 0),
   );
-  assert.equal(moments[1]!.dataLength(find(moments[1]!, '/n7')), data.length);
 });

@@ -401,6 +401,20 @@ describe('on a default installation', () => {
     assert(Number(next.slice(-10)) >= 1000, next);
   });
 
+  test('--deleted-by does not bring back a znode that existed only within a multi', async (t) => {
+    const client = await session(t, servers);
+    await client.create('/blocks');
+    const zxid = hexText(client.lastZxidSeen);
+    // So ClickHouse checks that a znode does not exist.
+    for (const path of ['/blocks/a', '/blocks/b'])
+      await client.transaction().create(path).delete(path).commit();
+    await client.create('/blocks/a', 'all_0_0_0');
+    await client.delete('/blocks/a');
+    const line = `undo /blocks --to ${zxid} --deleted-by ${hexText(client.session!.id)} --yes`;
+    assertRun(await run(line), 0, /Done: created 1 znode/);
+    assertRun(await run('get /blocks/a'), 0, /^all_0_0_0$/m);
+  });
+
   test('--to overwrites a write after its plan only in a heartbeat that it has named', async (t) => {
     const client = await session(t, servers);
     await client.create('/hb', 'then');

@@ -154,9 +154,21 @@ export async function planDeletes(
   }
   async function* deletes(): AsyncGenerator<ApiChange | ApiGap> {
     const query = { path, recursive: true, firstZxid: addToHex(at.zxid, 1), lastZxid: until };
-    for await (const it of deletesIn(start.source, query)) {
-      if (it.kind === 'gap' || (it.session === session && it.cause === 'client')) yield it;
+    // A multi checks that a znode does not exist by creating and deleting it. No client has seen
+    // that znode, so it must not return. The changes arrive newest first.
+    let held: ApiChange | null = null;
+    for await (const it of start.source.api.changes(query)) {
+      const isItsCreate =
+        it.kind === 'change' &&
+        it.op === 'create' &&
+        it.zxid === held?.zxid &&
+        it.path === held.path;
+      if (held !== null && !isItsCreate) yield held;
+      held = null;
+      if (it.kind === 'gap') yield it;
+      else if (it.op === 'delete' && it.session === session && it.cause === 'client') held = it;
     }
+    if (held !== null) yield held;
   }
   const fill = async (goals: Goals): Promise<void> => {
     await addChanges(goals, deletes(), { ...start, until }, ports);

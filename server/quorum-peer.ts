@@ -269,7 +269,7 @@ export class QuorumPeer {
       clients: this.#clients,
       users: this.#users,
       member,
-      memberReport: () => (reported === null ? null : reportMember(reported, this.mode)),
+      memberReport: () => (reported === null ? null : reportMember(reported, this.#clients)),
       audit: audit?.output ?? null,
       clock,
       log,

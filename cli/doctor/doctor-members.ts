@@ -6,9 +6,11 @@ import {
   differenceText,
   SAME_VALUE_REMEDY,
   valueText,
+  WITHHELD_FLAGS,
 } from '../../server/ensemble/difference-text.ts';
 import type { EnsemblePorts } from '../../server/ensemble/ensemble-ports.ts';
 import { learnEnsemble } from '../../server/ensemble/learn-ensemble.ts';
+import { withholdsKeeperFlags } from '../../server/ensemble/learned-ensemble.ts';
 import { hintsOfConfig } from '../ensemble/read-hints.ts';
 import { clientPlaceOf } from '../tls/client-place.ts';
 import type { ToolMachine } from '../tool/disk-ports.ts';
@@ -36,6 +38,7 @@ export async function examineMembers(
   };
   const hints = hintsOfConfig(config, { file: config.file ?? 'zoo.cfg', usesTls: ports.usesTls });
   const { members, leader, differences } = await learnEnsemble(hints, ports);
+  if (withholdsKeeperFlags({ members })) diagnosis.warn({ topic: 'clickhouse', ...WITHHELD_FLAGS });
   const ownId = config.serverId === null ? null : toServerId(config.serverId);
   // The process of this server can still have an earlier zoo.cfg.
   const others = members.filter(({ id }) => id !== ownId);

@@ -61,7 +61,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const command = seconds === null ? 'drain' : `drain?seconds=${seconds}`;
   const reply = await runOnServer(ports, command, addressText(address));
   const count = Number(reply['clients']);
-  if (!isJson) ports.out.line(`${toCountText(count)} clients move to other servers.`);
+  if (!isJson)
+    ports.out.line(
+      `${count === 1 ? '1 client moves' : `${toCountText(count)} clients move`} to other servers.`,
+    );
   ports.out.flush();
   const left = await waitUntilEmpty(address, ports, 1000 * Number(reply['seconds']) + PATIENCE_MS);
   if (left.clientCount !== 0) {

@@ -1,7 +1,7 @@
 import { NOT_RUNNING } from '../../server/admin/srvr-answer.ts';
 import { addressText } from '../../server/ensemble/address.ts';
 import { conclude } from '../../server/ensemble/conclude.ts';
-import { differenceText } from '../../server/ensemble/difference-text.ts';
+import { differenceText, WITHHELD_FLAGS } from '../../server/ensemble/difference-text.ts';
 import type { EnsemblePorts } from '../../server/ensemble/ensemble-ports.ts';
 import {
   judgeEnsemble,
@@ -16,6 +16,7 @@ import {
   type KnownServer,
   type LearnedEnsemble,
   serverOf,
+  withholdsKeeperFlags,
 } from '../../server/ensemble/learned-ensemble.ts';
 import { examineMember } from '../../server/ensemble/member-answer.ts';
 import { namedServers } from '../../server/ensemble/named-servers.ts';
@@ -115,11 +116,13 @@ export function reportJson({ rows, verdict, ensemble }: StatusReport): readonly 
   return [...rows.map(rowJson), { toleratedFailures, missing, unknown, differences, summary }];
 }
 
-/** Returns a warning for each setting that differs between the members. */
-export function differenceLines({ differences }: LearnedEnsemble): readonly string[] {
-  return differences.map(
+/** Returns a warning for each setting that differs between the members, and for withheld flags. */
+export function differenceLines(ensemble: LearnedEnsemble): readonly string[] {
+  const lines = ensemble.differences.map(
     (it) => `warning: ${differenceText(it)}; it must be equal on all members.`,
   );
+  const { what, remedy } = WITHHELD_FLAGS;
+  return withholdsKeeperFlags(ensemble) ? [...lines, `warning: ${what}; ${remedy}.`] : lines;
 }
 
 function resultLines({ ensemble, verdict }: StatusReport): readonly string[] {

@@ -34,6 +34,8 @@ export type MemberReport = {
   readonly learners: readonly LearnerReport[];
   /** Null if `conf` is not in `4lw.commands.whitelist`. */
   readonly settings: SettingValues | null;
+  /** Present if it has `clickhouse.enabled` and a leader, but announces no feature flags. */
+  readonly withholdsKeeperFlags?: true;
 };
 
 /** A port for clients. The host is null for all addresses of the machine. */
@@ -92,6 +94,7 @@ const MEMBER_REPORT = objectOf<MemberReport>({
     }),
   ),
   settings: nullable(recordOf(TEXT)),
+  withholdsKeeperFlags: (value): value is true | undefined => value === undefined || value === true,
 });
 
 /** Parses the reply to `memb`. Returns null if it is no report, as that of any other server. */

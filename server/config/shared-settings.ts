@@ -52,6 +52,8 @@ const CRITICAL: readonly Row[] = [
   ['jute.maxbuffer', '1048575', (it) => it.juteMaxBufferBytes],
   ['localSessionsEnabled', 'false', (it) => it.localSessionsEnabled],
   ['localSessionsUpgradingEnabled', 'false', (it) => it.localSessionsUpgradingEnabled],
+  // One member without it takes the feature flags from ClickHouse on all.
+  ['clickhouse.enabled', 'false', (it) => it.keeper !== null],
   // A client has the same permissions on every member only if these are equal.
   ['skipACL', 'no', (it) => (it.skipAcl ? 'yes' : 'no')],
   ['DigestAuthenticationProvider.enabled', 'true', (it) => it.digestAuthEnabled],
@@ -84,7 +86,6 @@ const MINOR: readonly Row[] = [
   ['observerMasterPort', '0', (it) => it.ensemble?.observerMasterPort ?? 0],
   ['digest.enabled', 'true', (it) => it.digestEnabled],
   ['closeSessionTxn.enabled', 'true', (it) => it.closeSessionTxnEnabled],
-  ['clickhouse.enabled', 'false', (it) => it.keeper !== null],
   ['maxChildrenReplyBytes', '', (it) => it.maxChildrenReplyBytes],
   [
     'jute.maxbuffer.extrasize',

@@ -165,7 +165,10 @@ export class KeeperClients implements KeeperReads {
     const { clock, log } = this.#parts;
     if (!this.#warnings.passes(why, clock.monotonicMs())) return;
     log.warn(
-      { session: session.hex, path: shortened(path, MAX_LOGGED_PATH_LENGTH) },
+      {
+        session: session.hex,
+        ...(path !== '' && { path: shortened(path, MAX_LOGGED_PATH_LENGTH) }),
+      },
       LONG_LISTS[why],
     );
   }

@@ -15,3 +15,9 @@ export function valueText(value: string): string {
   if (value === HIDDEN) return 'set';
   return value === '' ? 'not set' : value;
 }
+
+/** What the commands say if `withholdsKeeperFlags`. */
+export const WITHHELD_FLAGS = {
+  what: 'ClickHouse gets no feature flags, because a member lacks clickhouse.enabled or has not joined since the others started',
+  remedy: 'run Okapi with that key on every member, or remove a member that is gone',
+} as const;

@@ -99,3 +99,8 @@ export function servingIdsOf({ members }: LearnedEnsemble): ReadonlySet<ServerId
 export function serverOf(ensemble: LearnedEnsemble, id: number): KnownServer | undefined {
   return [...ensemble.members, ...ensemble.guests].find((it) => it.id === id);
 }
+
+/** Returns whether a member that has `clickhouse.enabled` gives ClickHouse no feature flags. */
+export function withholdsKeeperFlags({ members }: Pick<LearnedEnsemble, 'members'>): boolean {
+  return members.some(({ sighting }) => sighting?.report?.withholdsKeeperFlags === true);
+}

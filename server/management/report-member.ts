@@ -2,11 +2,11 @@ import { formatEpochIds } from '../../election/history-origin.ts';
 import type { LearnerReport, MemberReport } from '../admin/member-report.ts';
 import type { Config } from '../config/config-type.ts';
 import { HIDDEN } from '../config/given-settings.ts';
+import type { ClientService } from '../connection/client-service.ts';
 import type { Epochs } from '../history/epochs.ts';
 import { LeadingRole } from '../role/leader/leading-role.ts';
 import type { Member } from '../role/member.ts';
 import type { MemberDirectory } from '../role/member-directory.ts';
-import type { ServerMode } from '../server-mode.ts';
 
 export type ReportedMember = {
   readonly serverId: number;
@@ -16,8 +16,11 @@ export type ReportedMember = {
   readonly epochs: Pick<Epochs, 'ids'>;
 };
 
-/** Returns what a member knows of itself and its ensemble. @param mode null without a service */
-export function reportMember(parts: ReportedMember, mode: ServerMode | null): MemberReport {
+/** Returns what a member knows of itself and its ensemble. */
+export function reportMember(
+  parts: ReportedMember,
+  { mode, keeper }: Pick<ClientService, 'mode' | 'keeper'>,
+): MemberReport {
   const { serverId, config, member, directory, epochs } = parts;
   const showsSettings = config.fourLetterWords.has('conf');
   const hasLeader = mode !== null && mode !== 'read-only';
@@ -33,6 +36,9 @@ export function reportMember(parts: ReportedMember, mode: ServerMode | null): Me
     addresses: directory.addresses,
     learners: showsSettings ? learners : learners.map(withoutValues),
     settings: showsSettings ? directory.settings : null,
+    ...(hasLeader &&
+      mode !== 'witness' &&
+      keeper?.isAnnounced === false && { withholdsKeeperFlags: true }),
   };
 }
 

@@ -20,6 +20,7 @@ export type ModelServer = {
   state: 'up' | 'down' | 'looking';
   isWitness: boolean;
   settings: SettingValues;
+  withholdsKeeperFlags?: true;
   startedMs: number;
   receivedCount: number;
 };
@@ -183,5 +184,6 @@ function reportOf(server: ModelServer): MemberReport {
       differences: compareSettings(it.settings, settings),
     })),
     settings: { ...settings, observerMasterPort: '0' },
+    ...(server.withholdsKeeperFlags && { withholdsKeeperFlags: true }),
   };
 }

@@ -359,3 +359,12 @@ for (const kind of MODEL_KINDS) {
     assert.deepEqual(resultOf(await status(network, { ...previous, own })), FINE);
   });
 }
+
+test('the result says when ClickHouse gets no feature flags', async () => {
+  const network = new ModelNetwork();
+  const ensemble = network.add('okapi', linesOf(1, 2, 3));
+  assert.doesNotMatch(reportText(await status(network, 'zk2,zk1')).join('\n'), /warning/);
+  ensemble.server(2).withholdsKeeperFlags = true;
+  const text = reportText(await status(network, 'zk2,zk1')).join('\n');
+  assert.match(text, /^warning: ClickHouse gets no feature flags, because a member lacks/m);
+});

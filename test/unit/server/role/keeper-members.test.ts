@@ -104,7 +104,9 @@ test('after a start of all servers, they wait for a member that nobody has seen'
   await script.until(() => script.modeOf(1) !== null && script.modeOf(2) !== null);
   assert.deepEqual(await announcing(script), []);
   assert.match(script.narrative.join('\n'), /withholding the feature flags.*notSeen\D+3/);
+  assert.match(await script.client(1).word('memb'), /"withholdsKeeperFlags":true/);
   await restart(script, 3, true);
+  assert.doesNotMatch(await script.client(1).word('memb'), /withholds/);
   assert.deepEqual(await announcing(script), [1, 2, 3]);
 });
 

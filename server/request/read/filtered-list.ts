@@ -31,17 +31,12 @@ export function* filteredList(read: ListRead): Generator<void, ErrorCode> {
   const children: number[] = [];
   const bytes = yield* select(read, node, { filter, withStat, withData }, children);
   if (bytes < 0) return bytes as ErrorCode;
-  writer.writeCount(children.length);
   const skippedBytes = tree.pathLength(node) + 1;
-  for (let i = 0; i < children.length; i++) {
-    const { offset } = writer;
-    tree.writePath(children[i]!, skippedBytes, writer);
-    if (read.isDue(writer.offset - offset)) yield;
-  }
+  yield* read.writeVector(children, (child) => tree.writePath(child, skippedBytes, writer));
   if (type !== OpCode.getChildren) tree.writeStat(node, writer);
   if (hasDetails) {
-    yield* writeEach(read, withStat ? children : [], 'writeStat');
-    yield* writeEach(read, withData ? children : [], 'writeData');
+    yield* read.writeVector(withStat ? children : [], (child) => tree.writeStat(child, writer));
+    yield* read.writeVector(withData ? children : [], (child) => tree.writeData(child, writer));
   }
   if (watch) read.watch('children');
   read.recordBytes(bytes);
@@ -76,18 +71,4 @@ function* select(
     if (read.isDue()) yield;
   }
   return totalBytes;
-}
-
-function* writeEach(
-  read: ListRead,
-  nodes: readonly number[],
-  write: 'writeStat' | 'writeData',
-): Generator<void, void> {
-  const { tree, writer } = read;
-  writer.writeCount(nodes.length);
-  for (let i = 0; i < nodes.length; i++) {
-    const { offset } = writer;
-    tree[write](nodes[i]!, writer);
-    if (read.isDue(writer.offset - offset)) yield;
-  }
 }

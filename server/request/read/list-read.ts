@@ -138,6 +138,17 @@ export class ListRead extends NodeRead<TreeMoment> {
 
   // -- the reply ----------------------------------------------------------------------------------
 
+  /** Writes a vector with an element for each node, in steps. */
+  *writeVector(nodes: readonly number[], write: (node: number) => void): Generator<void, void> {
+    const { writer } = this;
+    writer.writeCount(nodes.length);
+    for (let i = 0; i < nodes.length; i++) {
+      const { offset } = writer;
+      write(nodes[i]!);
+      if (this.isDue(writer.offset - offset)) yield;
+    }
+  }
+
   endChunk(): void {
     const { writer } = this;
     if (writer.offset === 0) return;

@@ -29,12 +29,7 @@ export function* listRecursive(read: ListRead): Generator<void, ErrorCode> {
     }
     if (read.isDue()) yield;
   }
-  writer.writeCount(nodes.length);
-  for (let i = 0; i < nodes.length; i++) {
-    const { offset } = writer;
-    tree.writePath(nodes[i]!, 0, writer);
-    if (read.isDue(writer.offset - offset)) yield;
-  }
+  yield* read.writeVector(nodes, (node) => tree.writePath(node, 0, writer));
   read.recordBytes(totalBytes);
   return ErrorCode.OK;
 }

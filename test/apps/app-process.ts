@@ -5,10 +5,10 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { type IncomingMessage, request } from 'node:http';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
-import { skipUnless } from '../interop/program.ts';
 import { findJava } from '../support/apache-server.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { until } from '../support/ensemble.ts';
+import { skipUnless } from '../support/program.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { assertLoopbackOnly } from './loopback-only.ts';
 

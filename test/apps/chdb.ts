@@ -5,8 +5,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
-import { skipUnless } from '../interop/program.ts';
 import { ChildHandle } from '../support/child-handle.ts';
+import { skipUnless } from '../support/program.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { assertLoopbackOnly } from './loopback-only.ts';
 

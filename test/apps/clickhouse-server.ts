@@ -1,7 +1,7 @@
 /** A server of Debian's `clickhouse-server`, with a configuration and a directory of its own. */
 import { existsSync } from 'node:fs';
-import { skipUnless } from '../interop/program.ts';
 import { freePort } from '../support/free-port.ts';
+import { skipUnless } from '../support/program.ts';
 import { AppProcess, numbersIn, post } from './app-process.ts';
 import type { RecordStore } from './numbered-records.ts';
 

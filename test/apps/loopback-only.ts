@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { skipUnless } from '../interop/program.ts';
+import { skipUnless } from '../support/program.ts';
 
 /** Holds the name of the namespace that the test file has left. */
 const OUTER_NAMESPACE = 'OKAPI_OUTER_NAMESPACE';

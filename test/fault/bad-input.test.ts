@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { OpCode } from '../../protocol/op-code.ts';
-import { TARGETS } from '../interop/targets.ts';
+import { TARGETS } from '../support/targets.ts';
 import { type BadInput, BEFORE_THE_HANDSHAKE, WITH_A_SESSION } from './bad-input-cases.ts';
 import { connectRequest, frame, RawClient, request } from './bad-input-raw-client.ts';
 import { Witness } from './bad-input-witness.ts';

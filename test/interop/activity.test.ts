@@ -13,9 +13,9 @@ import { int64ToHex } from '../../protocol/int64.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, until } from '../support/ensemble.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram, skipUnless } from './program.ts';
-import { TemporaryRun } from './temporary-run.ts';
+import { TemporaryRun } from '../support/temporary-run.ts';
 
 const PYTHON = '/usr/bin/python3';
 const SCREEN = path.resolve(import.meta.dirname, '../../../test/interop/python/screen_session.py');

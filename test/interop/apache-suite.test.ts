@@ -8,10 +8,10 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { mavenJars } from '../support/maven-jars.ts';
+import { runProgram, skipUnless } from '../support/program.ts';
+import { OKAPI } from '../support/targets.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { JAVA_FOLDER, javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
-import { runProgram, skipUnless } from './program.ts';
-import { OKAPI } from './targets.ts';
 
 const SUITE = path.join(JAVA_FOLDER, 'target/suite');
 

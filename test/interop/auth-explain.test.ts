@@ -12,11 +12,11 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import { Random } from '../support/random.ts';
+import { startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
+import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import type { TestServer } from '../support/test-server.ts';
-import { runProgram } from './program.ts';
-import { startWithSasl, USERS, writeJaasFile } from './sasl-servers.ts';
-import { APACHE, OKAPI, type Target } from './targets.ts';
 
 const SETTINGS = { superUser: 'müller', letAnySaslUserDoX: 'anybody' };
 

@@ -20,9 +20,9 @@ import { makeCertificates } from '../support/certificates.ts';
 import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
+import { SASL_PROVIDER, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
-import { SASL_PROVIDER, USERS, writeJaasFile } from './sasl-servers.ts';
 
 type Installation = {
   readonly config?: Readonly<Record<string, string>>;

@@ -7,9 +7,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { withControl } from '../support/controls.ts';
+import { runChecks, runProgram, skipUnless } from '../support/program.ts';
+import { APACHE, OKAPI, TARGETS, type Target } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
-import { runChecks, runProgram, skipUnless } from './program.ts';
-import { APACHE, OKAPI, TARGETS, type Target } from './targets.ts';
 import { type Step, type Transcript, typeScript } from './typed-session.ts';
 
 const CLI_MT = '/usr/lib/zookeeper/bin/cli_mt';

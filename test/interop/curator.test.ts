@@ -6,9 +6,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
 import { withControl } from '../support/controls.ts';
+import { runChecks, skipUnless } from '../support/program.ts';
+import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import { JAVA_CLASSES, javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
-import { runChecks, skipUnless } from './program.ts';
-import { APACHE, OKAPI, type Target } from './targets.ts';
 
 const DEBIAN_JARS = [
   'curator-recipes.jar',

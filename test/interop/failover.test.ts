@@ -10,8 +10,8 @@ import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { Ensemble, until } from '../support/ensemble.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { type Program, runChecks, skipUnless } from '../support/program.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
-import { type Program, runChecks, skipUnless } from './program.ts';
 import { typeScript, ZKCLI_PATTERNS } from './typed-session.ts';
 
 const KILLS = 2;

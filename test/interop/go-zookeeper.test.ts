@@ -5,9 +5,9 @@ import path from 'node:path';
 import { before, describe, test } from 'node:test';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
 import { withControl } from '../support/controls.ts';
+import { runChecks, runProgram, skipUnless } from '../support/program.ts';
+import { TARGETS } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
-import { runChecks, runProgram, skipUnless } from './program.ts';
-import { TARGETS } from './targets.ts';
 
 const GO_FOLDER = path.resolve(import.meta.dirname, '../../../test/interop/go');
 const SKIP_GO = skipUnless(

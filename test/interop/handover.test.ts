@@ -9,8 +9,8 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberPlan, until } from '../support/ensemble.ts';
 import { EventQueue } from '../support/event-queue.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram } from './program.ts';
 
 const TIMEOUT_MS = 60_000;
 

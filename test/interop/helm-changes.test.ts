@@ -6,6 +6,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { issue, keyStoreOf } from '../support/pki.ts';
+import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import {
   helm,
@@ -15,7 +16,6 @@ import {
   skipWithoutHelm,
   writeParent,
 } from './helm.ts';
-import { runProgram } from './program.ts';
 
 const KINDS: Record<string, string[]> = {
   '/api/v1': ['Pod', 'PersistentVolumeClaim', 'Secret', 'ServiceAccount', 'Service', 'ConfigMap'],

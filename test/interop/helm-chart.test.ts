@@ -9,6 +9,7 @@ import { connect as connectTls } from 'node:tls';
 import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { ContainerScripts } from '../unit/cli/container/container-process.ts';
 import {
@@ -20,7 +21,6 @@ import {
   render,
   skipWithoutHelm,
 } from './helm.ts';
-import { runProgram } from './program.ts';
 
 const SECURE = 'tls.secret=zk,token.secret=zk,jaas.secret=users,jaas.required=true';
 

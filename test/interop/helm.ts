@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
-import { type ProgramResult, runProgram } from './program.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 
 const { parseAllDocuments } = createRequire(import.meta.url)('yaml');
 

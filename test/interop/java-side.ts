@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { QUICK_JVM } from '../support/apache-server.ts';
 import { MAVEN_JARS, mavenJars } from '../support/maven-jars.ts';
-import { skipUnless } from './program.ts';
+import { skipUnless } from '../support/program.ts';
 
 /** The Maven project with the jars of ZooKeeper and Curator, and the Java programs of the tests. */
 export const JAVA_FOLDER: string = path.resolve(import.meta.dirname, '../../../test/interop/java');

@@ -7,8 +7,8 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
 import { withControl } from '../support/controls.ts';
-import { runChecks, runProgram, skipUnless } from './program.ts';
-import { OKAPI, TARGETS } from './targets.ts';
+import { runChecks, runProgram, skipUnless } from '../support/program.ts';
+import { OKAPI, TARGETS } from '../support/targets.ts';
 
 const PYTHON_FOLDER = path.resolve(import.meta.dirname, '../../../test/interop/python');
 const VENV_PYTHON = path.join(PYTHON_FOLDER, 'target/venv/bin/python');

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { loadConfig } from '../../failover/config/load-config.ts';
 import type { Remark } from '../../failover/config/remark.ts';
 import { SYSTEM_CONFIG_FILES } from '../../failover/io/system-config-files.ts';
-import { runProgram, skipUnless } from './program.ts';
+import { runProgram, skipUnless } from '../support/program.ts';
 
 const VECTORS = path.resolve(import.meta.dirname, '../../../test/vectors/keepalived');
 const isInstalled = spawnSync('keepalived', ['-v']).error === undefined;

@@ -14,14 +14,14 @@ import { freePort } from '../support/free-port.ts';
 import { AES_TYPES, Kdc, skipWithoutKdc } from '../support/kdc.ts';
 import { encodeKeytab, keytabEntry } from '../support/kerberos-tickets.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { runProgram, skipUnless } from '../support/program.ts';
+import { SASL_TARGETS, saslProperties } from '../support/sasl-servers.ts';
+import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { NAME_RULE_CASES } from '../vectors/kerberos/name-rule-cases.ts';
 import { JAVA_FOLDER, javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
 import { writeLargeTicketCache } from './large-ticket.ts';
-import { runProgram, skipUnless } from './program.ts';
-import { SASL_TARGETS, saslProperties } from './sasl-servers.ts';
 import { javaProgram } from './secure-servers.ts';
-import { APACHE, OKAPI, type Target } from './targets.ts';
 
 /** Debian's Python, which has the package python3-kerberos. */
 const PYTHON = '/usr/bin/python3';

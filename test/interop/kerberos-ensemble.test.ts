@@ -16,8 +16,8 @@ import { Ensemble, type MemberPlan, until } from '../support/ensemble.ts';
 import { Kdc, skipWithoutKdc } from '../support/kdc.ts';
 import { makeLogin } from '../support/kerberos-tickets.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import { Random } from '../support/random.ts';
-import { runProgram } from './program.ts';
 
 const REQUIRED = {
   'quorum.auth.enableSasl': 'true',

@@ -15,10 +15,10 @@ import { KERBEROS_MODULE } from '../../lib/kerberos/login-options.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { AES_TYPES, Kdc, skipWithoutKdc } from '../support/kdc.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
+import { saslProperties } from '../support/sasl-servers.ts';
+import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
-import { runProgram } from './program.ts';
-import { saslProperties } from './sasl-servers.ts';
-import { APACHE, OKAPI, type Target } from './targets.ts';
 
 const SERVICE = 'zookeeper/localhost';
 

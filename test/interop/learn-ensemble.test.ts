@@ -7,8 +7,8 @@ import { digestId } from '../../client/digest-id.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, until } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram } from './program.ts';
 
 const OKAPI = { kind: 'okapi' } as const;
 const SUPER_DIGEST = 'DigestAuthenticationProvider.superDigest';

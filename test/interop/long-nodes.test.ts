@@ -7,9 +7,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
+import { TARGETS } from '../support/targets.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
-import { type ProgramResult, runProgram } from './program.ts';
-import { TARGETS } from './targets.ts';
 
 const PYTHON_FOLDER = path.resolve(import.meta.dirname, '../../../test/interop/python');
 const VENV_PYTHON = path.join(PYTHON_FOLDER, 'target/venv/bin/python');

@@ -7,7 +7,7 @@ import { digestId } from '../../client/digest-id.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, until } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from './program.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 
 const AUTH = ['--auth', 'digest:super:secret'] as const;
 

@@ -9,6 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type MemberKind } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { commandsOf } from './ensemble/guide.ts';
 import {
@@ -18,7 +19,6 @@ import {
   countsFalseAlarms,
 } from './ensemble/members-agree.ts';
 import { SessionHolder, SteadyWriter } from './ensemble/steady-clients.ts';
-import { runProgram } from './program.ts';
 
 const GUIDE = 'migration.md';
 const SIDS = [1, 2, 3] as const;

@@ -14,9 +14,9 @@ import {
   makeCertificates,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
+import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { JAVA_CLASSES, javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
-import { runProgram } from './program.ts';
 
 type Case = IssueOptions & {
   readonly when: string;

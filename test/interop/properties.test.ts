@@ -4,9 +4,9 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { parseProperties } from '../../server/config/properties.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { runProgram } from '../support/program.ts';
 import { Random } from '../support/random.ts';
 import { JAVA_FOLDER, SMALL_JVM } from './java-side.ts';
-import { runProgram } from './program.ts';
 
 const SEEDS = 20_000;
 const MAX_PIECES = 14;

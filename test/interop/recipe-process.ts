@@ -4,8 +4,8 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { ChildHandle } from '../support/child-handle.ts';
+import { skipUnless } from '../support/program.ts';
 import { javaClasspath, skipWithoutJavaSide } from './java-side.ts';
-import { skipUnless } from './program.ts';
 
 const PYTHON_FOLDER = path.resolve(import.meta.dirname, '../../../test/interop/python');
 const PYTHON = path.join(PYTHON_FOLDER, 'target/venv/bin/python');

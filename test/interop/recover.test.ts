@@ -11,8 +11,8 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
 import { Ensemble, type EnsembleMember, epochsOf, until } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram } from './program.ts';
 
 function okapi(...args: readonly string[]): Promise<ProgramResult> {
   const command = process.execPath;

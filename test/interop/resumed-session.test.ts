@@ -8,7 +8,7 @@ import { describe, test } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
-import { runChecks, skipUnless } from './program.ts';
+import { runChecks, skipUnless } from '../support/program.ts';
 
 const RESUME_PY = path.resolve(import.meta.dirname, '../../../test/interop/python/resume.py');
 const OBSERVER = 3;

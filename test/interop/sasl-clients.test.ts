@@ -10,15 +10,21 @@ import { connect, ErrorCode, Permission } from '../../client/index.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
-import { skipWithoutJavaSide } from './java-side.ts';
-import { type Program, type ProgramResult, runChecks, runProgram, skipUnless } from './program.ts';
+import {
+  type Program,
+  type ProgramResult,
+  runChecks,
+  runProgram,
+  skipUnless,
+} from '../support/program.ts';
 import {
   SASL_TARGETS,
   saslProperties,
   startWithSasl,
   USERS,
   writeJaasFile,
-} from './sasl-servers.ts';
+} from '../support/sasl-servers.ts';
+import { skipWithoutJavaSide } from './java-side.ts';
 import { javaProgram } from './secure-servers.ts';
 
 const IP = 'ip:127.0.0.1';

@@ -8,8 +8,8 @@ import { type DigestFacts, digestResponse } from '../../lib/sasl/digest-md5/dige
 import { OpCode } from '../../protocol/op-code.ts';
 import { WireClient } from '../differential/wire-client.ts';
 import { handshakeFrame, ReceivedFrames, requestFrame } from '../sim/network-client.ts';
+import { SASL_TARGETS, startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import type { TestServer } from '../support/test-server.ts';
-import { SASL_TARGETS, startWithSasl, USERS, writeJaasFile } from './sasl-servers.ts';
 
 const CHALLENGE =
   /^realm="zk-sasl-md5",nonce="([A-Za-z0-9+/]{40})",charset=utf-8,algorithm=md5-sess$/;

@@ -11,10 +11,10 @@ import {
   skipWithoutCertificates,
 } from '../support/certificates.ts';
 import { withControl } from '../support/controls.ts';
+import { runProgram } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { skipWithoutJavaSide } from './java-side.ts';
-import { runProgram } from './program.ts';
 import { issueTo, javaProgram, javaSettings, startSecure } from './secure-servers.ts';
 
 const skip = skipWithoutCertificates() || skipWithoutJavaSide();

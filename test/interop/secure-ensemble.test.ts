@@ -9,8 +9,8 @@ import { connect as connectTls } from 'node:tls';
 import { findApache, QUICK_JVM, skipWithoutApache } from '../support/apache-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram, skipUnless } from './program.ts';
 
 const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 const PYTHON = path.join(REPOSITORY, 'test/interop/python/target/venv/bin/python');

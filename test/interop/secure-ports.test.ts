@@ -21,10 +21,10 @@ import { withControl } from '../support/controls.ts';
 import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { runProgram } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { skipWithoutJavaSide } from './java-side.ts';
-import { runProgram } from './program.ts';
 import { javaProgram, javaSettings, startSecure } from './secure-servers.ts';
 
 const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;

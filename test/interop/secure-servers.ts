@@ -7,10 +7,10 @@ import { promisify } from 'node:util';
 import { type Certificates, STORE_PASSWORD, type StoreFiles } from '../support/certificates.ts';
 import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
+import type { Program } from '../support/program.ts';
 import type { ServerKind } from '../support/servers.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { javaClasspath, SMALL_JVM } from './java-side.ts';
-import type { Program } from './program.ts';
 
 const run = promisify(execFile);
 

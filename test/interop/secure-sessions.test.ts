@@ -14,10 +14,10 @@ import {
 import { withControl } from '../support/controls.ts';
 import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { runChecks, runProgram, skipUnless } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { skipWithoutJavaSide } from './java-side.ts';
-import { runChecks, runProgram, skipUnless } from './program.ts';
 import { issueTo, javaProgram, javaSettings, startSecure } from './secure-servers.ts';
 
 const PYTHON_FOLDER = path.resolve(import.meta.dirname, '../../../test/interop/python');

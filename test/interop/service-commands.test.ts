@@ -13,8 +13,8 @@ import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram, skipUnless } from './program.ts';
 
 const ZK_SERVER = '/usr/share/zookeeper/bin/zkServer.sh';
 const WITHOUT_SCRIPT = skipUnless(

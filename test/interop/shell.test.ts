@@ -7,9 +7,9 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { freePort } from '../support/free-port.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
+import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
-import { type ProgramResult, runProgram } from './program.ts';
-import { APACHE, OKAPI, type Target } from './targets.ts';
 import { type Step, typeScript, ZKCLI_PATTERNS } from './typed-session.ts';
 import { ZKCLI_3_9_SCRIPT, ZKCLI_CHROOT_SCRIPT } from './zkcli-script.ts';
 

@@ -6,8 +6,8 @@ import { describe, it } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberKind, until } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram } from './program.ts';
 
 const VERSIONS: Readonly<Record<MemberKind, string>> = {
   okapi: 'okapi \\d+\\.\\d+\\.\\d+',

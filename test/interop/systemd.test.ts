@@ -10,8 +10,8 @@ import { ChildHandle } from '../support/child-handle.ts';
 import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { runProgram, skipUnless } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { runProgram, skipUnless } from './program.ts';
 
 const hasProgram = (name: string): boolean => spawnSync(name, ['--version']).error === undefined;
 const skip = skipUnless(

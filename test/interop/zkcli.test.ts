@@ -7,10 +7,10 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { runProgram, skipUnless } from '../support/program.ts';
+import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
-import { runProgram, skipUnless } from './program.ts';
-import { APACHE, OKAPI, type Target } from './targets.ts';
 import { type Step, type Transcript, typeScript, ZKCLI_PATTERNS } from './typed-session.ts';
 import { ZKCLI_3_9_SCRIPT, ZKCLI_CHROOT_SCRIPT, ZKCLI_SCRIPT } from './zkcli-script.ts';
 

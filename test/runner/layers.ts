@@ -10,6 +10,7 @@ import { USUAL_THREADS } from '../support/socket-threads.ts';
 export type Layer =
   | 'unit'
   | 'slow'
+  | 'e2e'
   | 'interop'
   | 'differential'
   | 'fault'
@@ -36,6 +37,7 @@ const SERVERS: LayerFacts = { concurrency: 1, timeoutMs: 900_000, socketThreads:
 export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   unit: { concurrency: availableParallelism(), timeoutMs: 1_200_000, socketThreads: 0 },
   slow: { concurrency: availableParallelism(), timeoutMs: 600_000, socketThreads: 0 },
+  e2e: SERVERS,
   interop: SERVERS,
   differential: { ...SERVERS, timeoutMs: 1_200_000 },
   fault: SERVERS,

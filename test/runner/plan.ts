@@ -28,6 +28,7 @@ export type Plan = {
 const WITHOUT_THREADS = {
   differential: ['reaping'],
   console: ['serving'],
+  e2e: ['revocation', 'socket-threads', 'tree-api'],
   interop: [
     'activity',
     'admin-commands',
@@ -37,9 +38,6 @@ const WITHOUT_THREADS = {
     'http-api',
     'long-nodes',
     'resumed-session',
-    'revocation',
-    'socket-threads',
-    'tree-api',
   ],
   fault: [
     'bad-input',
@@ -72,7 +70,7 @@ const NEEDS_NO_THREADS =
 
 /** Files that use a third of a core or less, because they wait for sessions and timeouts. */
 const MOSTLY_WAITS =
-  /interop\/(apache-suite|client-sessions|console-members|kazoo|local-console|vip-lease)\.test/;
+  /(e2e|interop)\/(apache-suite|client-sessions|console-members|kazoo|local-console|vip-lease)\.test/;
 
 /** Files of the layer `slow` that start no processes and read no real clock. */
 const ONLY_COMPUTES = [
@@ -119,15 +117,17 @@ export function planOf(files: readonly TestFile[]): Plan {
 export function planOfAll(): Plan {
   const waits = ({ source }: TestFile): boolean => MOSTLY_WAITS.test(source);
   const computes = ({ source }: TestFile): boolean => ONLY_COMPUTES.some((it) => it.test(source));
+  const servers = [...withThreads('interop'), ...withThreads('e2e')];
   // The layer with the shortest files is last, so that no long file runs alone at the end.
   const files = [
     ...withThreads('differential'),
     ...withThreads('console'),
-    ...withThreads('interop').filter((file) => !waits(file)),
+    ...servers.filter((file) => !waits(file)),
     SOME_SEEDS_WITHOUT_THREADS,
     ...withoutThreads('differential'),
     ...withoutThreads('console'),
     ...withoutThreads('interop'),
+    ...withoutThreads('e2e'),
     ...filesOf('slow').filter((file) => !computes(file)),
   ];
   const lanes = [
@@ -141,7 +141,7 @@ export function planOfAll(): Plan {
       {
         files: withoutControls(files),
         lanes: lanes.map(withoutControls),
-        waiting: withoutControls(withThreads('interop').filter(waits)),
+        waiting: withoutControls(servers.filter(waits)),
         concurrency: 3,
       },
       // These have a light load, and mostly wait. The full load needs both cores.

@@ -1,7 +1,7 @@
 /** Runs command lines with `okapi` as a user does who pastes them into a shell. */
 import assert from 'node:assert/strict';
-import { type ProgramResult, runProgram } from '../interop/program.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { PATIENCE_MS } from './members.ts';
 
 /** @param servers those of each command that names none */

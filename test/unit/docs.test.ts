@@ -58,7 +58,7 @@ test('each advisory in the table of SECURITY.md has a test with its id in the ti
   const ids = [...page.matchAll(/^\| (CVE-[\d-]+) /gm)].map(([, id = '']) => id);
   assert.ok(ids.length > 0);
   let titles = '';
-  for (const layer of ['test/unit', 'test/interop']) {
+  for (const layer of ['test/unit', 'test/e2e', 'test/interop']) {
     const folder = path.join(REPOSITORY, layer);
     for (const name of await readdir(folder, { recursive: layer === 'test/unit' })) {
       if (!name.endsWith('.test.ts')) continue;

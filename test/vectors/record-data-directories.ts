@@ -5,9 +5,9 @@
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readServerState } from '../interop/takeover/server-state.ts';
-import { SUPER_DIGEST } from '../interop/targets.ts';
 import { type ApacheRelease, findReleases } from '../support/apache-releases.ts';
 import { startApache } from '../support/apache-server.ts';
+import { SUPER_DIGEST } from '../support/targets.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { fillServer, toRecord } from './fill-server.ts';
 import { keepFiles } from './keep-files.ts';

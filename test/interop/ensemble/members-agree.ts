@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { connect } from '../../../client/io/connect.ts';
 import { CONFIG_PATH } from '../../../protocol/path.ts';
 import type { Ensemble, EnsembleMember } from '../../support/ensemble.ts';
+import { SUPER_DIGEST } from '../../support/targets.ts';
 import {
   differencesOf,
   type NodeView,
@@ -10,7 +11,6 @@ import {
   type ServerState,
 } from '../takeover/server-state.ts';
 import type { Address } from '../takeover/wire-session.ts';
-import { SUPER_DIGEST } from '../targets.ts';
 
 /**
  * Settings that these tests need in every zoo.cfg: a superuser, who sees unmasked ACLs, and nodes

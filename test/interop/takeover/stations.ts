@@ -5,10 +5,10 @@ import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { type ApacheOptions, startApache } from '../../support/apache-server.ts';
 import { OKAPI_MAIN, startOkapi } from '../../support/okapi-server.ts';
+import { runProgram } from '../../support/program.ts';
+import { SUPER_DIGEST } from '../../support/targets.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import type { TestServer } from '../../support/test-server.ts';
-import { runProgram } from '../program.ts';
-import { SUPER_DIGEST } from '../targets.ts';
 import { LONG_TIMEOUT_MS } from './wire-session.ts';
 
 /** Directories of a server: snapshots, and logs if these are separate. */

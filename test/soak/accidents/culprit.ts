@@ -8,9 +8,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import type { Writable } from 'node:stream';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from '../../interop/java-side.ts';
-import { skipUnless } from '../../interop/program.ts';
 import { findJava } from '../../support/apache-server.ts';
 import { ChildHandle } from '../../support/child-handle.ts';
+import { skipUnless } from '../../support/program.ts';
 
 const SOURCES = path.resolve(import.meta.dirname, '../../../../test/soak/accidents');
 const PYTHON = path.resolve(SOURCES, '../../interop/python/target/venv/bin/python');

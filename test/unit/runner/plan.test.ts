@@ -48,7 +48,7 @@ const ONLY_WITHOUT_THREADS = [
   'test/interop/sasl-ensemble.test.ts',
 ];
 
-for (const layer of ['interop', 'differential', 'fault', 'console'] as const) {
+for (const layer of ['e2e', 'interop', 'differential', 'fault', 'console'] as const) {
   test(`all runs each file of ${layer}, most with socket threads, and some both ways`, () => {
     const sourcesWith = (...counts: number[]): string[] =>
       files

@@ -7,6 +7,7 @@ import { ROOT } from '../runner/layers.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import {
   CAN_COUNT_THREADS,
   checkSocketThreads,
@@ -15,7 +16,6 @@ import {
 } from '../support/socket-threads.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { ContainerScripts } from '../unit/cli/container/container-process.ts';
-import { runProgram } from './program.ts';
 
 const SERVING = /serving clients/;
 const isBelowRunner = process.env['OKAPI_TEST_PROGRESS'] !== undefined;

@@ -11,9 +11,9 @@ import {
 import { Ensemble } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
-import { type ProgramResult, runProgram } from './program.ts';
 
 describe('okapi commands with TLS', { skip: skipWithoutCertificates('pem') }, () => {
   let temp: TempDir;

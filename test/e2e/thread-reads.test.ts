@@ -18,8 +18,8 @@ import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { issue, keyStoreOf } from '../support/pki.ts';
+import { saslProperties, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { saslProperties, USERS, writeJaasFile } from './sasl-servers.ts';
 
 const HOST = '127.0.0.1';
 const NO_AUTH = { code: ErrorCode.NOAUTH };

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { OKAPI_MAIN } from './okapi-server.ts';
 
 /** A run of `okapi server --temporary`. */
 export class TemporaryRun {

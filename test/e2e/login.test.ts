@@ -11,11 +11,11 @@ import { connect, Permission } from '../../client/index.ts';
 import { openEnsemble } from '../../failover/lease/io/open-ensemble.ts';
 import type { ReadResult } from '../../failover/lease/ports.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
+import { startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
+import { OKAPI } from '../support/targets.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
-import { type ProgramResult, runProgram, skipUnless } from './program.ts';
-import { startWithSasl, USERS, writeJaasFile } from './sasl-servers.ts';
-import { OKAPI } from './targets.ts';
 
 const skipWithoutScript = skipUnless(
   spawnSync('script', ['--version']).status === 0,

@@ -1,7 +1,7 @@
 import type { TestContext } from 'node:test';
-import { skipWithoutApache, startApache } from '../support/apache-server.ts';
-import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
-import type { TestServer } from '../support/test-server.ts';
+import { skipWithoutApache, startApache } from './apache-server.ts';
+import { skipWithoutOkapi, startOkapi } from './okapi-server.ts';
+import type { TestServer } from './test-server.ts';
 
 /**
  * A server for tests with real clients. Apache ZooKeeper comes first, which shows that the test

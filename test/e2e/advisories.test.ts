@@ -12,8 +12,8 @@ import { makeCertificates, skipWithoutCertificates } from '../support/certificat
 import { Ensemble, until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { OKAPI_MAIN, type OkapiOptions, startOkapi } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { runProgram } from './program.ts';
 
 const WITH_OPENSSL = { skip: skipWithoutCertificates('pem') };
 const MEMBERS = { 1: { kind: 'okapi' }, 2: { kind: 'okapi' }, 3: { kind: 'okapi' } } as const;

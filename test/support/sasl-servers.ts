@@ -1,10 +1,10 @@
 /** Servers whose clients authenticate by SASL, and the JAAS file of both sides. */
 import { writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
-import { OTHER_WAY } from '../support/socket-threads.ts';
-import { makeTempDir } from '../support/temp-dir.ts';
-import type { TestServer } from '../support/test-server.ts';
+import { OTHER_WAY } from './socket-threads.ts';
 import { APACHE, OKAPI, type Target } from './targets.ts';
+import { makeTempDir } from './temp-dir.ts';
+import type { TestServer } from './test-server.ts';
 
 export const SASL_PROVIDER = 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider';
 const LOGIN_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule required';

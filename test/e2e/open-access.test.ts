@@ -5,8 +5,8 @@ import { connect } from '../../client/io/connect.ts';
 import { READ_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { until } from '../support/ensemble.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { runProgram } from './program.ts';
 
 test('the start and the doctor list what is open, with the stored ACL of /', async (t) => {
   const temp = await makeTempDir('open-access');

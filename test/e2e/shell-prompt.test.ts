@@ -9,12 +9,12 @@ import { stripVTControlCharacters } from 'node:util';
 import { lendClient } from '../../cli/shell/lend-client.ts';
 import { digestId } from '../../client/digest-id.ts';
 import { connect } from '../../client/io/connect.ts';
+import { skipUnless } from '../support/program.ts';
+import { OKAPI } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
-import { skipUnless } from './program.ts';
-import { OKAPI } from './targets.ts';
 
 const MAIN = path.resolve(import.meta.dirname, '../../cli/main.js');
-const IN_TERMINAL = path.resolve(import.meta.dirname, '../../../test/interop/in-terminal.py');
+const IN_TERMINAL = path.resolve(import.meta.dirname, '../../../test/e2e/in-terminal.py');
 const skip = OKAPI.skip || skipUnless(spawnSync('python3', ['-V']).status === 0, 'no python3');
 
 const PROMPT = /\n127\S* [^\n]*> $/;

@@ -7,9 +7,9 @@ import { CreateMode, digestId, int64ToHex, connect as openClient } from '../../c
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram } from './program.ts';
 
 const skip = skipWithoutOkapi();
 

@@ -12,8 +12,8 @@ import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { type ProgramResult, runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { type ProgramResult, runProgram } from './program.ts';
 
 const TIMEOUT_MS = 120_000;
 const SIDS = [1, 2, 3];

@@ -9,9 +9,9 @@ import { lookUpProcess } from '../../cli/control/io/process-lookup.ts';
 import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { runProgram } from './program.ts';
-import { TemporaryRun } from './temporary-run.ts';
+import { TemporaryRun } from '../support/temporary-run.ts';
 
 async function start(t: TestContext, ...args: string[]): Promise<[TemporaryRun, string]> {
   const temp = await makeTempDir('try');

@@ -34,10 +34,10 @@ if (!((major === 20 && minor >= 19) || (major === 22 && minor >= 3) || major > 2
   };
   // The bundle has all modules in few files, which load faster. It is outdated if the compiler has
   // run alone since.
-  const hasBundle = timeOf('./bundle/run-command.js') > timeOf('../.tsbuildinfo');
-  const loaded: Promise<typeof import('./io/run-command.ts')> = hasBundle
+  const hasBundle = timeOf('./bundle/run-process.js') > timeOf('../.tsbuildinfo');
+  const loaded: Promise<typeof import('./run-process.ts')> = hasBundle
     ? // @ts-expect-error: write-bundle.ts creates it after the types are checked.
-      import('./bundle/run-command.js')
-    : import('./io/run-command.ts');
+      import('./bundle/run-process.js')
+    : import('./run-process.ts');
   void loaded.then(({ runProcess }) => runProcess(process.argv.slice(2)));
 }

@@ -41,7 +41,7 @@ const bundles = await build([
   // replaced while it runs. It is a script, because Node.js 20 has no code cache for modules.
   {
     ...input,
-    input: { 'server-script': 'cli/server/io/run-server.ts' },
+    input: { 'server-script': 'cli/run/server/io/run-server.ts' },
     output: { ...output, codeSplitting: false },
     plugins: [
       {
@@ -53,7 +53,7 @@ const bundles = await build([
       },
     ],
   },
-  { ...input, input: { 'run-server': 'cli/io/load-server.ts' }, output },
+  { ...input, input: { 'run-server': 'cli/run/server/io/load-server.ts' }, output },
   {
     ...input,
     input: [
@@ -63,22 +63,22 @@ const bundles = await build([
     ],
     output,
   },
-  { ...input, input: 'cli/temporary/io/sweeper-process.ts', output },
-  { ...input, input: 'cli/lock/io/lock-guard-process.ts', output },
+  { ...input, input: 'cli/run/temporary/io/sweeper-process.ts', output },
+  { ...input, input: 'cli/data/lock/io/lock-guard-process.ts', output },
   // Apart from those, so that their files do not split into shared ones.
   { ...input, input: 'server/io/http/past-worker.ts', output: { ...output, codeSplitting: false } },
   // What every command needs is one file. Each command then loads its own files.
   {
     ...input,
-    input: 'cli/io/run-command.ts',
+    input: 'cli/run-process.ts',
     output: {
       ...output,
       codeSplitting: {
         groups: [
           { name: 'start', tags: ['$initial'] },
           // So is what a health check needs, and what else a read needs, which would be 40 files.
-          { name: 'health-check', test: /cli\/status\/io\/run-status\.ts$/ },
-          { name: 'session', test: /cli\/(command\/io\/open-target|node\/get)\.ts$/ },
+          { name: 'health-check', test: /cli\/ensemble\/status\/io\/run-status\.ts$/ },
+          { name: 'session', test: /cli\/(connect\/io\/open-target|data\/node\/get)\.ts$/ },
         ],
       },
     },

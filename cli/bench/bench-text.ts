@@ -1,6 +1,6 @@
 import { type CommandText, JSON_OPTION } from '../command/command.ts';
-import { LOGIN_OPTIONS } from '../login/login-options.ts';
-import { CLIENT_CONFIGURATION } from '../tls/client-configuration-option.ts';
+import { LOGIN_OPTIONS } from '../connect/login/login-options.ts';
+import { CLIENT_CONFIGURATION } from '../connect/tls/client-configuration-option.ts';
 import { CASES } from './cases.ts';
 
 export const benchText: CommandText = {

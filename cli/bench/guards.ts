@@ -1,6 +1,6 @@
 import type { MemberAnswer } from '../../server/ensemble/member-answer.ts';
-import { toPlural } from '../tool/text-table.ts';
-import { pathText } from '../tool/value-text.ts';
+import { toPlural } from '../output/text-table.ts';
+import { pathText } from '../output/value-text.ts';
 import type { RootChildren } from './bench-tree.ts';
 
 /** Exists on every server. */

@@ -1,4 +1,4 @@
-import { toCountText } from '../tool/text-table.ts';
+import { toCountText } from '../output/text-table.ts';
 import {
   FIGURE_NAMES,
   type FigureName,

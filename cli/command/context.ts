@@ -2,11 +2,11 @@ import type { ClientOptions } from '../../client/client-options.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import type { ScratchFile } from '../../lib/spool.ts';
 import type { EnsemblePorts } from '../../server/ensemble/ensemble-ports.ts';
-import type { ApiClient } from '../http/api-client.ts';
-import type { DiskPorts } from '../tool/disk-ports.ts';
-import type { VipPorts } from '../vip/vip-ports.ts';
+import type { ApiClient } from './api-client.ts';
 import type { Arguments } from './arguments.ts';
+import type { DiskPorts } from './disk-ports.ts';
 import type { Environment } from './environment.ts';
+import type { VipPorts } from './vip-ports.ts';
 
 /**
  * All that a command can reach. Each `open…` loads its modules when it is called, so that a command
@@ -28,6 +28,12 @@ export type Context = Environment & {
   openScratch(): Promise<ScratchFile>;
   /** Opens the access to keepalived's files, and to the network of this machine. */
   openVip(args: Arguments): Promise<VipPorts>;
+};
+
+/** A context whose owner closes it after the last command. */
+export type SystemContext = Context & {
+  /** Closes the sessions that commands have opened. */
+  close(): Promise<void>;
 };
 
 export type TargetOptions = {

@@ -17,8 +17,3 @@ export class InvocationError extends Error {
 export class CommandError extends Error {
   override readonly name: string = 'CommandError';
 }
-
-/** The reader has closed the output, as `head` does. The command ends silently with exit code 0. */
-export class OutputClosedError extends Error {
-  override readonly name: string = 'OutputClosedError';
-}

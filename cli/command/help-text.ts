@@ -1,3 +1,5 @@
+import type { TextStyle } from '../output/output.ts';
+import { paint } from '../output/visible-text.ts';
 import {
   type CommandEntry,
   type CommandTable,
@@ -6,8 +8,6 @@ import {
   optionHeading,
   usageOf,
 } from './command.ts';
-import type { TextStyle } from './environment.ts';
-import { paint } from './visible-text.ts';
 
 /** Longer lines are hard to read, even on a wide terminal. */
 const MAX_WIDTH = 100;

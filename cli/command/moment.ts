@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import { MOMENT_FORM, readMoment } from '../../lib/text/moment.ts';
+import type { WallClock } from '../output/output.ts';
 import { parseId } from './arguments.ts';
-import type { WallClock } from './environment.ts';
 import { InvocationError } from './exit.ts';
 
 /** A point in the history of a tree. */

@@ -6,10 +6,11 @@ import { RecoveryError } from '../../storage/recovery-error.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { ExportError } from '../../znodes/transfer/export-lines.ts';
+import { OutputClosedError } from '../output/output.ts';
 import type { Arguments } from './arguments.ts';
 import type { Command } from './command.ts';
 import type { Context } from './context.ts';
-import { CommandError, Exit, InvocationError, OutputClosedError } from './exit.ts';
+import { CommandError, Exit, InvocationError } from './exit.ts';
 import { explainSystemError } from './system-error.ts';
 
 /** Errors of the command line or of a configuration. */

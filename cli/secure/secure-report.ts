@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { shellWord } from '../tool/shell-word.ts';
-import { textTable } from '../tool/text-table.ts';
+import { shellWord } from '../output/shell-word.ts';
+import { textTable } from '../output/text-table.ts';
 import {
   ADMIN,
   AUTHORITY_FILE,

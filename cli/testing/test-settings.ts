@@ -1,7 +1,7 @@
 import { expecting, isRecord, optional, optionsOf } from '../../client/argument-checks.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
 import { findKey, KEY_NAMES } from '../../server/config/keys/keys.ts';
-import { MAX_MEMBERS } from '../temporary/temporary-layout.ts';
+import { MAX_MEMBERS } from '../run/temporary/temporary-layout.ts';
 import type { StartServerOptions } from './test-server.ts';
 
 const DEFAULTS: Readonly<Record<string, string>> = {

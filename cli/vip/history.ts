@@ -2,7 +2,7 @@ import { readVipStatus } from '../../failover/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
-import { textTable } from '../tool/text-table.ts';
+import { textTable } from '../output/text-table.ts';
 import { openSite, SITE_OPTIONS } from './site.ts';
 
 /** Lists the last changes of all machines. */

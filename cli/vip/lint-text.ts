@@ -1,7 +1,7 @@
 import { placeText } from '../../failover/config/place.ts';
 import type { Remark } from '../../failover/config/remark.ts';
 import type { Forecast, Outcome } from '../../failover/forecast/forecast.ts';
-import { textTable, toPlural } from '../tool/text-table.ts';
+import { textTable, toPlural } from '../output/text-table.ts';
 
 /** Returns remarks that differ only in their place together. */
 export function groupRemarks(remarks: readonly Remark[]): readonly (readonly Remark[])[] {

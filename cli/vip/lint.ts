@@ -7,10 +7,10 @@ import { checkMachine } from '../../failover/machine/check-machine.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
+import type { VipPorts } from '../command/vip-ports.ts';
 import { forecastText, groupRemarks, remarkLines, verdictText } from './lint-text.ts';
 import { nameMachines } from './machine-names.ts';
 import { DEFAULT_FILE } from './site.ts';
-import type { VipPorts } from './vip-ports.ts';
 
 /** Name of the machines that a file with the lines of only one machine also serves. */
 const OTHER_MACHINE = 'another machine';

@@ -1,6 +1,6 @@
 import { type PoolServer, serverName, tunnelText } from '../../failover/balancer/service.ts';
 import type { MachineReport } from '../../failover/report/machine-report.ts';
-import { textTable } from '../tool/text-table.ts';
+import { textTable } from '../output/text-table.ts';
 
 /** Returns the lines about the virtual servers of the machine that holds their addresses. */
 export function virtualServersText({

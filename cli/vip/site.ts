@@ -4,9 +4,9 @@ import type { VipStatus } from '../../failover/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
 import { CommandError } from '../command/exit.ts';
-import { LOGIN_OPTIONS } from '../login/login-options.ts';
-import { CLIENT_CONFIGURATION } from '../tls/client-configuration-option.ts';
-import type { VipPorts } from './vip-ports.ts';
+import type { VipPorts } from '../command/vip-ports.ts';
+import { LOGIN_OPTIONS } from '../connect/login/login-options.ts';
+import { CLIENT_CONFIGURATION } from '../connect/tls/client-configuration-option.ts';
 
 export const DEFAULT_FILE = '/etc/keepalived/keepalived.conf';
 

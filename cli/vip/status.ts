@@ -6,8 +6,8 @@ import {
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
-import type { WallClock } from '../command/environment.ts';
-import { textTable } from '../tool/text-table.ts';
+import type { WallClock } from '../output/output.ts';
+import { textTable } from '../output/text-table.ts';
 import { downServers, virtualServersText } from './server-text.ts';
 import { openSite, SITE_OPTIONS, titleOf } from './site.ts';
 

@@ -1,5 +1,5 @@
 import type { CommandText } from '../command/command.ts';
-import { CLIENT_CONFIGURATION } from '../tls/client-configuration-option.ts';
+import { CLIENT_CONFIGURATION } from '../connect/tls/client-configuration-option.ts';
 import { expandKeepalivedOptions, KEEPALIVED_OPTIONS } from './keepalived-options.ts';
 import { DEFAULT_FILE } from './site.ts';
 

@@ -7,12 +7,12 @@ import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
 import { InvocationError } from '../command/exit.ts';
-import { systemdUnit } from '../service/systemd-unit.ts';
-import { vipUnit } from '../service/vip-unit.ts';
-import { parseClientConfiguration } from '../tls/client-configuration.ts';
-import { shellWord } from '../tool/shell-word.ts';
+import type { VipPorts } from '../command/vip-ports.ts';
+import { parseClientConfiguration } from '../connect/tls/client-configuration.ts';
+import { shellWord } from '../output/shell-word.ts';
+import { systemdUnit } from '../run/service/systemd-unit.ts';
+import { vipUnit } from '../run/service/vip-unit.ts';
 import { DEFAULT_FILE } from './site.ts';
-import type { VipPorts } from './vip-ports.ts';
 import {
   loginCommands,
   readSecretCommands,

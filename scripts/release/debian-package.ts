@@ -2,7 +2,7 @@
 import { cp, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { systemdUnit } from '../../cli/service/systemd-unit.ts';
+import { systemdUnit } from '../../cli/run/service/systemd-unit.ts';
 import { runTool } from './run-tool.ts';
 
 const SOURCE = 'deploy/debian';

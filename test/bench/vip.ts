@@ -9,7 +9,7 @@
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { median } from '../../cli/bench/figures.ts';
-import { textTable } from '../../cli/tool/text-table.ts';
+import { textTable } from '../../cli/output/text-table.ts';
 import type { Surroundings } from '../fault/vip/address-network.ts';
 import { Contestant } from './vip/contestant.ts';
 import type { Change } from './vip/holder-log.ts';

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { runCommand } from '../../cli/command/run-command.ts';
-import { hexText } from '../../cli/tool/value-text.ts';
+import { hexText } from '../../cli/output/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { newSession, RawConnection, requestOf } from '../soak/raw-connection.ts';

@@ -15,7 +15,7 @@ import {
   socketThreadsOf,
 } from '../support/socket-threads.ts';
 import { makeFolder } from '../support/temp-dir.ts';
-import { ContainerScripts } from '../unit/cli/container/container-process.ts';
+import { ContainerScripts } from '../unit/cli/run/container/container-process.ts';
 
 const SERVING = /serving clients/;
 const isBelowRunner = process.env['OKAPI_TEST_PROGRESS'] !== undefined;

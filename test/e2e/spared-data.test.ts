@@ -5,14 +5,14 @@ import { existsSync } from 'node:fs';
 import { symlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { after, before, test } from 'node:test';
-import { parseAcl } from '../../cli/node/acl-operand.ts';
+import { parseAcl } from '../../cli/data/node/acl-operand.ts';
 import { connect, type OkapiClient } from '../../client/index.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 
-const SWEEPER = resolve(import.meta.dirname, '../../cli/temporary/io/sweeper-process.js');
+const SWEEPER = resolve(import.meta.dirname, '../../cli/run/temporary/io/sweeper-process.js');
 
 let server: TestServer;
 let client: OkapiClient;

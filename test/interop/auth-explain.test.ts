@@ -1,7 +1,7 @@
 /** `okapi auth explain`, compared with what real operations do on real servers. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { inferAccess } from '../../cli/auth/infer-access.ts';
+import { inferAccess } from '../../cli/ensemble/auth/infer-access.ts';
 import { digestId } from '../../client/digest-id.ts';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';

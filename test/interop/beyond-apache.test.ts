@@ -8,7 +8,7 @@ import { connect as connectPlain } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { Arguments } from '../../cli/command/arguments.ts';
-import { openTarget } from '../../cli/command/io/open-target.ts';
+import { openTarget } from '../../cli/connect/io/open-target.ts';
 import { digestId, type OkapiClient } from '../../client/index.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { Permission, READ_ACL_UNSAFE } from '../../protocol/permission.ts';

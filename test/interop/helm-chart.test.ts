@@ -11,7 +11,7 @@ import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { ContainerScripts } from '../unit/cli/container/container-process.ts';
+import { ContainerScripts } from '../unit/cli/run/container/container-process.ts';
 import {
   CLONE,
   DEPLOY,

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import type { Context } from '../../cli/command/context.ts';
 import { runCommand } from '../../cli/command/run-command.ts';
-import { hexText } from '../../cli/tool/value-text.ts';
+import { hexText } from '../../cli/output/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import {

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { after, before, describe, type TestContext, test } from 'node:test';
+import type { ApiClient } from '../../cli/command/api-client.ts';
 import { Arguments } from '../../cli/command/arguments.ts';
-import { openTarget } from '../../cli/command/io/open-target.ts';
-import type { ApiClient } from '../../cli/http/api-client.ts';
+import { openTarget } from '../../cli/connect/io/open-target.ts';
 import { digestId, type OkapiClient } from '../../client/index.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';

@@ -5,9 +5,9 @@ import path from 'node:path';
 import { PassThrough } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
-import { ConsoleOutput } from '../../cli/command/io/console-output.ts';
 import { runCommand } from '../../cli/command/run-command.ts';
-import { textWidth } from '../../cli/tool/fitted-table.ts';
+import { textWidth } from '../../cli/output/fitted-table.ts';
+import { ConsoleOutput } from '../../cli/output/io/console-output.ts';
 import {
   CreateMode,
   connect,

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, readdir, readFile, rename, stat, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { isRunning, lookUpProcess } from '../../cli/control/io/process-lookup.ts';
+import { isRunning, lookUpProcess } from '../../cli/run/control/io/process-lookup.ts';
 import { connect } from '../../client/io/connect.ts';
 import { findDebianApache } from '../support/apache-server.ts';
 import { until } from '../support/ensemble.ts';

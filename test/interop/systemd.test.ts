@@ -4,7 +4,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { keepalivedDropIn, vipUnit } from '../../cli/service/vip-unit.ts';
+import { keepalivedDropIn, vipUnit } from '../../cli/run/service/vip-unit.ts';
 import { ServiceNotifier } from '../../server/io/service-notifier.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { until } from '../support/ensemble.ts';

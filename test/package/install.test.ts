@@ -89,7 +89,7 @@ describe('the packed package', () => {
   test('runs if the time of its files is 0, as in reproducible images', async () => {
     const copy = path.join(temp.path, 'timeless');
     await cp(path.join(project, 'node_modules/okapi'), copy, { recursive: true });
-    await utimes(path.join(copy, 'dist/cli/bundle/run-command.js'), 0, 0);
+    await utimes(path.join(copy, 'dist/cli/bundle/run-process.js'), 0, 0);
     const { stdout } = await run(process.execPath, [`${copy}/dist/cli/main.js`, 'version']);
     assert.match(stdout, VERSION);
   });

@@ -75,7 +75,7 @@ const MOSTLY_WAITS =
 /** Files of the layer `slow` that start no processes and read no real clock. */
 const ONLY_COMPUTES = [
   /unit\/(lib\/(der|kerberos|sasl)|protocol|znodes\/past)\b/,
-  /unit\/cli\/(backup|container\/variable-table)\b/,
+  /unit\/cli\/(files\/backup|run\/container\/variable-table)\b/,
   /unit\/server\/(blame|config|role|session|request\/large-sessions)\b/,
   /unit\/storage\/(log|snapshot|timeline|recovery\/(load|replace|truncate)|tree\/data-tree)\b/,
   /unit\/storage\/checkpoint\/checkpoint(-crash)?\./,

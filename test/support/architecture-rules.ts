@@ -123,7 +123,7 @@ const THREAD_HAZARDS: ReadonlyMap<string, readonly string[]> = new Map([
   ['setFlagsFromString', ['lib/io/v8-flags.ts', 'cli/io/code-cache.ts']],
   [
     'setV8Flags',
-    ['lib/io/v8-flags.ts', 'cli/server/io/run-server.ts', 'cli/tool/io/system-disk-ports.ts'],
+    ['lib/io/v8-flags.ts', 'cli/run/server/io/run-server.ts', 'cli/files/io/system-disk-ports.ts'],
   ],
   // A thread with a low priority starves on a busy machine, and so does whatever waits for it.
   // The agent only raises its priority.
@@ -173,8 +173,7 @@ function isOutside(file: string): boolean {
   return (
     file.split('/').includes('io') ||
     file.startsWith('scripts/') ||
-    file === 'cli/main.ts' ||
-    file === 'cli/command-table.ts' ||
+    /^cli\/[^/]+$/.test(file) ||
     file === 'client/index.ts' ||
     file === 'cli/testing/index.ts' ||
     file === LEGACY_ENTRY ||

@@ -43,7 +43,28 @@ export const SERVER_ORDER: readonly string[] = [
 /** The folders of `znodes/`, by the same rule. */
 const ZNODES_ORDER = ['undo/', 'transfer/', 'past/', 'write/', 'browse/', 'tree/', 'api/'];
 
+/** The folders and files of `cli/`, by the same rule. */
+export const CLI_ORDER: readonly string[] = [
+  'main.ts',
+  'run-process.ts',
+  'command-table.ts',
+  'system-context.ts',
+  'testing/',
+  'bench/',
+  'vip/',
+  'run/',
+  'secure/',
+  'data/',
+  'ensemble/',
+  'files/',
+  'connect/',
+  'command/',
+  'output/',
+  'io/',
+];
+
 const ORDERS = [
+  { top: 'cli/', name: 'CLI_ORDER', order: CLI_ORDER },
   { top: 'server/', name: 'SERVER_ORDER', order: SERVER_ORDER },
   { top: 'znodes/', name: 'ZNODES_ORDER', order: ZNODES_ORDER },
 ];

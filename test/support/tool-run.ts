@@ -1,14 +1,15 @@
 import type { Arguments } from '../../cli/command/arguments.ts';
 import type { Command } from '../../cli/command/command.ts';
-import type { Output } from '../../cli/command/environment.ts';
+import type { SystemContext } from '../../cli/command/context.ts';
+import type { DiskPorts } from '../../cli/command/disk-ports.ts';
 import { type Invocation, parseCommandLine } from '../../cli/command/io/parse-command-line.ts';
-import { type SystemContext, systemContext } from '../../cli/command/io/system-context.ts';
 import { systemEnvironment } from '../../cli/command/io/system-environment.ts';
 import { runCommand } from '../../cli/command/run-command.ts';
+import type { VipPorts } from '../../cli/command/vip-ports.ts';
 import { COMMAND_TABLE } from '../../cli/command-table.ts';
-import type { DiskPorts } from '../../cli/tool/disk-ports.ts';
-import { systemDiskPorts } from '../../cli/tool/io/system-disk-ports.ts';
-import type { VipPorts } from '../../cli/vip/vip-ports.ts';
+import { systemDiskPorts } from '../../cli/files/io/system-disk-ports.ts';
+import type { Output } from '../../cli/output/output.ts';
+import { systemContext } from '../../cli/system-context.ts';
 import { SILENT_PROGRESS } from '../../storage/ports.ts';
 
 /** Output of a tool. */

@@ -3,7 +3,13 @@ import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { findViolations, type SourceFile } from '../support/architecture-rules.ts';
-import { findCircles, findDisorder, importGraph, SERVER_ORDER } from '../support/import-order.ts';
+import {
+  CLI_ORDER,
+  findCircles,
+  findDisorder,
+  importGraph,
+  SERVER_ORDER,
+} from '../support/import-order.ts';
 import { findImports, scanSource } from '../support/source-scanner.ts';
 
 /** From dist/test/unit to the repository. */
@@ -50,12 +56,15 @@ test('every source file keeps the rules of the house', async () => {
   assert.deepEqual(findViolations(files), []);
 });
 
-test('no source files import each other, and server/ and znodes/ keep their order', async () => {
+test('no source files import each other, and cli/, server/ and znodes/ keep their order', async () => {
   const graph = importGraph((await readSources()).filter((it) => !it.path.startsWith('test/')));
   assert.deepEqual([...findCircles(graph), ...findDisorder(graph)], []);
-  const isUsed = (entry: string) =>
-    [...graph.keys()].some((it) => it.startsWith(`server/${entry}`));
-  assert.deepEqual(SERVER_ORDER.filter(isUsed), SERVER_ORDER);
+  const entries = [
+    ...SERVER_ORDER.map((entry) => `server/${entry}`),
+    ...CLI_ORDER.map((entry) => `cli/${entry}`),
+  ];
+  const isUsed = (entry: string) => [...graph.keys()].some((it) => it.startsWith(entry));
+  assert.deepEqual(entries.filter(isUsed), entries);
 });
 
 test('a circle is found if it has only types, and two paths to one file are none', () => {

@@ -12,10 +12,10 @@ import { FEATURE_FLAGS_PATH } from '../../../protocol/keeper.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { examineMember, type MemberAnswer } from '../../../server/ensemble/member-answer.ts';
 import { CommandError } from '../../command/exit.ts';
-import { openSession } from '../../command/io/open-session.ts';
-import type { Login } from '../../login/login.ts';
-import { ask } from '../../status/io/status-client.ts';
-import type { ServerAccess } from '../../tls/io/server-access.ts';
+import { openSession } from '../../connect/io/open-session.ts';
+import type { Login } from '../../connect/login/login.ts';
+import type { ServerAccess } from '../../connect/tls/io/server-access.ts';
+import { ask } from '../../connect/words/io/status-client.ts';
 import {
   CREATED,
   GROUP_SIZE,

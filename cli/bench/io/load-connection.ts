@@ -15,7 +15,7 @@ import type { SaslAttempt } from '../../../lib/sasl/mechanism.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { Xid } from '../../../protocol/watch-event.ts';
 import { CommandError } from '../../command/exit.ts';
-import type { Identity } from '../../login/login.ts';
+import type { Identity } from '../../connect/login/login.ts';
 import { ReplyScanner } from '../reply-scanner.ts';
 
 /** Receives what happens on an open connection. */

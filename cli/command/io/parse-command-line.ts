@@ -170,9 +170,9 @@ function completion(line: readonly string[], table: CommandTable): Invocation {
     const words = line.slice(line.length > 1 && line[0]!.split('/').at(-1) === 'okapi' ? 1 : 0);
     const { entry, others } = findEntry(words.slice(0, -1), entries);
     const text = (await entry?.load())?.text;
-    const { completeZnodes } = await import('../../completion/complete-znodes.ts');
+    const { completeZnodes } = await import('../completion/complete-znodes.ts');
     const znodes = text && (await completeZnodes([...others, ...words.slice(-1)], text, context));
-    const { MARKER_VARIABLE, ZNODES_MARKER } = await import('../../completion/scripts.ts');
+    const { MARKER_VARIABLE, ZNODES_MARKER } = await import('../completion/scripts.ts');
     if (znodes && context.environmentVariable(MARKER_VARIABLE)) out.line(ZNODES_MARKER);
     const candidates =
       znodes ?? (await (await import('./yargs-parser.ts')).complete(words, entries, text));

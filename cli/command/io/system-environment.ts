@@ -1,6 +1,7 @@
 import type { Progress } from '../../../storage/ports.ts';
-import type { Environment, Output } from '../environment.ts';
-import { SYSTEM_TIME } from './system-time.ts';
+import { SYSTEM_TIME } from '../../output/io/system-time.ts';
+import type { Output } from '../../output/output.ts';
+import type { Environment } from '../environment.ts';
 
 /** Returns the environment of this process. Its functions load their modules at the first call. */
 export function systemEnvironment(out: Output, progress: Progress): Environment {
@@ -27,8 +28,7 @@ export function systemEnvironment(out: Output, progress: Progress): Environment 
       out.flush();
       return confirm(question);
     },
-    askPassword: async (prompt) =>
-      (await import('../../login/io/ask-password.ts')).askPassword(prompt),
+    askPassword: async (prompt) => (await import('./ask-password.ts')).askPassword(prompt),
     stopSignal,
     readText,
     writeNewFile,

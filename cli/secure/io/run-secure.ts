@@ -4,8 +4,8 @@ import path from 'node:path';
 import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command, CommandText } from '../../command/command.ts';
-import type { Output } from '../../command/environment.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import type { Output } from '../../output/output.ts';
 import { AUTHORITY_FILE } from '../authority.ts';
 import {
   addClient,

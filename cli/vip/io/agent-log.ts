@@ -1,7 +1,7 @@
 import { type Remark, remarkText } from '../../../failover/config/remark.ts';
 import type { Arguments } from '../../command/arguments.ts';
-import type { Output } from '../../command/environment.ts';
 import { InvocationError } from '../../command/exit.ts';
+import type { Output } from '../../output/output.ts';
 import { remarkLines } from '../lint-text.ts';
 import { facilityOf, Syslog } from './syslog.ts';
 

@@ -22,7 +22,7 @@ import { PeerSockets } from '../../../failover/lease/io/peer-sockets.ts';
 import type { EnsembleFacts } from '../../../failover/lease/outages.ts';
 import { openRouting } from '../../../failover/routing/io/open-routing.ts';
 import type { VipAgentPorts } from '../../../failover/vip-agent.ts';
-import type { ServerAccess } from '../../tls/io/server-access.ts';
+import type { ServerAccess } from '../../connect/tls/io/server-access.ts';
 
 /** The kernel, the ensemble and the other machines, as an agent uses them. */
 export type AgentPorts = VipAgentPorts & {

@@ -6,6 +6,7 @@ import { removeLeftServers } from '../../../failover/balancer/nft/left-servers.t
 import { SERVERS_TABLE } from '../../../failover/balancer/nft/nft-table.ts';
 import { loadConfig } from '../../../failover/config/load-config.ts';
 import type { VipConfig } from '../../../failover/config/model.ts';
+import { InstanceLocks } from '../../../failover/io/instance-locks.ts';
 import { SYSTEM_CONFIG_FILES } from '../../../failover/io/system-config-files.ts';
 import { refusalIn } from '../../../failover/kernel/fence-refusal.ts';
 import { CommandChild, IP, NFT_PATIENT } from '../../../failover/kernel/io/command-child.ts';
@@ -22,7 +23,6 @@ import type { Context } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 import { vipCleanText } from '../clean-text.ts';
 import { DEFAULT_FILE } from '../site.ts';
-import { InstanceLocks } from './instance-locks.ts';
 
 export const vipClean: Command = { text: vipCleanText, run };
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { findClientConfiguration } from '../../tls/io/find-server-access.ts';
+import { findClientConfiguration } from '../../connect/tls/io/find-server-access.ts';
 import { VIP_CLIENT_FILE } from '../witness-secret.ts';
 
 /**

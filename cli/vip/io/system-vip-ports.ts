@@ -7,7 +7,7 @@ import { tryFence } from '../../../failover/kernel/io/try-fence.ts';
 import { DIGEST_USER } from '../../../failover/lease/node-owner.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Context } from '../../command/context.ts';
-import type { VipPorts } from '../vip-ports.ts';
+import type { VipPorts } from '../../command/vip-ports.ts';
 import { findVipClientFile } from './find-vip-client-file.ts';
 
 const REQUEST_TIMEOUT_MS = 10_000;

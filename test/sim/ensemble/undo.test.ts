@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiClient } from '../../../cli/command/api-client.ts';
 import type { Context, Target } from '../../../cli/command/context.ts';
 import { runCommand } from '../../../cli/command/run-command.ts';
-import type { ApiClient } from '../../../cli/http/api-client.ts';
 import { digestId } from '../../../client/digest-id.ts';
 import { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError, ZkError } from '../../../client/zk-error.ts';

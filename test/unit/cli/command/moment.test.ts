@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvocationError } from '../../../../cli/command/exit.ts';
-import { SYSTEM_TIME } from '../../../../cli/command/io/system-time.ts';
 import { parseMoment } from '../../../../cli/command/moment.ts';
 import { resolveAddress } from '../../../../cli/command/znode-path.ts';
+import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
 import { Random } from '../../../support/random.ts';
 
 const local = (text: string): number => new Date(text).getTime();

@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { parseCommandLine } from '../../../../cli/command/io/parse-command-line.ts';
 import { runCommand } from '../../../../cli/command/run-command.ts';
 import { COMMAND_TABLE } from '../../../../cli/command-table.ts';
-import { containerAction } from '../../../../cli/container/container-start.ts';
-import type { ConfigSource } from '../../../../cli/server/server-arguments.ts';
-import { serverOptions } from '../../../../cli/server/server-arguments.ts';
-import { statusOptions } from '../../../../cli/status/status-arguments.ts';
+import { statusOptions } from '../../../../cli/ensemble/status/status-arguments.ts';
+import { containerAction } from '../../../../cli/run/container/container-start.ts';
+import type { ConfigSource } from '../../../../cli/run/server/server-arguments.ts';
+import { serverOptions } from '../../../../cli/run/server/server-arguments.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
 
 /** Returns what a command makes of its line, or its name and arguments. */

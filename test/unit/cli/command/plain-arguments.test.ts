@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseArguments } from '../../../../cli/command/io/yargs-parser.ts';
 import { parsePlainArguments } from '../../../../cli/command/plain-arguments.ts';
-import { grep } from '../../../../cli/node/grep.ts';
+import { grep } from '../../../../cli/data/node/grep.ts';
 import { Random } from '../../../support/random.ts';
 import { parseOkapi } from '../../../support/tool-run.ts';
 

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Context, Target } from '../../../../cli/command/context.ts';
-import { CommandError, InvocationError, OutputClosedError } from '../../../../cli/command/exit.ts';
+import { CommandError, InvocationError } from '../../../../cli/command/exit.ts';
 import { runCommand } from '../../../../cli/command/run-command.ts';
+import { OutputClosedError } from '../../../../cli/output/output.ts';
 import { ConnectStringError } from '../../../../client/connect-string.ts';
 import { toNodeStat } from '../../../../client/node-stat.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';

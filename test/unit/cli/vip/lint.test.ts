@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SYSTEM_TIME } from '../../../../cli/command/io/system-time.ts';
+import type { VipPorts } from '../../../../cli/command/vip-ports.ts';
+import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
 import { nameMachines } from '../../../../cli/vip/machine-names.ts';
-import type { VipPorts } from '../../../../cli/vip/vip-ports.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { memoryFiles } from '../../../support/config-files.ts';
 import { KeptOutput, parseOkapi, runVipTool } from '../../../support/tool-run.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SYSTEM_TIME } from '../../../../cli/command/io/system-time.ts';
+import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
 import { ErrorCode, type OkapiClient, ZkError } from '../../../../client/index.ts';
 import type { ServiceReport } from '../../../../failover/balancer/service-report.ts';
 import { leasePath } from '../../../../failover/lease/lease-paths.ts';

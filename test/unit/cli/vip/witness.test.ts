@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SYSTEM_TIME } from '../../../../cli/command/io/system-time.ts';
+import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
 import { parseConfig } from '../../../../server/config/config.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { memoryFiles } from '../../../support/config-files.ts';

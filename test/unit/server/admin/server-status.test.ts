@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { askServer } from '../../../../cli/status/io/status-client.ts';
+import { askServer } from '../../../../cli/connect/words/io/status-client.ts';
 import {
   parseSrvrAnswer,
   type SrvrAnswer,

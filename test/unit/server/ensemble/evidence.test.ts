@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { MemberReport } from '../../../../server/admin/member-report.ts';
 import { Evidence } from '../../../../server/ensemble/evidence.ts';
 import { type Sighting, sightServer } from '../../../../server/ensemble/sighting.ts';
-import { addressesOf, linesOf, ModelNetwork } from '../../cli/ensemble/model-network.ts';
+import { addressesOf, linesOf, ModelNetwork } from '../../cli/connect/members/model-network.ts';
 
 const NAMED = addressesOf('zk1,zk2,zk3,zk4');
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeEnsemble } from '../../../../server/ensemble/ensemble-verdict.ts';
 import { learnEnsemble } from '../../../../server/ensemble/learn-ensemble.ts';
-import { addressesOf, linesOf, ModelNetwork } from '../../cli/ensemble/model-network.ts';
+import { addressesOf, linesOf, ModelNetwork } from '../../cli/connect/members/model-network.ts';
 
 /** Returns three members of Apache ZooKeeper. Those whose hosts match claim this mode. */
 function claiming(hosts: RegExp, mode: string): ModelNetwork {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { oneServer } from '../../../../cli/command/one-server.ts';
+import { oneServer } from '../../../../cli/connect/one-server.ts';
 import { type Address, addressText } from '../../../../server/ensemble/address.ts';
 import type { EnsemblePorts } from '../../../../server/ensemble/ensemble-ports.ts';
 import { learnEnsemble } from '../../../../server/ensemble/learn-ensemble.ts';
 import { namedServers } from '../../../../server/ensemble/named-servers.ts';
-import { linesOf, ModelNetwork } from '../../cli/ensemble/model-network.ts';
+import { linesOf, ModelNetwork } from '../../cli/connect/members/model-network.ts';
 
 const NAME = { host: 'all', port: 2181 };
 const OWN = { host: 'zk1', port: 2181 };

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { NOT_SERVING } from '../../../../server/admin/four-letter-word.ts';
 import type { EnsemblePorts } from '../../../../server/ensemble/ensemble-ports.ts';
 import { roleOf, sightServer } from '../../../../server/ensemble/sighting.ts';
-import { linesOf, ModelNetwork } from '../../cli/ensemble/model-network.ts';
+import { linesOf, ModelNetwork } from '../../cli/connect/members/model-network.ts';
 
 const ZK1 = { host: 'zk1', port: 2181 };
 

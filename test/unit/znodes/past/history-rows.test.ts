@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SYSTEM_TIME } from '../../../../cli/command/io/system-time.ts';
+import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type { ApiGap, ApiRow, PastApi } from '../../../../znodes/api/api-types.ts';
 import { AuthorFinder } from '../../../../znodes/past/author-finder.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemberSurvey } from '../../../../../server/ensemble/activity/member-survey.ts';
-import { addressesOf, linesOf, ModelNetwork } from '../../../cli/ensemble/model-network.ts';
+import { addressesOf, linesOf, ModelNetwork } from '../../../cli/connect/members/model-network.ts';
 
 const surveyOf = (servers: ModelNetwork) =>
   new MemberSurvey({ servers, askReport: async () => '' });

@@ -15,7 +15,11 @@ import type {
 } from '../../../../../../server/http/api/ensemble-types.ts';
 import { RecentTraffic } from '../../../../../../server/metrics/recent-traffic.ts';
 import { ApiError } from '../../../../../../znodes/api/api-error.ts';
-import { addressesOf, linesOf, ModelNetwork } from '../../../../cli/ensemble/model-network.ts';
+import {
+  addressesOf,
+  linesOf,
+  ModelNetwork,
+} from '../../../../cli/connect/members/model-network.ts';
 import { MemoryTree } from '../../../../znodes/memory-tree.ts';
 import { request } from '../../http-request.ts';
 import { simRouter } from '../../sim-router.ts';

@@ -1,0 +1,97 @@
+import type { Network } from '../../election/ports.ts';
+import type { DecodedText } from '../../lib/decode-text.ts';
+import type { LoginError } from '../../lib/kerberos/login-error.ts';
+import type { TicketError } from '../../lib/kerberos/ticket-error.ts';
+import type { Log } from '../../lib/log.ts';
+import type { ScratchFile } from '../../lib/spool.ts';
+import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
+import type { SrvrAnswer } from '../../server/admin/srvr-answer.ts';
+import type { ClientKerberos, EnsembleConfig } from '../../server/config/config-type.ts';
+import type { StartMachine } from '../../server/startup/start-machine.ts';
+import type { CheckpointsUnavailableError } from '../../storage/checkpoints-unavailable-error.ts';
+import type { CheckpointStore, Disk, LogClock } from '../../storage/ports.ts';
+import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
+import type { Environment } from './environment.ts';
+
+/** What commands on the files of a server use; `Context.openDisk` returns it. */
+export type DiskPorts = Omit<Environment, 'readText'> & {
+  readonly disk: Disk;
+  readonly clock: LogClock;
+  /** Prints warnings and errors on standard error, and drops the rest. */
+  readonly log: Log;
+  readonly gzip: GzipCodec;
+  /** As in TimelinePorts. */
+  readonly openScratch?: () => Promise<ScratchFile>;
+  /** Returns the store of checkpoints in a directory, not opened yet. */
+  checkpoints(directory: string, options: CheckpointAccess): CheckpointStore;
+  /** Random bits for `DataTreeOptions.hashSeed`. */
+  readonly hashSeed: number;
+  /**
+   * Returns the process that locks a directory (`Disk.lockDirectory`), as in `process 4711`; null
+   * if none does.
+   */
+  directoryUser(directory: string): Promise<string | null>;
+  /** Returns the process of Apache ZooKeeper that writes a log in a directory, if one is known. */
+  javaWriter(directory: string): Promise<number | null>;
+  readonly machine: ToolMachine;
+  /** Returns the text of a small file in any encoding; null if it does not exist. */
+  readText(path: string): Promise<DecodedText | null>;
+  /** Returns the zoo.cfg that `okapi start` uses. @throws InvocationError if there is none */
+  defaultConfigFile(): Promise<string>;
+};
+
+export type CheckpointAccess = {
+  /** Whether nothing is written, except LMDB's list of readers, by which a server detects them. */
+  readonly readOnly: boolean;
+  /**
+   * Whether it is certain that no server uses the store, so that not even that list is written.
+   * Default false.
+   */
+  readonly isUnused?: boolean;
+};
+
+/** Properties of the machine that matter before a server starts. */
+export interface ToolMachine extends StartMachine {
+  /** Memory in bytes of the machine, or of the container. */
+  readonly memoryBytes: number;
+  /** Sends `srvr` to a server; never rejects. */
+  askServer(place: ClientPlace): Promise<SrvrAnswer>;
+  /**
+   * Returns the networks with which a member of this ensemble dials election ports.
+   *
+   * @throws CommandError if the files of TLS cannot be used
+   */
+  electionNetworks(ensemble: EnsembleConfig, log: Log): Promise<ElectionNetworks>;
+  /** Asks the KDC for a ticket for the server, and tries its keytab. Returns the failure. */
+  serviceKeyProblem(kerberos: ClientKerberos): Promise<LoginError | TicketError | null>;
+  /** Asks the KDC for a ticket for each member, if they use Kerberos. Returns the failures. */
+  peerTicketProblems(ensemble: EnsembleConfig): Promise<readonly LoginError[]>;
+  /** Returns a path that does not depend on the current directory. */
+  absolutePath(path: string): string;
+  /** Sends a four-letter word to a server. Resolves with null if there is no reply. */
+  askWord(place: ClientPlace, word: string): Promise<string | null>;
+  /**
+   * Returns the reason why a server cannot make checkpoints in a directory, which need not exist
+   * yet; null if none is found. Writes a small checkpoint to the temporary directory, and, if `dir`
+   * is on a network or shared file system, another one there for a moment.
+   */
+  checkpointRefusal(dir: string): Promise<CheckpointsUnavailableError | null>;
+}
+
+/** Connections to election ports. */
+export type ElectionNetworks = {
+  /** With TLS and SASL, as configured. */
+  readonly secured: Network;
+  readonly plain: Network;
+  /** Returns a random integer below 2^32. */
+  readonly newNonce: () => number;
+};
+
+/** Where a server accepts clients. */
+export type ClientPlace = {
+  /** Null for all addresses of its machine. */
+  readonly host: string | null;
+  readonly port: number;
+  /** Keys and certificates of the server if the port expects TLS; null for plain text. */
+  readonly tls: TlsSettings | null;
+};

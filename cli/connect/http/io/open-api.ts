@@ -1,0 +1,127 @@
+import { type IncomingMessage, request } from 'node:http';
+import type { OkapiClient } from '../../../../client/okapi-client.ts';
+import { isZkError } from '../../../../client/zk-error.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { type Address, addressText } from '../../../../server/ensemble/address.ts';
+import { TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
+import { ApiClient, type LinesReply } from '../../../command/api-client.ts';
+import { CommandError } from '../../../command/exit.ts';
+import type { Login } from '../../login/login.ts';
+import type { ServerAccess } from '../../tls/io/server-access.ts';
+
+/** Longest silence of a query: more than the time after which the server ends it. */
+const QUERY_SILENCE_MS = 330_000;
+const PROBE_SILENCE_MS = 2000;
+const FROM_FILES = 'read its data directory or a backup with --from';
+
+/**
+ * Opens the API of the server to which a session is connected, with the identities of that
+ * connection, the token of `login`, and the same TLS settings.
+ *
+ * @throws CommandError if the server has no API; ZkError
+ */
+export async function openApi(
+  session: OkapiClient,
+  { login, access }: { readonly login: Login; readonly access: ServerAccess },
+): Promise<ApiClient> {
+  const token = await login.token();
+  let held = await ticketOf(session, access);
+  return new ApiClient(addressText(held.address), async (target) => {
+    const send = (): Promise<LinesReply> => {
+      const authorization = token === null ? {} : { authorization: `Bearer ${token}` };
+      const headers = { [TICKET_HEADER]: held.ticket, ...authorization };
+      return get(held.address, { target, headers, silenceMs: QUERY_SILENCE_MS }, access);
+    };
+    const reply = await send();
+    if (reply.status !== 401) return reply;
+    // The session may have another connection by now.
+    const { ticket } = held;
+    const lines: string[] = [];
+    for await (const line of reply.lines) lines.push(line);
+    held = await ticketOf(session, access);
+    return held.ticket === ticket ? { ...reply, lines } : send();
+  });
+}
+
+async function ticketOf(
+  session: OkapiClient,
+  access: ServerAccess,
+): Promise<{ readonly address: Address; readonly ticket: string }> {
+  await session.whenConnected();
+  const address = session.endpoint;
+  if (address === null) throw new CommandError('the connection was lost; try again');
+  const failure = `cannot read the past from ${addressText(address)}`;
+  try {
+    const ticket = await session.httpTicket();
+    if (ticket !== null) return { address, ticket };
+    throw new CommandError(`${failure}: it has http.enabled=false; remove that, or ${FROM_FILES}`);
+  } catch (error) {
+    if (!isZkError(error, ErrorCode.UNIMPLEMENTED)) throw error;
+  }
+  // The server closes the connection. A request fails until the client has noticed that.
+  await session.exists('/').catch(() => null);
+  throw new CommandError(
+    (await answersHttp(address, access))
+      ? `${failure}: its release of Okapi has no history; upgrade it, or ${FROM_FILES}`
+      : `${failure}: it is Apache ZooKeeper, or an earlier Okapi, which serve no history; ${FROM_FILES}`,
+  );
+}
+
+async function answersHttp(address: Address, access: ServerAccess): Promise<boolean> {
+  try {
+    const probe = { target: '/livez', headers: {}, silenceMs: PROBE_SILENCE_MS };
+    for await (const _ of (await get(address, probe, access)).lines) break;
+    return true;
+  } catch (error) {
+    if (error instanceof CommandError) return false;
+    throw error;
+  }
+}
+
+type Get = {
+  readonly target: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly silenceMs: number;
+};
+
+function get(
+  address: Address,
+  { target, headers, silenceMs }: Get,
+  { sockets }: ServerAccess,
+): Promise<LinesReply> {
+  const failure = (error: unknown): CommandError =>
+    new CommandError(
+      `cannot ask ${addressText(address)}: ${sockets.explain(error as Error, address)}`,
+    );
+  return new Promise((resolve, reject) => {
+    const options = {
+      path: target,
+      createConnection: () => sockets.open(address),
+      headers: { host: 'localhost', ...headers },
+    };
+    const sent = request(options, (message) =>
+      resolve({ status: message.statusCode ?? 0, lines: linesOf(message, failure) }),
+    );
+    sent.setTimeout(silenceMs, () => sent.destroy(new Error(`no reply in ${silenceMs / 1000} s`)));
+    sent.on('error', (error) => reject(failure(error)));
+    sent.end();
+  });
+}
+
+async function* linesOf(
+  message: IncomingMessage,
+  failure: (error: unknown) => CommandError,
+): AsyncGenerator<string> {
+  let rest = '';
+  try {
+    for await (const chunk of message.setEncoding('utf8')) {
+      const lines = (chunk as string).split('\n');
+      lines[0] = rest + lines[0];
+      rest = lines.pop()!;
+      yield* lines;
+    }
+  } catch (error) {
+    throw failure(error);
+  }
+  if (rest !== '') yield rest;
+}

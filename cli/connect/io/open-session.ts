@@ -1,0 +1,66 @@
+import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
+import { type ConnectOptions, connect } from '../../../client/io/connect.ts';
+import { socketsOf } from '../../../client/io/tls-sockets.ts';
+import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { isKerberos } from '../../../client/sasl-options.ts';
+import { isZkError } from '../../../client/zk-error.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { CommandError } from '../../command/exit.ts';
+import type { Login } from '../login/login.ts';
+import { whyRefused } from '../words/io/status-client.ts';
+
+/** Limit for opening a session, after which the command fails. */
+const CONNECT_TIMEOUT_MS = 10_000;
+/** Limit for the question why it has failed. */
+const PROBE_TIMEOUT_MS = 1000;
+/** Enough for the names of millions of children. */
+const MAX_REPLY_BYTES = 256 << 20;
+
+/**
+ * Opens the session of a command, and logs in.
+ *
+ * @throws CommandError if no server accepts it; ConnectStringError; ZkError
+ */
+export async function openSession(
+  options: Pick<
+    ConnectOptions,
+    'servers' | 'tls' | 'requestTimeoutMs' | 'maxFrameBytes' | 'sessionTimeoutMs' | 'reopenSession'
+  >,
+  { sasl, identity }: Login,
+): Promise<OkapiClient> {
+  const client = await connect({
+    ...options,
+    ...(sasl === null ? {} : { sasl }),
+    retry: false,
+    maxReplyBytes: MAX_REPLY_BYTES,
+    connectTimeoutMs: CONNECT_TIMEOUT_MS,
+  }).catch(async (error: unknown) => {
+    if (isZkError(error, ErrorCode.AUTHFAILED) && sasl !== null && isKerberos(sasl)) {
+      throw new CommandError(`cannot log in at ${String(error.cause)}`);
+    }
+    if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
+    throw new CommandError(
+      `cannot connect to ${(await findRefusal(options)) ?? String(error.cause)}`,
+    );
+  });
+  try {
+    if (identity !== null) await client.addAuth(identity.scheme, identity.id);
+    return client;
+  } catch (error) {
+    await client.close();
+    throw error;
+  }
+}
+
+/** Resolves with a server that refuses the TLS of this client, and the reason; else with null. */
+async function findRefusal({
+  servers,
+  tls,
+}: Pick<ConnectOptions, 'servers' | 'tls'>): Promise<string | null> {
+  const options = { timeoutMs: PROBE_TIMEOUT_MS, sockets: socketsOf(tls) };
+  const refusals = parseConnectString(servers).endpoints.map(async (endpoint) => {
+    const why = await whyRefused(endpoint, options);
+    return why && `${endpointToString(endpoint)}: ${why}`;
+  });
+  return (await Promise.all(refusals)).find((it) => it !== null) ?? null;
+}

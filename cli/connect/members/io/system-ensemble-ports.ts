@@ -1,0 +1,71 @@
+import { connect } from '../../../../client/io/connect.ts';
+import { resolveServers } from '../../../../client/io/resolve.ts';
+import { type Address, addressText } from '../../../../server/ensemble/address.ts';
+import type { EnsemblePorts, SessionFacts } from '../../../../server/ensemble/ensemble-ports.ts';
+import type { ServerAccess } from '../../tls/io/server-access.ts';
+import { ask, whyRefused } from '../../words/io/status-client.ts';
+
+/** Limit for one question to a server. */
+const TIMEOUT_MS = 3000;
+
+/** Returns the ports that ask real servers. */
+export function systemEnsemblePorts(access: ServerAccess): EnsemblePorts {
+  const { sockets, tls } = access;
+  return {
+    usesTls: tls !== false,
+    resolve: resolveServers,
+    askWord: async (address, word) => {
+      const options = { timeoutMs: TIMEOUT_MS, sockets };
+      const reply = await ask(address, word, options);
+      const reason = reply === '' && word === 'srvr' ? await whyRefused(address, options) : null;
+      return reason === null ? reply : { kind: 'failed', reason };
+    },
+    askSession: (address) => askSession(address, access),
+    askHttp: (address, path) => askHttp(address, path, access),
+  };
+}
+
+async function askSession(address: Address, { tls }: ServerAccess): Promise<SessionFacts | null> {
+  const client = await connect({
+    servers: addressText(address),
+    tls,
+    retry: false,
+    connectTimeoutMs: TIMEOUT_MS,
+    requestTimeoutMs: TIMEOUT_MS,
+  }).catch(() => null);
+  if (client === null) return null;
+  const id = client.session?.id;
+  const config = await client.getConfig().catch(() => null);
+  await client.close();
+  if (id === undefined) return null;
+  return { idByte: id.hi >>> 24, members: config === null ? null : String(config.data ?? '') };
+}
+
+async function askHttp(
+  address: Address,
+  path: string,
+  { sockets }: ServerAccess,
+): ReturnType<EnsemblePorts['askHttp']> {
+  // Commands on znodes do without these modules, which are slow to load.
+  const { request } = await import('node:http');
+  const { text } = await import('node:stream/consumers');
+  return new Promise((resolve) => {
+    const sent = request(
+      {
+        ...address,
+        path,
+        signal: AbortSignal.timeout(TIMEOUT_MS),
+        headers: { host: 'localhost' },
+        createConnection: () => sockets.open(address),
+      },
+      (message) => {
+        text(message).then(
+          (body) => resolve({ status: message.statusCode ?? 0, text: body }),
+          () => resolve(null),
+        );
+      },
+    );
+    sent.on('error', () => resolve(null));
+    sent.end();
+  });
+}

@@ -1,0 +1,164 @@
+import { QuorumConfig, QuorumConfigError } from '../../../election/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import { listenHost } from '../../../election/server-line.ts';
+import type { DecodedText } from '../../../lib/decode-text.ts';
+import type { ListeningPort } from '../../../server/admin/member-report.ts';
+import {
+  type Config,
+  ConfigError,
+  parseConfigOfData,
+  type SystemProperties,
+  withMyid,
+} from '../../../server/config/config.ts';
+import { type ConfigPorts, loadConfig } from '../../../server/config/load-config.ts';
+import type { Address } from '../../../server/ensemble/address.ts';
+import type { EnsembleHints } from '../../../server/ensemble/learned-ensemble.ts';
+import { CommandError } from '../../command/exit.ts';
+
+const LOCAL_HOST = 'localhost';
+
+export type HintOptions = {
+  readonly systemProperties: SystemProperties;
+  /** Whether the servers are asked with TLS. Default false. */
+  readonly usesTls?: boolean;
+};
+
+/**
+ * Reads what a configuration file says about the servers: zoo.cfg, or a file with server lines only
+ * (`dynamicConfigFile`).
+ *
+ * @throws CommandError, ConfigError
+ */
+export async function readHints(
+  file: string,
+  { systemProperties, usesTls = false }: HintOptions,
+  ports: ConfigPorts,
+): Promise<EnsembleHints> {
+  const content = await contentOf(file, ports);
+  if (hasMembersOnly(content.text)) return hintsOfDynamicFile(file, content.text);
+  const config = await configOf({ file, content, systemProperties }, ports);
+  const hints = hintsOfConfig(config, { file, usesTls });
+  const unlistedId = await unlistedIdOf(config, ports);
+  return unlistedId === null ? hints : { ...hints, unlistedId };
+}
+
+/** Returns `myid` of a server that was removed, or has not been added yet; otherwise null. */
+async function unlistedIdOf(
+  { ensemble, dataDir }: Config,
+  { readText }: ConfigPorts,
+): Promise<ServerId | null> {
+  if (ensemble === null || ensemble.stored === null) return null;
+  const myid = await readText(`${dataDir}/myid`).catch(() => null);
+  const digits = /^\s*(\d{1,15})\s*$/.exec(myid?.text ?? '')?.[1];
+  if (digits === undefined) return null;
+  const id = toServerId(Number(digits));
+  return ensemble.quorum.servers.has(id) ? null : id;
+}
+
+/**
+ * Returns where the server with this zoo.cfg accepts clients from its own machine.
+ *
+ * @throws CommandError, ConfigError
+ */
+export async function readOwnAddress(
+  file: string,
+  { systemProperties, usesTls = false }: HintOptions,
+  ports: ConfigPorts,
+): Promise<Address> {
+  const config = await readOwnConfig(file, { systemProperties }, ports);
+  const { host, port } = ownPortOf(config, usesTls);
+  if (port <= 0) throw noPortError(config, file);
+  return { host: host ?? LOCAL_HOST, port };
+}
+
+/** Reads a zoo.cfg without the secrets that it names. @throws CommandError, ConfigError */
+export async function readOwnConfig(
+  file: string,
+  { systemProperties }: HintOptions,
+  ports: ConfigPorts,
+): Promise<Config> {
+  return configOf({ file, content: await contentOf(file, ports), systemProperties }, ports);
+}
+
+async function contentOf(file: string, ports: ConfigPorts): Promise<DecodedText> {
+  const content = await ports.readText(file);
+  if (content !== null) return content;
+  throw new CommandError(`${file} does not exist; name zoo.cfg, or servers as in zk1,zk2:2182`);
+}
+
+async function configOf(
+  source: Parameters<typeof loadConfig>[0],
+  ports: ConfigPorts,
+): Promise<Config> {
+  const { config } = await loadConfig(source, ports, parseConfigOfData);
+  return withOwnId(config, ports);
+}
+
+function ownPortOf(
+  { clientPort, clientPortAddress, secureClient }: Config,
+  usesTls: boolean,
+): ListeningPort {
+  if (usesTls && secureClient !== null)
+    return { host: secureClient.address, port: secureClient.port };
+  return { host: clientPortAddress, port: clientPort };
+}
+
+function noPortError({ secureClient }: Config, file: string): CommandError {
+  return new CommandError(
+    secureClient === null
+      ? `${file} names no clientPort; add clientPort=2181`
+      : `${file} has only a secureClientPort, which expects TLS; add --client-configuration <file>`,
+  );
+}
+
+function hasMembersOnly(text: string): boolean {
+  const lines = text.split(/\r\n|\r|\n/).filter((line) => /^\s*[^\s#!]/.test(line));
+  const isMember = (line: string): boolean =>
+    /^\s*(server|group|weight)\.\d|^\s*version\s*=/.test(line);
+  return lines.some((line) => line.includes('server.')) && lines.every(isMember);
+}
+
+function hintsOfDynamicFile(file: string, text: string): EnsembleHints {
+  try {
+    const config = QuorumConfig.parse(text);
+    const lines = [...config.servers.values()];
+    if (lines.some(({ client }) => client !== null)) return { named: [], config };
+    throw new CommandError(
+      `${file} does not tell the client port of server.${lines[0]?.id}; name the zoo.cfg with clientPort, or add ;2181 to the line`,
+    );
+  } catch (error) {
+    if (!(error instanceof QuorumConfigError)) throw error;
+    throw new CommandError(`${file}: ${error.message}`);
+  }
+}
+
+/** Adds `myid`, if there is a valid one: the file can be that of another machine. */
+async function withOwnId(config: Config, { readText }: ConfigPorts): Promise<Config> {
+  try {
+    return withMyid(config, (await readText(`${config.dataDir}/myid`))?.text ?? null);
+  } catch (error) {
+    if (error instanceof ConfigError || 'code' in (error as object)) return config;
+    throw error;
+  }
+}
+
+/** Returns what a server's configuration says about the servers. @throws CommandError */
+export function hintsOfConfig(
+  config: Config,
+  { file, usesTls }: { readonly file: string; readonly usesTls: boolean },
+): EnsembleHints {
+  const { ensemble, serverId } = config;
+  const { host: ownHost, port } = ownPortOf(config, usesTls);
+  const isInLines = config.servers.some(({ client }) => client !== null);
+  if (port <= 0 && (ensemble === null || !isInLines)) throw noPortError(config, file);
+  if (ensemble === null) {
+    const address = { host: ownHost ?? LOCAL_HOST, port };
+    return { named: [address], own: { id: toServerId(0), address } };
+  }
+  const hints = { named: [], config: ensemble.quorum, witnesses: ensemble.witnesses };
+  if (port <= 0) return hints;
+  const line = serverId === null ? undefined : ensemble.quorum.servers.get(toServerId(serverId));
+  if (line === undefined) return { ...hints, usualPort: port };
+  const host = ownHost ?? listenHost(line.addresses[0]?.host ?? '') ?? LOCAL_HOST;
+  return { ...hints, usualPort: port, own: { id: toServerId(line.id), address: { host, port } } };
+}

@@ -1,0 +1,151 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { resolveServers } from '../../../../client/io/resolve.ts';
+import { PLAIN_SOCKETS, type Sockets } from '../../../../client/io/sockets.ts';
+import { LOADING, MEMBERS, NOT_SERVING } from '../../../../server/admin/four-letter-word.ts';
+import {
+  type NoReply,
+  parseSrvrAnswer,
+  type SrvrAnswer,
+  statusReport,
+} from '../../../../server/admin/srvr-answer.ts';
+import { type Address, addressText } from '../../../../server/ensemble/address.ts';
+
+export type AskOptions = {
+  readonly timeoutMs: number;
+  /** How to connect; default in plain text. */
+  readonly sockets?: Sockets;
+};
+
+/** Time that `okapi status` waits for a single server. */
+const STATUS_TIMEOUT_MS = 5000;
+/** Limit of a reply; only another kind of server sends more. */
+const MAX_ANSWER_BYTES = 64 * 1024;
+/** The same for the words whose replies grow with the number of learners. */
+const MAX_REPORT_BYTES = 1024 * 1024;
+const LONG_WORDS: readonly string[] = [MEMBERS, 'mntr', 'conf'];
+/** The same for the words that list connections, ephemeral znodes or watches. */
+const MAX_LIST_BYTES = 128 * 1024 * 1024;
+const LIST_WORDS: readonly string[] = ['cons', 'dump', 'wchc', 'wchp'];
+
+/** Sends `srvr` to a server. Never rejects: errors are part of the result. */
+export async function askServer(address: Address, options: AskOptions): Promise<SrvrAnswer> {
+  const answer = await ask(address, 'srvr', options);
+  if (typeof answer !== 'string') return answer;
+  if (answer.trim() === NOT_SERVING) {
+    // Apache's server has no such command, and closes the connection.
+    const loading = await ask(address, LOADING, options);
+    if (typeof loading === 'string' && loading !== '') return { kind: 'loading', what: loading };
+  }
+  return parseSrvrAnswer(answer);
+}
+
+/** Asks all addresses of a name. The first server that serves counts, or else the first of all. */
+async function askAnyServer(name: Address, options: AskOptions): Promise<SrvrAnswer> {
+  const { timeoutMs } = options;
+  const late = delay(timeoutMs, 'late' as const, { ref: false });
+  const servers = await Promise.race([resolveServers(name), late]);
+  if (servers === 'late') return { kind: 'timeout', afterMs: timeoutMs };
+  const answers = (servers ?? [name]).map((it) => askServer(it, options));
+  const serving = answers.map(async (it) =>
+    (await it).kind === 'serving' ? it : Promise.reject(),
+  );
+  return Promise.any(serving).catch(() => answers[0]!);
+}
+
+/** Prints the mode of one server, like `zkServer.sh status`. Resolves with the exit code. */
+export async function printMode(
+  address: Address,
+  sockets: Sockets,
+  out: { line(text: string): void },
+): Promise<number> {
+  const answer = await askAnyServer(address, { timeoutMs: STATUS_TIMEOUT_MS, sockets });
+  const { text, exitCode } = reportOn(answer, addressText(address), sockets);
+  out.line(text);
+  return exitCode;
+}
+
+/** Returns the output of `okapi status` for an answer through these sockets, and its exit code. */
+export function reportOn(
+  answer: SrvrAnswer,
+  address: string,
+  { openEvent, silentReasons, refusal = silentReasons }: Sockets,
+): ReturnType<typeof statusReport> {
+  const report = statusReport(answer, address);
+  const isSilent = answer.kind === 'notServing' && answer.text === '';
+  if (openEvent === 'trusted') {
+    if (!isSilent) return report;
+    return { ...report, text: `${address} closed the connection: ${refusal}.` };
+  }
+  // A server with TLS waits for more bytes than a four-letter word has, or closes the connection.
+  if (!isSilent && answer.kind !== 'timeout') return report;
+  const hint = 'If this is its secureClientPort, add --client-configuration <file>.';
+  return { ...report, text: `${report.text} ${hint}` };
+}
+
+/**
+ * Resolves with why a server closes each connection after the TLS handshake; null if it answers, or
+ * fails in another way. Node.js cannot send an alert for a certificate that is refused then.
+ */
+export async function whyRefused(address: Address, options: AskOptions): Promise<string | null> {
+  const refusal = options.sockets?.refusal;
+  return refusal !== undefined && (await ask(address, 'srvr', options)) === '' ? refusal : null;
+}
+
+/** Resolves with the reply to a command, or with the reason if there is none. */
+export function ask(
+  address: Address,
+  word: string,
+  { timeoutMs, sockets = PLAIN_SOCKETS }: AskOptions,
+): Promise<string | NoReply> {
+  return new Promise((resolve) => {
+    const socket = sockets.open(address);
+    const chunks: Buffer[] = [];
+    let receivedBytes = 0;
+    const finish = (answer: string | NoReply): void => {
+      clearTimeout(timer);
+      socket.destroy();
+      resolve(answer);
+    };
+    // One timer for connecting and replying, so that a slow peer cannot extend the wait byte by
+    // byte.
+    const timer = setTimeout(() => finish({ kind: 'timeout', afterMs: timeoutMs }), timeoutMs);
+    let isOpen = false;
+    socket.on(sockets.openEvent, () => {
+      isOpen = true;
+      socket.write(word);
+    });
+    socket.on('data', (chunk: Buffer) => {
+      chunks.push(chunk);
+      receivedBytes += chunk.length;
+      if (receivedBytes > maxBytesOf(word)) {
+        finish({ kind: 'failed', reason: 'the reply is too long for a ZooKeeper server' });
+      }
+    });
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      // A server that has not read everything closes with a reset.
+      const isClosed =
+        isOpen && chunks.length === 0 && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
+      finish(isClosed ? '' : failure(error));
+    });
+    socket.on('end', () => {
+      // If a handshake was not completed, an error with the reason follows.
+      if (isOpen) finish(Buffer.concat(chunks).toString('utf8'));
+    });
+    const failure = (error: NodeJS.ErrnoException): NoReply => {
+      switch (error.code) {
+        case 'ECONNREFUSED':
+          return { kind: 'refused' };
+        case 'ENOTFOUND':
+        case 'EAI_AGAIN':
+          return { kind: 'unknownHost' };
+        default:
+          return { kind: 'failed', reason: sockets.explain(error, address) };
+      }
+    };
+  });
+}
+
+function maxBytesOf(word: string): number {
+  if (LIST_WORDS.includes(word)) return MAX_LIST_BYTES;
+  return LONG_WORDS.includes(word) ? MAX_REPORT_BYTES : MAX_ANSWER_BYTES;
+}

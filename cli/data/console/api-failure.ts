@@ -1,0 +1,58 @@
+/** Turns the errors of a client and of the commands into those of the API. */
+import { isZkError } from '../../../client/zk-error.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
+import { CommandError, InvocationError } from '../../command/exit.ts';
+import { explainSystemError } from '../../command/system-error.ts';
+
+export const GIVE_PROOF: string = 'start okapi console with --token-file, or --auth digest:super';
+const GIVE_LOGIN = 'start okapi console with --auth, --keytab or --client-configuration';
+
+/** Returns a remedy that fits `okapi console`, whose page has no login. */
+export function commandRemedy(remedy: string): string {
+  if (!/^log in\b/i.test(remedy)) return remedy;
+  return /token|super/.test(remedy) ? GIVE_PROOF : GIVE_LOGIN;
+}
+
+/** Settles as `work` does, but rejects with ApiError unless the error is a bug. */
+export async function explained<T>(work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    throw toApiError(error);
+  }
+}
+
+/** Yields the lines of `lines`, and fails as {@link explained} does. */
+export async function* explainedLines<T>(lines: AsyncIterable<T>): AsyncGenerator<T> {
+  try {
+    yield* lines;
+  } catch (error) {
+    throw toApiError(error);
+  }
+}
+
+function toApiError(error: unknown): unknown {
+  if (error instanceof ApiError) {
+    const { remedy } = error.problem;
+    return remedy === null
+      ? error
+      : ApiError.of({ ...error.problem, remedy: commandRemedy(remedy) });
+  }
+  if (error instanceof CommandError || error instanceof InvocationError) {
+    return new ApiError('UNAVAILABLE', error.message);
+  }
+  if (!isZkError(error)) {
+    const message = error instanceof Error ? explainSystemError(error) : null;
+    return message === null ? error : new ApiError('UNAVAILABLE', message);
+  }
+  // Not 401, which would tell the page that its ticket has ended.
+  const denials: readonly number[] = [
+    ErrorCode.NOAUTH,
+    ErrorCode.AUTHFAILED,
+    ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH,
+  ];
+  if (denials.includes(error.code)) return new ApiError('NO_AUTH', error.message, GIVE_LOGIN);
+  if (error.code === ErrorCode.BADARGUMENTS) return new ApiError('BAD_REQUEST', error.message);
+  return new ApiError('UNAVAILABLE', error.message, 'try again; okapi console reconnects');
+}

@@ -1,0 +1,214 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import { createInterface } from 'node:readline';
+import { parseConnectString } from '../../../../client/connect-string.ts';
+import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
+import type { Log } from '../../../../lib/log.ts';
+import { examineMember } from '../../../../server/ensemble/member-answer.ts';
+import { CONSOLE_PATH } from '../../../../server/http/static.ts';
+import { consoleFiles } from '../../../../server/io/http/console-files.ts';
+import { HttpPort } from '../../../../server/io/http/http-port.ts';
+import { SystemClock } from '../../../../server/io/system-clock.ts';
+import type { Arguments } from '../../../command/arguments.ts';
+import { type Command, JSON_OPTION } from '../../../command/command.ts';
+import { type Context, DEFAULT_SERVER, type Target } from '../../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../../command/exit.ts';
+import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
+import { openTarget, type SystemTarget } from '../../../connect/io/open-target.ts';
+import { visibleLine } from '../../../output/visible-text.ts';
+import { FROM_OPTIONS } from '../../past/past-options.ts';
+import { runUntil } from '../../write/io/lasting-session.ts';
+import { Admission, CODE_MINUTES } from '../admission.ts';
+import { ConsoleRouter } from '../console-router.ts';
+import { KeptSession } from '../kept-session.ts';
+import { openInBrowser } from './browser.ts';
+import { openRoutes } from './open-routes.ts';
+
+export const consoleCommand: Command = {
+  text: {
+    name: 'console',
+    description:
+      'Serves the web console on 127.0.0.1 until Ctrl-C, and opens it in a browser. It works as a ' +
+      'client with the credentials of this command, so also with TLS, SASL, one forwarded port, ' +
+      'and Apache ZooKeeper. Apache ZooKeeper has a history only with --from.\n\n' +
+      `The printed link works once, within ${CODE_MINUTES} minutes; Enter prints a new one. ` +
+      'Without a link, other users of this machine see nothing. $BROWSER names the browser.',
+    operands: [],
+    options: [
+      {
+        name: 'port',
+        value: 'number',
+        isCount: true,
+        describe: 'port of the console on 127.0.0.1; default: a free one',
+      },
+      { name: 'read-only', value: null, describe: 'refuse every change' },
+      { name: 'no-open', value: null, describe: 'print the link, and open no browser' },
+      ...FROM_OPTIONS,
+      ...SERVER_OPTIONS.filter((option) => option !== JSON_OPTION),
+    ],
+    examples: [
+      ['console -s zk1 --auth digest:bob', 'see and change what bob may'],
+      ['console --read-only --from /var/lib/zookeeper', 'Apache ZooKeeper, with its history'],
+    ],
+  },
+  // A question to a member that hangs must not delay the end.
+  endsProcess: true,
+  run,
+};
+
+const HOST = '127.0.0.1';
+const PROCESS_STAT = '/proc/self/stat';
+const IDLE_MS = 60_000;
+/** Time for closing the sessions. A server that does not answer lets them expire. */
+const CLOSE_MS = 2000;
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const port = args.count('port') ?? 0;
+  if (port > 65_535) throw new InvocationError(`--port ${port}: expected at most 65535`);
+  const sessions = new Set<OkapiClient>();
+  const target = await openTarget(args, {}, (client) => {
+    sessions.add(client);
+    client.onState((state) => void (isFinal(state) && sessions.delete(client)));
+  });
+  const stop = context.stopSignal();
+  try {
+    await runUntil({ stop, timeoutMs: null }, (signal) =>
+      serve({ args, context, target, port }, signal),
+    );
+  } finally {
+    const closed = Promise.all([...sessions].map((client) => client.close()));
+    await Promise.race([closed, context.pause(CLOSE_MS)]);
+  }
+  return Exit.FINE;
+}
+
+type Served = {
+  readonly args: Arguments;
+  readonly context: Context;
+  readonly target: SystemTarget;
+  readonly port: number;
+};
+
+async function serve({ args, context, target, port }: Served, signal: AbortSignal): Promise<void> {
+  const { out, pause } = context;
+  const note = (text: string): void => out.error(visibleLine(text));
+  const atEnd = (end: () => void): void =>
+    signal.aborted ? end() : signal.addEventListener('abort', end);
+  const clock = new SystemClock();
+  let hasStarted = false;
+  const session = new KeptSession({
+    connect: target.connect,
+    pause,
+    onChange: (problem) => {
+      if (hasStarted) note(problem === null ? 'connected' : `no connection (${problem}); retrying`);
+    },
+  });
+  atEnd(() => session.close());
+  const routes = await openRoutes({ args, context, target, session, clock });
+  session.start(await firstSession(target, { hasFiles: args.text('from') !== null, note }));
+  hasStarted = true;
+
+  const log = logOf(note);
+  const admission = new Admission({
+    clock,
+    newSecret: () => randomBytes(24).toString('base64url'),
+  });
+  const isReadOnly = args.flag('read-only');
+  const files = consoleFiles();
+  const router = new ConsoleRouter({ ...routes, isReadOnly, admission, files, clock, log });
+  const http = new HttpPort({
+    answer: (request) => router.answer(request),
+    idleTimeoutMs: IDLE_MS,
+    onInsecureAdmin: () => {},
+    log,
+  });
+  const listener = createServer({ noDelay: true }, (socket) => http.take(socket, Buffer.alloc(0)));
+  const page = `http://${HOST}:${await listen(listener, port)}${CONSOLE_PATH}`;
+  atEnd(() => {
+    listener.close();
+    http.close();
+  });
+  if (signal.aborted) return;
+
+  const newLink = (): string => `${page}#code=${admission.newCode()}`;
+  const name = visibleLine(target.connectString ?? DEFAULT_SERVER);
+  out.line(`The ${isReadOnly ? 'read-only ' : ''}console of ${name} is at\n\n  ${newLink()}\n`);
+  out.line(`The link works once, within ${CODE_MINUTES} minutes. Enter: a new link. Ctrl-C: quit.`);
+  out.flush();
+  if (!args.flag('no-open')) {
+    atEnd(openInBrowser(newLink(), (why) => note(`cannot open a browser: ${why}; use the link`)));
+  }
+  atEnd(
+    onEnter(() => {
+      out.line(`  ${newLink()}`);
+      out.flush();
+    }),
+  );
+  await once(signal, 'abort');
+}
+
+/**
+ * Opens the first session, so that a wrong address or password ends the command. Resolves with null
+ * if the console is of use without one: to see why there is no quorum, or to read files.
+ */
+async function firstSession(
+  target: Target,
+  { hasFiles, note }: { readonly hasFiles: boolean; readonly note: (text: string) => void },
+): Promise<OkapiClient | null> {
+  const { endpoints } = parseConnectString(target.connectString ?? DEFAULT_SERVER);
+  const answers = await Promise.all(
+    endpoints.map((address) => examineMember((word) => target.servers.askWord(address, word))),
+  );
+  const isStarting = answers.some((it) => it.kind === 'unavailable' && it.isStarting === true);
+  if (isStarting && !answers.some(({ kind }) => kind === 'serves')) {
+    note('no server serves clients yet; the page Ensemble shows why');
+    return null;
+  }
+  try {
+    return await target.connect();
+  } catch (error) {
+    const isRefused = error instanceof CommandError && error.message.startsWith('cannot connect');
+    if (!isRefused || !(hasFiles || isStarting)) throw error;
+    note(`${error.message}; retrying`);
+    return null;
+  }
+}
+
+/** Resolves with the port. @throws CommandError */
+async function listen(listener: Server, port: number): Promise<number> {
+  try {
+    await once(listener.listen(port, HOST), 'listening');
+    return (listener.address() as AddressInfo).port;
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const why = code === 'EADDRINUSE' ? 'another process listens there' : message;
+    throw new CommandError(`cannot listen on ${HOST}:${port}: ${why}; omit or change --port`);
+  }
+}
+
+/** Calls `act` for each line of standard input. Returns a function that stops this. */
+function onEnter(act: () => void): () => void {
+  if (isInBackground()) return () => {};
+  const lines = createInterface({ input: process.stdin, terminal: false });
+  // As under nohup, whose standard input cannot be read.
+  lines.on('line', act).on('error', () => {});
+  return () => lines.close();
+}
+
+/** Whether reading the terminal would stop this process, as after `&`. Only Linux tells. */
+function isInBackground(): boolean {
+  if (process.stdin.isTTY !== true || !existsSync(PROCESS_STAT)) return false;
+  const stat = readFileSync(PROCESS_STAT, 'utf8');
+  const [, , group, , , foreground] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return foreground !== '-1' && foreground !== group;
+}
+
+/** Returns a log that prints errors. Other messages are about browsers that have gone. */
+function logOf(note: (text: string) => void): Log {
+  const ignore = (): void => {};
+  const error = (fields: object, message: string): void =>
+    note(`${message}; please report it: ${JSON.stringify(fields)}`);
+  return { debug: ignore, info: ignore, warn: ignore, error };
+}

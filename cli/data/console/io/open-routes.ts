@@ -1,0 +1,147 @@
+import { parseConnectString } from '../../../../client/connect-string.ts';
+import type { OkapiClient } from '../../../../client/okapi-client.ts';
+import { addressText } from '../../../../server/ensemble/address.ts';
+import { EnsembleApi } from '../../../../server/http/api/ensemble/ensemble-api.ts';
+import type {
+  EnsembleVisitor,
+  MemberProof,
+} from '../../../../server/http/api/ensemble/ensemble-port.ts';
+import type { Clock } from '../../../../server/ports.ts';
+import { toHex } from '../../../../znodes/api/api-json.ts';
+import { REQUEST_HEADER, TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
+import type { ApiMe } from '../../../../znodes/api/api-types.ts';
+import type { Arguments } from '../../../command/arguments.ts';
+import { type Context, DEFAULT_SERVER } from '../../../command/context.ts';
+import { ClientTree } from '../../../connect/client-tree.ts';
+import { askOverHttp } from '../../../connect/http/io/http-client.ts';
+import type { SystemTarget } from '../../../connect/io/open-target.ts';
+import { explained, GIVE_PROOF } from '../api-failure.ts';
+import { consoleHandlers } from '../console-handlers.ts';
+import { ConsolePast } from '../console-past.ts';
+import type { ConsoleRouterParts } from '../console-router.ts';
+import { ConsoleUser } from '../console-user.ts';
+import type { KeptSession } from '../kept-session.ts';
+import { ServerConsole } from '../server-console.ts';
+
+export type RouteParts = {
+  readonly args: Arguments;
+  readonly context: Context;
+  readonly target: SystemTarget;
+  readonly session: KeptSession;
+  readonly clock: Clock;
+};
+
+/** A hand-over can wait for an election. */
+const ACTION_TIMEOUT_MS = 60_000;
+
+/** Returns the routes of `okapi console`. @throws an error about the token, or about `--from` */
+export async function openRoutes(
+  parts: RouteParts,
+): Promise<Pick<ConsoleRouterParts, 'handlers' | 'me'>> {
+  const { args, context, target, session, clock } = parts;
+  const { login, access, servers } = target;
+  const name = target.connectString ?? DEFAULT_SERVER;
+  const { endpoints: named, chroot } = parseConnectString(name);
+  const current = (): OkapiClient | null => session.current;
+  const hasProof =
+    (await login.token()) !== null || /^(digest:super|x509):/.test(target.auth ?? '');
+  const hasFiles = args.text('from') !== null;
+  const treeOf = (): ClientTree =>
+    new ClientTree({
+      reader: () => session.client(),
+      connect: target.connect,
+      explained,
+      login: target,
+    });
+  const past = new ConsolePast(parts);
+  const pastOf = (): ReturnType<ConsolePast['open']> => past.open();
+  if (hasFiles) await past.openFiles();
+
+  // Other logins prove nothing over HTTP; the ticket of the session has them.
+  const httpLogin = {
+    authorization: async (): Promise<string | null> => {
+      const token = await login.token();
+      if (token !== null) return `Bearer ${token}`;
+      return hasProof ? login.authorization() : null;
+    },
+  };
+  const serverConsole = new ServerConsole({
+    named,
+    current,
+    servers,
+    clock,
+    send: (address, { ticket, ...request }) =>
+      askOverHttp(addressText(address), {
+        ...request,
+        ...timeoutOf(request.method),
+        headers: ticket === null ? { [REQUEST_HEADER]: '1' } : { [TICKET_HEADER]: ticket },
+        login: httpLogin,
+        access,
+      }),
+  });
+  const proof: MemberProof = {
+    key: 'command',
+    send: (method, path, address) =>
+      askOverHttp(addressText(address), {
+        method,
+        path,
+        login: httpLogin,
+        access,
+        ...timeoutOf(method),
+      }).catch((error: Error) => ({ problem: error.message })),
+  };
+  const visitorOf = (): EnsembleVisitor => ({
+    proof: hasProof ? proof : null,
+    proofRemedy: GIVE_PROOF,
+    // The servers apply their own whitelists.
+    allowsWord: () => true,
+    openTree: treeOf,
+    chroot,
+    findings: async () => ({
+      findings: [],
+      hidden: { what: 'checks of the machines', remedy: 'run okapi doctor on each server' },
+    }),
+  });
+  const ensemble = new EnsembleApi(
+    {
+      name,
+      hints: () => ({ named }),
+      servers,
+      ownSession: () => {
+        const id = current()?.session?.id;
+        return id === undefined ? null : toHex(id);
+      },
+      nowMs: () => clock.wallMs(),
+      pause: context.pause,
+    },
+    visitorOf,
+  );
+  const user = new ConsoleUser({
+    name,
+    isReadOnly: args.flag('read-only'),
+    hasProof,
+    hasFiles,
+    current,
+    pastOf,
+    serverMe: async () =>
+      (await serverConsole.ask('GET me', {
+        query: new URLSearchParams(),
+        body: null,
+      })) as ApiMe | null,
+    pause: context.pause,
+    clock,
+  });
+  const handlers = consoleHandlers({
+    treeOf,
+    pastOf,
+    ensemble: ensemble.handlers,
+    serverConsole,
+    chroot,
+    clock,
+  });
+  return { handlers, me: () => user.me() };
+}
+
+function timeoutOf(method: string): { readonly timeoutMs?: number } {
+  return method === 'POST' ? { timeoutMs: ACTION_TIMEOUT_MS } : {};
+}

@@ -1,0 +1,280 @@
+import { constants, hostname } from 'node:os';
+import type { OkapiClient } from '../../../../client/okapi-client.ts';
+import {
+  FINISH,
+  type Grant,
+  type Held,
+  LockLostError,
+} from '../../../../client/recipes/locks/held.ts';
+import { HolderLease } from '../../../../client/recipes/locks/holder-lease.ts';
+import { Lock } from '../../../../client/recipes/locks/lock.ts';
+import { MAX_LOCK_DELAY_MS } from '../../../../client/recipes/locks/lock-delay.ts';
+import { ReadWriteLock } from '../../../../client/recipes/locks/read-write-lock.ts';
+import { PATH } from '../../../../client/recipes/recipe-checks.ts';
+import { abortable, Wakeup } from '../../../../client/recipes/waiting.ts';
+import { parseDuration } from '../../../../lib/text/moment.ts';
+import type { Arguments } from '../../../command/arguments.ts';
+import { type Command, type CommandOption, JSON_OPTION } from '../../../command/command.ts';
+import type { Context } from '../../../command/context.ts';
+import { InvocationError } from '../../../command/exit.ts';
+import { expandShortOptions } from '../../../command/plain-arguments.ts';
+import { PATH_OPERAND } from '../../../command/znode-operands.ts';
+import { resolvePath } from '../../../command/znode-path.ts';
+import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
+import { lineText } from '../../../output/value-text.ts';
+import { timeoutOption } from '../../write/io/lasting-session.ts';
+import { causeOfLoss, ENDING_SIGNALS, GuardedProgram } from './guarded-program.ts';
+
+/** 1 is the default of flock(1), 75 is EX_TEMPFAIL, and 126 and 127 are those of shells. */
+const LockExit = { NOT_ACQUIRED: 1, LOST: 75, NOT_EXECUTABLE: 126, NOT_FOUND: 127 } as const;
+/** Time from SIGTERM to SIGKILL, in session timeouts. A healthy lease has 3/8 or more left. */
+const GRACE = 1 / 8;
+/** Without a connection, the command leaves the release to the session's expiry after this time. */
+const RELEASE_WAIT_MS = 5000;
+const CLOSE_WAIT_MS = 2000;
+const MOST_NAMED_PROCESSES = 5;
+
+const OPTIONS: readonly CommandOption[] = [
+  {
+    name: 'nonblock',
+    short: 'n',
+    value: null,
+    conflicts: 'timeout',
+    describe: 'fail if the lock is not free',
+  },
+  {
+    name: 'timeout',
+    short: 'w',
+    value: 'duration',
+    describe: 'fail if the lock is not free within this time after connecting, as in 10, 0.5 or 5m',
+  },
+  {
+    name: 'conflict-exit-code',
+    short: 'E',
+    value: 'number',
+    isCount: true,
+    describe: 'the exit code of these two failures; default 1. With 0 they print nothing',
+  },
+  { name: 'shared', value: null, describe: 'share the lock with others that have this option' },
+  {
+    name: 'exclusive',
+    short: 'x',
+    value: null,
+    conflicts: 'shared',
+    describe: 'do not share it; the default',
+  },
+  {
+    name: 'close',
+    short: 'o',
+    value: null,
+    describe: 'release the lock when the command exits, even if it leaves a daemon running',
+  },
+  {
+    name: 'lock-delay',
+    value: 'duration',
+    describe: 'keep the lock free for this time if it is lost, and not released',
+  },
+  {
+    name: 'session-timeout',
+    value: 'duration',
+    describe: 'the lock outlasts a machine that has failed by this time; default 30s',
+  },
+  ...CLIENT_OPTIONS.filter((it) => it !== JSON_OPTION),
+];
+
+export const lock: Command = {
+  text: {
+    name: 'lock',
+    usage: ['lock <path> [options] -- <command> [arguments…]'],
+    description:
+      'Waits for a lock, runs a command, and releases the lock when the command and all ' +
+      'processes that it has started have ended, as ' +
+      'flock does on one machine. The command gets standard input, the terminal, the signals of ' +
+      'this process, and the variables OKAPI_FENCING_TOKEN, a number that grows with each ' +
+      'holder, and OKAPI_LOCK_SEQUENCER, the znode of this holder.\n\n' +
+      'If the servers stop confirming the session, the command and its descendants get SIGTERM, ' +
+      'and an eighth of the session timeout later SIGKILL, before the session can expire. They ' +
+      'also get SIGKILL if this process is killed, or is stopped for that long. If the machine ' +
+      'is suspended, or an operator deletes the znode or ends the session, another process can ' +
+      'have the lock before they end; only the token protects against that.\n\n' +
+      'The exit code is that of the command, or 128 plus the signal that has ended it; 1 if the ' +
+      'lock was not acquired; 75 if it was lost; 126 if the command cannot be run, and 127 if it ' +
+      'is not found.',
+    operands: [
+      { ...PATH_OPERAND, describe: 'path of the lock, as in /locks/report; it is created' },
+      { name: 'command', describe: 'the program and its arguments', isRepeated: true },
+    ],
+    options: OPTIONS,
+    separateOperands,
+    examples: [
+      ['lock /locks/migrate -- ./migrate.sh --all', 'one machine at a time'],
+      ['lock -n -E 0 /locks/report -- make report', 'in a crontab: skip it if it is running'],
+      ['lock --shared -w 1m /locks/data -- ./read.sh', 'many readers, but no writer'],
+    ],
+  },
+  endsProcess: true,
+  run,
+};
+
+/** Puts `--` before the command if it is missing, so that the command keeps its options. */
+function separateOperands(line: readonly string[]): readonly string[] {
+  let hasPath = false;
+  for (let at = 0; at < line.length && line[at] !== '--'; at++) {
+    const arg = line[at]!;
+    if (arg.startsWith('-')) {
+      const name = expandShortOptions([arg], lock.text).at(-1)!.replace(/^--?/, '');
+      if (arg === '-D' || OPTIONS.some((it) => it.name === name && it.value !== null)) at++;
+    } else if (hasPath) return [...line.slice(0, at), '--', ...line.slice(at)];
+    else hasPath = true;
+  }
+  return line;
+}
+
+async function run(args: Arguments, context: Context): Promise<number> {
+  const path = lockPath(args, context);
+  const command = args.operands.slice(1);
+  if (command[0] === '') throw new InvocationError('the command is empty; name a program after --');
+  const timeoutMs = args.flag('nonblock') ? 0 : timeoutOption(args);
+  const conflictCode = args.count('conflict-exit-code') ?? LockExit.NOT_ACQUIRED;
+  if (conflictCode > 255) {
+    throw new InvocationError(`--conflict-exit-code ${conflictCode}: expected 0 to 255`);
+  }
+  const lockDelayMs = durationOption(args, 'lock-delay', 0);
+  const sessionTimeoutMs = durationOption(args, 'session-timeout', 1);
+  const session = { reopenSession: timeoutMs !== 0, ...(sessionTimeoutMs && { sessionTimeoutMs }) };
+  const client = await (await context.openTarget(args, { sessionOptions: session })).connect();
+  const report = (text: string): void => context.out.error(`okapi lock: ${text}`);
+
+  const notAcquired = (): number => {
+    const when = timeoutMs ? `within ${args.text('timeout')}` : 'at once';
+    // cron would send a mail for a conflict that the user has declared a success.
+    if (conflictCode !== 0) {
+      report(`cannot acquire ${lineText(path)} ${when}; okapi blame shows who holds it`);
+    }
+    return conflictCode;
+  };
+
+  // The reason is the exit code for a signal, or 'timeout'.
+  const giveUp = new AbortController();
+  const { signal } = giveUp;
+  for (const name of ENDING_SIGNALS) {
+    process.on(name, () => giveUp.abort(128 + constants.signals[name]));
+  }
+  const options = { data: `${hostname()} ${process.pid}`, lockDelayMs };
+  const side = args.flag('shared')
+    ? new ReadWriteLock(client, path, options).read
+    : new Lock(client, path, options);
+  let held: Held | null = null;
+  let program: GuardedProgram | null = null;
+  try {
+    const timer = timeoutMs ? setTimeout(() => giveUp.abort('timeout'), timeoutMs) : undefined;
+    held = await (timeoutMs === 0 ? side.tryAcquire({ signal }) : side.acquire({ signal }));
+    clearTimeout(timer);
+    if (held === null) return notAcquired();
+    const lease = HolderLease.of(client);
+    const graceMs = lease.timeoutMs * GRACE;
+    program = new GuardedProgram();
+    await abortable(program.whenReady(), signal);
+    await awaitLease(lease, 2 * graceMs, [signal, held.signal]);
+    const end = await program.run({
+      command,
+      variables: {
+        OKAPI_FENCING_TOKEN: String(held.fencingToken),
+        OKAPI_LOCK_SEQUENCER: held.sequencer,
+      },
+      lease: { signal: held.signal, remainingMs: () => lease.remainingMs },
+      graceMs,
+      awaitsDescendants: !args.flag('close'),
+      onWaiting: (processes) => report(waitingText(path, processes)),
+      onLost: (reason) => report(`${lineText(path)} is lost: ${reason}; ending the command`),
+    });
+    if (end.kind === 'exited') {
+      program.close();
+      const loss = await release(held, client, report);
+      held = null;
+      if (loss === null) return end.code;
+      report(
+        `${lineText(path)} was lost: ${causeOfLoss(loss)}; check the work of the command, which has exited with ${end.code}`,
+      );
+      return LockExit.LOST;
+    }
+    if (end.kind === 'lost') {
+      // A release would cancel the lock-delay. The end of the session removes the znode.
+      held = null;
+      return LockExit.LOST;
+    }
+    const isMissing = end.error.code === 'ENOENT';
+    const why = isMissing
+      ? 'not found; check the name and PATH'
+      : `${end.error.code}; check that it is an executable file`;
+    report(`cannot run ${lineText(command[0]!)}: ${why}`);
+    return isMissing ? LockExit.NOT_FOUND : LockExit.NOT_EXECUTABLE;
+  } catch (error) {
+    if (!signal.aborted || error !== signal.reason) throw error;
+    return typeof error === 'number' ? error : notAcquired();
+  } finally {
+    program?.close();
+    if (held !== null) await release(held, client, report);
+    await client.close({ signal: AbortSignal.timeout(CLOSE_WAIT_MS) });
+  }
+}
+
+function waitingText(path: string, processes: readonly string[]): string {
+  const named = processes.slice(0, MOST_NAMED_PROCESSES).map((it) => lineText(it));
+  const more =
+    processes.length > named.length ? ` and ${processes.length - named.length} more` : '';
+  const which = named.join(', ') || 'processes that this user cannot see';
+  return `holding ${lineText(path)} for what the command has left running: ${which}${more}; to start a daemon, use --close`;
+}
+
+/** Waits until the lease has `leastMs` left, or the lock is lost. A new holder can have less. */
+async function awaitLease(
+  lease: HolderLease,
+  leastMs: number,
+  [stop, lost]: readonly [AbortSignal, AbortSignal],
+): Promise<void> {
+  const renewed = new Wakeup();
+  const stopListening = lease.retain(renewed.notify);
+  try {
+    while (lease.remainingMs < leastMs) await renewed.wait(stop, lost);
+  } catch (error) {
+    if (error !== lost.reason) throw error;
+  } finally {
+    stopListening();
+  }
+}
+
+/** Resolves with a loss that the reply proves. Other failures do not change the exit code. */
+async function release(
+  held: Held,
+  client: OkapiClient,
+  report: (text: string) => void,
+): Promise<LockLostError | null> {
+  try {
+    await abortable((held as Grant)[FINISH](), AbortSignal.timeout(RELEASE_WAIT_MS));
+  } catch (error) {
+    if (error instanceof LockLostError) return error;
+    const why = client.state === 'connected' ? (error as Error).message : 'there is no connection';
+    report(`cannot release the lock: ${why}; it ends with the session`);
+  }
+  return null;
+}
+
+function lockPath(args: Arguments, context: Context): string {
+  const path = resolvePath(args.operand(0), context);
+  try {
+    PATH(path, 'the lock');
+    return path;
+  } catch (error) {
+    throw new InvocationError((error as TypeError).message);
+  }
+}
+
+/** Returns an option in ms, up to a day. A number alone means seconds. */
+function durationOption(args: Arguments, name: string, minSeconds: number): number | undefined {
+  const text = args.text(name);
+  if (text === null) return undefined;
+  const ms = parseDuration(/^[\d.]+$/.test(text) ? `${text}s` : text);
+  if (ms !== null && ms >= minSeconds * 1000 && ms <= MAX_LOCK_DELAY_MS) return ms;
+  throw new InvocationError(`--${name} ${text}: expected ${minSeconds}s to 1d, as in 10s or 1m`);
+}

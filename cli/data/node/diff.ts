@@ -1,0 +1,239 @@
+import { isZkError } from '../../../client/zk-error.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { isSystemPath } from '../../../protocol/path.ts';
+import { isKeepersOwn } from '../../../znodes/transfer/copy-source.ts';
+import { countersToKeep, lowerCounters } from '../../../znodes/tree/counters.ts';
+import { hasOwner, isOtherKind } from '../../../znodes/tree/present-nodes.ts';
+import type { TreeReader } from '../../../znodes/tree/tree-port.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context, Target } from '../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { ADDRESS_FORM, resolveAddress, type ZnodeAddress } from '../../command/znode-path.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
+import { aclText, dataJson } from '../../output/value-text.ts';
+import { paint, shownPath } from '../../output/visible-text.ts';
+import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { pairEntries } from './pair-entries.ts';
+import type { TreeNode, WalkEntry } from './read-tree.ts';
+import { walkEntries } from './read-tree.ts';
+import {
+  hasSecondTarget,
+  openSecondTarget,
+  SECOND_TARGET_OPTIONS,
+  serversOption,
+} from './second-target.ts';
+import { ALWAYS_RECURSIVE } from './subtree-arguments.ts';
+import { isSameValue, valueDifference } from './value-difference.ts';
+import { TreeVisit } from './visit-tree.ts';
+
+export const diff: Command = {
+  text: {
+    name: 'diff',
+    description:
+      'Compares the names, data and ACLs of two subtrees, which can be on two ensembles. With ' +
+      '--at, the first one is read as it was then, and the second one defaults to the same path ' +
+      'now. A line that begins with - has a znode of the first subtree only, + of the second one ' +
+      'only, and ~ one that differs. A znode also differs if the second has a lower counter ' +
+      '(next sequential number, version or aversion), or another kind.\n\n' +
+      'The exit code is 0 if they are equal, and 1 if they differ. It is also 1, with a message ' +
+      'on standard error, if the comparison fails or is partial.',
+    operands: [
+      { name: 'path', describe: `the first subtree, ${ADDRESS_FORM}`, isZnode: true },
+      { name: 'other', describe: 'the second subtree', isZnode: true, required: false },
+    ],
+    options: [
+      { name: 'brief', short: 'q', value: null, describe: 'print only the paths' },
+      { name: 'ignore-acl', value: null, describe: 'do not compare ACLs' },
+      { name: 'ignore-counters', value: null, describe: 'do not compare counters and kinds' },
+      ALWAYS_RECURSIVE,
+      ...TREE_OPTIONS,
+      ...SECOND_TARGET_OPTIONS,
+    ],
+    examples: [
+      ['diff /app/staging /app/live', 'two subtrees'],
+      ['diff /app --at 1h', 'what has changed in the last hour'],
+      ['diff /app zk2:2181/app', 'with another ensemble'],
+    ],
+  },
+  run,
+};
+
+/** Lines of the data of a znode that only one side has. */
+const SHOWN_LINES = 5;
+/** Lists the members, so it differs between any two ensembles. */
+const CONFIG_PATH = '/zookeeper/config';
+const HIDDEN_COUNTERS =
+  'ClickHouse Keeper does not show its counters of sequential children, so a lower one can go unnoticed';
+
+async function run(args: Arguments, outer: Context): Promise<Exit> {
+  const first = resolveAddress(args.operand(0), outer);
+  const other = args.optionalOperand(1);
+  if (other === null && args.text('at') === null && args.text('from') === null) {
+    throw new InvocationError('nothing to compare with; name a second path, or a time with --at');
+  }
+  const second = other === null ? first : resolveAddress(other, outer);
+  const context = askingOnce(outer);
+  const leftTree = await openTree(args, context, serversOption(first.servers));
+  // With --from, the second subtree is the only one on a server, and the login is meant for it.
+  const isShared =
+    !hasSecondTarget(args) && (first.servers === second.servers || args.text('from') !== null);
+  const target = await context.openTarget(args, serversOption((isShared ? second : first).servers));
+  const rightTarget = isShared
+    ? target
+    : await openSecondTarget(second.servers, target, args, outer);
+  const rightTree = ClientTree.of(await rightTarget.connect());
+  const side = {
+    withAcl: !args.flag('ignore-acl'),
+    withCounters: !args.flag('ignore-counters'),
+    mayBeAbsent: other === null,
+  };
+  const pairs = pairEntries(walk(leftTree, first, side), walk(rightTree, second, side));
+  const visit = new TreeVisit(context);
+  let isEmpty = true;
+  let differs = false;
+  let hasKeeper = false;
+  let hidesCounters = false;
+  context.progress.begin('comparing', null, 'znodes');
+  for await (const { left, right } of pairs) {
+    isEmpty = false;
+    const entry = left?.kind === 'denied' ? left : (right ?? left)!;
+    if (visit.note(entry)) await context.out.drained();
+    if (left?.kind === 'denied' || right?.kind === 'denied') continue;
+    if (entry.path === CONFIG_PATH && entry.depth > 0 && first.servers !== second.servers) continue;
+    hidesCounters ||= right?.isOfKeeper === true;
+    // ClickHouse Keeper has /keeper instead of /zookeeper, which comes later in the walk.
+    const isOwn = [left, right].some((it) => it !== null && isKeepersOwn(it.path, it.stat));
+    hasKeeper ||= isOwn;
+    if ((isOwn && (left === null || right === null)) || (hasKeeper && isSystemPath(entry.path)))
+      continue;
+    const change = changeOf(left, right, side);
+    if (change === null) continue;
+    differs = true;
+    if (args.flag('json')) context.out.json(changeJson(change, side));
+    else printChange(change, args, context);
+  }
+  context.progress.end();
+  if (hidesCounters) context.out.error(HIDDEN_COUNTERS);
+  if (isEmpty)
+    throw new CommandError(`${first.path}: the node exists neither then nor now; check the path`);
+  return visit.end() === Exit.FINE && !differs ? Exit.FINE : Exit.FOUND_PROBLEM;
+}
+
+/** Returns a context that asks for the password of an ensemble only once. */
+function askingOnce(context: Context): Context {
+  const targets = new Map<string | undefined, Target>();
+  const openTarget: Context['openTarget'] = async (args, options = {}) => {
+    const target = targets.get(options.servers) ?? (await context.openTarget(args, options));
+    targets.set(options.servers, target);
+    return target;
+  };
+  return { ...context, openTarget };
+}
+
+async function* walk(
+  tree: TreeReader,
+  { servers, path }: ZnodeAddress,
+  { withAcl, withCounters, mayBeAbsent }: Side,
+): AsyncGenerator<WalkEntry> {
+  try {
+    yield* walkEntries(tree, { path, parts: withCounters ? 'all' : withAcl ? 'acl' : 'data' });
+  } catch (error) {
+    if (!isZkError(error, ErrorCode.NONODE)) throw error;
+    if (!mayBeAbsent)
+      throw new CommandError(`${servers ?? ''}${path}: the node does not exist; check the path`);
+  }
+}
+
+type Side = Readonly<Record<'withAcl' | 'withCounters' | 'mayBeAbsent', boolean>>;
+type Part = 'data' | 'acl' | 'counters' | 'kind';
+
+type Change = {
+  readonly left: TreeNode | null;
+  readonly right: TreeNode | null;
+  /** What differs if both sides have the znode. */
+  readonly parts: readonly Part[];
+};
+
+function changeOf(
+  left: TreeNode | null,
+  right: TreeNode | null,
+  { withAcl, withCounters }: Side,
+): Change | null {
+  if (left === null || right === null) return { left, right, parts: [] };
+  const parts: Part[] = isSameValue(left.data, right.data) ? [] : ['data'];
+  if (withAcl && aclKey(left) !== aclKey(right)) parts.push('acl');
+  // No copy has the server's znodes, or ephemeral ones.
+  if (withCounters && !isSystemPath(left.path) && !hasOwner(left.stat)) {
+    if (counterLines(left, right).length > 0) parts.push('counters');
+    if (isOtherKind(left.lifetime, right.lifetime)) parts.push('kind');
+  }
+  return parts.length === 0 ? null : { left, right, parts };
+}
+
+function counterLines(left: TreeNode, right: TreeNode): string[] {
+  const [before, after] = [countersToKeep(left), countersToKeep(right)];
+  return lowerCounters(after, before).map(
+    (name) =>
+      `${name === 'sequence' ? 'counter of sequential children' : name} is lower: ${before[name]} -> ${after[name]}`,
+  );
+}
+
+function kindText({ lifetime }: TreeNode): string | undefined {
+  return lifetime?.kind === 'ttl' ? `TTL of ${lifetime.ttlMs} ms` : lifetime?.kind;
+}
+
+/** The order of the entries of an ACL has no meaning. */
+function aclKey({ acl }: TreeNode): string {
+  return acl!
+    .map(({ perms, id }) => JSON.stringify([id.scheme, id.id, perms]))
+    .sort()
+    .join();
+}
+
+function changeJson({ left, right, parts }: Change, { withAcl }: Side): Record<string, unknown> {
+  const sideOf = (node: TreeNode | null): unknown =>
+    node && {
+      path: node.path,
+      ...dataJson(node.data),
+      ...(withAcl && { acl: aclText(node.acl) }),
+      ...(parts.includes('counters') && { counters: countersToKeep(node) }),
+      ...(parts.includes('kind') && { kind: node.lifetime?.kind, ttlMs: node.lifetime?.ttlMs }),
+    };
+  return {
+    path: (right ?? left)!.path,
+    change: left === null ? 'added' : right === null ? 'removed' : 'changed',
+    parts,
+    before: sideOf(left),
+    after: sideOf(right),
+  };
+}
+
+function printChange(
+  { left, right, parts }: Change,
+  args: Arguments,
+  { out, style }: Context,
+): void {
+  const [sign, colour] =
+    left === null
+      ? (['+', 'green'] as const)
+      : right === null
+        ? (['-', 'red'] as const)
+        : (['~', 'yellow'] as const);
+  out.line(paint(`${sign} ${shownPath((right ?? left)!.path, style)}`, colour, style));
+  if (args.flag('brief')) return;
+  const isWhole = left === null || right === null;
+  const lines =
+    isWhole && (right ?? left)!.stat.dataLength === 0
+      ? []
+      : valueDifference(
+          left?.data ?? null,
+          right?.data ?? null,
+          style,
+          isWhole ? { maxLines: SHOWN_LINES } : {},
+        );
+  if (parts.includes('acl')) lines.push(`acl: ${aclText(left!.acl)} -> ${aclText(right!.acl)}`);
+  if (parts.includes('counters')) lines.push(...counterLines(left!, right!));
+  if (parts.includes('kind')) lines.push(`kind: ${kindText(left!)} -> ${kindText(right!)}`);
+  for (const line of lines) out.line(`    ${line}`);
+}

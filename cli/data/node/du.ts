@@ -1,0 +1,117 @@
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import type { Exit } from '../../command/exit.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
+import { toBytesText, toCountText } from '../../output/text-table.ts';
+import { paint, shownPath } from '../../output/visible-text.ts';
+import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { walkEntries } from './read-tree.ts';
+import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
+import { TreeVisit } from './visit-tree.ts';
+
+export const du: Command = {
+  text: {
+    name: 'du',
+    description:
+      'Prints the bytes of data and the number of znodes in the subtree of each child, and last ' +
+      'the total. A terminal shows the 20 largest. A pipe gets all, as bytes, znodes and path, ' +
+      'separated by tabs.',
+    operands: [SUBTREE_OPERAND],
+    options: [
+      {
+        name: 'depth',
+        short: 'd',
+        value: 'levels',
+        isCount: true,
+        describe: 'print subtrees down to this level; default 1, and 0 for the total alone',
+      },
+      {
+        name: 'top',
+        short: 'n',
+        value: 'count',
+        isCount: true,
+        describe: 'print only this many of the largest',
+      },
+      {
+        name: 'sort',
+        value: 'key',
+        choices: ['bytes', 'znodes'],
+        describe: 'print the largest first, by',
+      },
+      ...TREE_OPTIONS,
+    ],
+    examples: [
+      ['du', 'what is large'],
+      ['du /app -d 3 --sort znodes', 'where most znodes are'],
+    ],
+  },
+  run,
+};
+
+const TERMINAL_ROWS = 20;
+
+type Usage = { readonly path: string; bytes: number; znodes: number };
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const { out, style } = context;
+  const path = subtreePath(args.optionalOperand(0), context);
+  const maxDepth = args.count('depth') ?? 1;
+  const isTable = style.isTerminal === true && !args.flag('json');
+  const limit = args.count('top') ?? (isTable ? TERMINAL_ROWS : Number.POSITIVE_INFINITY);
+  const isSorted = Number.isFinite(limit) || args.text('sort') !== null;
+  const key = args.text('sort') === 'znodes' ? 'znodes' : 'bytes';
+  const print = (it: Usage): void => {
+    if (args.flag('json')) out.json(it);
+    else out.line(`${it.bytes}\t${it.znodes}\t${shownPath(it.path, style)}`);
+  };
+  const largest: Usage[] = [];
+  const trim = (): Usage[] =>
+    largest.sort((a, b) => b[key] - a[key] || b.znodes - a.znodes).splice(limit);
+  let rowCount = 0;
+  /** The subtrees that contain the current znode, by depth. */
+  const open: Usage[] = [];
+  const closeFrom = (depth: number): void => {
+    while (open.length > Math.max(depth, 1)) {
+      const usage = open.pop()!;
+      rowCount += 1;
+      if (!isSorted) print(usage);
+      else if (largest.push(usage) > 2 * limit + 1000) trim();
+    }
+  };
+  const tree = await openTree(args, context);
+  const visit = new TreeVisit(context);
+  await visit.each(walkEntries(tree, { path, parts: 'stat' }), (entry) => {
+    closeFrom(entry.depth);
+    if (entry.depth <= maxDepth) open.push({ path: entry.path, bytes: 0, znodes: 0 });
+    for (const usage of open) {
+      usage.bytes += entry.kind === 'node' ? entry.stat.dataLength : 0;
+      usage.znodes += 1;
+    }
+  });
+  closeFrom(1);
+  trim();
+  if (isTable) printTable(largest, rowCount - largest.length, open[0]!, context);
+  else for (const usage of [...largest, ...open]) print(usage);
+  return visit.end();
+}
+
+function printTable(
+  largest: readonly Usage[],
+  omitted: number,
+  total: Usage,
+  { out, style }: Context,
+): void {
+  const rowOf = ({ bytes, znodes, path }: Usage, note = ''): string[] => [
+    toBytesText(bytes),
+    toCountText(znodes),
+    shownPath(path, style) + note,
+  ];
+  const rows = [
+    ['SIZE', 'ZNODES', 'PATH'].map((it) => paint(it, 'bold', style)),
+    ...largest.map((it) => rowOf(it)),
+    ...(omitted > 0 ? [['', '', `… ${toCountText(omitted)} more; --top shows them`]] : []),
+    rowOf(total, ' (total)'),
+  ];
+  for (const line of fittedTable(rows, style, { right: [0, 1] })) out.line(line);
+}

@@ -1,0 +1,88 @@
+import { isEphemeralNode, type NodeStat } from '../../../client/node-stat.ts';
+import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
+import { nameOf } from '../../../protocol/path.ts';
+import { type Arguments, parseId } from '../../command/arguments.ts';
+import type { CommandOption } from '../../command/command.ts';
+import { InvocationError } from '../../command/exit.ts';
+import { MOMENT_FORM, parseMoment } from '../../command/moment.ts';
+import type { WallClock } from '../../output/output.ts';
+import { globPattern, regularExpression } from './patterns.ts';
+import type { WalkEntry } from './read-tree.ts';
+
+export const FIND_OPTIONS: readonly CommandOption[] = [
+  { name: 'name', value: 'pattern', describe: 'the name matches this pattern with *, ? and […]' },
+  { name: 'iname', value: 'pattern', describe: 'like --name, in upper or lower case' },
+  { name: 'regex', value: 'expression', describe: 'a part of the path matches this expression' },
+  {
+    name: 'type',
+    value: 'kind',
+    choices: ['ephemeral', 'persistent'],
+    describe: 'the kind of znode',
+  },
+  { name: 'owner', value: 'session', describe: 'ephemeral znodes of this session' },
+  { name: 'size', value: 'bytes', describe: 'data of this size; +10k is more, --size=-1M is less' },
+  { name: 'empty', value: null, describe: 'neither data nor children' },
+  { name: 'since', value: 'time', describe: `data last written then or later, ${MOMENT_FORM}` },
+  { name: 'until', value: 'time', describe: 'data last written then or earlier' },
+];
+
+/**
+ * Returns the test of {@link FIND_OPTIONS}. A znode that may not be read passes only conditions on
+ * its path.
+ *
+ * @throws InvocationError
+ */
+export function findFilter(args: Arguments, time: WallClock): (entry: WalkEntry) => boolean {
+  const ofPath: ((path: string) => boolean)[] = [];
+  const ofStat: ((stat: NodeStat) => boolean)[] = [];
+  const given = (name: string, add: (text: string) => void): void => {
+    const text = args.text(name);
+    if (text !== null) add(text);
+  };
+  for (const [name, flags] of [
+    ['name', ''],
+    ['iname', 'i'],
+  ] as const) {
+    given(name, (text) => {
+      const pattern = globPattern(text, flags);
+      ofPath.push((path) => pattern.test(nameOf(path)));
+    });
+  }
+  given('regex', (text) => {
+    const pattern = regularExpression(text, '');
+    ofPath.push((path) => pattern.test(path));
+  });
+  given('type', (text) => ofStat.push((it) => isEphemeralNode(it) === (text === 'ephemeral')));
+  given('owner', (text) => {
+    const session = parseId(text, `--owner ${text}`, 'session id');
+    ofStat.push((it) => equalInt64(it.ephemeralOwner, session));
+  });
+  given('size', (text) => ofStat.push(sizeTest(text)));
+  if (args.flag('empty')) ofStat.push((it) => it.dataLength === 0 && it.numChildren === 0);
+  for (const [name, sign] of [
+    ['since', 1],
+    ['until', -1],
+  ] as const) {
+    given(name, (text) => {
+      const moment = parseMoment(text, `--${name}`, time, { allowsFuture: name === 'until' });
+      const order = (it: NodeStat): number =>
+        moment.kind === 'time' ? it.mtimeMs - moment.ms : compareInt64(it.mzxid, moment.zxid);
+      ofStat.push((it) => sign * order(it) >= 0);
+    });
+  }
+  return (entry) =>
+    ofPath.every((test) => test(entry.path)) &&
+    ofStat.every((test) => entry.kind === 'node' && test(entry.stat));
+}
+
+function sizeTest(text: string): (stat: NodeStat) => boolean {
+  const [, sign, number, unit = '', binary] =
+    /^([+-]?)(\d+(?:\.\d+)?)(?:([km])(i)?)?[bc]?$/i.exec(text) ?? [];
+  if (number === undefined) {
+    throw new InvocationError(`--size ${text}: expected bytes, as in 100, +10k or --size=-1M`);
+  }
+  const bytes =
+    Number(number) * (binary ? 1024 : 1000) ** ['', 'k', 'm'].indexOf(unit.toLowerCase());
+  const wanted = Number(`${sign}${sign === '' ? 0 : 1}`);
+  return ({ dataLength }) => Math.sign(dataLength - bytes) === wanted;
+}

@@ -1,0 +1,49 @@
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import type { Exit } from '../../command/exit.ts';
+import { shownPath } from '../../output/visible-text.ts';
+import { FIND_OPTIONS, findFilter } from './find-filter.ts';
+import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { walkEntries } from './read-tree.ts';
+import { entryJson } from './stat-text.ts';
+import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
+import { TreeVisit } from './visit-tree.ts';
+
+export const find: Command = {
+  text: {
+    name: 'find',
+    description:
+      'Prints the paths of the znodes in a subtree that fulfil all conditions. The options can ' +
+      'have one dash, as in -name. okapi grep searches the data.',
+    operands: [SUBTREE_OPERAND],
+    options: [
+      ...FIND_OPTIONS,
+      { name: 'maxdepth', value: 'levels', isCount: true, describe: 'only this many levels' },
+      ...TREE_OPTIONS,
+    ],
+    examples: [
+      ["find /app --name 'lock-*'", 'by name'],
+      ['find --size +100k', 'large values'],
+      ['find /app --since 1h', 'data that was written in the last hour'],
+      ['find --type ephemeral', 'all that sessions own'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const { out, style, time } = context;
+  const path = subtreePath(args.optionalOperand(0), context);
+  const isWanted = findFilter(args, time);
+  const maxDepth = args.count('maxdepth') ?? undefined;
+  const isJson = args.flag('json');
+  const tree = await openTree(args, context);
+  const visit = new TreeVisit(context);
+  await visit.each(walkEntries(tree, { path, parts: 'stat', depth: maxDepth }), (entry) => {
+    if (!isWanted(entry)) return;
+    if (isJson) out.json(entryJson(entry, time));
+    else out.line(shownPath(entry.path, style));
+  });
+  return visit.end();
+}

@@ -1,0 +1,154 @@
+import { isUtf8 } from 'node:buffer';
+import { asBuffer } from '../../../lib/as-buffer.ts';
+import { isGzip, MAX_OPENED_BYTES, openGzip } from '../../../lib/gzip-value.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import { Exit } from '../../command/exit.ts';
+import { shortened, textWidth } from '../../output/fitted-table.ts';
+import type { TextStyle } from '../../output/output.ts';
+import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
+import { openTree, TREE_OPTIONS } from './open-tree.ts';
+import { literalPattern, regularExpression } from './patterns.ts';
+import { walkEntries } from './read-tree.ts';
+import { ALWAYS_RECURSIVE, SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';
+import { TreeVisit } from './visit-tree.ts';
+
+export const grep: Command = {
+  text: {
+    name: 'grep',
+    description:
+      'Searches the data of subtrees, and prints each matching line after the path of its znode. ' +
+      'A terminal shows the part of a long line that matches. Values in gzip are ' +
+      `opened, up to ${MAX_OPENED_BYTES >> 20} MiB each; other compression is not.\n\n` +
+      'The exit code is 0 if a line matches, and 1 if none does. It is also 1, with a message on ' +
+      'standard error, if the search fails or is partial.',
+    operands: [
+      { name: 'pattern', describe: 'a regular expression, as for grep -E' },
+      { ...SUBTREE_OPERAND, isRepeated: true },
+    ],
+    options: [
+      { name: 'ignore-case', short: 'i', value: null, describe: 'match upper and lower case' },
+      {
+        name: 'fixed-strings',
+        short: 'F',
+        value: null,
+        conflicts: 'extended-regexp',
+        describe: 'the pattern is plain text',
+      },
+      {
+        name: 'extended-regexp',
+        short: 'E',
+        value: null,
+        describe: 'the pattern is an expression, which is the default',
+      },
+      { name: 'word-regexp', short: 'w', value: null, describe: 'match whole words only' },
+      { name: 'files-with-matches', short: 'l', value: null, describe: 'print only the paths' },
+      { name: 'line-number', short: 'n', value: null, describe: 'print the numbers of the lines' },
+      {
+        name: 'quiet',
+        short: 'q',
+        value: null,
+        describe: 'print nothing; stop at the first match',
+      },
+      ALWAYS_RECURSIVE,
+      ...TREE_OPTIONS,
+    ],
+    examples: [
+      ['grep -wF 10.0.0.5', 'which znodes mention this address'],
+      ["grep -il 'password|secret' /app", 'only their paths'],
+    ],
+  },
+  run,
+};
+
+type Match = { readonly number: number; readonly text: string };
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const word = args.operand(0);
+  const source = args.flag('fixed-strings') ? literalPattern(word) : word;
+  const flags = args.flag('ignore-case') ? 'i' : '';
+  const plain = regularExpression(source, flags);
+  const pattern = args.flag('word-regexp')
+    ? new RegExp(`(?<!\\w)(?:${plain.source})(?!\\w)`, flags)
+    : plain;
+  const words = args.operands.length > 1 ? args.operands.slice(1) : [null];
+  const paths = words.map((it) => subtreePath(it, context));
+  const isQuiet = args.flag('quiet');
+  const tree = await openTree(args, context);
+  const visit = new TreeVisit(context);
+  let hasMatch = false;
+  let isPartial = false;
+  for (const path of paths) {
+    await visit.each(walkEntries(tree, { path, parts: 'data' }), (entry) => {
+      if (entry.kind === 'denied' || entry.data === null) return true;
+      const data = isGzip(entry.data) ? openGzip(entry.data) : entry.data;
+      if (data === null) {
+        isPartial = true;
+        context.out.error(
+          `cannot search ${shownPath(entry.path, context.style)}: its gzip is damaged, or has over ${MAX_OPENED_BYTES >> 20} MiB; pipe okapi get into zgrep`,
+        );
+        return true;
+      }
+      const matches = matchesIn(data, pattern);
+      if (matches.length === 0) return true;
+      hasMatch = true;
+      const isBinary = !isUtf8(data) || data.includes(0);
+      if (!isQuiet) print({ path: entry.path, matches, isBinary, pattern }, args, context);
+      return !isQuiet;
+    });
+    if (hasMatch && isQuiet) return Exit.FINE;
+  }
+  return visit.end() === Exit.FINE && hasMatch && !isPartial ? Exit.FINE : Exit.FOUND_PROBLEM;
+}
+
+function matchesIn(data: Uint8Array, pattern: RegExp): Match[] {
+  const lines = asBuffer(data).toString().split(/\r?\n/);
+  if (lines.at(-1) === '') lines.pop();
+  const matches: Match[] = [];
+  for (const [at, text] of lines.entries()) {
+    if (pattern.test(text)) matches.push({ number: at + 1, text });
+  }
+  return matches;
+}
+
+type Found = {
+  readonly path: string;
+  readonly matches: readonly Match[];
+  readonly isBinary: boolean;
+  readonly pattern: RegExp;
+};
+
+function print(
+  { path, matches, isBinary, pattern }: Found,
+  args: Arguments,
+  { out, style }: Context,
+): void {
+  const isJson = args.flag('json');
+  const shown = paint(shownPath(path, style), 'cyan', style);
+  if (args.flag('files-with-matches')) out.line(isJson ? JSON.stringify({ path }) : shown);
+  else if (isBinary) {
+    out.line(isJson ? JSON.stringify({ path, binary: true }) : `${shown}: binary data matches`);
+  } else {
+    for (const { number, text } of matches) {
+      const prefix = args.flag('line-number') ? `${shown}:${number}:` : `${shown}:`;
+      if (isJson) out.json({ path, line: number, text });
+      else if (style.isTerminal !== true) out.line(prefix + text);
+      else out.line(prefix + excerpt(text, pattern, style.width - textWidth(prefix), style));
+    }
+  }
+}
+
+/** Returns the part of a line around its first match that fits `room` columns. */
+function excerpt(text: string, pattern: RegExp, room: number, style: TextStyle): string {
+  const width = Math.max(room, 24);
+  const { index, 0: matched } = pattern.exec(text)!;
+  let before = visibleLine(text.slice(0, index));
+  if (textWidth(visibleLine(text)) > width && textWidth(before) > width / 3) {
+    before = `…${[...before.slice(-width)].slice(-Math.floor(width / 4)).join('')}`;
+  }
+  const match = shortened(visibleLine(matched), width - textWidth(before));
+  const rest = width - textWidth(before + match);
+  const after = rest > 0 ? shortened(visibleLine(text.slice(index + matched.length)), rest) : '';
+  return before + paint(match, 'red', style) + after;
+}

@@ -1,0 +1,32 @@
+import type { TreeReader } from '../../../znodes/tree/tree-port.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { CommandOption } from '../../command/command.ts';
+import type { Context, TargetOptions } from '../../command/context.ts';
+import { MOMENT_FORM } from '../../command/moment.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
+import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../past/past-options.ts';
+import type {} from './read-tree.ts';
+
+/** Options of every command that calls {@link openTree}. */
+export const TREE_OPTIONS: readonly CommandOption[] = [
+  { name: 'at', value: 'time', describe: `read the past, ${MOMENT_FORM}` },
+  ...FROM_OPTIONS,
+  TOKEN_OPTION,
+  ...CLIENT_OPTIONS,
+];
+
+/** Opens the tree that the options name. Check the operands first. */
+export async function openTree(
+  args: Arguments,
+  context: Context,
+  options: TargetOptions = {},
+): Promise<TreeReader> {
+  const moment = momentOption(args, 'at', context.time);
+  if (moment === null && args.text('from') === null) {
+    return ClientTree.of(await (await context.openTarget(args, options)).connect());
+  }
+  const { openPast } = await import('../past/open-past.ts');
+  const { PastTree } = await import('../past/past-tree.ts');
+  return new PastTree(await openPast(args, context, options), moment, context);
+}

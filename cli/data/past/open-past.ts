@@ -1,0 +1,103 @@
+import { parseConnectString } from '../../../client/connect-string.ts';
+import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { isZkError } from '../../../client/zk-error.ts';
+import { addressText } from '../../../server/ensemble/address.ts';
+import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
+import { nameOf } from '../../../server/ensemble/learned-ensemble.ts';
+import type { TimelineCache } from '../../../storage/timeline/timeline.ts';
+import {
+  NO_OTHERS,
+  type OtherMembers,
+  type Past,
+  type PastSource,
+} from '../../../znodes/past/past.ts';
+import type { ApiClient } from '../../command/api-client.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Context, Target, TargetOptions } from '../../command/context.ts';
+import { CommandError } from '../../command/exit.ts';
+import { chrootOf } from '../../connect/chroot.ts';
+import { chrootApi } from './chroot-api.ts';
+
+export type PastOptions = TargetOptions & {
+  /** The session of the command, if it has one. */
+  readonly session?: { readonly target: Target; readonly client: OkapiClient };
+  /** Spares work if the same files are opened again. */
+  readonly cache?: TimelineCache;
+};
+
+/**
+ * Opens the files that `--from` names, or else the API of a server.
+ *
+ * @throws CommandError if there are no such files, or the server has no history
+ */
+export async function openPast(
+  args: Arguments,
+  context: Context,
+  { session, cache, ...options }: PastOptions = {},
+): Promise<Past> {
+  const place = args.text('from');
+  if (place !== null) {
+    const servers =
+      session?.target.connectString ??
+      args.text('server') ??
+      context.environmentVariable('OKAPI_SERVER');
+    const { openPastFiles } = await import('./past-files.ts');
+    const api = chrootApi(
+      await openPastFiles(place, args, context, cache),
+      chrootOf({ connectString: servers ?? null }),
+    );
+    return { name: place, api, isFiles: true, others: async () => NO_OTHERS };
+  }
+  const target = session?.target ?? (await context.openTarget(args, options));
+  return await serversPast({ target, client: session?.client ?? (await target.connect()) });
+}
+
+/** Opens the past of the servers of a session. @throws CommandError if they have none */
+export async function serversPast({
+  target,
+  client,
+}: NonNullable<PastOptions['session']>): Promise<Past> {
+  const toSource = (api: ApiClient): PastSource => ({
+    name: api.server,
+    api: chrootApi(api, chrootOf(target)),
+  });
+  const first = await target.openApi(client);
+  let others: Promise<OtherMembers> | null = null;
+  return {
+    ...toSource(first),
+    isFiles: false,
+    others: () => {
+      others ??= openOthers(first, { target, client }, toSource);
+      return others;
+    },
+  };
+}
+
+/** Credentials go only to addresses at which a member has proven its id and its ensemble. */
+async function openOthers(
+  first: ApiClient,
+  { target, client }: NonNullable<PastOptions['session']>,
+  toSource: (api: ApiClient) => PastSource,
+): Promise<OtherMembers> {
+  const { serverId } = await first.me();
+  const address = client.endpoint;
+  if (serverId === null || address === null) return NO_OTHERS;
+  const listed = parseConnectString(target.connectString ?? first.server).endpoints;
+  const named = [address, ...listed.filter((it) => addressText(it) !== addressText(address))];
+  const { members, witnesses } = await learnEnsemble({ named }, target.servers);
+  const sources: PastSource[] = [];
+  const unreachable: string[] = [];
+  const others = members.filter(({ id }) => id !== serverId && !witnesses.has(id));
+  await Promise.all(
+    others.map(async (member) => {
+      try {
+        if (member.sighting === null) unreachable.push(nameOf(member));
+        else sources.push(toSource((await target.openApiOf(nameOf(member))).asOtherMember()));
+      } catch (error) {
+        if (!(error instanceof CommandError) && !isZkError(error)) throw error;
+        unreachable.push(nameOf(member));
+      }
+    }),
+  );
+  return { sources, unreachable: unreachable.sort() };
+}

@@ -1,0 +1,100 @@
+import { ZkError } from '../../../client/zk-error.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { ROOT_PATH } from '../../../protocol/path.ts';
+import { fromApiNode } from '../../../znodes/api/api-json.ts';
+import type { ApiChildren, ApiMoment } from '../../../znodes/api/api-types.ts';
+import { askAnyMember, isApiError, type Past, type PastSource } from '../../../znodes/past/past.ts';
+import { pointText, reachText } from '../../../znodes/past/reach-text.ts';
+import { resolveMoment } from '../../../znodes/past/resolve-moment.ts';
+import type {
+  ChildList,
+  TreeEntry,
+  TreeReader,
+  Walked,
+  WalkQuery,
+} from '../../../znodes/tree/tree-port.ts';
+import type { Environment } from '../../command/environment.ts';
+
+/** No path is deeper, and the API accepts no infinite depth. */
+const MAX_DEPTH = 1e9;
+
+/**
+ * The tree as it was at a moment. Its first read finds the zxid of the moment, and prints it with
+ * the reach of the history on standard error.
+ */
+export class PastTree implements TreeReader {
+  readonly #past: Past;
+  readonly #moment: ApiMoment | null;
+  readonly #ports: Pick<Environment, 'out' | 'time'>;
+  #place: Promise<{ readonly source: PastSource; readonly at: ApiMoment }> | null = null;
+
+  /** @param moment null for the last transaction */
+  constructor(past: Past, moment: ApiMoment | null, ports: Pick<Environment, 'out' | 'time'>) {
+    this.#past = past;
+    this.#moment = moment;
+    this.#ports = ports;
+  }
+
+  async read(paths: readonly string[]): Promise<TreeEntry[]> {
+    const path = paths[0]!;
+    const { source, at } = await this.#find(path);
+    return [fromApiNode((await source.api.node({ path, at }).catch(asZkError(path))).node)];
+  }
+
+  async children(path: string): Promise<Pick<ChildList, 'names'>> {
+    const { source, at } = await this.#find(path);
+    const names: string[] = [];
+    for (let after: string | null = null; ; ) {
+      const query = { path, at, limit: 10_000, ...(after === null ? {} : { after }) };
+      const page: ApiChildren = await source.api.children(query).catch(asZkError(path));
+      for (const { name } of page.children) names.push(name);
+      if (page.next === null) return { names };
+      after = page.next;
+    }
+  }
+
+  async *subtree({ path, depth: maxDepth }: WalkQuery): AsyncGenerator<readonly Walked[]> {
+    const { source, at } = await this.#find(path);
+    const isLimited = maxDepth !== undefined && maxDepth < MAX_DEPTH;
+    const query = { path, at, ...(isLimited ? { depth: maxDepth } : {}) };
+    try {
+      for await (const line of source.api.export(query)) {
+        if (line.kind === 'start') continue;
+        const depth = depthOf(line.path) - depthOf(path);
+        yield [
+          { path: line.path, depth, entry: line.kind === 'denied' ? 'denied' : fromApiNode(line) },
+        ];
+      }
+    } catch (error) {
+      if (isApiError(error, 'NO_AUTH')) yield [{ path, depth: 0, entry: 'denied' }];
+      else asZkError(path)(error);
+    }
+  }
+
+  #find(path: string): Promise<{ readonly source: PastSource; readonly at: ApiMoment }> {
+    const { out, time } = this.#ports;
+    const past = this.#past;
+    this.#place ??= askAnyMember(past, async (source) => {
+      const query = { path, ...(this.#moment === null ? {} : { at: this.#moment }) };
+      const { at, reach } = await resolveMoment(source, query, time);
+      out.error(`As of ${pointText(at, time)}. ${reachText(reach, { past, time })}`);
+      return { source, at: at.zxid };
+    });
+    return this.#place;
+  }
+}
+
+/** Returns a handler that throws the errors of a session in place of those of the API. */
+function asZkError(path: string): (error: unknown) => never {
+  return (error) => {
+    if (!isApiError(error, 'NO_NODE', 'NO_AUTH')) throw error;
+    const code = error.problem.code === 'NO_NODE' ? ErrorCode.NONODE : ErrorCode.NOAUTH;
+    const failure = new ZkError({ code, path, operation: 'read' });
+    failure.message = error.message;
+    throw failure;
+  };
+}
+
+function depthOf(path: string): number {
+  return path === ROOT_PATH ? 0 : path.split('/').length - 1;
+}

@@ -1,0 +1,60 @@
+import type { CommandOption, CommandText } from '../../command/command.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+
+const OPTIONS: readonly CommandOption[] = [
+  ...CLIENT_OPTIONS.filter(({ name }) => name !== 'json'),
+  { name: 'timeout', value: 'ms', isCount: true, describe: 'session timeout; default 30000' },
+  {
+    name: 'read-only',
+    short: 'r',
+    value: null,
+    describe: 'accept a server that has lost its quorum, and serves only reads',
+  },
+  {
+    name: 'waitforconnection',
+    value: null,
+    describe: 'wait for a server for up to the session timeout, before the first command',
+  },
+];
+
+export const SHELL_TEXT: CommandText = {
+  name: 'shell',
+  description:
+    'On a terminal: a prompt with a working directory, history and completion, at which the ' +
+    'commands on data and those of zkCli run in one session. help lists them.\n\n' +
+    'With a command, or with commands on standard input, it runs scripts for zkCli.sh unchanged, ' +
+    'with the output and the exit codes of zkCli 3.9.7. Options stand before the command, and ' +
+    'can have one dash, as in -server.',
+  operands: [
+    {
+      name: 'command',
+      describe: 'one command with its arguments, as in ls /',
+      required: false,
+      isRepeated: true,
+    },
+  ],
+  options: OPTIONS,
+  separateOperands,
+  examples: [
+    ['shell -s zk1:2181', 'open a prompt'],
+    ['shell -server zk1:2181 ls /', 'run one command, as zkCli.sh does'],
+    ['shell -server zk1:2181 < script.txt', 'run a script for zkCli.sh'],
+  ],
+};
+
+/** Puts `--` before the command, and keeps the last of repeated options, as zkCli does. */
+function separateOperands(line: readonly string[]): readonly string[] {
+  const given = new Map<string, readonly string[]>();
+  let at = 0;
+  for (; line[at]?.startsWith('-') === true && line[at] !== '--'; at++) {
+    const word = line[at]!;
+    const [, name = '', assigned] = /^--?([^=]*)(=.*)?$/s.exec(word)!;
+    const option = OPTIONS.find((it) => it.name === name || it.short === name);
+    const takesNext = assigned === undefined && (option?.value != null || word === '-D');
+    const value = takesNext ? line.slice(++at, at + 1) : [];
+    const long = option === undefined ? word : `--${option.name}${assigned ?? ''}`;
+    given.set(option?.name ?? String(at), [long, ...value]);
+  }
+  const command = line.slice(line[at] === '--' ? at + 1 : at);
+  return [...[...given.values()].flat(), ...(command.length > 0 ? ['--', ...command] : [])];
+}

@@ -1,0 +1,37 @@
+/** Commands to paste, which mean the same later, on the same servers and files. */
+import { countOf } from '../../../lib/text/repeats.ts';
+import { momentOptions } from '../../../lib/text/undo-words.ts';
+import type { ApiWhole } from '../../../znodes/api/api-types.ts';
+import { addToHex } from '../../../znodes/past/past.ts';
+import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { repeatedCommand } from '../write/repeated-command.ts';
+
+/** Options that a repetition needs again, besides the servers and the login. */
+const REPEATED_OPTIONS = ['max-bytes', 'from', 'log-dir', 'token-file'] as const;
+const REPEATED_FLAGS = ['partial', 'overwrite', 'without-counters'] as const;
+
+export function rowCommand(row: FoundRow, args: Arguments): string {
+  const { scope, firstZxid, lastZxid, session } = row;
+  // Single deletes can later become a part of a recursive delete, which `--row` would then mean.
+  if (row.action === null && row.cause === 'client' && row.counts.delete === countOf(row)) {
+    return wholeCommand(
+      { path: scope.path, to: addToHex(firstZxid, -1), until: lastZxid, deletedBy: session },
+      args,
+    );
+  }
+  return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
+}
+
+export function wholeCommand(whole: ApiWhole, args: Arguments): string {
+  return undoCommand([whole.path, ...momentOptions(whole)], args);
+}
+
+function undoCommand(words: readonly string[], args: Arguments): string {
+  const flags = REPEATED_FLAGS.filter((name) => args.flag(name)).map((name) => `--${name}`);
+  const options = REPEATED_OPTIONS.flatMap((name) => {
+    const value = args.text(name);
+    return value === null ? [] : [`--${name}`, value];
+  });
+  return repeatedCommand(['undo', ...words, ...flags, ...options], args);
+}

@@ -1,0 +1,278 @@
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { isBelow, ZOOKEEPER_PATH } from '../../../protocol/path.ts';
+import { addToHex } from '../../../znodes/past/past.ts';
+import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
+import type { Finding } from '../../../znodes/tree/findings.ts';
+import { differenceTexts, REASONS } from '../../../znodes/undo/plan-words.ts';
+import { sendUndo, UndoStoppedError } from '../../../znodes/undo/send-undo.ts';
+import type { UndoPorts } from '../../../znodes/undo/undo-goals.ts';
+import { type Planned, planDeletes, planToMoment } from '../../../znodes/undo/undo-goals.ts';
+import { countsOf } from '../../../znodes/undo/undo-plan.ts';
+import { AmbiguousUndoError, planRow } from '../../../znodes/undo/undo-row.ts';
+import type { ObstacleReason } from '../../../znodes/undo/verdict.ts';
+import { isConflict } from '../../../znodes/write/write-refusal.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { parseId } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import { DEFAULT_SERVER } from '../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { MOMENT_FORM } from '../../command/moment.ts';
+import { requireConsent, YES_OPTION } from '../../command/question.ts';
+import { PATH_OPERAND } from '../../command/znode-operands.ts';
+import { resolvePath } from '../../command/znode-path.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { hexText, pathText } from '../../output/value-text.ts';
+import { requestOn } from '../node/read-tree.ts';
+import { openPast, serversPast } from '../past/open-past.ts';
+import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../past/past-options.ts';
+import {
+  COUNTERS_REMEDY,
+  isExplained,
+  MAX_BYTES_OPTION,
+  WITHOUT_COUNTERS_OPTION,
+} from '../write/copy-command.ts';
+import { hasHistory } from '../write/repeated-command.ts';
+import { countsText } from './plan-text.ts';
+import type { Proposal } from './print-plan.ts';
+import { printPlan, printPlanJson, repetition, rowText } from './print-plan.ts';
+import { rowCommand } from './undo-commands.ts';
+
+const PART = '; the row may be only a part, see above';
+
+export const undo: Command = {
+  text: {
+    name: 'undo',
+    description:
+      'Takes back the last row of okapi history, with data, ACLs and counters. With --to it returns the ' +
+      'znode and all below it to a moment. It shows its plan and what cannot return, and asks.\n\n' +
+      'An undo is a new write with your own rights: one multi if possible. It restores around ' +
+      'what clients have made again, overwrites nothing that has changed since the plan, ' +
+      'and can be repeated after an interruption. With --from it also ' +
+      'works on Apache ZooKeeper.',
+    operands: [PATH_OPERAND],
+    options: [
+      {
+        name: 'to',
+        value: 'time',
+        conflicts: 'row',
+        describe: `take back all changes in the subtree since then, ${MOMENT_FORM}`,
+      },
+      { name: 'recursive', short: 'rR', value: null, describe: 'the last row of history -r' },
+      { name: 'row', value: 'zxid', describe: 'the row with this zxid, and not the last one' },
+      {
+        name: 'deleted-by',
+        value: 'session',
+        implies: 'to',
+        describe: 'with --to: only bring back what this session has deleted since',
+      },
+      {
+        name: 'until',
+        value: 'zxid',
+        implies: 'deleted-by',
+        describe: 'with --deleted-by: the last transaction that counts',
+      },
+      {
+        name: 'overwrite',
+        value: null,
+        describe: 'replace the newer values of znodes that clients have made again',
+      },
+      WITHOUT_COUNTERS_OPTION,
+      YES_OPTION,
+      { name: 'dry-run', value: null, describe: 'show the whole plan, and change nothing' },
+      {
+        name: 'partial',
+        value: null,
+        describe: 'leave out znodes that were changed later, or whose values are unknown',
+      },
+      MAX_BYTES_OPTION,
+      ...FROM_OPTIONS,
+      TOKEN_OPTION,
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['undo /app/config', 'take back its last change, or its delete'],
+      ['undo /app --to 1h', 'the subtree as it was an hour ago'],
+      ['undo /app --to 2d --from /backup/zk1', 'the same, from a backup'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const { time } = context;
+  const path = resolvePath(args.operand(0), context);
+  if (isBelow(path, ZOOKEEPER_PATH)) {
+    throw new InvocationError(`cannot undo ${pathText(path)}: ${REASONS.system}`);
+  }
+  const to = momentOption(args, 'to', time);
+  const [row, until] = [args.zxid('row'), args.zxid('until')];
+  const by = args.text('deleted-by');
+  const session = by === null ? null : hexText(parseId(by, `--deleted-by ${by}`, 'session id'));
+  const target = await context.openTarget(args);
+  const client = await target.connect();
+  // The plan must know all writes that were complete when the command began.
+  await client.sync(path);
+  const startZxid = hexText(client.lastZxidSeen);
+  const past = await openPast(args, context, { session: { target, client } });
+  const ports: UndoPorts = {
+    ...{ past, time, pathText, nowMs: time.nowMs(), openFile: context.openScratch },
+    tree: requestOn(ClientTree.of(client, target)),
+    maxBytes: args.count('max-bytes') ?? undefined,
+    overwrites: args.flag('overwrite'),
+    openServers: async () =>
+      (await hasHistory(client, target))
+        ? serversPast({ target, client }).catch((error: unknown) => {
+            if (isExplained(error)) return null;
+            throw error;
+          })
+        : null,
+  };
+  const plan = (): Promise<Planned> => {
+    // The root is never deleted, so its own rows lack the delete of its children.
+    const isRecursive = args.flag('recursive') || path === '/';
+    if (to === null) return planRow({ path, isRecursive, zxid: row && hexText(row) }, ports);
+    if (session === null) return planToMoment(path, to, ports);
+    return planDeletes({ path, to, session, until: until && hexText(until) }, ports);
+  };
+  const planned = await plan().catch(async (error: unknown) => {
+    if (!(error instanceof AmbiguousUndoError)) throw error;
+    const offer = async (it: FoundRow): Promise<string> =>
+      `${await rowText(it, past, context)}\n  ${rowCommand(it, args)}`;
+    throw new CommandError(
+      `nothing was changed: the last row has made znodes again after a delete; choose what to take back.\nTo restore what was deleted:\n${await offer(error.deletion)}\nTo delete what was made since:\n${await offer(error.last)}`,
+    );
+  });
+  try {
+    return await carryOut(
+      { path, planned, past, args, servers: target.connectString ?? DEFAULT_SERVER, startZxid },
+      context,
+    );
+  } finally {
+    await planned.undo.goals.close();
+  }
+}
+
+async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
+  const { out, progress } = context;
+  const { args } = proposal;
+  const { plan, undo } = proposal.planned;
+  const { forbidden, behind, tally } = plan;
+  const { isPart } = await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
+  out.flush();
+  if (plan.obstacles.count > 0 && !args.flag('partial')) throw obstacleError(proposal);
+  if (forbidden !== null) {
+    throw new CommandError(
+      `nothing was changed: an ACL does not permit ${forbidden.kind} of ${pathText(forbidden.path)}; log in with --auth, or see why with okapi auth explain`,
+    );
+  }
+  if (behind.count > 0 && !args.flag('without-counters')) {
+    throw new CommandError(
+      `nothing was changed: ${firstOf(behind)} cannot keep its counters: ${REASONS[behind.all[0]!.reason]}; ${COUNTERS_REMEDY}`,
+    );
+  }
+  if (tally.steps === 0) return endWithoutWrites(proposal, { isPart }, context);
+  if (args.flag('dry-run')) return Exit.FINE;
+  await requireConsent(`Undo: ${countsText(countsOf(plan), 'plan')}?`, args, context);
+  progress.begin('undoing', tally.steps, 'steps');
+  const result = await sendUndo(undo, plan, ({ steps }) => progress.advance(steps)).catch(
+    (error: unknown) => {
+      throw error instanceof UndoStoppedError ? stopError(error, repetition(proposal)) : error;
+    },
+  );
+  progress.end();
+  const { counts, differences } = result;
+  const summary = [countsText(counts, 'done'), ...differenceTexts(differences.all, pathText)].join(
+    '; ',
+  );
+  if (differences.of('behind').count > 0 && !args.flag('without-counters')) {
+    throw new CommandError(
+      `the undo is incomplete: ${summary}; pause their clients, and run: ${repetition(proposal)}`,
+    );
+  }
+  const changed = counts.create + counts.change + counts.delete;
+  const rest = Object.fromEntries(differences.all.map(({ reason, count }) => [reason, count]));
+  if (args.flag('json'))
+    out.json({ kind: 'done', changed, leftOut: 0, ...rest, ...(isPart && { isPart }) });
+  else out.line(`Done: ${summary}${isPart ? PART : ''}.`);
+  return Exit.FINE;
+}
+
+function endWithoutWrites(
+  { path, planned, args }: Proposal,
+  { isPart }: { readonly isPart: boolean },
+  { out }: Context,
+): Exit {
+  const { obstacles, limits, live, behind } = planned.plan;
+  // Where other znodes are back, the ephemerals among them are no failure.
+  const lost =
+    planned.kind === 'moment' || live.count > 0
+      ? [limits.of('otherKind')]
+      : limits.all.filter(({ reason }) => reason !== 'gone');
+  const first = [...obstacles.all, live.of('kept'), ...lost, ...behind.all].find(
+    ({ count }) => count > 0,
+  );
+  if (first !== undefined) {
+    throw new CommandError(
+      `nothing was changed: ${pathText(first.named[0]!)} cannot return: ${REASONS[first.reason]}`,
+    );
+  }
+  const unknown = limits.of('countersUnknown');
+  const rest = {
+    ...(unknown.count > 0 && { countersUnknown: unknown.count }),
+    ...(isPart && { isPart }),
+  };
+  const notes = differenceTexts(unknown.count > 0 ? [unknown] : [], pathText);
+  const summary = [`${pathText(path)} is as it was then`, ...notes].join('; ');
+  if (args.flag('json')) out.json({ kind: 'done', changed: 0, leftOut: 0, ...rest });
+  else out.line(`Nothing to do: ${summary}${isPart ? PART : ''}.`);
+  return Exit.FINE;
+}
+
+/** Returns the first path, and the number of the others. */
+function firstOf({ all, count }: { all: readonly Finding<unknown>[]; count: number }): string {
+  return (
+    pathText(all[0]!.named[0]!) + (count === 1 ? '' : ` (and ${toPlural(count - 1, 'other')})`)
+  );
+}
+
+function obstacleError({ planned }: Proposal): CommandError {
+  const { obstacles } = planned.plan;
+  // The target of a move stays because of another znode, which is the one to name.
+  const all = obstacles.all.toSorted(
+    (a, b) => Number(a.reason === 'onlyCopy') - Number(b.reason === 'onlyCopy'),
+  );
+  const { reason } = all[0]!;
+  const remedy = remedyFor(reason, planned);
+  return new CommandError(
+    `nothing was changed: ${firstOf({ all, count: obstacles.count })} cannot be taken back: ${REASONS[reason]}; ${remedy}; --partial leaves such znodes out`,
+  );
+}
+
+function remedyFor(reason: ObstacleReason, planned: Planned): string {
+  if (['unknownValue', 'maskedAcl', 'hidden'].includes(reason))
+    return 'log in with more rights, or read files with --from';
+  if (reason === 'onlyCopy') return '--overwrite replaces newer values at the source of the move';
+  if (planned.kind !== 'row') return 'try again';
+  if (planned.undo.rules.move !== undefined) return 'okapi mv moves the subtree back as it is now';
+  return `--to ${addToHex(planned.row.firstZxid, -1)} takes back the later changes, too`;
+}
+
+function stopError({ failure, isUnchanged }: UndoStoppedError, repeat: string): CommandError {
+  const { UNIMPLEMENTED, MARSHALLINGERROR } = ErrorCode;
+  const hints: Readonly<Record<number, string>> = {
+    [UNIMPLEMENTED]: ' (the leader has changed, or a TTL node needs extendedTypesEnabled=true)',
+    [MARSHALLINGERROR]: ' (the request is too long)',
+    [ErrorCode.CONNECTIONLOSS]: ' (if this recurs, set --max-bytes below jute.maxbuffer)',
+  };
+  const why = isConflict(failure.code)
+    ? `${pathText(failure.path)} has changed since the plan`
+    : failure.message + (hints[failure.code] ?? '');
+  return new CommandError(
+    isUnchanged
+      ? `nothing was changed: ${why}; for a new plan, run: ${repeat}`
+      : `the undo is incomplete: ${why}; to continue, run: ${repeat}`,
+  );
+}

@@ -1,0 +1,88 @@
+import type { ACL } from '../../../protocol/generated/data.ts';
+import { setSubtreeAcl } from '../../../znodes/write/subtree-acl.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import { Exit } from '../../command/exit.ts';
+import { requireConsent, YES_OPTION } from '../../command/question.ts';
+import { PATH_OPERAND } from '../../command/znode-operands.ts';
+import { resolvePath } from '../../command/znode-path.ts';
+import { chrootOf } from '../../connect/chroot.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
+import { aclText, lineText } from '../../output/value-text.ts';
+import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
+import { requestOn, walkEntries } from '../node/read-tree.ts';
+import { lockOutQuestion } from './warnings.ts';
+
+export const acl: Command = {
+  text: {
+    name: 'acl',
+    description:
+      'Prints the ACLs of znodes, or replaces them. The permissions are c (create children), d ' +
+      '(delete children), r (read), w (write) and a (change the ACL). Children inherit nothing.\n\n' +
+      'An id of digest is a user and the hash of the password. On a terminal, the command asks ' +
+      'before it sets an ACL that may lock you out.',
+    operands: [{ ...PATH_OPERAND, isRepeated: true }],
+    options: [
+      { name: 'set', value: 'acl', describe: `the new ACL, ${ACL_FORM}` },
+      {
+        name: 'recursive',
+        short: 'rR',
+        value: null,
+        describe: 'of all descendants, too; --set spares /zookeeper',
+      },
+      YES_OPTION,
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['acl /app', 'print the ACL'],
+      ['acl /app --set auth,world:anyone:r', 'other clients can only read'],
+      ['acl -R /app', 'print the ACLs of a subtree'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const tops = args.operands.map((word) => resolvePath(word, context));
+  const text = args.text('set');
+  const wanted = text === null ? null : parseAcl(text);
+  const isRecursive = args.flag('recursive');
+  const target = await context.openTarget(args);
+  const client = await target.connect();
+  if (wanted !== null && context.canAsk() && !args.flag('yes')) {
+    const question = await lockOutQuestion(client, target, wanted);
+    if (question !== null) await requireConsent(question, args, context);
+  }
+  const print = (path: string, entries: readonly ACL[] | null): void => {
+    const acl = aclText(entries);
+    if (args.flag('json')) context.out.json({ path, acl });
+    else context.out.line(tops.length === 1 && !isRecursive ? acl : `${lineText(path)} ${acl}`);
+  };
+  let exit: Exit = Exit.FINE;
+  for (const top of tops) {
+    if (!isRecursive) {
+      if (wanted === null) print(top, (await client.getACL(top)).acl);
+      else await client.setACL(top, wanted);
+      continue;
+    }
+    const tree = ClientTree.of(client);
+    if (wanted !== null) {
+      await setSubtreeAcl(requestOn(tree), {
+        path: top,
+        acl: wanted,
+        hasChroot: chrootOf(target) !== '',
+      });
+      continue;
+    }
+    for await (const entry of walkEntries(tree, { path: top, parts: 'head' })) {
+      if (entry.kind === 'denied') {
+        context.out.error(`okapi acl: ${lineText(entry.path)} may not be read; log in with --auth`);
+        exit = Exit.FOUND_PROBLEM;
+      } else print(entry.path, entry.acl);
+      await context.out.drained();
+    }
+  }
+  return exit;
+}

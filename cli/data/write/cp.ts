@@ -1,0 +1,67 @@
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { lineText } from '../../output/value-text.ts';
+import { COPY_OPTIONS, CopyCommand, copyRules } from './copy-command.ts';
+import { DESTINATION_OPTIONS, END_OPERANDS, openEnds, openSource, overlapOf } from './copy-ends.ts';
+
+export const cp: Command = {
+  text: {
+    name: 'cp',
+    description:
+      'Copies a znode or a subtree with data, ACLs and counters, also to another ensemble. It first compares ' +
+      'source and destination, and writes nothing if a znode there differs, or if the source ' +
+      'cannot be read completely. Equal znodes stay untouched, so an interrupted copy can be ' +
+      'repeated.\n\n' +
+      'Sequential numbers and versions continue where those of the source are. If the destination ' +
+      'cannot keep them, cp names the znodes and writes nothing. Ephemeral znodes are named and ' +
+      'skipped. A destination on another ensemble gets the login only with ' +
+      '--same-login; a --to-… option gives it its own.',
+    operands: END_OPERANDS,
+    options: [
+      { name: 'recursive', short: 'rR', value: null, describe: 'copy the descendants, too' },
+      ...COPY_OPTIONS,
+      ...DESTINATION_OPTIONS,
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['cp /app/config /app/config.old', 'one znode'],
+      ['cp -r /app zk2:2181/app', 'a subtree to another ensemble'],
+      ['cp -r /app zk2:2181/app --to-auth digest:eve', 'with another login there'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const rules = copyRules(args);
+  const isRecursive = args.flag('recursive');
+  const ends = await openEnds(args, context);
+  const { source, destination } = ends;
+  const overlap = await overlapOf(ends);
+  // An ensemble that was restored from a backup of the source looks like the source.
+  const isSame = overlap === 'same' && source.client === destination.client;
+  if (isSame || (overlap === 'inside' && isRecursive)) {
+    throw new CommandError(
+      `cannot copy ${lineText(source.path)} into itself; name a destination outside of it`,
+    );
+  }
+  if (!isRecursive && ((await source.client.exists(source.path))?.numChildren ?? 0) > 0) {
+    context.out.error(`skipping the children of ${lineText(source.path)}; -r copies them`);
+  }
+  const nodes = await openSource(source, { isRecursive });
+  const job = {
+    ...destination,
+    read: () => nodes.read(),
+    notes: () => nodes.notes(lineText, { isMove: false }),
+    from: source.path,
+    to: destination.path,
+    createsParents: args.flag('parents'),
+    isMove: false,
+  };
+  const command = new CopyCommand(job, rules, context);
+  command.report('copied', await command.run());
+  return Exit.FINE;
+}

@@ -1,0 +1,85 @@
+import { validatePath } from '../../../../protocol/path.ts';
+import { checkExport } from '../../../../znodes/transfer/export-check.ts';
+import { readLines } from '../../../../znodes/transfer/export-lines.ts';
+import { readExport } from '../../../../znodes/transfer/export-reader.ts';
+import type { Arguments } from '../../../command/arguments.ts';
+import type { Command } from '../../../command/command.ts';
+import type { Context } from '../../../command/context.ts';
+import { Exit, InvocationError } from '../../../command/exit.ts';
+import { resolvePath } from '../../../command/znode-path.ts';
+import { isReserved } from '../../../connect/chroot.ts';
+import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
+import { ClientTree } from '../../../connect/client-tree.ts';
+import { toPlural } from '../../../output/text-table.ts';
+import { lineText } from '../../../output/value-text.ts';
+import { COPY_OPTIONS, CopyCommand, copyRules } from '../copy-command.ts';
+import { openInput } from './repeatable-input.ts';
+
+export const importNodes: Command = {
+  text: {
+    name: 'import',
+    description:
+      'Creates the znodes of a file of okapi export, with data, ACLs and counters, and missing parents. It ' +
+      'first checks the whole file and compares it with the server, and writes nothing if the file ' +
+      'is damaged or a znode there differs. Equal znodes stay untouched, so an interrupted import ' +
+      'can be repeated. It deletes nothing. Ephemeral znodes are named and skipped.\n\n' +
+      'The file can be in UTF-8 or UTF-16, with any line ends.',
+    operands: [
+      { name: 'file', describe: 'the export; default -, which is standard input', required: false },
+      {
+        name: 'path',
+        describe: 'where to put the exported znode; default: where it was',
+        required: false,
+        isZnode: true,
+      },
+    ],
+    options: [...COPY_OPTIONS, ...CLIENT_OPTIONS],
+    examples: [
+      ['import app.jsonl', 'create the znodes where they were'],
+      ['import app.jsonl /staging/app', 'create them in another place'],
+      ['import app.jsonl --overwrite --dry-run', 'print what would be created or replaced'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const rules = copyRules(args);
+  const file = args.optionalOperand(0);
+  if (file === null && context.canAsk()) {
+    throw new InvocationError('the file is missing; name it, or pipe an export into this command');
+  }
+  const word = args.optionalOperand(1);
+  const place = word === null ? null : resolvePath(word, context);
+  const problem = validatePath(place ?? '/');
+  if (problem !== null) throw new InvocationError(`${lineText(place!)} is no path: ${problem}`);
+  const name = file === null || file === '-' ? 'standard input' : lineText(file);
+  const input = await openInput(file ?? '-', context);
+  try {
+    const read = () => readExport(readLines(input.read(), name), name);
+    context.progress.begin('checking the file', null, 'znodes');
+    const checked = await checkExport(read, (count) => context.progress.advance(count));
+    const { path: from, deniedCount } = checked;
+    const to = place ?? from;
+    const target = await context.openTarget(args);
+    if (isReserved(to, target)) {
+      throw new InvocationError(
+        `cannot write ${lineText(to)}: /zookeeper belongs to the server; name another path after the file`,
+      );
+    }
+    if (deniedCount > 0) {
+      context.out.error(
+        `${name} lacks ${toPlural(deniedCount, 'subtree')} that the export was not permitted to read`,
+      );
+    }
+    const { connectString } = target;
+    const tree = ClientTree.of(await target.connect(), target);
+    const source = { read: checked.read, notes: () => checked.notes, from };
+    const job = { ...source, to, tree, connectString, createsParents: true, isMove: false };
+    const command = new CopyCommand(job, rules, context);
+    command.report('imported', await command.run());
+    return Exit.FINE;
+  } finally {
+    await input.close();
+  }
+}

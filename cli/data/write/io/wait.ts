@@ -1,0 +1,152 @@
+import type { NodeStat } from '../../../../client/node-stat.ts';
+import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
+import type { WatchEvent } from '../../../../client/watch.ts';
+import { isZkError } from '../../../../client/zk-error.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { int64ToHex } from '../../../../protocol/int64.ts';
+import type { Arguments } from '../../../command/arguments.ts';
+import type { Command } from '../../../command/command.ts';
+import type { Context } from '../../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../../command/exit.ts';
+import { PATH_OPERAND } from '../../../command/znode-operands.ts';
+import { resolvePath } from '../../../command/znode-path.ts';
+import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
+import { lineText } from '../../../output/value-text.ts';
+import {
+  connectPatiently,
+  isConnectionError,
+  runUntil,
+  timeoutOption,
+  Wakeup,
+} from './lasting-session.ts';
+
+export const wait: Command = {
+  text: {
+    name: 'wait',
+    description:
+      'Waits until a znode exists, is gone, or changes, also across restarts of the servers. Exit ' +
+      'code 0 means that this has happened, and 1 that the time is over. With --timeout it also ' +
+      'waits for a server that is not yet running.',
+    operands: [PATH_OPERAND],
+    options: [
+      { name: 'exists', value: null, describe: 'until the znode exists; the default' },
+      { name: 'gone', value: null, describe: 'until it does not exist' },
+      {
+        name: 'changed',
+        value: null,
+        describe: 'until its data is set, or it is created or deleted',
+      },
+      {
+        name: 'timeout',
+        short: 't',
+        value: 'duration',
+        describe: 'fail after this time, as in 30s or 5m; 0 looks once',
+      },
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['wait /app/ready --timeout 1m', 'in a script, before a program starts'],
+      ['wait /app/leader --gone', 'until the holder has given up'],
+    ],
+  },
+  endsProcess: true,
+  run,
+};
+
+const UNMET = {
+  exists: 'does not exist',
+  gone: 'still exists',
+  changed: 'has not changed',
+} as const;
+type Condition = keyof typeof UNMET;
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const path = resolvePath(args.operand(0), context);
+  const [condition = 'exists', other] = (Object.keys(UNMET) as Condition[]).filter((it) =>
+    args.flag(it),
+  );
+  if (other !== undefined) {
+    throw new InvocationError(
+      `--${condition} and --${other} exclude each other; remove one of them`,
+    );
+  }
+  const timeoutMs = timeoutOption(args);
+  const target = await context.openTarget(args);
+  const waiter = new Waiter(path, condition);
+  let end: string;
+  if (timeoutMs === 0) end = (await waiter.isMet(await target.connect())) ? 'done' : 'timeout';
+  else {
+    end = await runUntil({ stop: context.stopSignal(), timeoutMs }, async (signal) => {
+      const reconnect = () =>
+        connectPatiently(target, signal, (reason) => {
+          waiter.state = reason;
+        });
+      let client = timeoutMs === null ? await target.connect() : await reconnect();
+      while (client !== null && !(await waiter.follow(client, signal))) client = await reconnect();
+    });
+  }
+  if (end === 'stopped') throw new CommandError(`interrupted: ${waiter.state}`);
+  if (end === 'timeout')
+    throw new CommandError(`timeout after ${args.text('timeout')}: ${waiter.state}`);
+  if (args.flag('json')) context.out.json({ path, condition });
+  return Exit.FINE;
+}
+
+class Waiter {
+  /** Why the wait goes on. */
+  state = 'no server has answered';
+  readonly #path: string;
+  readonly #condition: Condition;
+  readonly #wakeup = new Wakeup();
+  /** Identifies the data that the first look has found. */
+  #first: string | null = null;
+  /** Whether an event has met the condition, which can be over before the next look. */
+  #wasMet = false;
+
+  constructor(path: string, condition: Condition) {
+    this.#path = path;
+    this.#condition = condition;
+  }
+
+  /** Resolves with true when the condition is met, and false at the end of session or signal. */
+  async follow(client: OkapiClient, signal: AbortSignal): Promise<boolean> {
+    const stopListening = client.onState(this.#wakeup.ring);
+    signal.addEventListener('abort', this.#wakeup.ring);
+    try {
+      while (!signal.aborted && !isFinal(client.state)) {
+        try {
+          if (this.#wasMet || (await this.isMet(client))) return true;
+          await this.#wakeup.wait();
+        } catch (error) {
+          if (!isConnectionError(error)) throw error;
+        }
+        if (client.state !== 'connected') this.state = 'the connection to the server is lost';
+      }
+      return this.#wasMet;
+    } finally {
+      stopListening();
+    }
+  }
+
+  /** Looks at the znode, and watches it. */
+  async isMet(client: OkapiClient): Promise<boolean> {
+    let stat: NodeStat | null;
+    try {
+      stat = await client.exists(this.#path, { watch: this.#onEvent });
+    } catch (error) {
+      if (this.#condition === 'exists' && isZkError(error, ErrorCode.NOAUTH)) return true;
+      throw error;
+    }
+    this.state = `${lineText(this.#path)} ${UNMET[this.#condition]}`;
+    if (this.#condition !== 'changed') return (stat !== null) === (this.#condition === 'exists');
+    const found = stat === null ? 'missing' : int64ToHex(stat.mzxid);
+    this.#first ??= found;
+    return found !== this.#first;
+  }
+
+  readonly #onEvent = ({ type }: WatchEvent): void => {
+    const wanted = { exists: 'NodeCreated', gone: 'NodeDeleted', changed: 'Node' }[this.#condition];
+    this.#wasMet ||= type.startsWith(wanted);
+    this.#wakeup.ring();
+  };
+}

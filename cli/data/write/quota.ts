@@ -1,0 +1,269 @@
+import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { isZkError } from '../../../client/zk-error.ts';
+import { asBuffer } from '../../../lib/as-buffer.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { isBelow, nameOf, parentPath, QUOTA_PATH } from '../../../protocol/path.ts';
+import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
+import { LIMITS_NODE, limitsPath, statsPath } from '../../../storage/tree/quota.ts';
+import { StatsTrack } from '../../../storage/tree/stats-track.ts';
+import { isPresent, missingParents } from '../../../znodes/tree/present-nodes.ts';
+import type { NodeChange } from '../../../znodes/write/node-change.ts';
+import { writeNodes } from '../../../znodes/write/node-writer.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { PATH_OPERAND } from '../../command/znode-operands.ts';
+import { resolvePath } from '../../command/znode-path.ts';
+import { chrootOf, isReserved } from '../../connect/chroot.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { ClientTree } from '../../connect/client-tree.ts';
+import { textTable, toCountText } from '../../output/text-table.ts';
+import { lineText } from '../../output/value-text.ts';
+import { walkEntries } from '../node/read-tree.ts';
+
+/** The limits of a quota: the option, its letter in zkCli, and the key in `zookeeper_limits`. */
+const LIMITS = [
+  { name: 'count', short: 'n', key: 'count', what: 'soft limit of znodes' },
+  { name: 'bytes', short: 'b', key: 'bytes', what: 'soft limit of data' },
+  { name: 'hard-count', short: 'N', key: 'countHardLimit', what: 'hard limit of znodes' },
+  { name: 'hard-bytes', short: 'B', key: 'byteHardLimit', what: 'hard limit of data' },
+] as const;
+
+/** −1 stands for no limit. */
+type Limits = Record<(typeof LIMITS)[number]['key'], number>;
+
+export const quota: Command = {
+  text: {
+    name: 'quota',
+    description:
+      'Prints limits and usage of the quotas on, above and below a znode. okapi quota set and ' +
+      'okapi quota delete change them. They are the quotas of setquota, listquota and delquota of ' +
+      'zkCli.',
+    operands: [{ ...PATH_OPERAND, describe: 'path of the znode; default /', required: false }],
+    options: CLIENT_OPTIONS,
+    examples: [
+      ['quota', 'all quotas'],
+      ['quota /app', 'those that concern /app'],
+    ],
+  },
+  run: show,
+};
+
+export const quotaSet: Command = {
+  text: {
+    name: 'quota set',
+    description:
+      'Sets limits for a subtree; its other limits stay. The count includes the znode itself. A ' +
+      'server logs writes beyond a soft limit, and refuses writes beyond a hard limit, both only ' +
+      'with enforceQuota=true. Quotas cannot be nested.',
+    operands: [PATH_OPERAND],
+    options: [
+      ...LIMITS.map(({ name, short, what }) =>
+        name.endsWith('count')
+          ? { name, short, value: 'number', isCount: true, describe: `the ${what}` }
+          : { name, short, value: 'size', describe: `the ${what}, as in 4096, 500kB or 10MiB` },
+      ),
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [['quota set /app --count 1000 --hard-bytes 10MB', 'two limits']],
+  },
+  run: set,
+};
+
+export const quotaDelete: Command = {
+  text: {
+    name: 'quota delete',
+    description: 'Deletes the quota on a znode, or some of its limits.',
+    operands: [PATH_OPERAND],
+    options: [
+      ...LIMITS.map(({ name, short, what }) => ({
+        name,
+        short,
+        value: null,
+        describe: `only the ${what}`,
+      })),
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [['quota delete /app', 'all limits']],
+  },
+  run: remove,
+};
+
+async function show(args: Arguments, context: Context): Promise<Exit> {
+  const path = resolvePath(args.optionalOperand(0) ?? '/', context);
+  const client = await connectToRoot(args, context);
+  const paths = await relatedQuotas(client, path);
+  if (paths.length === 0) context.out.error(`no quota concerns ${lineText(path)}`);
+  await print(client, paths, args, context);
+  return Exit.FINE;
+}
+
+async function set(args: Arguments, context: Context): Promise<Exit> {
+  const path = resolvePath(args.operand(0), context);
+  const fail = (why: string): string => `cannot set a quota on ${lineText(path)}: ${why}`;
+  const given: Partial<Limits> = {};
+  for (const { name, key } of LIMITS) {
+    const text = args.text(name);
+    if (text !== null) given[key] = parseLimit(name, text);
+  }
+  if (Object.keys(given).length === 0) {
+    throw new InvocationError(
+      fail('no limit is given; add --count, --bytes, --hard-count or --hard-bytes'),
+    );
+  }
+  if (path === '/' || isReserved(path, { connectString: null })) {
+    throw new InvocationError(
+      fail('servers have no quotas on / and /zookeeper; name another znode'),
+    );
+  }
+  const client = await connectToRoot(args, context);
+  if (!(await isPresent(ClientTree.of(client), path)))
+    throw new CommandError(fail('it does not exist; create it first'));
+  const related = await relatedQuotas(client, path);
+  const other = related.find((it) => it !== path);
+  if (other !== undefined) {
+    throw new CommandError(
+      fail(`${lineText(other)} has one, and quotas cannot be nested; delete that first`),
+    );
+  }
+  if (related.length > 0) await changeLimits(client, path, given);
+  else {
+    const create = (at: string, data: Buffer | null = null): NodeChange => ({
+      kind: 'create',
+      path: at,
+      data,
+      acl: OPEN_ACL_UNSAFE,
+    });
+    await writeNodes(ClientTree.of(client), [
+      ...(await missingParents(ClientTree.of(client), limitsPath(path))).map((it) => create(it)),
+      create(limitsPath(path), asBuffer(limitsData({ ...limitsOf(null), ...given }))),
+      // The server counts the subtree when this znode is created.
+      create(statsPath(path), Buffer.from('count=0,bytes=0')),
+    ]);
+  }
+  await print(client, [path], args, context);
+  return Exit.FINE;
+}
+
+async function remove(args: Arguments, context: Context): Promise<Exit> {
+  const path = resolvePath(args.operand(0), context);
+  const client = await connectToRoot(args, context);
+  if (path === '/' || !(await isPresent(ClientTree.of(client), limitsPath(path)))) {
+    throw new CommandError(`${lineText(path)} has no quota; okapi quota lists all quotas`);
+  }
+  const named = LIMITS.filter(({ name }) => args.flag(name));
+  if (named.length > 0) {
+    await changeLimits(client, path, Object.fromEntries(named.map(({ key }) => [key, -1])));
+    await print(client, [path], args, context);
+    return Exit.FINE;
+  }
+  const hasStats = await isPresent(ClientTree.of(client), statsPath(path));
+  const paths = [limitsPath(path), ...(hasStats ? [statsPath(path)] : [])];
+  await client.multi(paths.map((it) => ({ kind: 'delete', path: it })));
+  try {
+    for (let at = QUOTA_PATH + path; at !== QUOTA_PATH; at = parentPath(at))
+      await client.delete(at);
+  } catch (error) {
+    // The ancestor leads to another quota.
+    if (!isZkError(error, ErrorCode.NOTEMPTY)) throw error;
+  }
+  if (args.flag('json')) context.out.json({ path });
+  return Exit.FINE;
+}
+
+async function connectToRoot(args: Arguments, context: Context): Promise<OkapiClient> {
+  const target = await context.openTarget(args);
+  if (chrootOf(target) === '') return await target.connect();
+  throw new InvocationError(
+    'cannot reach the quotas: they are outside of the chroot; name the servers without it, and give the whole path',
+  );
+}
+
+/** Returns the paths with a quota that are `path`, its ancestors or its descendants. */
+async function relatedQuotas(client: OkapiClient, path: string): Promise<string[]> {
+  const found: string[] = [];
+  for await (const entry of walkEntries(ClientTree.of(client), {
+    path: QUOTA_PATH,
+    parts: 'stat',
+  })) {
+    if (nameOf(entry.path) !== LIMITS_NODE) continue;
+    const limited = parentPath(entry.path).slice(QUOTA_PATH.length);
+    if (limited !== '' && (isBelow(limited, path) || isBelow(path, limited))) found.push(limited);
+  }
+  return found;
+}
+
+async function changeLimits(
+  client: OkapiClient,
+  path: string,
+  changes: Partial<Limits>,
+): Promise<void> {
+  const { data, stat } = await client.getData(limitsPath(path));
+  await client.setData(
+    limitsPath(path),
+    limitsData({ ...limitsOf(data), ...changes }),
+    stat.version,
+  );
+}
+
+async function print(
+  client: OkapiClient,
+  paths: readonly string[],
+  args: Arguments,
+  { out }: Context,
+): Promise<void> {
+  const rows = [['PATH', 'ZNODES', 'SOFT', 'HARD', 'BYTES', 'SOFT', 'HARD']];
+  for (const path of paths) {
+    const limits = limitsOf((await client.getData(limitsPath(path))).data);
+    const stats = await client.getData(statsPath(path)).catch((error: unknown) => {
+      if (isZkError(error, ErrorCode.NONODE)) return null;
+      throw error;
+    });
+    const usage = limitsOf(stats?.data ?? null);
+    const numbers = Object.entries({
+      count: usage.count,
+      countLimit: limits.count,
+      countHardLimit: limits.countHardLimit,
+      bytes: usage.bytes,
+      byteLimit: limits.bytes,
+      byteHardLimit: limits.byteHardLimit,
+    }).map(([name, value]) => [name, value < 0 ? null : value] as const);
+    if (args.flag('json')) out.json({ path, ...Object.fromEntries(numbers) });
+    else
+      rows.push([
+        lineText(path),
+        ...numbers.map(([, it]) => (it === null ? '-' : toCountText(it))),
+      ]);
+  }
+  if (rows.length > 1) out.line(textTable(rows, { right: [1, 2, 3, 4, 5, 6] }).join('\n'));
+}
+
+function limitsOf(data: Uint8Array | null): Limits {
+  const { count, bytes, countHardLimit, byteHardLimit } = new StatsTrack(data);
+  return { count, bytes, countHardLimit, byteHardLimit };
+}
+
+/** Returns the data of `zookeeper_limits` as zkCli writes it. */
+function limitsData(limits: Limits): Uint8Array {
+  const pairs = Object.entries(limits).map(([key, value]) => `${key}=${longText(value)}`);
+  return new StatsTrack(Buffer.from(pairs.join(','))).toBytes();
+}
+
+/** The largest limits are rounded up when they are read, to a number that Java would reject. */
+function longText(value: number): string {
+  return value >= 2 ** 63 ? String(2n ** 63n - 1n) : BigInt(value).toString();
+}
+
+/** @throws InvocationError */
+function parseLimit(option: string, text: string): number {
+  if (option.endsWith('count')) {
+    if (Number(text) >= 1 && Number(text) < 2 ** 31) return Number(text);
+    throw new InvocationError(`--${option} ${text}: expected a number from 1 to 2147483647`);
+  }
+  const [, digits, prefix, binary] = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(i)?b|b)?$/i.exec(text) ?? [];
+  const power = prefix === undefined ? 0 : 'kmgt'.indexOf(prefix.toLowerCase()) + 1;
+  const bytes = Number(digits) * (binary === undefined ? 1000 : 1024) ** power;
+  if (Number.isSafeInteger(power === 0 ? bytes : Math.round(bytes))) return Math.round(bytes);
+  throw new InvocationError(`--${option} ${text}: expected a size, as in 4096, 500kB or 10MiB`);
+}

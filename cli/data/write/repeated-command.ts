@@ -1,0 +1,36 @@
+import { endpointToString } from '../../../client/connect-string.ts';
+import type { OkapiClient } from '../../../client/okapi-client.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Target } from '../../command/context.ts';
+import { shellWord } from '../../output/shell-word.ts';
+
+const REPEATED_OPTIONS = ['server', 'auth', 'auth-file', 'keytab', 'client-configuration'];
+
+/** Returns a command line to paste, with the servers and the login of `args` but no password. */
+export function repeatedCommand(words: readonly string[], args: Arguments): string {
+  const options = REPEATED_OPTIONS.flatMap((name) => {
+    const value = args.text(name);
+    if (value === null) return [];
+    if (name === 'server') return ['-s', value];
+    if (name !== 'auth' || value.startsWith('kerberos')) return [`--${name}`, value];
+    // The id of another scheme can be a secret as a whole.
+    const user = /^(digest|sasl):[^:]*(?=:|$)/.exec(value)?.[0];
+    return user === undefined ? [] : ['--auth', user];
+  });
+  return ['okapi', ...words, ...options].map(pastedWord).join(' ');
+}
+
+/** Returns a word of a shell command, with quotes only if it needs them. */
+export function pastedWord(word: string): string {
+  return /^[\w/.,:@=+-]+$/.test(word) ? word : shellWord(word);
+}
+
+/** Returns whether the server of the session has the API of `okapi undo`. */
+export async function hasHistory({ endpoint }: OkapiClient, target: Target): Promise<boolean> {
+  if (endpoint === null) return false;
+  const reply = await target
+    .http('GET', '/api/v1/history', endpointToString(endpoint))
+    .catch(() => null);
+  // Without a path the request is invalid, and reads no log. `http.history=false` gives 403.
+  return reply?.status === 400 || reply?.status === 401;
+}

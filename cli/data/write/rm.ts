@@ -1,0 +1,150 @@
+import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { isZkError } from '../../../client/zk-error.ts';
+import { momentOptions } from '../../../lib/text/undo-words.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { isBelow } from '../../../protocol/path.ts';
+import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../../znodes/write/multis.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import type { Context, Target } from '../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { requireConsent, YES_OPTION } from '../../command/question.ts';
+import { PATH_OPERAND, VERSION_OPTION } from '../../command/znode-operands.ts';
+import { resolvePath } from '../../command/znode-path.ts';
+import { isReserved } from '../../connect/chroot.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { hexText, lineText } from '../../output/value-text.ts';
+import { deleteAll, listSubtree } from './delete-tree.ts';
+import { hasHistory, repeatedCommand } from './repeated-command.ts';
+
+export const rm: Command = {
+  text: {
+    name: 'rm',
+    description:
+      'Deletes znodes. With -r it counts their descendants, asks if it runs on a terminal, and ' +
+      'deletes what it has counted. If the server keeps a history, it then prints the command ' +
+      'that brings the znodes back.\n\n' +
+      'rm -r / spares /zookeeper, and needs --yes without a terminal.',
+    operands: [{ ...PATH_OPERAND, isRepeated: true }],
+    options: [
+      {
+        name: 'recursive',
+        short: 'rR',
+        value: null,
+        conflicts: 'version',
+        describe: 'delete the descendants, too',
+      },
+      {
+        name: 'force',
+        short: 'f',
+        value: null,
+        describe: 'ignore missing znodes, and do not ask, except for /',
+      },
+      YES_OPTION,
+      VERSION_OPTION,
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['rm /hello', 'a znode without children'],
+      ['rm -r /app', 'a whole subtree'],
+    ],
+  },
+  run,
+};
+
+type Subtree = { readonly top: string; readonly paths: readonly string[] };
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const tops = [...new Set(args.operands.map((word) => resolvePath(word, context)))];
+  const isRecursive = args.flag('recursive');
+  if (tops.includes('/') && !isRecursive) {
+    throw new InvocationError('/ cannot be deleted; rm -r / deletes its descendants');
+  }
+  const target = await context.openTarget(args);
+  const reserved = tops.find((path) => isReserved(path, target));
+  if (reserved !== undefined) {
+    throw new InvocationError(
+      `${lineText(reserved)} cannot be deleted: it belongs to the server; okapi quota delete removes a quota`,
+    );
+  }
+  const client = await target.connect();
+  const unlessMissing = (error: unknown): null => {
+    if (args.flag('force') && isZkError(error, ErrorCode.NONODE)) return null;
+    if (!isZkError(error, ErrorCode.NOTEMPTY)) throw error;
+    throw new CommandError(`${error.message}; rm -r deletes them, too`);
+  };
+  if (!isRecursive) {
+    for (const path of tops) {
+      const result = await client.delete(path, args.count('version') ?? -1).catch(unlessMissing);
+      if (args.flag('json')) context.out.json({ path, deleted: result === null ? 0 : 1 });
+    }
+    return Exit.FINE;
+  }
+  let ephemeralCount = 0;
+  const subtrees: Subtree[] = [];
+  for (const top of tops) {
+    if (tops.some((other) => other !== top && isBelow(top, other))) continue;
+    const listed = await listSubtree(client, top, context).catch(unlessMissing);
+    const all = listed?.paths ?? [];
+    ephemeralCount += listed?.ephemeralCount ?? 0;
+    subtrees.push({ top, paths: all.filter((it) => it !== '/' && !isReserved(it, target)) });
+  }
+  const count = subtrees.reduce((sum, { paths }) => sum + paths.length, 0);
+  if (count > 0 && (tops.includes('/') || (context.canAsk() && !args.flag('force')))) {
+    const names = subtrees.map(({ top }) => lineText(top)).join(', ');
+    if (ephemeralCount > 0 && context.canAsk())
+      context.out.error(
+        `warning: running clients own ${toPlural(ephemeralCount, 'ephemeral znode')} there, such as locks, which no undo brings back`,
+      );
+    await requireConsent(`Delete ${toPlural(count, 'znode')} in ${names}?`, args, context);
+  }
+  for (const subtree of subtrees) await remove(subtree, { client, target }, args, context);
+  return Exit.FINE;
+}
+
+async function remove(
+  { top, paths }: Subtree,
+  { client, target }: { readonly client: OkapiClient; readonly target: Target },
+  args: Arguments,
+  context: Context,
+): Promise<void> {
+  let deleted = 0;
+  // The moment must follow the writes that others have made while the question was open.
+  await client.sync('/');
+  const before = hexText(client.lastZxidSeen);
+  // The command means these deletes and no others, whatever clients write meanwhile or later.
+  const session = hexText(client.session!.id);
+  const undoCommand = (until?: string): string =>
+    repeatedCommand(
+      ['undo', top, ...momentOptions({ to: before, until, deletedBy: session })],
+      args,
+    );
+  // Ctrl-C ends the process at once.
+  const bytes = paths.reduce(
+    (sum, path) => sum + REPLY_BYTES + opBytes({ kind: 'delete', path, version: -1 }),
+    0,
+  );
+  if (bytes > SHORT_MULTI_BYTES && context.canAsk() && (await hasHistory(client, target))) {
+    context.out.error(`to undo after an interruption: ${undoCommand()}`);
+  }
+  const failure = await deleteAll(client, paths, context, (count) => {
+    deleted += count;
+  }).catch((error: unknown) => error);
+  context.progress.end();
+  // The delete whose reply was lost can be later than all that the session has seen.
+  const isUnknown = isZkError(failure) && failure.mayHaveBeenExecuted;
+  const until = isUnknown ? undefined : hexText(client.lastZxidSeen);
+  const canUndo = deleted > 0 && (await hasHistory(client, target));
+  const undo = canUndo ? undoCommand(until) : null;
+  if (args.flag('json')) context.out.json({ path: top, deleted, undo });
+  else {
+    context.out.line(`deleted ${toPlural(deleted, 'znode')} in ${lineText(top)}`);
+    if (undo !== null) context.out.line(`to undo: ${undo}`);
+  }
+  if (failure === undefined) return;
+  if (!isZkError(failure, ErrorCode.NOTEMPTY)) throw failure;
+  throw new CommandError(
+    `${failure.message} that were not counted: they are new, or it may not be read; run the command again, or log in with --auth`,
+  );
+}

@@ -1,0 +1,130 @@
+import {
+  type MemberSession,
+  plainAddress,
+  requestRates,
+  sessionsOf,
+  withCounts,
+} from '../../../server/ensemble/activity/member-sessions.ts';
+import {
+  absentLine,
+  type Member,
+  shortNameOf,
+} from '../../../server/ensemble/activity/member-survey.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts } from '../../command/context.ts';
+import { Exit } from '../../command/exit.ts';
+import { SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { paint, visibleLine } from '../../output/visible-text.ts';
+import { NEEDS_PROOF, TargetSurvey } from './target-survey.ts';
+import { countText } from './top-text.ts';
+import { usersText } from './users-text.ts';
+
+const MEASURED_MS = 1000;
+
+export const clients: Command = {
+  text: {
+    name: 'clients',
+    description:
+      'Lists the sessions that are connected to the members of an ensemble, the busiest first: ' +
+      'address, users, ephemeral znodes, watches, and the requests of the next second, with ' +
+      `pings. A member that does not answer is named on standard error.\n\n${NEEDS_PROOF}`,
+    operands: [],
+    options: SERVER_OPTIONS,
+    examples: [
+      ['clients -s zk1 --token-file token', 'all sessions of the ensemble of zk1'],
+      ['clients | grep 10.0.0.7', 'those of one machine'],
+    ],
+  },
+  run,
+};
+
+type Row = MemberSession & { readonly rate: number | null };
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const { out } = context;
+  const survey = new TargetSurvey(await openTargetPorts(args, context));
+  const { serving, absent } = await survey.findServing();
+  const lists = await Promise.all(serving.map((member) => measure(survey, member, context)));
+  const rows = lists
+    .flatMap((list) => list ?? [])
+    .sort((a, b) => (b.rate ?? 0) - (a.rate ?? 0) || b.requestCount - a.requestCount);
+  if (args.flag('json')) for (const row of rows) out.json(jsonOf(row, context));
+  else if (lists.some((list) => list !== null)) out.line(tableOf(rows, context).join('\n'));
+  const notes = absent.map(absentLine);
+  const unlisted = serving.filter((_, at) => lists[at] === null);
+  for (const member of unlisted) {
+    const { name, id } = member;
+    const answer = await survey.examine(member);
+    if (answer.kind !== 'serves') notes.push(absentLine({ name, id, problem: answer.why }));
+    else if (args.flag('json')) notes.push(countLine(name, answer.facts.clientCount));
+    else out.line(countLine(name, answer.facts.clientCount));
+  }
+  const missing = survey.missingLine([
+    ...(unlisted.length === 0 ? [] : ['the sessions behind these numbers']),
+    ...(rows.some((it) => it.users === null) ? ['users'] : []),
+    ...(rows.some((it) => it.ephemeralCount === null) ? ['ephemerals'] : []),
+    ...(rows.some((it) => it.watchCount === null) ? ['watches'] : []),
+  ]);
+  for (const note of missing === null ? notes : [...notes, missing]) out.error(note);
+  return Exit.FINE;
+}
+
+/** Resolves with the sessions of a member and their rates; null if it does not list them. */
+async function measure(
+  survey: TargetSurvey,
+  member: Member,
+  { time, pause }: Context,
+): Promise<readonly Row[] | null> {
+  const before = await sessionsOf(survey, member);
+  const startMs = time.nowMs();
+  if (before !== null) await pause(MEASURED_MS);
+  const after = before && (await sessionsOf(survey, member));
+  const rates = requestRates(before ?? [], after ?? [], (time.nowMs() - startMs) / 1000);
+  const sessions = await withCounts(survey, member, after);
+  return sessions?.map((it) => ({ ...it, rate: rates.get(it.session) ?? null })) ?? null;
+}
+
+function countLine(server: string, count: number | null): string {
+  return `${server} has ${count === null ? 'an unknown number of clients' : toPlural(count, 'client')}`;
+}
+
+function jsonOf(row: Row, { time }: Context): object {
+  return {
+    session: row.session,
+    server: row.member.name,
+    serverId: row.member.id,
+    address: plainAddress(row.address),
+    users: row.users,
+    ephemerals: row.ephemeralCount,
+    watches: row.watchCount,
+    requestsPerSecond: row.rate,
+    requests: row.requestCount,
+    timeoutMs: row.timeoutMs,
+    connectedAt: time.format(row.connectedAtMs),
+  };
+}
+
+function tableOf(rows: readonly Row[], { style, time }: Context): readonly string[] {
+  const titles = [
+    'session',
+    'server',
+    'address',
+    'req/s',
+    'ephem',
+    'watches',
+    'connected',
+    'users',
+  ];
+  const cells = rows.map((it) => [
+    ...[it.session, shortNameOf(it.member), plainAddress(it.address)].map(visibleLine),
+    ...[it.rate, it.ephemeralCount, it.watchCount].map(countText),
+    time.formatLocal(it.connectedAtMs),
+    usersText(it.users),
+  ]);
+  const layout = { right: [3, 4, 5], optional: [6, 1], elastic: 7 };
+  const [head = '', ...lines] = fittedTable([titles, ...cells], style, layout);
+  return [paint(head, 'bold', style), ...lines];
+}

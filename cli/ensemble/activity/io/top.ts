@@ -1,0 +1,109 @@
+import type { Arguments } from '../../../command/arguments.ts';
+import type { Command } from '../../../command/command.ts';
+import { type Context, openTargetPorts } from '../../../command/context.ts';
+import { Exit, InvocationError } from '../../../command/exit.ts';
+import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
+import { NEEDS_PROOF, TargetSurvey } from '../target-survey.ts';
+import { TopSampler } from '../top-sampler.ts';
+import { topLines } from '../top-text.ts';
+import { FullScreen } from './full-screen.ts';
+
+const DEFAULT_LIMIT = 10;
+const DEFAULT_SECONDS = 2;
+/** The first rates of a screen, and those of a single report, take this time. */
+const FIRST_SECONDS = 1;
+/** Servers keep their counters for at least 50 s. */
+const MAX_SECONDS = 30;
+
+export const top: Command = {
+  text: {
+    name: 'top',
+    description:
+      'Shows the requests per second of all members, and their busiest paths and clients. On a ' +
+      'terminal it fills the screen until q or Ctrl-C. In a pipe, and with --once or --json, it ' +
+      'measures for a second and prints one report. The column last min has the requests of the ' +
+      `last minute. Its own requests do not count.\n\n${NEEDS_PROOF}`,
+    operands: [],
+    options: [
+      { name: 'once', value: null, describe: 'print one report, also on a terminal' },
+      {
+        name: 'interval',
+        value: 'seconds',
+        isCount: true,
+        describe: `time over which rates are measured; default ${DEFAULT_SECONDS} on a screen, otherwise ${FIRST_SECONDS}`,
+      },
+      {
+        name: 'limit',
+        value: 'count',
+        isCount: true,
+        describe: `most paths and clients; default ${DEFAULT_LIMIT}, or what fits the screen`,
+      },
+      ...SERVER_OPTIONS,
+    ],
+    examples: [
+      ['top -s zk1 --token-file token', 'watch the ensemble of zk1'],
+      ['top --interval 10 --json', 'the rates of the next ten seconds'],
+    ],
+  },
+  // A question to a member that hangs must not delay the end.
+  endsProcess: true,
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const { out, style, time } = context;
+  const seconds = args.count('interval');
+  if (seconds !== null && (seconds < 1 || seconds > MAX_SECONDS)) {
+    throw new InvocationError(`--interval ${seconds}: expected 1 to ${MAX_SECONDS} seconds`);
+  }
+  const sampler = await TopSampler.start(
+    new TargetSurvey(await openTargetPorts(args, context)),
+    time,
+  );
+  const isScreen = style.isTerminal === true && context.environmentVariable('TERM') !== 'dumb';
+  if (isScreen && !args.flag('once') && !args.flag('json')) {
+    const limit = args.count('limit') ?? Infinity;
+    return await showScreen(sampler, { seconds: seconds ?? DEFAULT_SECONDS, limit }, context);
+  }
+  await context.pause((seconds ?? FIRST_SECONDS) * 1000);
+  await sampler.sample();
+  const { view, missingLine, atMs } = sampler;
+  const limit = args.count('limit') ?? DEFAULT_LIMIT;
+  if (args.flag('json')) {
+    const paths = view.paths?.slice(0, limit) ?? null;
+    const clients = view.clients?.slice(0, limit) ?? null;
+    out.json({ time: time.format(atMs), ...view, paths, clients, note: missingLine });
+  } else {
+    const layout = { style, time: time.formatLocal(atMs), limit, height: null, missingLine };
+    for (const line of topLines(view, layout)) out.line(line);
+  }
+  return view.members.length > 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
+}
+
+async function showScreen(
+  sampler: TopSampler,
+  { seconds, limit }: { readonly seconds: number; readonly limit: number },
+  { style, time, pause }: Context,
+): Promise<Exit> {
+  const screen = new FullScreen((height) => {
+    const { view, missingLine, atMs } = sampler;
+    return topLines(view, {
+      style,
+      time: time.formatLocal(atMs).slice(11),
+      limit,
+      height,
+      missingLine,
+    });
+  });
+  const hasQuitDuring = (step: Promise<void>): Promise<boolean> =>
+    Promise.race([screen.quit.then(() => true), step.then(() => false)]);
+  try {
+    for (let waitSeconds = FIRST_SECONDS; ; waitSeconds = seconds) {
+      screen.draw();
+      if (await hasQuitDuring(pause(waitSeconds * 1000))) return Exit.FINE;
+      if (await hasQuitDuring(sampler.sample())) return Exit.FINE;
+    }
+  } finally {
+    screen.close();
+  }
+}

@@ -1,0 +1,74 @@
+import { parseConnectString } from '../../../client/connect-string.ts';
+import {
+  type Member,
+  MemberSurvey,
+  type Members,
+  type NoReport,
+} from '../../../server/ensemble/activity/member-survey.ts';
+import type { EnsembleHints } from '../../../server/ensemble/learned-ensemble.ts';
+import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
+import { CommandError, InvocationError } from '../../command/exit.ts';
+
+type SurveyedTarget = Pick<Target, 'connectString' | 'auth' | 'http' | 'servers'>;
+
+/** Describes what the commands that use a survey need. */
+export const NEEDS_PROOF: string =
+  'The full report needs Okapi’s servers, and --token-file with the file that their ' +
+  'http.tokenFile names, or --auth with the super user. Otherwise the command shows what the ' +
+  'four-letter words in 4lw.commands.whitelist tell, and one line says what is missing.';
+
+const GIVE_PROOF = 'pass --token-file, or --auth digest:super';
+
+/** A survey of the servers that a command names, with the credentials of that command. */
+export class TargetSurvey extends MemberSurvey {
+  readonly #hints: EnsembleHints;
+
+  constructor(target: SurveyedTarget) {
+    super({
+      servers: target.servers,
+      askReport: (member, path) => askReport(target, member, path),
+    });
+    this.#hints = { named: parseConnectString(target.connectString ?? DEFAULT_SERVER).endpoints };
+  }
+
+  override findMembers(): Promise<Members> {
+    return super.findMembers(this.#hints);
+  }
+
+  /** Like {@link findMembers}. @throws CommandError if no member serves */
+  async findServing(): Promise<Members> {
+    const members = await this.findMembers();
+    if (members.serving.length > 0) return members;
+    const problems = members.absent.map(({ name, problem }) => `${name}: ${problem}`);
+    throw new CommandError(`no server serves clients: ${problems.join('; ')}; check --server`);
+  }
+}
+
+/** @throws InvocationError if the credentials cannot be read */
+async function askReport(
+  target: SurveyedTarget,
+  { name }: Member,
+  path: string,
+): Promise<string | NoReport> {
+  try {
+    const { status, text } = await target.http('GET', path, name);
+    if (status === 200) return text;
+    if (status === 401 || status === 403) return { remedy: remedyOf(text), isFinal: true };
+    return { remedy: `${name} answers ${status}: ${text.trim()}`, isFinal: false };
+  } catch (error) {
+    if (error instanceof CommandError) return { remedy: error.message, isFinal: false };
+    // Such a login is for sessions only.
+    const isSasl = /^(sasl|kerberos)\b/.test(target.auth ?? '');
+    if (error instanceof InvocationError && isSasl) return { remedy: GIVE_PROOF, isFinal: true };
+    throw error;
+  }
+}
+
+/** Turns the refusal of a server, which is written for any HTTP client, into options. */
+function remedyOf(refusal: string): string {
+  if (refusal.includes('has no token and no super user')) {
+    return 'set http.tokenFile in zoo.cfg, and pass --token-file';
+  }
+  if (refusal.includes('needs authorization')) return GIVE_PROOF;
+  return `${refusal.trim().split(/[;,]/)[0]}; ${GIVE_PROOF}`;
+}

@@ -1,0 +1,128 @@
+import { absentLine, shortNameOf } from '../../../server/ensemble/activity/member-survey.ts';
+import { type Rates, sumOf, type TopView } from '../../../server/ensemble/activity/top-report.ts';
+import { fittedTable, shortened, type TableLayout } from '../../output/fitted-table.ts';
+import type { TextStyle } from '../../output/output.ts';
+import { toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
+import { paint, visibleLine } from '../../output/visible-text.ts';
+import { usersText } from './users-text.ts';
+
+export type TopLayout = {
+  readonly style: TextStyle;
+  /** Local time of the view. */
+  readonly time: string;
+  /** Most rows of paths, and of clients. */
+  readonly limit: number;
+  /** Lines of the screen; null for a report of any length. */
+  readonly height: number | null;
+  /** What the servers do not tell; null if nothing is missing. */
+  readonly missingLine: string | null;
+};
+
+const RATE_TITLES = ['req/s', 'writes/s', 'bytes/s', 'last min'];
+/** An empty line and the titles. */
+const TABLE_HEAD_LINES = 2;
+
+/** Returns the lines of `okapi top`. With a height, they fit a screen of that size. */
+export function topLines(view: TopView, layout: TopLayout): string[] {
+  const { style, limit, height, missingLine } = layout;
+  const notes = [...view.absent.map(absentLine), ...(missingLine === null ? [] : [missingLine])];
+  const head = [
+    paint(headline(view, layout), 'bold', style),
+    ...notes
+      .flatMap((it) => (height === null ? visibleLine(it) : wrapped(visibleLine(it), style.width)))
+      .map((it) => paint(it, 'yellow', style)),
+    ...table(
+      ['server', 'id', 'role', 'clients', ...RATE_TITLES],
+      view.members.map((it) => [
+        visibleLine(it.server),
+        String(it.id ?? '-'),
+        visibleLine(it.role ?? '?'),
+        countText(it.clients),
+        ...rateCells(it),
+      ]),
+      style,
+      { right: [1, 3, 4, 5, 6, 7], optional: [7, 6], elastic: 0 },
+    ),
+  ];
+  const tableCount = [view.paths, view.clients].filter((it) => it !== null).length;
+  const room = Math.max(0, (height ?? Infinity) - head.length - tableCount * TABLE_HEAD_LINES);
+  const clientCount = Math.min(limit, view.clients?.length ?? 0);
+  // Each table has half of the room, and what the other one does not need.
+  const pathCount = Math.min(
+    limit,
+    view.paths?.length ?? 0,
+    Math.max(Math.ceil(room / 2), room - clientCount),
+  );
+  const paths = view.paths
+    ?.slice(0, pathCount)
+    .map((it) => [...rateCells(it), visibleLine(it.path)]);
+  const clients = view.clients
+    ?.slice(0, Math.min(clientCount, room - pathCount))
+    .map((it) =>
+      [
+        ...rateCells(it),
+        it.session,
+        shortNameOf({ id: it.serverId, name: it.server }),
+        it.address ?? '?',
+      ]
+        .map(visibleLine)
+        .concat(usersText(it.users)),
+    );
+  const right = [0, 1, 2, 3];
+  const lines = [
+    ...head,
+    ...table([...RATE_TITLES, 'path'], paths, style, { right, optional: [], elastic: 4 }),
+    ...table([...RATE_TITLES, 'session', 'server', 'address', 'users'], clients, style, {
+      right,
+      optional: [2, 5, 3, 1],
+      elastic: 7,
+    }),
+  ];
+  return height === null ? lines : lines.slice(0, height).map((it) => shortened(it, style.width));
+}
+
+/** Formats a count or a rate; `?` if it is unknown. */
+export function countText(count: number | null): string {
+  if (count === null) return '?';
+  return count < 10 ? String(count) : toCountText(Math.round(count));
+}
+
+function headline(
+  { members, transactionsPerSecond }: TopView,
+  { time, height }: TopLayout,
+): string {
+  const clientCount = members.reduce((sum, { clients }) => sum + (clients ?? 0), 0);
+  return [
+    time,
+    `${countText(sumOf(members).requestsPerSecond)} requests/s`,
+    `${countText(transactionsPerSecond)} transactions/s`,
+    toPlural(clientCount, 'client'),
+    ...(height === null ? [] : ['q quits']),
+  ].join('   ');
+}
+
+function rateCells(rates: Rates): string[] {
+  const { requestsPerSecond, writesPerSecond, bytesPerSecond, requestsInLastMinute } = rates;
+  return [
+    countText(requestsPerSecond),
+    countText(writesPerSecond),
+    bytesPerSecond === null ? '?' : toBytesText(bytesPerSecond),
+    countText(requestsInLastMinute),
+  ];
+}
+
+/** Returns a table after an empty line; nothing if the rows are unknown. */
+function table(
+  titles: readonly string[],
+  rows: readonly (readonly string[])[] | undefined,
+  style: TextStyle,
+  layout: TableLayout,
+): string[] {
+  if (rows === undefined) return [];
+  const [head = '', ...lines] = fittedTable([titles, ...rows], style, layout);
+  return ['', paint(head, 'bold', style), ...lines];
+}
+
+function wrapped(text: string, width: number): string[] {
+  return text.match(new RegExp(`\\S.{0,${Math.max(0, width - 1)}}(?= |$)|\\S+`, 'g')) ?? [];
+}

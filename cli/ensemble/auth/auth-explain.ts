@@ -1,0 +1,147 @@
+import { Chroot } from '../../../client/chroot.ts';
+import { parseConnectString } from '../../../client/connect-string.ts';
+import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { isZkError } from '../../../client/zk-error.ts';
+import { escapeUnprintable } from '../../../lib/client-text.ts';
+import type { AccessReport } from '../../../protocol/access-report.ts';
+import { ErrorCode } from '../../../protocol/error-code.ts';
+import { int64ToHex } from '../../../protocol/int64.ts';
+import { validatePath } from '../../../protocol/path.ts';
+import { unauthenticatedReport } from '../../../server/auth/explain-access.ts';
+import { type Address, addressText } from '../../../server/ensemble/address.ts';
+import { namedServers } from '../../../server/ensemble/named-servers.ts';
+import { NOT_CONNECTED_STATUS } from '../../../server/http/explain-route.ts';
+import { type Arguments, parseId } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import {
+  type Context,
+  DEFAULT_SERVER,
+  openTargetPorts,
+  type TargetPorts,
+} from '../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { PATH_OPERAND, pathOperand } from '../../command/znode-operands.ts';
+import { SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { accessText, hintsOf, reasonOf } from './access-text.ts';
+import { inferAccess } from './infer-access.ts';
+
+const INFERRED_NOTE =
+  'This server does not explain its decisions, so the report is inferred from whoAmI, getACL and ' +
+  'getData. Its settings, masked passwords and ACLs that this client cannot read are unknown.';
+
+export const authExplain: Command = {
+  text: {
+    name: 'auth explain',
+    description:
+      'Shows which operations on a znode are granted or denied to the given credentials, and names ' +
+      'the ACL entry or setting that decides each. It needs no permission, changes nothing, and ' +
+      'shows an ACL only if these credentials may read it. The exit code is 0 whatever is denied.' +
+      '\n\n' +
+      'With --session it explains for a client that is connected to one of the servers. That needs ' +
+      'Okapi, and the token or the super user.' +
+      '\n\n' +
+      'With Apache ZooKeeper 3.7 or later it infers what it can, and says what is unknown.',
+    operands: [PATH_OPERAND],
+    options: [
+      { name: 'session', value: 'id', describe: 'explain for this session, as in 0x100a3f20000' },
+      ...SERVER_OPTIONS,
+    ],
+    examples: [
+      ['auth explain /app', 'for a client without credentials'],
+      ['auth explain /app --auth digest:bob:secret', 'for this user'],
+      ['auth explain /app --session 0x100a3f20000 --token-file token', 'for a running client'],
+    ],
+  },
+  run,
+};
+
+/** A report, and whether the server has made it. */
+type Explanation = { readonly report: AccessReport; readonly isInferred: boolean };
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context);
+  const path = pathOperand(args.operand(0));
+  const invalid = validatePath(path);
+  if (invalid !== null) {
+    throw new InvocationError(escapeUnprintable(`${path} is not a valid path: ${invalid}`));
+  }
+  const servers = parseConnectString(ports.connectString ?? DEFAULT_SERVER);
+  const chroot = new Chroot(servers.chroot);
+  const session = args.text('session');
+  const { report, isInferred } = await (session === null
+    ? explainOwn(ports, path, chroot)
+    : explainSession(session, chroot.toServer(path), servers.endpoints, ports));
+  const notes = [...hintsOf(report), ...(isInferred ? [INFERRED_NOTE] : [])];
+  const decisions = report.decisions.map((each) => ({ ...each, reason: reasonOf(each) }));
+  const lines = args.flag('json')
+    ? [JSON.stringify({ ...report, decisions, inferred: isInferred, notes })]
+    : [...accessText(report), ...(notes.length === 0 ? [] : ['', ...notes])];
+  // Any client can put control characters into an ACL. The escapes are valid in JSON, too.
+  for (const line of lines) ports.out.line(escapeUnprintable(line));
+  return Exit.FINE;
+}
+
+/** Explains for the credentials of the command, in a session that has them. */
+async function explainOwn(ports: TargetPorts, path: string, chroot: Chroot): Promise<Explanation> {
+  const client = await ports.connect();
+  try {
+    const report = await askServer(client, path);
+    if (report !== null) return { report, isInferred: false };
+    const digest = /^digest:(.*)$/s.exec(ports.auth ?? '')?.[1];
+    const question = {
+      path,
+      toServer: (own: string) => chroot.toServer(own),
+      digests: digest === undefined ? [] : [digest],
+    };
+    const inferred = await inferAccess(client, question).catch((error: unknown) => {
+      // The server closes the connection once after `askServer`, but can answer requests before.
+      if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
+      return inferAccess(client, question);
+    });
+    return { report: inferred, isInferred: true };
+  } catch (error) {
+    if (isZkError(error, ErrorCode.UNIMPLEMENTED)) {
+      throw new CommandError(
+        'cannot learn the identities of this client: the server has no whoAmI; it needs Okapi, or Apache ZooKeeper 3.7 or later',
+      );
+    }
+    if (!isZkError(error, ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH)) throw error;
+    const report = unauthenticatedReport(chroot.toServer(path), []);
+    return { report, isInferred: false };
+  }
+}
+
+/** Explains for another client, by HTTP. Only the server to which it is connected can. */
+async function explainSession(
+  session: string,
+  path: string,
+  servers: readonly Address[],
+  ports: TargetPorts,
+): Promise<Explanation> {
+  const id = int64ToHex(parseId(session, `--session ${session}`, 'session'));
+  const target = `/explain?path=${encodeURIComponent(path)}&session=0x${id}`;
+  const failures: string[] = [];
+  for (const server of (await namedServers(servers, ports.servers)).map(addressText)) {
+    try {
+      const { status, text } = await ports.http('GET', target, server);
+      if (status === 200) return { report: JSON.parse(text) as AccessReport, isInferred: false };
+      const remedy = status === NOT_CONNECTED_STATUS ? '; name its server with --server' : '';
+      failures.push(`${server}: ${escapeUnprintable(text.trim())}${remedy}`);
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      failures.push(error.message);
+    }
+  }
+  throw new CommandError(failures.join('\n'));
+}
+
+/** Returns the server's own report; null if it makes none, and closes the connection. */
+async function askServer(client: OkapiClient, path: string): Promise<AccessReport | null> {
+  try {
+    return await client.explainAccess(path);
+  } catch (error) {
+    const codes = [ErrorCode.UNIMPLEMENTED, ErrorCode.CONNECTIONLOSS];
+    if (!codes.some((code) => isZkError(error, code))) throw error;
+  }
+  return null;
+}

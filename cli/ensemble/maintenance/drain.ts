@@ -1,0 +1,99 @@
+import { type Address, addressText } from '../../../server/ensemble/address.ts';
+import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
+import { examineMember, type MemberFacts } from '../../../server/ensemble/member-answer.ts';
+import { isLastForClients } from '../../../server/ensemble/status-rows.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts, type TargetPorts } from '../../command/context.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
+import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { addressedServer, runOnServer } from '../../connect/server-command.ts';
+import { toCountText } from '../../output/text-table.ts';
+
+const LOOK_INTERVAL_MS = 500;
+/** Time after the last slice in which the last requests get their replies. */
+const PATIENCE_MS = 10_000;
+
+export const drain: Command = {
+  text: {
+    name: 'drain',
+    description:
+      'Moves the clients of a member to the other members, for instance before work on its machine. ' +
+      'It accepts no new clients, and closes the connections step by step, each when the client has ' +
+      'no pending request. The sessions continue on the other servers. This lasts until --undo or the ' +
+      `next start. Clients that know only this server lose their connection.\n\n${NEEDS_AUTHORIZATION}\n\n` +
+      'A member that is stopped does the same within a second.',
+    operands: [],
+    options: [
+      ...SERVER_OPTIONS,
+      {
+        name: 'seconds',
+        value: 'count',
+        isCount: true,
+        describe: 'time in which the clients leave; default 10',
+      },
+      { name: 'undo', value: null, describe: 'accept clients again' },
+    ],
+    examples: [
+      ['drain --server zk2 --token-file token', 'move the clients of zk2 to the other members'],
+      ['drain --server zk2 --token-file token --undo', 'let clients connect to zk2 again'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context, { isOneServer: true });
+  const isJson = args.flag('json');
+  const address = await addressedServer(ports);
+  if (args.flag('undo')) {
+    await runOnServer(ports, 'undrain', addressText(address));
+    if (isJson) ports.out.json({ isDrained: false });
+    else ports.out.line('The server accepts clients again.');
+    return Exit.FINE;
+  }
+  const seconds = args.count('seconds');
+  await warnIfLast(address, ports);
+  const command = seconds === null ? 'drain' : `drain?seconds=${seconds}`;
+  const reply = await runOnServer(ports, command, addressText(address));
+  const count = Number(reply['clients']);
+  if (!isJson)
+    ports.out.line(
+      `${count === 1 ? '1 client moves' : `${toCountText(count)} clients move`} to other servers.`,
+    );
+  ports.out.flush();
+  const left = await waitUntilEmpty(address, ports, 1000 * Number(reply['seconds']) + PATIENCE_MS);
+  if (left.clientCount !== 0) {
+    throw new CommandError(
+      `${left.clientCount ?? 'some'} clients are still connected; okapi status shows them`,
+    );
+  }
+  const isLeader = left.role === 'leader';
+  if (isJson) {
+    ports.out.json({ isDrained: true, clients: count, isLeader });
+    return Exit.FINE;
+  }
+  ports.out.line('The server has no clients. okapi drain --undo accepts them again.');
+  if (isLeader) ports.out.line('It still leads; okapi handover changes that.');
+  return Exit.FINE;
+}
+
+/** Warns if the clients of a member may find no other one. */
+async function warnIfLast(address: Address, { servers, out }: TargetPorts): Promise<void> {
+  if (!isLastForClients(await learnEnsemble({ named: [address] }, servers), address)) return;
+  out.error(`warning: no member besides ${addressText(address)} is known to accept clients`);
+}
+
+/** Resolves when the server has no clients, or after `limitMs`. */
+async function waitUntilEmpty(
+  address: Address,
+  { servers, pause }: TargetPorts,
+  limitMs: number,
+): Promise<Pick<MemberFacts, 'clientCount' | 'role'>> {
+  for (let waitedMs = 0; ; waitedMs += LOOK_INTERVAL_MS) {
+    const answer = await examineMember((word) => servers.askWord(address, word));
+    if (answer.kind !== 'serves') throw new CommandError(`the server ${answer.why}`);
+    if (answer.facts.clientCount === 0 || waitedMs >= limitMs) return answer.facts;
+    await pause(LOOK_INTERVAL_MS);
+  }
+}

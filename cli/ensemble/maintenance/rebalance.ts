@@ -1,0 +1,47 @@
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts } from '../../command/context.ts';
+import { Exit } from '../../command/exit.ts';
+import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { runOnLeader } from '../../connect/server-command.ts';
+import { textTable, toCountText } from '../../output/text-table.ts';
+
+export const rebalance: Command = {
+  text: {
+    name: 'rebalance',
+    description:
+      'Distributes the clients of an ensemble evenly over its members, for instance after restarts. ' +
+      'Members with more clients than the average close some connections, within 5 s and each when ' +
+      'the client has no pending request. Differences of up to 10 % remain. With rebalanceClients=true ' +
+      `in zoo.cfg, the leader does this after each start of a member.\n\n${NEEDS_AUTHORIZATION}`,
+    operands: [],
+    options: SERVER_OPTIONS,
+    examples: [['rebalance --server zk1 --token-file token', 'distribute the clients evenly']],
+  },
+  run,
+};
+
+type Place = { readonly id: number; readonly clients: number };
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context);
+  const { servers, target, moving } = await runOnLeader(ports, 'rebalance');
+  if (args.flag('json')) {
+    ports.out.json({ servers, target, moving });
+    return Exit.FINE;
+  }
+  const rows = (servers as readonly Place[]).map(({ id, clients }) => [
+    `${id}`,
+    toCountText(clients),
+  ]);
+  for (const line of textTable([['id', 'clients'], ...rows], { right: [0, 1] })) {
+    ports.out.line(line);
+  }
+  ports.out.line('');
+  ports.out.line(
+    moving === 0
+      ? 'The clients are evenly distributed.'
+      : `${toCountText(Number(moving))} clients move to other servers.`,
+  );
+  return Exit.FINE;
+}

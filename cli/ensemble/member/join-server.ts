@@ -1,0 +1,308 @@
+import type { Int64 } from 'jute-ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import type { ServerLine } from '../../../election/server-line.ts';
+import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { isCriticalSetting } from '../../../server/config/shared-settings.ts';
+import { differenceText } from '../../../server/ensemble/difference-text.ts';
+import {
+  type KnownServer,
+  type LearnedEnsemble,
+  nameOf,
+  serverOf,
+} from '../../../server/ensemble/learned-ensemble.ts';
+import { roleOf } from '../../../server/ensemble/sighting.ts';
+import { factsOf, lagOf } from '../../../server/ensemble/status-rows.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { CommandOption } from '../../command/command.ts';
+import type { TargetPorts } from '../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { judgeChange, statesOf, summaryOf } from './judge-change.ts';
+import { checkPortsAreFree } from './new-member.ts';
+import { scriptOf } from './new-server-files.ts';
+import { prepareFiles, writeFiles } from './prepare-server.ts';
+import { changed, type RunningEnsemble } from './running-ensemble.ts';
+import type { Steps } from './steps.ts';
+
+const DEFAULT_WAIT_SECONDS = 600;
+const POLL_MS = 500;
+/** A server that receives within this time what the leader has now is up to date. */
+const MAX_LAG_MS = 2000;
+
+export const WAIT_OPTION: CommandOption = {
+  name: 'wait',
+  value: 'seconds',
+  isCount: true,
+  describe: `how long to wait for the server; default ${DEFAULT_WAIT_SECONDS}`,
+};
+
+export const FORCE_OPTION: CommandOption = {
+  name: 'force',
+  value: null,
+  describe: 'also if the server differs from the leader in a setting that must be equal',
+};
+
+/** Printed before the wait, because the error would follow only after it. */
+const NO_AUTH = '--auth is missing or wrong; the last step needs --auth digest:super';
+
+const NOT_COMPARED =
+  'the new server or the leader does not tell all its settings; compare their zoo.cfg by hand';
+
+/** Options of commands that add a server. */
+export const JOIN_OPTIONS: readonly CommandOption[] = [
+  {
+    name: 'admit',
+    value: null,
+    describe: 'list the server as an observer before it connects, as members with Kerberos demand',
+  },
+  {
+    name: 'id',
+    value: 'number',
+    isCount: true,
+    describe: 'id of the new server; default: the next one',
+  },
+  {
+    name: 'write',
+    value: 'zoo.cfg',
+    describe:
+      'on the new machine: write zoo.cfg and myid, and end. Start the server, and run the command again without this option',
+  },
+  {
+    name: 'data-dir',
+    value: 'directory',
+    describe:
+      'dataDir of the new server; default: that of the other members, or one beside it on the host of a member',
+  },
+  WAIT_OPTION,
+  FORCE_OPTION,
+];
+
+export type Joining = {
+  readonly ensemble: RunningEnsemble;
+  readonly config: QuorumConfig;
+  /** The new server, with the role that it will have. */
+  readonly own: ServerLine;
+  /** Members that the new server replaces. */
+  readonly leaving: readonly ServerId[];
+  /** Whether the server is first listed as an observer, which changes no quorum. */
+  readonly admits?: boolean;
+};
+
+export type JoiningPorts = {
+  readonly args: Arguments;
+  readonly ports: TargetPorts;
+  readonly steps: Steps;
+};
+
+/**
+ * Adds a server to an ensemble. It first receives all data without a vote. One change then gives it
+ * its role, and removes the servers that it replaces.
+ *
+ * @throws CommandError if the ensemble would be unsafe, or if the server does not join in time
+ */
+export async function joinServer(joining: Joining, context: JoiningPorts): Promise<Exit> {
+  const { ensemble, config, own, leaving } = joining;
+  const { args, ports, steps } = context;
+  const change = { joining: [own], leaving };
+  const after = changed(config, change);
+  const id = toServerId(own.id);
+  checkPortsAreFree(own, config);
+  const learned = await ensemble.learnSettled(config, own);
+  const server = serverOf(learned, id)!;
+  checkIdentity(server, learned);
+  judge(joining, learned);
+  // A leader counts no observer when it looks for a quorum of the new members.
+  const role = after.verifier.containsQuorum(statesOf(learned).serving) ? 'observer' : own.role;
+  const target = args.text('write');
+  // Without --auth, and with --write, the command can be used just for the files.
+  if (target === null && ports.auth !== null && after.text !== config.text) {
+    await ensemble.checkIsPermitted(config);
+  }
+  if (joining.admits && target === null && !config.servers.has(id)) {
+    await ensemble.change(config, { joining: [{ ...own, role: 'observer' }] });
+    const undo = `okapi member remove ${id} undoes that`;
+    steps.show('admitted', { id }, `server ${id} is listed as an observer; ${undo}`);
+    return await joinServer({ ...joining, config: await ensemble.config() }, context);
+  }
+  const isAbsent = server.sighting === null && !runsAt(server);
+  if (target === null && isAbsent && own.client === null) {
+    // The printed zoo.cfg would have no port for clients.
+    const advice = `Start server ${id} with TLS, as the members have it; okapi secure add-member makes the files.`;
+    steps.show('start', { id }, advice);
+  } else if (target !== null || isAbsent) {
+    const files = await prepareFiles(
+      { ensemble, learned, config, own: { ...own, role } },
+      { args, ports },
+    );
+    const warnings = (await ensemble.isPermitted(config)) ? [] : [NO_AUTH];
+    if (target !== null) {
+      await writeFiles(files, target, { ports, steps });
+      steps.remarks(warnings);
+      return Exit.FINE;
+    }
+    const intro = `Server ${id} does not run yet. Run this on ${own.addresses[0]?.host}:`;
+    steps.show('files', { id, ...files }, intro, '', ...scriptOf(files), '');
+    steps.remarks(files.remarks);
+    steps.remarks(warnings);
+  }
+  const { zxid, current } = await untilUpToDate(joining, context);
+  checkSettings(id, current, context);
+  // The wait can have been long, and the server may have turned out to be a witness.
+  const remarks = judge(joining, current);
+  steps.show('upToDate', { id, zxid: hexText(zxid) }, `server ${id} is up to date`);
+  if (after.text !== config.text) await ensemble.change(config, change);
+  await untilItHasItsRole({ ...joining, config: after }, context);
+  const gone = leaving.length === 0 ? '' : `, and server ${leaving.join()} is removed`;
+  const what = own.role === 'participant' ? 'a voter' : 'an observer';
+  steps.show(
+    'added',
+    { id, ...summaryOf(after, statesOf(current)) },
+    `server ${id} is ${what}${gone}`,
+  );
+  steps.remarks(remarks);
+  return Exit.FINE;
+}
+
+/** Returns the remarks about a change. @throws CommandError if it must not be made */
+function judge({ config, own, leaving }: Joining, learned: LearnedEnsemble): readonly string[] {
+  const after = changed(config, { joining: [own], leaving });
+  const { refusal, remarks } = judgeChange(config, after, statesOf(learned, toServerId(own.id)));
+  if (refusal !== null) throw new CommandError(refusal);
+  return remarks;
+}
+
+/** Returns whether a server that has proven nothing runs at the address of this one. */
+function runsAt({ instead }: KnownServer): boolean {
+  return (
+    instead !== null && (instead.answer.kind === 'serves' || instead.answer.isStarting === true)
+  );
+}
+
+/** Returns whether some server follows with this id, while none answers at the new address. */
+function isOtherFollower({ isAttested, sighting }: KnownServer): boolean {
+  return isAttested && sighting === null;
+}
+
+/** @throws CommandError, InvocationError if another server serves at the address of the new one */
+function checkIdentity(server: KnownServer, { members, answers }: LearnedEnsemble): void {
+  const { id, instead, problem } = server;
+  if (instead?.answer.kind !== 'serves') return;
+  const name = nameOf(server);
+  if (roleOf(instead) === 'standalone') {
+    throw new CommandError(
+      `${name} is a standalone server; stop it, and start it with the zoo.cfg that this command writes`,
+    );
+  }
+  if (instead.config === null || instead.id === null) return;
+  const isMember = members.some((it) => it.id === instead.id);
+  if (answers.includes(instead) && !isMember) {
+    throw new InvocationError(
+      `${name} has myid ${instead.id}, not ${id}; add --id ${instead.id}, or correct its myid and restart it`,
+    );
+  }
+  throw new CommandError(
+    `cannot add ${name} as server ${id}: ${problem}; correct the address. Nothing was changed`,
+  );
+}
+
+/** @throws CommandError if the server differs in a critical setting */
+function checkSettings(
+  id: ServerId,
+  learned: LearnedEnsemble,
+  { args, steps }: JoiningPorts,
+): void {
+  const differences = learned.differences.filter((it) => it.id === id);
+  const critical = differences.filter(({ key }) => isCriticalSetting(key));
+  if (critical.length > 0 && !args.flag('force')) {
+    throw new CommandError(
+      `cannot add server ${id}: ${critical.map(differenceText).join('; ')}. Correct its zoo.cfg, restart it, and run the command again; --force adds it nevertheless`,
+    );
+  }
+  steps.remarks(
+    differences.map((it) => `${differenceText(it)}; it should be equal on all members`),
+  );
+  const isCompared = learned.leader?.report?.learners.some(
+    (it) => it.id === id && it.instance !== null,
+  );
+  if (isCompared !== true) steps.remarks([NOT_COMPARED]);
+}
+
+/** Resolves when the server follows the leader, and has what the leader had a moment before. */
+async function untilUpToDate(
+  { ensemble, config, own }: Joining,
+  { args, ports, steps }: JoiningPorts,
+): Promise<{ readonly zxid: Int64; readonly current: LearnedEnsemble }> {
+  const { time } = ports;
+  const startMs = time.nowMs();
+  const waitMs = (args.count('wait') ?? DEFAULT_WAIT_SECONDS) * 1000;
+  let wanted: { readonly zxid: Int64 | null; readonly sinceMs: number } | null = null;
+  for (;;) {
+    const current = await ensemble.learn(config, own);
+    const server = serverOf(current, own.id)!;
+    checkIdentity(server, current);
+    const leaderZxid = factsOf(current.leader)?.zxid ?? null;
+    const problem = whyNotUpToDate(server, current, wanted?.zxid ?? leaderZxid);
+    if (problem === null) return { zxid: factsOf(server.sighting)?.zxid ?? INT64_ZERO, current };
+    const name = nameOf(server);
+    if (time.nowMs() - startMs > waitMs) {
+      throw new CommandError(
+        `${name} is not up to date after ${waitMs / 1000} s: ${problem}; nothing was changed. Run the command again when it serves`,
+      );
+    }
+    if (wanted === null || time.nowMs() - wanted.sinceMs >= MAX_LAG_MS - POLL_MS) {
+      wanted = { zxid: leaderZxid, sinceMs: time.nowMs() };
+    }
+    steps.show('waiting', { server: name, problem }, `waiting for ${name}: ${problem}`);
+    await ports.pause(POLL_MS);
+  }
+}
+
+/** Returns what keeps a server from getting its role; null if nothing does. */
+function whyNotUpToDate(
+  server: KnownServer,
+  { leader, config, answers }: LearnedEnsemble,
+  wanted: Int64 | null,
+): string | null {
+  const { id, state, role, sighting, instead, problem } = server;
+  if (isOtherFollower(server) && !runsAt(server)) {
+    return `a server ${id} follows the leader, but does not answer at this address; if it is an old one, stop it`;
+  }
+  if (instead !== null && instead.config !== null && !answers.includes(instead)) {
+    return `${problem}. Correct the address; or, if the server has its data from before okapi recover, stop it, rename its version-2, and start it`;
+  }
+  if (state !== 'serves' || sighting === null) return problem;
+  if (leader === null) return 'the leader does not answer; name its address in --server';
+  const listed = leader.report?.learners.find((it) => it.id === id);
+  // The leader asks for the settings when the server begins to serve.
+  if (sighting.report !== null && listed?.instance === null) return 'has not told its settings yet';
+  // Without the word of the leader, the server proves that it follows by having the leader's lines.
+  if (listed === undefined && config !== null && sighting.config?.hasSameMembers(config) !== true) {
+    return 'has other members than the leader; check that it has reconfigEnabled=true';
+  }
+  const zxid = factsOf(sighting)?.zxid ?? null;
+  // A leader without clients tells no zxid, but lists only learners that have its history.
+  if (role === 'witness' || (wanted === null && listed !== undefined)) return null;
+  if (wanted === null || zxid === null) return 'no leader tells how far it is';
+  if (compareInt64(zxid, wanted) >= 0) return null;
+  return `is ${toPlural(lagOf(zxid, wanted), 'transaction')} behind the leader`;
+}
+
+/** Waits until the server has begun the role that the ensemble gives it. */
+async function untilItHasItsRole(
+  { ensemble, config, own }: Joining,
+  { args, ports }: JoiningPorts,
+): Promise<void> {
+  const voting = ['follower', 'leader', 'witness'];
+  const roles = own.role === 'participant' ? voting : ['observer'];
+  const startMs = ports.time.nowMs();
+  const waitMs = (args.count('wait') ?? DEFAULT_WAIT_SECONDS) * 1000;
+  do {
+    if (roles.includes(serverOf(await ensemble.learn(config), own.id)?.role ?? '')) return;
+    await ports.pause(POLL_MS);
+  } while (ports.time.nowMs() - startMs <= waitMs);
+  throw new CommandError(
+    `server ${own.id} is ${own.role === 'participant' ? 'a voter' : 'an observer'} now, but does not serve as such; check its log, and that its myid is ${own.id} and reconfigEnabled=true`,
+  );
+}

@@ -1,0 +1,72 @@
+import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts } from '../../command/context.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { JOIN_OPTIONS, joinServer } from './join-server.ts';
+import { ADDRESS_WORD, memberAt, newMember } from './new-member.ts';
+import { RunningEnsemble } from './running-ensemble.ts';
+import { Steps } from './steps.ts';
+
+export const memberAdd: Command = {
+  text: {
+    name: 'member add',
+    description:
+      'Adds a server to a running ensemble of Okapi or Apache ZooKeeper. If the server does not run ' +
+      'yet, the command prints what to run on its machine, and waits. The server joins without a ' +
+      'vote, and gets it when the leader confirms that it follows, and it has all data. It is ' +
+      'refused if it differs from the leader in a setting that must be equal.\n\n' +
+      'The ensemble needs reconfigEnabled=true. If the command is interrupted, run it again.',
+    operands: [ADDRESS_WORD],
+    options: [
+      { name: 'observer', value: null, describe: 'the server stays an observer, without a vote' },
+      ...JOIN_OPTIONS,
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['member add zk4 --server zk1 --auth digest:super', 'with the ports of the others'],
+      ["member add 'zk4:2888:3888;2181' --id 7 --server zk1", 'with these ports and this id'],
+      ['member add zk4 --server zk1 --write /etc/okapi/zoo.cfg', 'prepare the new machine'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context);
+  const ensemble = await RunningEnsemble.connect(ports);
+  const config = await ensemble.config();
+  const named = newMember(args.operand(0), {
+    id: args.count('id'),
+    config,
+    usesTls: ports.servers.usesTls,
+  });
+  const own = args.flag('observer') ? { ...named, role: 'observer' as const } : named;
+  const steps = new Steps(args, ports.out);
+  const joiningPorts = { args, ports, steps };
+  const admits = args.flag('admit');
+  const present = memberAt(own, config);
+  if (present !== undefined) {
+    const { id, role } = present;
+    if (role !== own.role && role === 'observer') {
+      // An interrupted command has admitted it.
+      const promotion = { ensemble, config, own: { ...present, role: own.role }, leaving: [] };
+      if (admits) return await joinServer(promotion, joiningPorts);
+      throw new CommandError(`server ${id} is an observer already; run okapi member promote ${id}`);
+    }
+    steps.show('present', { id, role }, `server ${id} is a member already`);
+    return Exit.FINE;
+  }
+  checkIsFree(toServerId(own.id), new Set(config.servers.keys()));
+  await ensemble.checkIsChangeable(config);
+  return await joinServer({ ensemble, config, own, leaving: [], admits }, joiningPorts);
+}
+
+/** @throws CommandError */
+export function checkIsFree(id: ServerId, taken: ReadonlySet<ServerId>): void {
+  if (!taken.has(id)) return;
+  throw new CommandError(
+    `server ${id} exists at another address; choose another --id, or run okapi member replace ${id}`,
+  );
+}

@@ -1,0 +1,111 @@
+import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import { addressText } from '../../../server/ensemble/address.ts';
+import { judgeEnsemble } from '../../../server/ensemble/ensemble-verdict.ts';
+import type { KnownServer, LearnedEnsemble } from '../../../server/ensemble/learned-ensemble.ts';
+import { rowOfServer } from '../../../server/ensemble/status-rows.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts } from '../../command/context.ts';
+import { Exit } from '../../command/exit.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { fittedTable, textWidth } from '../../output/fitted-table.ts';
+import type { TextStyle } from '../../output/output.ts';
+import { textTable, toCountText } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { visibleLine } from '../../output/visible-text.ts';
+import { differenceLines } from '../status/status-report.ts';
+import { RunningEnsemble } from './running-ensemble.ts';
+
+const HEADINGS = ['id', 'address', 'clients', 'role', 'state', 'lag'] as const;
+const RIGHT_COLUMNS = [0, 5] as const;
+const STATE_COLUMN = 4;
+/** A narrow terminal omits the address for the other members. */
+const OPTIONAL_COLUMNS = [1] as const;
+
+export const memberList: Command = {
+  text: {
+    name: 'member list',
+    description:
+      'Lists the members of an ensemble: id, address with the ports for the other members and for ' +
+      'elections, address for clients, role, and what the server does now. The column lag is the ' +
+      'number of transactions that it is behind the leader.',
+    operands: [],
+    options: CLIENT_OPTIONS,
+    examples: [['member list --server zk1', 'the ensemble of zk1']],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context);
+  const ensemble = await RunningEnsemble.connect(ports);
+  const config = await ensemble.config();
+  const learned = await ensemble.learn(config);
+  // A connect string can have the addresses of servers that were removed, or do not run yet.
+  const others = learned.others.filter(({ kind }) => kind === 'foreign');
+  const { text, toleratedFailureCount } = judgeEnsemble({ ...learned, guests: [], others });
+  const members = learned.members.map((member) => factsOf(member, learned));
+  if (args.flag('json')) {
+    for (const member of members) ports.out.json(member);
+    ports.out.json({
+      version: hexText(config.version),
+      toleratedFailures: toleratedFailureCount,
+      differences: learned.differences,
+      summary: text,
+    });
+    return Exit.FINE;
+  }
+  const rows = members.map((it) => [
+    `${it.id}`,
+    it.address,
+    it.clients,
+    it.role,
+    it.state,
+    it.lagTxns === null ? '-' : toCountText(it.lagTxns),
+  ]);
+  for (const line of tableOf(rows, learned.members, context.style)) ports.out.line(line);
+  ports.out.line('');
+  for (const line of [...differenceLines(learned), text]) ports.out.line(line);
+  return Exit.FINE;
+}
+
+/** Returns the lines of the table. Problems that do not fit a terminal follow below it. */
+function tableOf(
+  rows: readonly (readonly string[])[],
+  members: readonly KnownServer[],
+  style: TextStyle,
+): readonly string[] {
+  if (style.isTerminal !== true) return textTable([HEADINGS, ...rows], { right: RIGHT_COLUMNS });
+  const visible = rows.map((row) => row.map(visibleLine));
+  const whole = fittedTable([HEADINGS, ...visible], style, { right: RIGHT_COLUMNS });
+  if (whole.every((line) => textWidth(line) <= style.width)) return whole;
+  const problems: string[] = [];
+  for (const [at, { id, role, state, problem }] of members.entries()) {
+    if (role !== null || problem === null) continue;
+    visible[at]![STATE_COLUMN] = state;
+    problems.push(visibleLine(`server ${id}: ${problem}`));
+  }
+  const layout = { right: RIGHT_COLUMNS, optional: OPTIONAL_COLUMNS };
+  const table = fittedTable([HEADINGS, ...visible], style, layout);
+  return problems.length === 0 ? table : [...table, '', ...problems];
+}
+
+function factsOf(member: KnownServer, learned: LearnedEnsemble) {
+  const { id, address, role, problem } = member;
+  const line = member.line!;
+  const { facts, lag } = rowOfServer(member, learned);
+  const zxid = facts?.zxid ?? null;
+  return {
+    id,
+    address: placeOf(line),
+    clients: address === null ? 'unknown' : addressText(address),
+    role: line.role === 'participant' ? 'voter' : 'observer',
+    state: role ?? problem ?? 'unknown',
+    zxid: zxid === null ? null : hexText(zxid),
+    lagTxns: lag,
+  };
+}
+
+function placeOf(line: ServerLine): string {
+  return formatServerLine({ ...line, client: null }).replace(/:(participant|observer)$/, '');
+}

@@ -1,0 +1,35 @@
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts } from '../../command/context.ts';
+import { Exit } from '../../command/exit.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { FORCE_OPTION, joinServer, WAIT_OPTION } from './join-server.ts';
+import { ID_WORD, memberWithId } from './member-id.ts';
+import { RunningEnsemble } from './running-ensemble.ts';
+import { Steps } from './steps.ts';
+
+export const memberPromote: Command = {
+  text: {
+    name: 'member promote',
+    description: 'Gives an observer a vote, as soon as it has all data.',
+    operands: [ID_WORD],
+    options: [WAIT_OPTION, FORCE_OPTION, ...CLIENT_OPTIONS],
+    examples: [['member promote 4 --server zk1 --auth digest:super', 'server 4 votes']],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context);
+  const ensemble = await RunningEnsemble.connect(ports);
+  const config = await ensemble.config();
+  const line = memberWithId(args.operand(0), config);
+  const steps = new Steps(args, ports.out);
+  if (line.role === 'participant') {
+    steps.show('present', { id: line.id }, `server ${line.id} is a voter already`);
+    return Exit.FINE;
+  }
+  await ensemble.checkIsChangeable(config);
+  const own = { ...line, role: 'participant' as const };
+  return await joinServer({ ensemble, config, own, leaving: [] }, { args, ports, steps });
+}

@@ -1,0 +1,64 @@
+import { toServerId } from '../../../election/server-id.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts } from '../../command/context.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { judgeChange, statesOf, summaryOf, summaryText } from './judge-change.ts';
+import { ID_WORD, idIn, memberWithId } from './member-id.ts';
+import { changed, RunningEnsemble } from './running-ensemble.ts';
+import { Steps } from './steps.ts';
+
+export const memberRemove: Command = {
+  text: {
+    name: 'member remove',
+    description:
+      'Removes members from a running ensemble, several in one step. The command is rejected if ' +
+      'the remaining voters would have no quorum, or would no longer tolerate a failure.\n\n' +
+      'A removed server still follows, without a vote, until you stop it. If the command is ' +
+      'interrupted, run it again.',
+    operands: [{ ...ID_WORD, isRepeated: true }],
+    options: [
+      { name: 'force', value: null, describe: 'also if the others then tolerate no failure' },
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['member remove 4 5 --server zk1 --auth digest:super', 'from five members to three'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context);
+  const ensemble = await RunningEnsemble.connect(ports);
+  const config = await ensemble.config();
+  const steps = new Steps(args, ports.out);
+  const ids = args.operands.map(idIn);
+  // One change removes all of them, so an interrupted command has removed all or none.
+  if (!ids.some((id) => config.servers.has(id))) {
+    const text = `server ${ids.join(' and ')}: not a member, so nothing is changed; the members are ${[...config.servers.keys()].join()}`;
+    steps.show('absent', { ids }, text);
+    return Exit.FINE;
+  }
+  const lines = args.operands.map((word) => memberWithId(word, config));
+  const leaving = lines.map(({ id }) => toServerId(id));
+  await ensemble.checkIsChangeable(config);
+  const after = changed(config, { leaving });
+  const states = statesOf(await ensemble.learnSettled(config));
+  const { refusal, canBeForced, remarks } = judgeChange(config, after, states);
+  if (refusal !== null && !(canBeForced && args.flag('force'))) {
+    throw new CommandError(canBeForced ? `${refusal}; --force removes it nevertheless` : refusal);
+  }
+  await ensemble.change(config, { leaving });
+  const names = lines.map(({ id, addresses }) => `server ${id} on ${addresses[0]?.host}`);
+  const text = `${names.join(', ')}: removed. Stop ${lines.length === 1 ? 'it' : 'them'} now.`;
+  steps.show(
+    'removed',
+    { ids: leaving, ...summaryOf(after, states) },
+    text,
+    summaryText(after, states),
+  );
+  steps.remarks(remarks);
+  return Exit.FINE;
+}

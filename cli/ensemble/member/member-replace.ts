@@ -1,0 +1,190 @@
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import type { ServerLine } from '../../../election/server-line.ts';
+import { addressText } from '../../../server/ensemble/address.ts';
+import { serverOf } from '../../../server/ensemble/learned-ensemble.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import { type Context, openTargetPorts } from '../../command/context.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
+import { shellWord } from '../../output/shell-word.ts';
+import { JOIN_OPTIONS, type JoiningPorts, joinServer } from './join-server.ts';
+import { judgeChange, statesOf } from './judge-change.ts';
+import { checkIsFree } from './member-add.ts';
+import { ID_WORD, idIn, memberWithId } from './member-id.ts';
+import { ADDRESS_WORD, checkPortsAreFree, memberAt, newMember } from './new-member.ts';
+import { changed, RunningEnsemble } from './running-ensemble.ts';
+import { Steps } from './steps.ts';
+
+const POLL_MS = 500;
+
+export const memberReplace: Command = {
+  text: {
+    name: 'member replace',
+    description:
+      'Replaces a member by a new server, as okapi member add adds one. When the new server has all ' +
+      'data, one change gives it the role of the old one, and removes that. The old server need not ' +
+      'run.\n\n' +
+      'With --id and the id of the old server, the new one takes over its id. The old server is ' +
+      'then removed first, and the command waits until you have stopped it. Until the new one ' +
+      'votes, the ensemble has one voter less.\n\n' +
+      'If the command is interrupted, run it again.',
+    operands: [ID_WORD, ADDRESS_WORD],
+    options: [...JOIN_OPTIONS, ...CLIENT_OPTIONS],
+    examples: [
+      ['member replace 3 zk4 --server zk1 --auth digest:super', 'a new machine'],
+      ['member replace 3 zk4 --id 3 --server zk1', 'the same id at another address'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await openTargetPorts(args, context);
+  const ensemble = await RunningEnsemble.connect(ports);
+  const config = await ensemble.config();
+  const oldId = idIn(args.operand(0));
+  const named = newMember(args.operand(1), {
+    id: args.count('id'),
+    config,
+    usesTls: ports.servers.usesTls,
+  });
+  const steps = new Steps(args, ports.out);
+  const joiningPorts = { args, ports, steps };
+  const admits = args.flag('admit');
+  const present = memberAt(named, config);
+  const keepsId =
+    named.id === oldId && (args.count('id') !== null || args.operand(1).startsWith('server.'));
+  if (present !== undefined && (keepsId ? present.id === oldId : !config.servers.has(oldId))) {
+    // An interrupted command has made the change.
+    if (keepsId && present.role === 'observer') {
+      const status = await joinServer(
+        { ensemble, config, own: present, leaving: [] },
+        joiningPorts,
+      );
+      // The role of the old server is not known any more.
+      const remark = `if the old server had a vote, run okapi member promote ${oldId}`;
+      if (admits) steps.remarks([remark]);
+      return status;
+    }
+    steps.show(
+      'present',
+      { id: present.id, role: present.role },
+      `server ${present.id} has this address already`,
+    );
+    const server = serverOf(await ensemble.learnSettled(config), present.id);
+    if (server !== undefined && server.state !== 'serves') {
+      steps.remarks([
+        `server ${present.id} is not known to serve (${server.problem}); start it. With an empty dataDir and its myid, it receives all data; keep the other servers running until then`,
+      ]);
+    }
+    if (!keepsId) steps.show('stopOld', { id: oldId }, `Stop server ${oldId} now, if it runs.`);
+    return Exit.FINE;
+  }
+  await ensemble.checkIsChangeable(config);
+  if (keepsId) return await takeOverId({ ensemble, config, named }, joiningPorts);
+  const old = memberWithId(args.operand(0), config);
+  // An interrupted command has admitted it.
+  const isAdmitted = admits && present?.role === 'observer' && present.id !== oldId;
+  const own = { ...(isAdmitted ? present : named), role: old.role };
+  if (!isAdmitted) checkIsFree(toServerId(own.id), new Set(config.servers.keys()));
+  const status = await joinServer(
+    { ensemble, config, own, leaving: [oldId], admits },
+    joiningPorts,
+  );
+  if (args.text('write') === null) {
+    const text = `Stop server ${old.id} on ${old.addresses[0]?.host} now, if it runs.`;
+    steps.show('stopOld', { id: old.id }, text);
+  }
+  return status;
+}
+
+type TakeOver = {
+  readonly ensemble: RunningEnsemble;
+  readonly config: QuorumConfig;
+  /** The new server, which has the id of the old one. */
+  readonly named: ServerLine;
+};
+
+/**
+ * Gives the id of a member to a new server. That may not run while the old one is a voter: without
+ * data, it would vote in its name. An observer only gets the new address, so an id that is no
+ * member is that of a voter which an interrupted command has removed.
+ */
+async function takeOverId(
+  { ensemble, config, named }: TakeOver,
+  context: JoiningPorts,
+): Promise<Exit> {
+  const { args, steps } = context;
+  const admits = args.flag('admit');
+  const id = toServerId(named.id);
+  const old = config.servers.get(id);
+  const own = { ...named, role: old?.role ?? named.role };
+  if (old !== undefined && args.text('write') !== null) {
+    throw new InvocationError(
+      'a server that takes over an id may be prepared only after the old one is stopped; run this command without --write until it waits for the new server, and then with it',
+    );
+  }
+  checkPortsAreFree(own, config);
+  if (old?.role === 'observer') {
+    await ensemble.checkIsPermitted(config);
+    await untilStopped({ ensemble, config, old }, context);
+    await ensemble.change(config, { joining: [own] });
+  } else if (old !== undefined) {
+    await removeVoter({ ensemble, config, own }, id);
+    const servers = context.ports.connectString;
+    const again = `okapi member add ${shellWord(args.operand(1))} --id ${id}${admits ? ' --admit' : ''}${servers === null ? '' : ` --server ${shellWord(servers)}`}`;
+    steps.show(
+      'removed',
+      { id, continue: again },
+      `server ${id} is removed. If this command is interrupted, run it again`,
+    );
+    await untilStopped({ ensemble, config: await ensemble.config(), old }, context);
+  }
+  const current = await ensemble.config();
+  return await joinServer({ ensemble, config: current, own, leaving: [], admits }, context);
+}
+
+/** @throws CommandError if the others would have no quorum, or the new address is in use */
+async function removeVoter(
+  { ensemble, config, own }: Omit<TakeOver, 'named'> & { readonly own: ServerLine },
+  id: ServerId,
+): Promise<void> {
+  const change = { leaving: [id] };
+  const others = changed(config, change);
+  const learned = await ensemble.learnSettled(config);
+  const old = serverOf(learned, id);
+  if (old?.state === 'unknown') {
+    throw new CommandError(
+      `cannot tell when server ${id} is stopped: ${old.problem}. Nothing was changed`,
+    );
+  }
+  const { instead = null, problem = null } = serverOf(await ensemble.learn(others, own), id) ?? {};
+  if (instead?.answer.kind === 'serves') {
+    throw new CommandError(
+      `cannot replace server ${id} by ${addressText(instead.address)}: ${problem}; correct the address. Nothing was changed`,
+    );
+  }
+  const judgement = judgeChange(config, others, statesOf(learned));
+  if (judgement.refusal !== null && !judgement.canBeForced)
+    throw new CommandError(judgement.refusal);
+  await ensemble.change(config, change);
+}
+
+/** Waits until the old server neither answers nor follows the leader. */
+async function untilStopped(
+  { ensemble, config, old }: Omit<TakeOver, 'named'> & { readonly old: ServerLine },
+  { ports, steps }: JoiningPorts,
+): Promise<void> {
+  for (;;) {
+    const { isAttested, sighting, instead } = serverOf(await ensemble.learn(config, old), old.id)!;
+    const isAnonymous = instead !== null && instead.id === null;
+    const runs =
+      isAnonymous && (instead.answer.kind === 'serves' || instead.answer.isStarting === true);
+    if (!isAttested && sighting === null && !runs) return;
+    const request = `stop server ${old.id} on ${old.addresses[0]?.host}; this command waits for that`;
+    steps.show('stopOld', { id: old.id }, request);
+    await ports.pause(POLL_MS);
+  }
+}

@@ -1,0 +1,90 @@
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { parseServerLine, type ServerLine } from '../../../election/server-line.ts';
+import { isSameHost } from '../../../server/ensemble/same-ensemble.ts';
+import { InvocationError } from '../../command/exit.ts';
+
+const DEFAULT_PORTS = { port: 2888, electionPort: 3888, clientPort: 2181 } as const;
+/** Largest id that Apache's manual permits. */
+const MAX_ID = 255;
+
+/** Describes the operand that `newMember` reads. */
+export const ADDRESS_WORD = {
+  name: 'address',
+  describe:
+    "the new server: zk4, with the ports of the other members, or 'zk4:2888:3888;2181', or a line 'server.4=…'",
+} as const;
+
+/**
+ * Reads the operand for a new member. Omitted ports are those of the first present member.
+ *
+ * @param id null for that in the operand, or the next free one
+ * @param usesTls whether the command connects with TLS
+ * @throws InvocationError
+ */
+export function newMember(
+  operand: string,
+  {
+    id,
+    config,
+    usesTls = false,
+  }: { readonly id: number | null; readonly config: QuorumConfig; readonly usesTls?: boolean },
+): ServerLine {
+  const [, ownId, text = operand] = /^server\.(\d{1,15})=(.*)$/.exec(operand) ?? [];
+  const [first] = config.servers.values();
+  const usual = {
+    ...DEFAULT_PORTS,
+    ...first?.addresses[0],
+    ...(first?.client ? { clientPort: first.client.port } : {}),
+  };
+  // The port in a line accepts plain text, which the members may not have.
+  const isTlsOnly = usesTls && [...config.servers.values()].every((it) => it.client === null);
+  const [server = '', client = isTlsOnly ? null : `${usual.clientPort}`] = text.split(/;(.*)/s);
+  const hasPorts = /:/.test(server.replace(/^\[.*\]/, ''));
+  const full = hasPorts ? server : `${server}:${usual.port}:${usual.electionPort}`;
+  const number = id ?? (ownId === undefined ? nextId(config) : Number(ownId));
+  const line = parseServerLine(number, client === null ? full : `${full};${client}`);
+  if (typeof line !== 'string') return line;
+  throw new InvocationError(
+    `${operand} ${line}; write zk4, or 'zk4:2888:3888;2181' with the ports for the other servers, for elections and for clients`,
+  );
+}
+
+/** Returns an id that is probably not that of a removed server. */
+function nextId({ servers }: QuorumConfig): number {
+  const next = Math.max(0, ...servers.keys()) + 1;
+  if (next <= MAX_ID) return next;
+  let free = 1;
+  while ([...servers.keys()].some((id) => id === free)) free++;
+  return free;
+}
+
+/** Returns the member that has the addresses of a line, with any id; undefined if there is none. */
+export function memberAt(own: ServerLine, { servers }: QuorumConfig): ServerLine | undefined {
+  return [...servers.values()].find((line) => placesOf(line) === placesOf(own));
+}
+
+/** Returns whether two servers are known to be on one machine. */
+export function isOnSameHost(a: ServerLine, b: ServerLine): boolean {
+  return a.addresses.some(({ host }) => b.addresses.some((other) => isSameHost(host, other.host)));
+}
+
+/** @throws InvocationError if another member has a port of a new server on the same host */
+export function checkPortsAreFree(own: ServerLine, { servers }: QuorumConfig): void {
+  const portsOf = ({ addresses, client }: ServerLine): readonly string[] =>
+    addresses.flatMap(({ host, port, electionPort }) => [
+      ...[port, electionPort].map((it) => `${host.toLowerCase()}:${it}`),
+      ...(client === null ? [] : [`${(client.host ?? host).toLowerCase()}:${client.port}`]),
+    ]);
+  for (const line of servers.values()) {
+    const taken = portsOf(line).find((place) => portsOf(own).includes(place));
+    if (line.id === own.id || taken === undefined) continue;
+    throw new InvocationError(
+      `cannot add server ${own.id}: server ${line.id} has the port ${taken}; name other ports, as in 'zk4:2889:3889;2182'`,
+    );
+  }
+}
+
+function placesOf({ addresses, client }: ServerLine): string {
+  const places = addresses.map(({ host, port, electionPort }) => `${host}:${port}:${electionPort}`);
+  return `${places.sort().join('|')};${client?.host ?? ''}:${client?.port ?? ''}`;
+}

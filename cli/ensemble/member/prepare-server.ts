@@ -1,0 +1,96 @@
+import { digestId } from '../../../client/digest-id.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import type { ServerLine } from '../../../election/server-line.ts';
+import { HIDDEN } from '../../../server/config/given-settings.ts';
+import { type SettingValues, SUPER_DIGEST } from '../../../server/config/shared-settings.ts';
+import { referenceOf } from '../../../server/ensemble/conclude.ts';
+import type { LearnedEnsemble } from '../../../server/ensemble/learned-ensemble.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { TargetPorts } from '../../command/context.ts';
+import { CommandError } from '../../command/exit.ts';
+import { shellWord } from '../../output/shell-word.ts';
+import { type NewServerFiles, newServerFiles } from './new-server-files.ts';
+import type { RunningEnsemble } from './running-ensemble.ts';
+import type { Steps } from './steps.ts';
+
+export type Preparation = {
+  readonly ensemble: RunningEnsemble;
+  readonly learned: LearnedEnsemble;
+  readonly config: QuorumConfig;
+  /** The new server, with the role in which it starts. */
+  readonly own: ServerLine;
+};
+
+/** Returns the files of a new server, with the settings that the members tell. */
+export async function prepareFiles(
+  { ensemble, learned, config, own }: Preparation,
+  { args, ports }: { readonly args: Arguments; readonly ports: TargetPorts },
+): Promise<NewServerFiles> {
+  const answering = learned.members.flatMap(({ sighting }) => sighting ?? []);
+  const confs = await Promise.all(
+    answering.map(({ address }) => ports.servers.askWord(address, 'conf')),
+  );
+  const memberDirs = confs.flatMap(
+    (conf) => /^dataDir=(.+)\/version-2$/m.exec(typeof conf === 'string' ? conf : '')?.[1] ?? [],
+  );
+  const told = referenceOf(learned.members, learned.leader)?.settings ?? {};
+  const settings = { ...told, ...(await knownSecrets(told, ports.auth, ensemble)) };
+  const witnesses = [...learned.witnesses].filter((id) => config.servers.has(id));
+  return newServerFiles(config, {
+    own,
+    witnesses,
+    settings,
+    memberDirs,
+    dataDir: args.text('data-dir'),
+  });
+}
+
+/** No server reveals `superDigest`, but it follows from the password of the superuser. */
+async function knownSecrets(
+  told: SettingValues,
+  auth: string | null,
+  ensemble: RunningEnsemble,
+): Promise<SettingValues> {
+  const [, user, password] = /^digest:([^:]*):(.*)$/s.exec(auth ?? '') ?? [];
+  const isUsual =
+    told[SUPER_DIGEST] === HIDDEN && told['DigestAuthenticationProvider.digestAlg'] === 'SHA1';
+  // With a certificate, the session can be that of another superuser.
+  const isOnlySuperuser = told['X509AuthenticationProvider.superUser'] === '';
+  if (user === undefined || password === undefined || !isUsual || !isOnlySuperuser) return {};
+  return (await ensemble.isSuperuser()) ? { [SUPER_DIGEST]: digestId(user, password) } : {};
+}
+
+/**
+ * Writes the files on this machine. Those that an interrupted command has written are accepted.
+ *
+ * @throws CommandError if a file has another content, or if the directory has the data of a server
+ */
+export async function writeFiles(
+  { dataDir, myid, zooCfg, remarks }: NewServerFiles,
+  target: string,
+  { ports, steps }: { readonly ports: TargetPorts; readonly steps: Steps },
+): Promise<void> {
+  const idFile = `${dataDir}/myid`;
+  const missing: (readonly [path: string, text: string])[] = [];
+  for (const [path, text] of [
+    [idFile, myid],
+    [target, zooCfg],
+  ] as const) {
+    const present = await ports.readText(path);
+    if (present === null) missing.push([path, text]);
+    else if (present !== text) {
+      throw new CommandError(
+        `cannot write ${path}: it exists with another content; name another place with --write and --data-dir`,
+      );
+    }
+  }
+  if (missing.length > 0 && ports.exists(`${dataDir}/version-2`)) {
+    throw new CommandError(
+      `cannot prepare ${dataDir}: it has the data of a server; name another directory with --data-dir`,
+    );
+  }
+  for (const [path, text] of missing) await ports.writeNewFile(path, text);
+  const text = `wrote ${target} and ${idFile}. Start the server (okapi start ${shellWord(target)}), and run this command again without --write`;
+  steps.show('written', { zooCfg: target, myid: idFile }, text);
+  steps.remarks(remarks);
+}

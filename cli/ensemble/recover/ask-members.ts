@@ -1,0 +1,182 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Int64 } from 'jute-ts';
+import { type HistoryOrigin, parseOrigin } from '../../../election/history-origin.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { type ServerId, serverIdFromInt64, toServerId } from '../../../election/server-id.ts';
+import type { ServerLine } from '../../../election/server-line.ts';
+import { type ProbeResult, probeElectionPort } from '../../../election/vote/election-probe.ts';
+import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
+import { formatEndpoint } from '../../../protocol/election-handshake.ts';
+import { int64FromHex } from '../../../protocol/int64.ts';
+import type { Notification } from '../../../protocol/notification.ts';
+import { POSITION } from '../../../server/admin/four-letter-word.ts';
+import type { EnsembleConfig } from '../../../server/config/config-type.ts';
+import type { ClientPlace, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
+import { CommandError } from '../../command/exit.ts';
+
+/** The end of a history. */
+export type Position = { readonly epoch: number; readonly zxid: Int64 };
+
+/** What a server without a leader has told, or why it has told nothing. */
+export type Answer = {
+  /** Null for a server that the operator has named by its address. */
+  readonly id: ServerId | null;
+  readonly place: string;
+  /** Null if it runs. */
+  readonly absence: string | null;
+  /** End of its own history; null if it does not tell. */
+  readonly position: Position | null;
+  /** Whether `position` is known to be its present one; otherwise it has at least that. */
+  readonly isExact: boolean;
+  /** History of the candidate that it votes for; null if there is none. */
+  readonly vote: Position | null;
+  readonly origin: HistoryOrigin | null;
+  /** Its committed members; null if it does not tell. */
+  readonly members: QuorumConfig | null;
+};
+
+export type Question = {
+  /** Line of the server on this machine. */
+  readonly own: ServerLine;
+  /** Settings of TLS and SASL, with the users of the JAAS file. */
+  readonly ensemble: EnsembleConfig;
+  /** All known configurations of the ensemble. */
+  readonly configs: readonly QuorumConfig[];
+  /** Servers that the operator has declared lost, which are not asked. */
+  readonly lost: ReadonlySet<ServerId>;
+};
+
+const UNTOLD = { position: null, isExact: false, vote: null, origin: null, members: null } as const;
+const NEEDS_NO_RECOVERY =
+  'the ensemble has a quorum, and needs no recovery; start the other servers, or use okapi member replace';
+
+/**
+ * Asks the other members at the ports that their server lines name, and then the members that only
+ * their replies name.
+ *
+ * @throws CommandError if one has a leader, or runs and does not tell whether it has
+ */
+export async function askMembers(question: Question, ports: DiskPorts): Promise<readonly Answer[]> {
+  const networks = await ports.machine.electionNetworks(question.ensemble, ports.log);
+  const asked = new Set<string>();
+  const answers: Answer[] = [];
+  for (let { configs } = question; configs.length > 0; ) {
+    const lines = configs
+      .flatMap(({ servers }) => [...servers.values()])
+      .filter(({ id, addresses }) => {
+        const key = `${id} ${addresses.map(({ host, electionPort }) => `${host}:${electionPort}`)}`;
+        return !asked.has(key) && asked.add(key);
+      })
+      // Another machine can have replaced this one, with the same id.
+      .filter(
+        (line) =>
+          !isDeepStrictEqual(line.addresses, question.own.addresses) || line.id !== question.own.id,
+      );
+    const results = await Promise.allSettled(
+      lines.map((line) => askMember(line, question, { ...ports, networks })),
+    );
+    const found = results.map((result) => {
+      if (result.status === 'rejected') throw result.reason;
+      return result.value;
+    });
+    answers.push(...found);
+    configs = found.flatMap(({ members }) => members ?? []);
+  }
+  // A server that has moved has replied at one of its addresses.
+  return answers.filter(
+    (it) => it.absence === null || !answers.some(({ id, absence }) => id === it.id && !absence),
+  );
+}
+
+async function askMember(
+  line: ServerLine,
+  { ensemble, lost }: Question,
+  ports: DiskPorts & { readonly networks: ElectionNetworks },
+): Promise<Answer> {
+  const id = toServerId(line.id);
+  const { host, electionPort } = line.addresses[0]!;
+  const client = line.client && { host: line.client.host ?? host, port: line.client.port };
+  const electionPlace = formatEndpoint({ host, port: electionPort });
+  const place = client === null ? electionPlace : formatEndpoint(client);
+  if (lost.has(id)) return { ...UNTOLD, id, place, absence: 'was not asked, because of --lost' };
+  const result = await probeLine(line, ensemble, ports);
+  if (result.kind === 'silent') {
+    throw new CommandError(
+      `cannot tell whether server ${id} has a leader: ${electionPlace} accepts connections, and does not reply (${result.reason}); check the settings of TLS and SASL between servers, or stop that server; if it is gone for good, add --lost ${id}`,
+    );
+  }
+  const told = result.kind === 'answered' ? answerIn(result.notification, id, place) : null;
+  if (told?.isExact === true || client === null) {
+    return told ?? { ...UNTOLD, id, place, absence: 'does not answer' };
+  }
+  const other = await askClientPort({ ...client, tls: null }, ports);
+  if (told === null) return { ...other, id, isExact: false };
+  return other.position === null ? told : { ...told, position: other.position, isExact: true };
+}
+
+/** Asks all addresses of a server. Returns the result that tells most. */
+async function probeLine(
+  { addresses }: ServerLine,
+  { electionConnectTimeoutMs: timeoutMs, tls }: EnsembleConfig,
+  { networks, clock }: DiskPorts & { readonly networks: ElectionNetworks },
+): Promise<ProbeResult> {
+  const results = await Promise.all(
+    addresses.map(async ({ host, electionPort: port }): Promise<ProbeResult> => {
+      const options = { endpoint: { host, port }, timeoutMs, nonce: networks.newNonce() };
+      const result = await probeElectionPort(options, { network: networks.secured, clock });
+      if (result.kind !== 'unreachable' || tls === null) return result;
+      // If only the handshake of TLS has failed, a server runs there.
+      const plain = await probeElectionPort(options, { network: networks.plain, clock });
+      return plain.kind === 'silent' ? { kind: 'silent', reason: result.reason } : plain;
+    }),
+  );
+  const first = (kind: ProbeResult['kind']): ProbeResult | undefined =>
+    results.find((it) => it.kind === kind);
+  return first('answered') ?? first('silent') ?? results[0]!;
+}
+
+/** @throws CommandError if the server has a leader */
+function answerIn(body: Notification, id: ServerId, place: string): Answer {
+  const candidate = serverIdFromInt64(body.leader);
+  const origin = parseOrigin(body.origin ?? '');
+  if (body.state !== 'LOOKING') {
+    const role = body.state === 'LEADING' ? 'leads' : `follows server ${candidate}`;
+    const ifEmpty =
+      origin?.hasZnodes === false
+        ? '; it has no znodes: if its servers have lost their data, stop them and run the command again'
+        : '';
+    throw new CommandError(`server ${id}, ${place}, ${role}: ${NEEDS_NO_RECOVERY}${ifEmpty}`);
+  }
+  const vote = candidate === undefined ? null : { epoch: body.peerEpoch.lo, zxid: body.zxid };
+  const position = candidate === id ? vote : null;
+  // Apache's server replies with the result of its last election, if it has had one.
+  const isExact = position !== null && origin !== null;
+  const members = parseNotifiedConfig(body.config ?? '');
+  return { id, place, absence: null, position, isExact, vote, origin, members };
+}
+
+/**
+ * Asks a server at an address for clients, which a server line or the operator has named.
+ *
+ * @throws CommandError if it serves, because there is a quorum then, or loads its data
+ */
+export async function askClientPort(
+  address: ClientPlace & { readonly host: string },
+  { machine }: DiskPorts,
+): Promise<Answer> {
+  const place = formatEndpoint(address);
+  const answer = await machine.askServer(address);
+  if (answer.kind === 'serving' && !answer.readOnly && answer.mode !== 'standalone') {
+    throw new CommandError(`${place} serves as ${answer.mode}: ${NEEDS_NO_RECOVERY}`);
+  }
+  if (answer.kind === 'loading') {
+    throw new CommandError(`${place} loads its data; run the command again when it has finished`);
+  }
+  const runs = answer.kind === 'notServing' || (answer.kind === 'serving' && answer.readOnly);
+  if (!runs) return { ...UNTOLD, id: null, place, absence: 'does not answer' };
+  const text = (await machine.askWord(address, POSITION)) ?? '';
+  const [, epoch, hex = ''] = /^epoch=(\d+)\nzxid=0x([0-9a-f]+)$/m.exec(text) ?? [];
+  const zxid = int64FromHex(hex);
+  const position = zxid === undefined ? null : { epoch: Number(epoch), zxid };
+  return { ...UNTOLD, id: null, place, absence: null, position };
+}

@@ -1,0 +1,233 @@
+import {
+  conflictingEpoch,
+  epochIdsUpTo,
+  type HistoryOrigin,
+  isAcrossRecovery,
+  NO_EPOCH_IDS,
+  parseEpochIds,
+} from '../../../election/history-origin.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { configIn } from '../../../server/role/membership.ts';
+import { readEpochIds, readEpochs, startEpochs } from '../../../storage/recovery/epoch-files.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { clientPlaceOf } from '../../connect/tls/client-place.ts';
+import { loggedFacts } from '../../files/backup/restore-point.ts';
+import { type DataSource, findDataSource } from '../../files/data-source.ts';
+import { dataDirectoriesOf, loadData } from '../../files/load-data.ts';
+import {
+  type Answer,
+  askClientPort,
+  askMembers,
+  type Position,
+  type Question,
+} from './ask-members.ts';
+
+/** A server of an ensemble without a quorum whose data still exists. */
+export type Survivor = Position & {
+  /** Null if neither its configuration nor its `myid` tells it. */
+  readonly id: ServerId | null;
+  /** Path of its data or zoo.cfg, or its address. */
+  readonly place: string;
+  /** Time of its last transaction in ms since 1970; null if it is not known. */
+  readonly ms: number | null;
+  /** Null if the data is on another machine. */
+  readonly source: DataSource | null;
+  /** Whether its history is known to contain all that it has acknowledged. */
+  readonly isComplete: boolean;
+  readonly origin: HistoryOrigin | null;
+};
+
+/** A member that contributes no data, and the reason. */
+export type Missing = Pick<Survivor, 'id' | 'place'> & { readonly why: string };
+
+export type Survey = {
+  /** The newest first, in the order in which an election prefers them. */
+  readonly survivors: readonly Survivor[];
+  readonly missing: readonly Missing[];
+  /** Running witnesses, with what they have acknowledged. */
+  readonly witnesses: readonly (Position & { readonly id: ServerId })[];
+  /** Servers that run, may have data, and do not tell how new it is. */
+  readonly untold: readonly ServerId[];
+  /** The members that are committed for any of the servers. */
+  readonly committed: readonly QuorumConfig[];
+  /** Changes of the members that any of them knows, and that may be committed. */
+  readonly proposed: readonly QuorumConfig[];
+  /** Histories of the candidates that running servers vote for. */
+  readonly votes: readonly Position[];
+  /** Highest epoch that any of the servers has accepted or told of. */
+  readonly highestEpoch: number;
+};
+
+/** A data directory on this machine. */
+type Local = Survivor & {
+  readonly acceptedEpoch: number;
+  readonly committed: readonly QuorumConfig[];
+  readonly proposed: readonly QuorumConfig[];
+};
+
+/**
+ * Finds out how far the data of the survivors reaches.
+ *
+ * @param first the server that will begin the new ensemble
+ * @param others further data directories, or client addresses of running servers
+ * @throws CommandError if there may be a leader; RecoveryError, ConfigError, the disk's errors
+ */
+export async function survey(
+  first: Omit<Question, 'configs'> & { readonly place: string; readonly source: DataSource },
+  others: readonly string[],
+  ports: DiskPorts,
+): Promise<Survey> {
+  const { ensemble } = first;
+  const withChanges = first.source.config?.reconfigEnabled === true;
+  const locals = [
+    await localIn(
+      first.source,
+      { place: first.place, id: toServerId(first.own.id), withChanges },
+      ports,
+    ),
+  ];
+  const addresses = others.filter((place) => /^[^/]+:\d{1,5}$/.test(place));
+  for (const place of others.filter((it) => !addresses.includes(it))) {
+    const source = await findDataSource(place, { systemProperties: new Map() }, ports);
+    const myid = (await ports.readText(`${source.dataDir}/myid`))?.text.trim() ?? '';
+    const id = /^\d{1,15}$/.test(myid) ? toServerId(Number(myid)) : null;
+    locals.push(await localIn(source, { place, id, withChanges }, ports));
+  }
+  const configs = locals.flatMap(({ committed, proposed }) => [...committed, ...proposed]);
+  const answers = [...(await askMembers({ ...first, configs }, ports))];
+  const tls = (first.source.config && clientPlaceOf(first.source.config))?.tls ?? null;
+  for (const place of addresses) {
+    if (answers.some((it) => it.place === place && it.position !== null)) continue;
+    answers.push(await askClientPort({ ...addressOf(place), tls }, ports));
+  }
+  return sorted(locals, answers, ensemble.witnesses);
+}
+
+/** Separates the servers that have data of the ensemble from the others. */
+function sorted(
+  locals: readonly Local[],
+  answers: readonly Answer[],
+  witnessIds: ReadonlySet<ServerId>,
+): Survey {
+  const isWitness = (id: ServerId | null): id is ServerId => id !== null && witnessIds.has(id);
+  const told = answers.flatMap(({ id, place, position, isExact, origin }): Survivor[] =>
+    position === null
+      ? []
+      : [{ id, place, ...position, ms: null, source: null, isComplete: isExact, origin }],
+  );
+  const all = [...locals, ...told];
+  const withData = all.filter((it) => !isWitness(it.id) && compareInt64(it.zxid, INT64_ZERO) > 0);
+  const reference = withData.find(({ origin }) => origin?.hasZnodes !== false) ?? withData[0];
+  const foreign = all.filter((it) => reference !== undefined && isForeign(it, reference));
+  const isOfEnsemble = ({ place }: { readonly place: string }): boolean =>
+    !foreign.some((it) => it.place === place);
+  const survivors = withData.filter(isOfEnsemble).sort(byAge);
+  const whyUseless = (it: Survivor): string => {
+    if (isWitness(it.id)) return 'is a witness, and has no data';
+    return isOfEnsemble(it) ? 'has no data' : 'has the data of another ensemble';
+  };
+  const unknown = answers.filter(
+    ({ id, position }) => position === null && (id === null || !all.some((it) => it.id === id)),
+  );
+  const whyUnknown = ({ id, absence, origin }: Answer): string => {
+    if (isWitness(id)) return 'is a witness, and has no data';
+    if (absence !== null) return absence;
+    return isEmpty(origin) ? 'has no data' : UNTOLD;
+  };
+  const missing = [
+    ...all.filter((it) => !survivors.includes(it)).map((it) => ({ ...it, why: whyUseless(it) })),
+    ...unknown.map((it) => ({ ...it, why: whyUnknown(it) })),
+  ].map(({ id, place, why }) => ({ id, place, why }));
+  const [ownLocals, ownAnswers] = [locals.filter(isOfEnsemble), answers.filter(isOfEnsemble)];
+  const committed = [
+    ...(locals[0]?.committed ?? []),
+    ...ownLocals.flatMap((it) => it.committed),
+    ...ownAnswers.flatMap(({ members }) => members ?? []),
+  ];
+  const proposed = ownLocals.flatMap((it) => it.proposed);
+  return {
+    survivors,
+    missing,
+    witnesses: told
+      .filter((it) => it.isComplete && it.origin?.hasZnodes === true && isOfEnsemble(it))
+      .flatMap(({ id, epoch, zxid }) => (isWitness(id) ? [{ id, epoch, zxid }] : [])),
+    untold: missing.flatMap(({ id, why }) => (id !== null && why === UNTOLD ? [id] : [])),
+    committed,
+    proposed,
+    votes: ownAnswers.flatMap(({ vote }) => vote ?? []),
+    highestEpoch: Math.max(
+      ...locals.map(({ acceptedEpoch }) => acceptedEpoch),
+      ...[...told, ...answers.flatMap(({ vote }) => vote ?? [])].map(lastEpochOf),
+      ...[...committed, ...proposed].map(({ version }) => version.hi),
+    ),
+  };
+}
+
+const UNTOLD = 'runs, but does not tell how new its data is; name a copy of its dataDir';
+
+function isEmpty(origin: HistoryOrigin | null): boolean {
+  return origin !== null && !origin.hasZnodes;
+}
+
+function isForeign(server: Survivor, reference: Survivor): boolean {
+  const epoch = lastEpochOf(server);
+  if (epoch > 0 && isAcrossRecovery(epoch, lastEpochOf(reference))) return true;
+  if (server.origin === null || reference.origin === null) return false;
+  return conflictingEpoch(server.origin, reference.origin) !== null;
+}
+
+function lastEpochOf({ epoch, zxid }: Position): number {
+  return Math.max(epoch, zxid.hi);
+}
+
+/** @param withChanges whether the ensemble can have been changed by reconfig */
+async function localIn(
+  source: DataSource,
+  { place, id, withChanges }: Pick<Survivor, 'place' | 'id'> & { readonly withChanges: boolean },
+  ports: DiskPorts,
+): Promise<Local> {
+  const { database, files } = await loadData(source, ports, {
+    placesHold: false,
+    withoutDigest: true,
+  });
+  const { lastProcessedZxid: zxid, hasZnodes } = database;
+  const { snapDir } = dataDirectoriesOf(source);
+  const { current, accepted } = startEpochs(await readEpochs(snapDir, ports.disk), zxid);
+  const ids = parseEpochIds(await readEpochIds(snapDir, ports.disk)) ?? NO_EPOCH_IDS;
+  const ensemble = source.config?.ensemble ?? null;
+  const logged = withChanges ? configIn(database.tree) : null;
+  return {
+    id,
+    place,
+    epoch: current,
+    acceptedEpoch: accepted,
+    zxid,
+    ms: (await loggedFacts(zxid, { source, ports }))?.ms ?? null,
+    source,
+    // Without logs, it may be a backup, or the logs are in a directory that was not named.
+    isComplete: files.logs.length > 0 && source.config?.forceSync !== false,
+    origin: { hasZnodes, epochIds: epochIdsUpTo(ids, current) },
+    committed: ensemble === null ? [] : [ensemble.quorum],
+    proposed: [ensemble?.proposed, logged].flatMap((it) => (it && it.version.hi > 0 ? [it] : [])),
+  };
+}
+
+function addressOf(place: string): { readonly host: string; readonly port: number } {
+  const colon = place.lastIndexOf(':');
+  return {
+    host: place.slice(0, colon).replace(/^\[(.*)\]$/, '$1'),
+    port: Number(place.slice(colon + 1)),
+  };
+}
+
+/** Compares two histories as an election does: the later epoch, then the larger zxid. */
+export function comparePositions(a: Position, b: Position): number {
+  return a.epoch - b.epoch || compareInt64(a.zxid, b.zxid);
+}
+
+/** Orders survivors, the newest first. Of equal ones, those come first whose data is here. */
+function byAge(a: Survivor, b: Survivor): number {
+  return comparePositions(b, a) || Number(a.source === null) - Number(b.source === null);
+}

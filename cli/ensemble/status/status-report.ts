@@ -1,0 +1,143 @@
+import { NOT_RUNNING } from '../../../server/admin/srvr-answer.ts';
+import { addressText } from '../../../server/ensemble/address.ts';
+import { conclude } from '../../../server/ensemble/conclude.ts';
+import { differenceText, WITHHELD_FLAGS } from '../../../server/ensemble/difference-text.ts';
+import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
+import {
+  judgeEnsemble,
+  type Verdict,
+  withNonMember,
+  withSuccessor,
+} from '../../../server/ensemble/ensemble-verdict.ts';
+import { Evidence } from '../../../server/ensemble/evidence.ts';
+import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
+import {
+  type EnsembleHints,
+  type KnownServer,
+  type LearnedEnsemble,
+  serverOf,
+  withholdsKeeperFlags,
+} from '../../../server/ensemble/learned-ensemble.ts';
+import { examineMember } from '../../../server/ensemble/member-answer.ts';
+import { namedServers } from '../../../server/ensemble/named-servers.ts';
+import { areDifferentLines } from '../../../server/ensemble/same-ensemble.ts';
+import { anonymousSighting, roleOf } from '../../../server/ensemble/sighting.ts';
+import { rowsOf, type StatusRow } from '../../../server/ensemble/status-rows.ts';
+import type { TextStyle } from '../../output/output.ts';
+import { membersTable, rowJson } from './members-text.ts';
+
+/** One round of questions to all members. */
+export type StatusReport = {
+  readonly hints: EnsembleHints;
+  readonly ensemble: LearnedEnsemble;
+  readonly rows: readonly StatusRow[];
+  readonly verdict: Verdict;
+};
+
+const HIDDEN = 'The other members are unknown; name them, or add conf to 4lw.commands.whitelist.';
+
+/**
+ * Asks the servers. A single address stands for that server alone, as probes expect, unless
+ * `showsAll` asks for its ensemble.
+ */
+export async function askStatus(
+  given: EnsembleHints,
+  { showsAll }: { readonly showsAll: boolean },
+  ports: EnsemblePorts,
+): Promise<StatusReport> {
+  const hints = { ...given, named: await namedServers(given.named, ports) };
+  const [address, ...more] = hints.named;
+  let ensemble: LearnedEnsemble;
+  if (address === undefined || more.length > 0 || showsAll) {
+    ensemble = await learnEnsemble(hints, ports);
+  } else {
+    const answer = await examineMember((word) => ports.askWord(address, word));
+    ensemble = conclude(new Evidence(hints, [anonymousSighting(address, answer)], ports));
+  }
+  const ownId = hints.config === undefined ? undefined : (hints.own?.id ?? hints.unlistedId);
+  let verdict = judgeEnsemble(ensemble);
+  if (ownId !== undefined && isOutside(ownId, ensemble)) {
+    verdict = withNonMember(verdict, ownId);
+  }
+  if (showsAll && hidesMembers(ensemble))
+    verdict = { ...verdict, text: `${verdict.text} ${HIDDEN}` };
+  const successor = successorOf(hints, ensemble);
+  if (successor !== null) verdict = withSuccessor(verdict, successor);
+  return { hints, ensemble, rows: rowsOf(ensemble, hints.named), verdict };
+}
+
+/** Returns whether servers of an ensemble have answered, and none has told its members. */
+function hidesMembers({ config, others }: LearnedEnsemble): boolean {
+  const roles = others.map(({ sighting }) => roleOf(sighting));
+  return config === null && roles.some((role) => role !== null && role !== 'standalone');
+}
+
+/** Returns whether a server is not a member, and is not known to follow the leader either. */
+function isOutside(id: number, { members, guests }: LearnedEnsemble): boolean {
+  return ![...members, ...guests.filter(({ state }) => state === 'serves')].some(
+    (it) => it.id === id,
+  );
+}
+
+/** Returns the member that has taken over the id of the server whose zoo.cfg was read, or null. */
+function successorOf(
+  { config, own, unlistedId }: EnsembleHints,
+  { members }: LearnedEnsemble,
+): KnownServer | null {
+  const member = members.find(({ id }) => id === (own?.id ?? unlistedId));
+  if (member === undefined) return null;
+  // A member that serves has stored a list of members that includes itself.
+  if (own === undefined) return member.state === 'serves' ? member : null;
+  const { line, sighting } = member;
+  const ownLine = config?.servers.get(own.id);
+  if (ownLine === undefined || line === null || sighting === null) return null;
+  const isElsewhere = addressText(sighting.address) !== addressText(own.address);
+  return isElsewhere && areDifferentLines(ownLine, line) ? member : null;
+}
+
+/** Returns what people read: the mode of the own server, the table, and the result. */
+export function reportText(report: StatusReport, style?: TextStyle): readonly string[] {
+  const lines = modeLines(report);
+  if (lines.length > 0 && report.rows.length === 1) return lines;
+  const table = membersTable(report.rows, { hasHeading: true, style });
+  return [...lines, ...(lines.length > 0 ? [''] : []), ...table, '', ...resultLines(report)];
+}
+
+/** Returns the lines that are appended at each repetition. */
+export function reportLines(report: StatusReport, time: string): readonly string[] {
+  const lines = [...membersTable(report.rows, { hasHeading: false }), ...resultLines(report)];
+  return lines.map((line) => `${time}  ${line}`);
+}
+
+/** Returns the objects of `--json`: one for each server, and the result. */
+export function reportJson({ rows, verdict, ensemble }: StatusReport): readonly object[] {
+  const { toleratedFailureCount: toleratedFailures, missing, unknown, text: summary } = verdict;
+  const { differences } = ensemble;
+  return [...rows.map(rowJson), { toleratedFailures, missing, unknown, differences, summary }];
+}
+
+/** Returns a warning for each setting that differs between the members, and for withheld flags. */
+export function differenceLines(ensemble: LearnedEnsemble): readonly string[] {
+  const lines = ensemble.differences.map(
+    (it) => `warning: ${differenceText(it)}; it must be equal on all members.`,
+  );
+  const { what, remedy } = WITHHELD_FLAGS;
+  return withholdsKeeperFlags(ensemble) ? [...lines, `warning: ${what}; ${remedy}.`] : lines;
+}
+
+function resultLines({ ensemble, verdict }: StatusReport): readonly string[] {
+  return [...differenceLines(ensemble), verdict.text];
+}
+
+/** Returns what zkServer.sh prints of its server, and the reason if that does not serve. */
+function modeLines({ hints, ensemble }: StatusReport): readonly string[] {
+  const { own } = hints;
+  if (own === undefined || successorOf(hints, ensemble) !== null) return [];
+  const server = serverOf(ensemble, own.id);
+  const seen =
+    server === undefined ? ensemble.others[0]?.sighting : (server.sighting ?? server.instead);
+  if (seen === undefined || seen === null) return [];
+  const { answer, address } = seen;
+  if (answer.kind === 'unavailable') return [NOT_RUNNING, `${addressText(address)}: ${answer.why}`];
+  return [`Mode: ${answer.facts.role ?? 'unknown'}`];
+}

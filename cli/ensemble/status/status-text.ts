@@ -1,0 +1,58 @@
+import { type CommandText, JSON_OPTION } from '../../command/command.ts';
+import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
+
+export const statusText: CommandText = {
+  name: 'status',
+  description:
+    'Shows whether servers serve clients, of Okapi and of Apache ZooKeeper. For one server it ' +
+    'prints the mode, like zkServer.sh status. For several, for a zoo.cfg, and with --all, it ' +
+    'prints a table of all members of their ensemble, the settings in which they differ, and how ' +
+    'many more failures the ensemble tolerates. An answer counts only for the server id and the ' +
+    'ensemble that it proves; a member about which nothing is proven is shown as unknown.\n\n' +
+    'The column lag is the number of transactions that a server is behind its leader; latency is ' +
+    'the average since its start.\n\n' +
+    'The exit code is 0 if all servers serve clients, 1 if the only one does not, 3 if some of ' +
+    'several do not or are unknown, and 4 if none does, as without a quorum. It is also 3 for ' +
+    'the zoo.cfg of a server that was removed or replaced.',
+  operands: [
+    {
+      name: 'servers',
+      describe:
+        'host:port, several separated by commas, or a zoo.cfg, whose server lines are asked; ' +
+        'default: $OKAPI_SERVER, the server whose zoo.cfg okapi start finds, or localhost:2181. ' +
+        'An IPv6 address ' +
+        'is in brackets, as in [::1]:2181',
+      required: false,
+    },
+  ],
+  acceptsMoreOperands: true,
+  options: [
+    {
+      name: 'server',
+      short: 's',
+      value: 'host:port',
+      describe: 'the servers, as for all commands',
+    },
+    { name: 'all', value: null, describe: 'show the whole ensemble of a single server' },
+    {
+      name: 'own',
+      value: null,
+      describe: 'ask only the server that okapi start starts with this zoo.cfg, like zkServer.sh',
+    },
+    {
+      name: 'watch',
+      value: 'seconds',
+      isValueOptional: true,
+      describe: 'repeat until Ctrl-C, every 2 seconds by default; in a pipe, append lines',
+    },
+    CLIENT_CONFIGURATION,
+    JSON_OPTION,
+  ],
+  examples: [
+    ['status', 'the server on this machine'],
+    ['status zk1 --all', 'all members of the ensemble of zk1'],
+    ['status zk1,zk2:2182,zk3', 'several servers'],
+    ['status /etc/zookeeper/conf/zoo.cfg', 'all members of an ensemble'],
+    ['status zoo.cfg --watch', 'follow a rolling restart'],
+  ],
+};

@@ -1,0 +1,94 @@
+import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
+import { writeNewFile } from '../../../storage/disk/new-file.ts';
+import { temporaryPath } from '../../../storage/disk/replace-file.ts';
+import type { Disk } from '../../../storage/ports.ts';
+import { purgeAuthors } from '../../../storage/timeline/author-purge.ts';
+import {
+  AUTHOR_FILE_BYTES,
+  authorsDirectory,
+  findAuthorFiles,
+  firstDamagedLine,
+} from '../../../storage/timeline/authors.ts';
+import type { ShipContext } from './backup-logs.ts';
+import { filesOf } from './backup-manifest.ts';
+
+/**
+ * Copies the files of authors that are new or have grown, and removes those whose logs the backup
+ * no longer has. The manifest does not name them, so earlier releases can read and continue the
+ * backup. An error is only a warning, because the data is complete without authors.
+ */
+export async function backUpAuthors({ folder, source, ports }: ShipContext): Promise<void> {
+  const { disk, log } = ports;
+  const from = authorsDirectory(source.directories.snapDir);
+  const to = authorsDirectory(folder.version);
+  try {
+    const firstZxid = filesOf(folder.manifest, 'log')[0]?.firstZxid ?? INT64_ZERO;
+    const copies = await findAuthorFiles(to, disk);
+    const files = await findAuthorFiles(from, disk);
+    const first = files.findLastIndex(({ zxid }) => compareInt64(zxid, firstZxid) <= 0);
+    for (const { name, path } of files.slice(Math.max(first, 0))) {
+      const copy = copies.find((file) => file.name === name);
+      const bytes = await readIfLonger(path, await sizeOf(copy?.path, disk), disk);
+      if (bytes === null) continue;
+      const temporary = temporaryPath(`${to}/authors`);
+      await disk.makeDirectory(to);
+      await removeIfThere(disk, temporary);
+      await writeNewFile(temporary, chunksOf(bytes), disk);
+      await disk.rename(temporary, `${to}/${name}`);
+    }
+    await purgeAuthors(to, { firstZxid, maxBytes: Infinity, openPath: null }, disk);
+  } catch (error) {
+    log.warn(
+      { directory: from, error: (error as Error).message },
+      'cannot back up the authors of writes; the data is complete without them; only the user of the server can read them',
+    );
+  }
+}
+
+/**
+ * Returns a problem for each damaged file of authors in a backup.
+ *
+ * @param version the `version-2` directory of the backup
+ * @throws the disk's errors
+ */
+export async function verifyAuthors(version: string, disk: Disk): Promise<string[]> {
+  const problems: string[] = [];
+  for (const { path } of await findAuthorFiles(authorsDirectory(version), disk)) {
+    const line = firstDamagedLine((await readIfLonger(path, 0, disk))?.toString() ?? '');
+    if (line === null) continue;
+    problems.push(
+      `${path} is damaged in line ${line}, so some authors of writes are unknown; the data is complete without it: remove it, and the next backup copies it again if the server still has it`,
+    );
+  }
+  return problems;
+}
+
+async function sizeOf(path: string | undefined, disk: Disk): Promise<number> {
+  if (path === undefined) return 0;
+  const file = await disk.openForReading(path);
+  await file.close();
+  return file.bytes;
+}
+
+/** Returns a file's content; null if it has at most `knownBytes`, or was purged meanwhile. */
+async function readIfLonger(path: string, knownBytes: number, disk: Disk): Promise<Buffer | null> {
+  try {
+    const file = await disk.openForReading(path);
+    try {
+      const length = Math.min(file.bytes, 2 * AUTHOR_FILE_BYTES);
+      if (length <= knownBytes) return null;
+      const bytes = Buffer.alloc(length);
+      return bytes.subarray(0, await file.read(bytes, 0, length, 0));
+    } finally {
+      await file.close();
+    }
+  } catch (error) {
+    if ((error as { code?: unknown }).code !== 'ENOENT') throw error;
+    return null;
+  }
+}
+
+async function* chunksOf(bytes: Buffer): AsyncGenerator<Buffer> {
+  yield bytes;
+}

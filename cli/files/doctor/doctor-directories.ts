@@ -1,0 +1,150 @@
+import type { SrvrAnswer } from '../../../server/admin/srvr-answer.ts';
+import { TEMPORARY_PREFIX } from '../../../storage/disk/replace-file.ts';
+import type { DataDirectories } from '../../../storage/files/data-directories.ts';
+import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
+import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
+import type { ClientPlace, DiskPorts } from '../../command/disk-ports.ts';
+import { clientPlaceOf } from '../../connect/tls/client-place.ts';
+import { type DataSource, namesIn } from '../data-source.ts';
+import { dataDirectoriesOf } from '../load-data.ts';
+import type { Diagnosis } from './diagnosis.ts';
+
+/** Finds files that a start ignores, and files that change what it does. */
+export async function examineFiles(
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  await examineNames(dataDirectoriesOf(source), ports, diagnosis);
+  await examineInitialize(source, ports, diagnosis);
+}
+
+/** Finds files whose names resemble those of snapshots and logs. */
+async function examineNames(
+  { snapDir, logDir }: DataDirectories,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  for (const dir of new Set([snapDir, logDir])) {
+    for (const name of ((await namesIn(dir, ports)) ?? []).toSorted()) {
+      const path = `${dir}/${name}`;
+      if (isUnread(name)) {
+        diagnosis.warn({
+          topic: 'files',
+          what: `${path} is ignored: its name is not that of a snapshot or log. Apache ZooKeeper would read it`,
+          remedy: 'move it to another directory; or, if it is needed, restore its original name',
+        });
+      } else if (name.startsWith(TEMPORARY_PREFIX)) {
+        const what = `${path} is an unfinished file of a stopped server, and is ignored`;
+        diagnosis.note({ topic: 'files', what, remedy: null });
+      } else if (name === 'checkpoint.outdated') {
+        diagnosis.warn({
+          topic: 'files',
+          what: `${path} was moved aside by version 0.1, and may be the only copy of data that the data of a leader has replaced`,
+          remedy:
+            'to examine it, copy it to version-2/checkpoint in a new directory, and start a server there with -Dsnapshot.trust.empty=true; remove it if you do not need it',
+        });
+      } else if (isSetAside(name)) {
+        diagnosis.note({
+          topic: 'files',
+          what: `${path} was moved aside by an earlier start`,
+          remedy: 'remove it when you no longer need it',
+        });
+      }
+    }
+  }
+}
+
+/**
+ * Whether a start moved this file aside without a folder: version 0.1 made none, and a full disk
+ * has no room for one.
+ */
+function isSetAside(name: string): boolean {
+  if (/^replaced-[^.]+\./.test(name)) return true;
+  if (name.startsWith('damaged.snapshot.')) return true;
+  return name === 'checkpoint.damaged';
+}
+
+function isUnread(name: string): boolean {
+  if (name.startsWith('snapshot.')) return parseSnapshotFileName(name) === null;
+  return name.startsWith('log.') && zxidOfLogFile(name) === null;
+}
+
+async function examineInitialize(
+  { dataLogDir }: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  const names = await namesIn(dataLogDir, ports);
+  if (names?.includes('initialize') !== true) return;
+  const what = `${dataLogDir}/initialize allows a start with an empty database; the next start removes it`;
+  diagnosis.note({ topic: 'files', what, remedy: null });
+}
+
+/**
+ * Finds out whether a server is running on this data: an Okapi server by its lock, Apache's by its
+ * open log, any server by the client port. The checks of a start find other processes on that port.
+ */
+export async function examineRunning(
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<boolean> {
+  const { logDir } = dataDirectoriesOf(source);
+  const user = await ports.directoryUser(logDir);
+  if (user !== null) {
+    diagnosis.warn({
+      topic: 'running server',
+      what: `an Okapi server uses ${logDir} (${user}); a second one cannot start there, and this report can be slightly out of date`,
+      remedy: 'stop it before you start another server there',
+    });
+    return true;
+  }
+  const what = (await serverAtPort(source, ports)) ?? (await writerOf(logDir, ports));
+  if (what === null) return false;
+  diagnosis.warn({
+    topic: 'running server',
+    what,
+    remedy: 'stop it before you start Okapi there, or set another port and directory',
+  });
+  return true;
+}
+
+async function serverAtPort(source: DataSource, ports: DiskPorts): Promise<string | null> {
+  const place = await clientAddressOf(source, ports);
+  if (place === null) return null;
+  const state = stateOf(await ports.machine.askServer(place));
+  if (state === null) return null;
+  return `a server answers at ${place.host}:${place.port} (${state}) and does not lock the directory: it is Apache ZooKeeper, or has another directory; if it uses this one, this report can be slightly out of date`;
+}
+
+async function writerOf(logDir: string, ports: DiskPorts): Promise<string | null> {
+  const pid = await ports.javaWriter(logDir);
+  if (pid === null) return null;
+  return `Apache ZooKeeper writes to ${logDir} (process ${pid}); Okapi cannot start there meanwhile, and this report can be slightly out of date`;
+}
+
+/**
+ * Returns the client address of this configuration; null if it is not an address of this machine,
+ * which is another finding.
+ */
+async function clientAddressOf(
+  { config }: DataSource,
+  { machine }: DiskPorts,
+): Promise<ClientPlace | null> {
+  const place = config === null ? null : clientPlaceOf(config);
+  if (place === null) return null;
+  if (place.host === null) return { ...place, host: '127.0.0.1' };
+  for (const host of await machine.resolve(place.host)) {
+    if ((await machine.tryListening(host, 0)) !== 'not here') return { ...place, host };
+  }
+  return null;
+}
+
+/** Returns the state that a ZooKeeper server reports; null if there is none. */
+function stateOf(answer: SrvrAnswer): string | null {
+  if (answer.kind === 'serving') return `Mode: ${answer.mode}`;
+  if (answer.kind === 'loading') return 'loading its data';
+  const isServer = answer.kind === 'notServing' && /zookeeper|whitelist/i.test(answer.text);
+  return isServer ? 'not serving clients' : null;
+}

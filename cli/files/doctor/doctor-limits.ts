@@ -1,0 +1,137 @@
+import type { Config } from '../../../server/config/config.ts';
+import { MAX_CVERSION, NEAR_MAX_CVERSION } from '../../../server/request/write/sequence-numbers.ts';
+import type { Database } from '../../../storage/database.ts';
+import {
+  childrenReplyBytes,
+  DEFAULT_MAX_REPLY_BYTES,
+  dataReplyBytes,
+} from '../../../storage/tree/long-nodes.ts';
+import { toBytesText, toCountText } from '../../output/text-table.ts';
+import { pathText } from '../../output/value-text.ts';
+import { treePathOf } from '../node-view.ts';
+import { TopList } from '../snapshot/top-list.ts';
+import type { Diagnosis } from './diagnosis.ts';
+
+/** Number of paths that a message names. */
+const NAMED_COUNT = 5;
+const STEP_NODES = 4096;
+const TOPIC = 'limits';
+/** Part of the limit from which on a znode is reported. */
+const NEAR = 0.8;
+
+type Limit = {
+  readonly bytes: number;
+  /** Paths above the limit, by the size of the reply. */
+  readonly above: TopList<string>;
+  aboveCount: number;
+  largestBelow: number;
+  largestPath: string;
+};
+
+/** Finds the znodes that Java clients cannot read, and those below which creates are rejected. */
+export function examineLimits(
+  { tree }: Database,
+  config: Config | null,
+  diagnosis: Diagnosis,
+): void {
+  const maxReplyBytes = config?.juteMaxBufferBytes ?? DEFAULT_MAX_REPLY_BYTES;
+  const maxChildrenBytes = config?.maxChildrenReplyBytes ?? null;
+  const data = limitOf(maxReplyBytes);
+  const children = limitOf(maxReplyBytes);
+  const full = limitOf(maxChildrenBytes ?? Number.POSITIVE_INFINITY);
+  const counters = new TopList<string>(NAMED_COUNT);
+  const cut = tree.beginCut('all', {
+    node: (image) => {
+      const slot = tree.findBytes(image.bytes, image.pathAt, image.pathBytes);
+      measure(data, dataReplyBytes(Math.max(image.dataBytes, 0)), () => treePathOf(image));
+      const created = tree.cversion(slot);
+      if (created >= NEAR_MAX_CVERSION && counters.accepts(created)) {
+        counters.add(created, treePathOf(image));
+      }
+      if (tree.childCount(slot) === 0) return;
+      const replyBytes = childrenReplyBytes(tree.childrenBytes(slot));
+      measure(children, replyBytes, () => treePathOf(image));
+      measure(full, replyBytes, () => treePathOf(image));
+    },
+    removed: () => {},
+  });
+  while (!cut.step(STEP_NODES));
+  cut.keep();
+  reportReplies(data, 'getData', diagnosis);
+  reportReplies(children, 'getChildren', diagnosis);
+  if (maxChildrenBytes !== null) reportCreates(full, diagnosis);
+  reportCounters(counters, diagnosis);
+}
+
+/** Reports parents whose counter of sequential nodes is near its limit, or has reached it. */
+function reportCounters(counters: TopList<string>, diagnosis: Diagnosis): void {
+  if (counters.items.length === 0) return;
+  const named = counters.items.map(
+    ({ number, item }) => `${pathText(item)} (${toCountText(number)})`,
+  );
+  diagnosis.warn({
+    topic: TOPIC,
+    what: `the numbers of sequential nodes approach ${toCountText(MAX_CVERSION)}, beyond which some clients cannot read them and Apache ZooKeeper creates no more: ${named.join(', ')}`,
+    remedy: 'create further nodes below another parent, and delete this one when it is empty',
+  });
+}
+
+function limitOf(bytes: number): Limit {
+  const above = new TopList<string>(NAMED_COUNT);
+  return { bytes, above, aboveCount: 0, largestBelow: 0, largestPath: '' };
+}
+
+function measure(limit: Limit, bytes: number, toPath: () => string): void {
+  if (bytes > limit.bytes) {
+    limit.aboveCount++;
+    if (limit.above.accepts(bytes)) limit.above.add(bytes, toPath());
+  } else if (bytes > limit.largestBelow) {
+    limit.largestBelow = bytes;
+    limit.largestPath = bytes > limit.bytes * NEAR ? toPath() : '';
+  }
+}
+
+/** Reports replies that the server sends and only Java clients reject. */
+function reportReplies(
+  limit: Limit,
+  request: 'getData' | 'getChildren',
+  diagnosis: Diagnosis,
+): void {
+  const smaller = request === 'getData' ? 'store less' : 'spread the children over several parents';
+  if (limit.aboveCount > 0) {
+    diagnosis.warn({
+      topic: TOPIC,
+      what: `the reply to ${request} is longer than ${toBytesText(limit.bytes)} (jute.maxbuffer), and Java clients with that limit lose their connection when they read it: ${namesOf(limit)}`,
+      remedy: `set a larger jute.maxbuffer on the clients, or ${smaller}`,
+    });
+  }
+  reportLargest(limit, { request, key: 'jute.maxbuffer' }, diagnosis);
+}
+
+function reportCreates(limit: Limit, diagnosis: Diagnosis): void {
+  if (limit.aboveCount > 0) {
+    diagnosis.warn({
+      topic: TOPIC,
+      what: `creates below these znodes fail, because their lists of children exceed maxChildrenReplyBytes=${limit.bytes}: ${namesOf(limit)}`,
+      remedy: 'raise maxChildrenReplyBytes, or remove it to only be warned',
+    });
+  }
+  reportLargest(limit, { request: 'getChildren', key: 'maxChildrenReplyBytes' }, diagnosis);
+}
+
+function reportLargest(
+  { largestPath, largestBelow, bytes }: Limit,
+  { request, key }: { readonly request: string; readonly key: string },
+  diagnosis: Diagnosis,
+): void {
+  if (largestPath === '') return;
+  const percent = Math.floor((largestBelow * 100) / bytes);
+  const what = `the reply to ${request} of ${pathText(largestPath)} is at ${percent} % of ${key}`;
+  diagnosis.note({ topic: TOPIC, what, remedy: null });
+}
+
+function namesOf({ above, aboveCount }: Limit): string {
+  const named = above.items.map(({ number, item }) => `${pathText(item)} (${toBytesText(number)})`);
+  const moreCount = aboveCount - named.length;
+  return `${named.join(', ')}${moreCount > 0 ? ` and ${toCountText(moreCount)} more` : ''}`;
+}

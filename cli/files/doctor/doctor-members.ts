@@ -1,0 +1,60 @@
+import { toServerId } from '../../../election/server-id.ts';
+import type { Config } from '../../../server/config/config.ts';
+import { compareSettings, sharedSettingsOf } from '../../../server/config/shared-settings.ts';
+import { referenceOf } from '../../../server/ensemble/conclude.ts';
+import {
+  differenceText,
+  SAME_VALUE_REMEDY,
+  valueText,
+  WITHHELD_FLAGS,
+} from '../../../server/ensemble/difference-text.ts';
+import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
+import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
+import { withholdsKeeperFlags } from '../../../server/ensemble/learned-ensemble.ts';
+import type { ToolMachine } from '../../command/disk-ports.ts';
+import { hintsOfConfig } from '../../connect/members/read-hints.ts';
+import { clientPlaceOf } from '../../connect/tls/client-place.ts';
+import type { Diagnosis } from './diagnosis.ts';
+
+/** Compares the settings that must be equal with those of the members that run. */
+export async function examineMembers(
+  config: Config | null,
+  machine: Pick<ToolMachine, 'askWord'>,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  const place = config === null ? null : clientPlaceOf(config);
+  if (config === null || config.ensemble === null || place === null) return;
+  const { tls } = place;
+  const ports: EnsemblePorts = {
+    usesTls: tls !== null,
+    askWord: async (address, word) =>
+      (await machine.askWord({ ...address, tls }, word)) ?? {
+        kind: 'failed',
+        reason: 'does not answer',
+      },
+    // The doctor writes nothing, and neither way reveals settings.
+    askSession: async () => null,
+    askHttp: async () => null,
+  };
+  const hints = hintsOfConfig(config, { file: config.file ?? 'zoo.cfg', usesTls: ports.usesTls });
+  const { members, leader, differences } = await learnEnsemble(hints, ports);
+  if (withholdsKeeperFlags({ members })) diagnosis.warn({ topic: 'clickhouse', ...WITHHELD_FLAGS });
+  const ownId = config.serverId === null ? null : toServerId(config.serverId);
+  // The process of this server can still have an earlier zoo.cfg.
+  const others = members.filter(({ id }) => id !== ownId);
+  const reference = referenceOf(others, leader?.id === ownId ? null : leader);
+  const ofFile = compareSettings(sharedSettingsOf(config), reference?.settings ?? {});
+  for (const { key, value, expected } of ofFile) {
+    const what = `${key} is ${valueText(value)} here, but ${valueText(expected)} on server ${reference?.id}`;
+    diagnosis.warn({ topic: 'members', what, remedy: SAME_VALUE_REMEDY });
+  }
+  for (const difference of differences) {
+    const concernsThis = difference.id === ownId || difference.reference === ownId;
+    if (concernsThis && ofFile.some(({ key }) => key === difference.key)) continue;
+    diagnosis.warn({
+      topic: 'members',
+      what: differenceText(difference),
+      remedy: SAME_VALUE_REMEDY,
+    });
+  }
+}

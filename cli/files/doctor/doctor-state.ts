@@ -1,0 +1,204 @@
+import { EpochFileError, type Epochs, readEpochs } from '../../../storage/recovery/epoch-files.ts';
+import { RecoveryError } from '../../../storage/recovery-error.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import type { DataSource } from '../data-source.ts';
+import { dataDirectoriesOf, type LoadedData, loadData } from '../load-data.ts';
+import { NO_LOGS_TEXT, orphansText } from '../origin-text.ts';
+import type { Diagnosis } from './diagnosis.ts';
+import { examineStoredKeeper } from './doctor-keeper.ts';
+import { examineLimits } from './doctor-limits.ts';
+import { examineDisk, examineMemory } from './doctor-needs.ts';
+import { examinePurge, historyText } from './doctor-purge.ts';
+
+/** The state that a server would start with, and what it needs. */
+export type ExaminedState = {
+  readonly loaded: LoadedData;
+  /** Duration of the load, which a start would take, too. */
+  readonly loadMs: number;
+  /** Approximate memory that a server needs. */
+  readonly memoryBytes: number;
+  /** Approximate disk space after some time of operation, and the space in use now. */
+  readonly diskBytes: number;
+  readonly usedBytes: number;
+  readonly epochs: Epochs | null;
+  /** How far back the files reach; null if they have no history. */
+  readonly history: string | null;
+};
+
+/**
+ * Loads and examines what a start would load. Null if the start would fail; the diagnosis then
+ * contains the reason.
+ *
+ * @throws errors that neither the data nor the disk has caused
+ */
+export async function examineState(
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<ExaminedState | null> {
+  const startMs = ports.clock.monotonicMs();
+  const loaded = await load(source, ports, diagnosis);
+  if (loaded === null) return null;
+  const loadMs = ports.clock.monotonicMs() - startMs;
+  examineStart(loaded, source, diagnosis);
+  examineEnd(loaded, diagnosis);
+  examineContent(loaded, source, diagnosis);
+  const epochs = await examineEpochs(loaded, source, ports, diagnosis);
+  await examinePurge(loaded, source, ports, diagnosis);
+  const memoryBytes = examineMemory(loaded, source, ports, diagnosis);
+  const disk = await examineDisk(loaded, source, ports, diagnosis);
+  const history = await historyText(source, ports);
+  return { loaded, loadMs, memoryBytes, ...disk, epochs, history };
+}
+
+async function load(
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<LoadedData | null> {
+  // The returned value contains everything that the load logs as a warning.
+  const quiet = { ...ports, log: { debug() {}, info() {}, warn() {}, error() {} } };
+  try {
+    return await loadData(source, quiet, { placesHold: false });
+  } catch (error) {
+    const topic = 'data';
+    if (error instanceof RecoveryError) {
+      const { file, offset, problem, remedy } = error;
+      const place = offset === null ? file : `${file} at offset ${offset}`;
+      diagnosis.prevents({ topic, what: `${place}: ${problem}`, remedy });
+      return null;
+    }
+    const { code, path, message } = error as Error & { code?: unknown; path?: string };
+    if (code === undefined) throw error;
+    const remedy =
+      code === 'EACCES' || code === 'EPERM'
+        ? 'change the owner to the user of the server (chown -R), or run this command as that user'
+        : 'check the disk, and the log of the operating system';
+    diagnosis.prevents({
+      topic,
+      what: path === undefined || message.includes(path) ? message : `${path}: ${message}`,
+      remedy,
+    });
+    return null;
+  }
+}
+
+/** Reports the states that a start would skip, and an empty data directory. */
+function examineStart(
+  { skipped, start, replay }: LoadedData,
+  { config }: DataSource,
+  diagnosis: Diagnosis,
+): void {
+  for (const { kind, error } of skipped) {
+    const place = error.offset === null ? error.file : `${error.file} at offset ${error.offset}`;
+    const what = `${place}: ${error.problem}; it is skipped without loss of data`;
+    if (kind === 'incomplete') {
+      diagnosis.note({ topic: 'start', what, remedy: 'it can be removed' });
+    } else if (kind === 'outdated') {
+      diagnosis.warn({ topic: 'start', what, remedy: 'a start moves it aside' });
+    } else if (kind === 'unavailable') {
+      diagnosis.note({ topic: 'start', what, remedy: error.remedy });
+    } else {
+      const remedy =
+        'check the disk, because it has lost written data; a start moves the file aside';
+      diagnosis.warn({ topic: 'start', what, remedy });
+    }
+  }
+  if (start.kind !== 'nothing') return;
+  if (replay.txnCount > 0) return;
+  if (config?.dbAutocreate === false) {
+    diagnosis.warn({
+      topic: 'start',
+      what: 'there is no data, and db.autocreate is false: a disk may be missing',
+      remedy: 'mount the missing disk; or, for an empty server, create the file initialize',
+    });
+    return;
+  }
+  diagnosis.note({
+    topic: 'start',
+    what: 'there is no data: the server starts with an empty tree',
+    remedy: null,
+  });
+}
+
+/** Reports what a start would truncate. */
+function examineEnd({ replay, user, mayLackLogs }: LoadedData, diagnosis: Diagnosis): void {
+  if (mayLackLogs) diagnosis.note({ topic: 'logs', what: NO_LOGS_TEXT, remedy: null });
+  // A running server can be in the middle of a write.
+  if (user !== null) return;
+  const { tornTail, emptyFiles } = replay.uncleanEnd;
+  if (tornTail !== null) {
+    diagnosis.note({
+      topic: 'logs',
+      what: `${tornTail.file} ends with an incomplete write at offset ${tornTail.offset}, as after a crash: a start truncates ${toPlural(tornTail.bytes, 'byte')}, which were not acknowledged`,
+      remedy: null,
+    });
+  }
+  for (const file of emptyFiles) {
+    const what = `${file} contains no complete txn; a start removes it`;
+    diagnosis.note({ topic: 'logs', what, remedy: null });
+  }
+}
+
+function examineContent(
+  { database, digestMismatchCount, orphans }: LoadedData,
+  { config }: DataSource,
+  diagnosis: Diagnosis,
+): void {
+  if (digestMismatchCount > 0) {
+    diagnosis.error({
+      topic: 'digest',
+      what: `the digest of the tree differs from the logged digest after ${toPlural(digestMismatchCount, 'txn')}: the server had other znodes`,
+      remedy:
+        'compare with another server of the ensemble (okapi snapshot compare), and start from the correct data',
+    });
+  }
+  if (orphans.ttlCount > 0) {
+    diagnosis.error({
+      topic: 'znodes',
+      what: orphansText(orphans),
+      remedy:
+        'set extendedTypesEnabled=true, as on the server that created the znodes (clickhouse.enabled=true implies it); for znodes of Apache ZooKeeper 3.5.3 also emulate353TTLNodes=true',
+    });
+  } else if (orphans.count > 0) {
+    diagnosis.note({ topic: 'znodes', what: orphansText(orphans), remedy: null });
+  }
+  examineLimits(database, config, diagnosis);
+  examineStoredKeeper(database, config, diagnosis);
+}
+
+async function examineEpochs(
+  { database }: LoadedData,
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<Epochs | null> {
+  const { snapDir } = dataDirectoriesOf(source);
+  let epochs: Epochs;
+  try {
+    epochs = await readEpochs(snapDir, ports.disk);
+  } catch (error) {
+    if (!(error instanceof EpochFileError)) throw error;
+    diagnosis.warn({ topic: 'epochs', what: error.message, remedy: null });
+    return null;
+  }
+  const { accepted, current } = epochs;
+  const zxid = database.lastProcessedZxid;
+  if (current !== null && zxid.hi > current) {
+    diagnosis.warn({
+      topic: 'epochs',
+      what: `currentEpoch is ${current}, but the last zxid ${hexText(zxid)} has epoch ${zxid.hi}; a member of an ensemble does not start with these values`,
+      remedy: `write ${zxid.hi} to currentEpoch if the data is correct`,
+    });
+  }
+  if (accepted !== null && current !== null && accepted < current) {
+    diagnosis.warn({
+      topic: 'epochs',
+      what: `acceptedEpoch is ${accepted}, below currentEpoch ${current}; a member of an ensemble does not start with these values`,
+      remedy: `write ${current} to acceptedEpoch`,
+    });
+  }
+  return epochs;
+}

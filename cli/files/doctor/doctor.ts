@@ -1,0 +1,227 @@
+import { additionText, beyondApache } from '../../../server/startup/beyond-apache.ts';
+import type { Finding } from '../../../server/startup/finding.ts';
+import { openAccessText } from '../../../server/startup/open-access.ts';
+import { checkStart } from '../../../server/startup/start-checks.ts';
+import { planThreads, type ThreadPlan } from '../../../server/startup/thread-plan.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { type Command, JSON_OPTION } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { Exit } from '../../command/exit.ts';
+import { textTable, toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { DATA_SOURCE_WORD } from '../data-source.ts';
+import { dataDirectoriesOf } from '../load-data.ts';
+import { originText } from '../origin-text.ts';
+import { Diagnosis } from './diagnosis.ts';
+import { examineCheckpoints } from './doctor-checkpoints.ts';
+import { type ExaminedConfig, examineConfig } from './doctor-config.ts';
+import { examineFiles, examineRunning } from './doctor-directories.ts';
+import { examineMembers } from './doctor-members.ts';
+import { spaceAt } from './doctor-needs.ts';
+import { examinePeers } from './doctor-peers.ts';
+import { examineReplaced } from './doctor-replaced.ts';
+import { type ExaminedState, examineState } from './doctor-state.ts';
+
+export const doctor: Command = {
+  text: {
+    name: 'doctor',
+    description:
+      'Checks whether a server can start with a configuration and its data. Prints what the server ' +
+      'would load, skip, truncate or delete, and how much memory and disk space it needs. The data ' +
+      'can be that of Okapi or of Apache ZooKeeper 3.4 to 3.9, and its server can be running. The ' +
+      'command does not change the data. For a member of an ensemble, it also compares the settings ' +
+      'that must be equal with those of the members that run, and tries TLS with them. It lists ' +
+      'what is open to everybody, and what is more open than with Apache ZooKeeper.\n\n' +
+      'Run it as the user of the server. The exit code is 1 if the start would fail, or if there is ' +
+      'an error to fix first.',
+    operands: [
+      {
+        name: 'data',
+        describe: `${DATA_SOURCE_WORD}; default: the zoo.cfg that okapi start finds`,
+        required: false,
+      },
+    ],
+    options: [JSON_OPTION],
+    examples: [
+      ['doctor /etc/zookeeper/conf/zoo.cfg', 'before Okapi replaces Apache ZooKeeper'],
+      ['doctor /var/lib/zookeeper', 'a data directory, with default settings'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await context.openDisk();
+  const diagnosis = new Diagnosis();
+  const config = await examineConfig(args, ports, diagnosis);
+  let state: ExaminedState | null = null;
+  if (config !== null) {
+    const isRunning = await examineRunning(config.source, ports, diagnosis);
+    diagnosis.add(await checkStart({ ...config.source, isRunning }, ports));
+    await examineFiles(config.source, ports, diagnosis);
+    await examineReplaced(config.source, ports, diagnosis);
+    await examineCheckpoints(config.source, ports, diagnosis);
+    await examineMembers(config.source.config, ports.machine, diagnosis);
+    await examinePeers(config.source.config, ports.machine, diagnosis);
+    state = await examineState(config.source, ports, diagnosis);
+  }
+  const { out } = ports;
+  if (args.flag('json')) {
+    for (const { severity, topic, what, remedy, preventsStart } of diagnosis.findings) {
+      out.json({ severity, topic, what, remedy, preventsStart });
+    }
+    out.json(totalJson(diagnosis, config, state, ports));
+  } else {
+    const facts = config === null ? [] : await factRows(config, state, ports);
+    for (const line of textTable(facts)) out.line(line);
+    if (facts.length > 0 && diagnosis.findings.length > 0) out.line('');
+    for (const finding of diagnosis.findings) out.line(findingText(finding));
+    out.line('');
+    out.line(verdictText(diagnosis));
+  }
+  return diagnosis.count('error') > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
+}
+
+async function factRows(
+  { source, myid }: ExaminedConfig,
+  state: ExaminedState | null,
+  ports: DiskPorts,
+): Promise<string[][]> {
+  const { snapDir, logDir } = dataDirectoriesOf(source);
+  const rows = [['data', await placeText(snapDir, ports)]];
+  if (logDir !== snapDir) rows.push(['logs', await placeText(logDir, ports)]);
+  if (myid !== null) rows.push(['myid', myid]);
+  const open = openText(source, state);
+  if (open !== null) rows.push(['open', `to everybody: ${open}`]);
+  const additions = source.config === null ? [] : beyondApache(source.config);
+  if (additions.length > 0) rows.push(['more', 'open than Apache ZooKeeper with this file:']);
+  for (const it of additions) rows.push(['', `- ${additionText(it)}`]);
+  const threads = threadsOf(source, ports);
+  if (threads !== null) {
+    rows.push(['threads', `${toPlural(threads.count, 'socket thread')} (${threads.reason})`]);
+  }
+  if (state === null) return rows;
+  const { loaded, loadMs, memoryBytes, diskBytes, usedBytes, epochs } = state;
+  const { database } = loaded;
+  const { tree } = database;
+  const containers = count(tree.containerPaths());
+  const ttls = count(tree.ttlPaths());
+  rows.push(
+    ['start', `${originText(loaded)}; about ${(loadMs / 1000).toFixed(1)} s`],
+    [
+      'state',
+      `zxid ${hexText(database.lastProcessedZxid)}: ${toPlural(tree.nodeCount - 1, 'znode')} ` +
+        `(${toPlural(tree.ephemeralCount, 'ephemeral')}, ${toPlural(containers, 'container')}, ${toCountText(ttls)} with a TTL), ` +
+        `${toPlural(database.sessions.size, 'session')}, ${toPlural(tree.aclCount, 'ACL list')}, ${toBytesText(tree.approximateDataSize)}`,
+    ],
+    ['digest', digestText(state)],
+  );
+  if (epochs !== null && (epochs.accepted !== null || epochs.current !== null)) {
+    rows.push(['epochs', `accepted ${epochs.accepted ?? '-'}, current ${epochs.current ?? '-'}`]);
+  }
+  rows.push(
+    ['memory', `about ${toBytesText(memoryBytes)}`],
+    [
+      'disk',
+      `${toBytesText(usedBytes)} in use; about ${toBytesText(diskBytes)} with checkpoint, snapshots and their logs`,
+    ],
+  );
+  if (state.history !== null) rows.push(['reach', `history ${state.history}`]);
+  return rows;
+}
+
+/** Returns the socket threads that a server would start here; null without a configuration. */
+function threadsOf(
+  { config }: ExaminedConfig['source'],
+  { machine }: DiskPorts,
+): ThreadPlan | null {
+  return config === null ? null : planThreads(config, machine.resources());
+}
+
+/** Returns what a server would offer without credentials; null without a configuration. */
+function openText(
+  { config }: ExaminedConfig['source'],
+  state: ExaminedState | null,
+): string | null {
+  return config === null ? null : openAccessText(config, state?.loaded.database.tree ?? null);
+}
+
+async function placeText(dir: string, ports: DiskPorts): Promise<string> {
+  const space = await spaceAt(dir, ports);
+  return space === null
+    ? `${dir}, does not exist yet`
+    : `${dir}, ${toBytesText(space.freeBytes)} free`;
+}
+
+function digestText({ loaded }: ExaminedState): string {
+  const { database, digestMismatchCount } = loaded;
+  if (!database.tree.digestEnabled) return 'off (digest.enabled=false)';
+  const verdict =
+    digestMismatchCount === 0
+      ? 'no difference from the logged digests'
+      : 'differs from the logged digests';
+  return `${hexText(database.tree.digest)}; ${verdict}`;
+}
+
+function findingText({ severity, topic, what, remedy }: Finding): string {
+  const line = `${severity.padEnd(7)}  ${topic}: ${what}`;
+  return remedy === null ? line : `${line}\n         -> ${remedy}`;
+}
+
+function verdictText(diagnosis: Diagnosis): string {
+  const [errors, warnings] = [diagnosis.count('error'), diagnosis.count('warning')];
+  const counts = [
+    ...(errors === 0 ? [] : [toPlural(errors, 'error')]),
+    ...(warnings === 0 ? [] : [toPlural(warnings, 'warning')]),
+  ];
+  if (diagnosis.preventsStart) return `okapi server would not start: ${counts.join(', ')}`;
+  if (errors > 0) return `okapi server would start, but fix the errors first: ${counts.join(', ')}`;
+  return `okapi server would start: ${counts.length === 0 ? 'no problems found' : counts.join(', ')}`;
+}
+
+function totalJson(
+  diagnosis: Diagnosis,
+  config: ExaminedConfig | null,
+  state: ExaminedState | null,
+  ports: DiskPorts,
+): Record<string, unknown> {
+  const threads = config === null ? null : threadsOf(config.source, ports);
+  const loaded = state?.loaded ?? null;
+  const tree = loaded?.database.tree ?? null;
+  return {
+    total: true,
+    starts: !diagnosis.preventsStart,
+    errors: diagnosis.count('error'),
+    warnings: diagnosis.count('warning'),
+    dataDir: config?.source.dataDir ?? null,
+    dataLogDir: config?.source.dataLogDir ?? null,
+    myid: config?.myid ?? null,
+    beyondApache: config?.source.config ? beyondApache(config.source.config) : null,
+    openToEverybody: config === null ? null : openText(config.source, state),
+    runningServer: loaded?.user ?? null,
+    from: loaded === null ? null : originText(loaded),
+    zxid: loaded === null ? null : hexText(loaded.database.lastProcessedZxid),
+    loadMs: state === null ? null : Math.round(state.loadMs),
+    znodes: tree === null ? null : tree.nodeCount - 1,
+    ephemerals: tree?.ephemeralCount ?? null,
+    containers: tree === null ? null : count(tree.containerPaths()),
+    ttls: tree === null ? null : count(tree.ttlPaths()),
+    sessions: loaded?.database.sessions.size ?? null,
+    digest: tree?.digestEnabled === true ? hexText(tree.digest) : null,
+    digestMismatches: loaded?.digestMismatchCount ?? null,
+    memoryBytes: state?.memoryBytes ?? null,
+    socketThreads: threads?.count ?? null,
+    socketThreadsReason: threads?.reason ?? null,
+    diskBytes: state?.diskBytes ?? null,
+    usedBytes: state?.usedBytes ?? null,
+    acceptedEpoch: state?.epochs?.accepted ?? null,
+    currentEpoch: state?.epochs?.current ?? null,
+  };
+}
+
+function count(items: Iterable<unknown>): number {
+  let number = 0;
+  for (const _ of items) number++;
+  return number;
+}

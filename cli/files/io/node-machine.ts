@@ -1,0 +1,100 @@
+import { randomBytes, randomInt } from 'node:crypto';
+import { constants } from 'node:fs';
+import { access, statfs } from 'node:fs/promises';
+import { tmpdir, totalmem } from 'node:os';
+import path from 'node:path';
+import { TcpNetwork } from '../../../election/io/tcp-network.ts';
+import { SaslNetwork } from '../../../election/sasl/sasl-network.ts';
+import { saslPeersOf } from '../../../election/sasl/sasl-peers.ts';
+import type { LoginError } from '../../../lib/kerberos/login-error.ts';
+import type { TicketError } from '../../../lib/kerberos/ticket-error.ts';
+import type { Log } from '../../../lib/log.ts';
+import type { SrvrAnswer } from '../../../server/admin/srvr-answer.ts';
+import type { ClientKerberos, EnsembleConfig } from '../../../server/config/config-type.ts';
+import { loadPeerKerberos, openPeerNetwork } from '../../../server/io/open-peer-network.ts';
+import { SystemClock } from '../../../server/io/system-clock.ts';
+import { SystemMachine } from '../../../server/io/system-machine.ts';
+import { CheckpointsUnavailableError } from '../../../storage/checkpoints-unavailable-error.ts';
+import { isLocalFileSystem } from '../../../storage/io/block-size.ts';
+import { probePlace } from '../../../storage/io/lmdb-probe.ts';
+import type { ClientPlace, ElectionNetworks, ToolMachine } from '../../command/disk-ports.ts';
+import { CommandError } from '../../command/exit.ts';
+import { askServerAt, askWordAt } from '../../connect/words/io/ask-place.ts';
+
+/** A running server replies at once. */
+const ANSWER_TIMEOUT_MS = 2000;
+/** Length of a nonce of SASL before its encoding. */
+const NONCE_BYTES = 30;
+
+/** This machine, and the permissions of this process on it. */
+export class NodeMachine extends SystemMachine implements ToolMachine {
+  get memoryBytes(): number {
+    // Without a limit the value is 0, or larger than any memory.
+    const limit = process.constrainedMemory?.() ?? 0;
+    return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
+  }
+
+  askServer(place: ClientPlace): Promise<SrvrAnswer> {
+    return askServerAt(place, ANSWER_TIMEOUT_MS);
+  }
+
+  async electionNetworks(ensemble: EnsembleConfig, log: Log): Promise<ElectionNetworks> {
+    const { tls, sasl } = ensemble;
+    const plain = new TcpNetwork();
+    const once = { ...ensemble, tls: tls && { ...tls, reloadsFiles: false } };
+    const opened = await openPeerNetwork(once, log).catch((error: Error) => {
+      throw new CommandError(error.message);
+    });
+    const ports = { network: opened ?? plain, clock: new SystemClock(), log };
+    const kerberos = await loadPeerKerberos(ensemble, null, log);
+    const newNonce = (): string => randomBytes(NONCE_BYTES).toString('base64');
+    const peers = sasl && saslPeersOf(sasl, kerberos, newNonce);
+    const secured = peers === null ? ports.network : new SaslNetwork(peers, 'election', ports);
+    return { secured, plain, newNonce: () => randomInt(0x1_0000_0000) };
+  }
+
+  async serviceKeyProblem(kerberos: ClientKerberos): Promise<LoginError | TicketError | null> {
+    const { tryServiceKeys } = await import('../../../server/io/try-service-keys.ts');
+    return tryServiceKeys(kerberos);
+  }
+
+  async peerTicketProblems(ensemble: EnsembleConfig): Promise<readonly LoginError[]> {
+    const kerberos = ensemble.sasl?.kerberos ?? null;
+    if (kerberos === null) return [];
+    const { tryPeerTickets } = await import('../../../server/io/open-peer-kerberos.ts');
+    return tryPeerTickets(kerberos, ensemble.quorum);
+  }
+
+  absolutePath(name: string): string {
+    return path.resolve(name);
+  }
+
+  askWord(place: ClientPlace, word: string): Promise<string | null> {
+    return askWordAt(place, word, ANSWER_TIMEOUT_MS);
+  }
+
+  async checkpointRefusal(dir: string): Promise<CheckpointsUnavailableError | null> {
+    const isAsked = await isUnusualPlace(dir);
+    for (const place of isAsked ? [tmpdir(), dir] : [tmpdir()]) {
+      const found = probePlace(place);
+      if (found === null) continue;
+      const { problem, code } = found;
+      return new CheckpointsUnavailableError({ path: dir, problem, code, stored: 'unknown' });
+    }
+    return null;
+  }
+}
+
+/**
+ * Whether a directory exists, is writable, and is on a network file system or one that is shared
+ * with a host.
+ */
+async function isUnusualPlace(dir: string): Promise<boolean> {
+  if (process.platform !== 'linux') return false;
+  try {
+    await access(dir, constants.W_OK | constants.X_OK);
+    return !isLocalFileSystem(await statfs(dir));
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,110 @@
+import type { Database } from '../../../storage/database.ts';
+import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
+import { EPOCH_FILES } from '../../../storage/recovery/epoch-files.ts';
+import { type SnapshotFile, writeSnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
+import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { CommandError } from '../../command/exit.ts';
+import { type DataSource, namesIn } from '../data-source.ts';
+import { fileKindOf } from '../file-kind.ts';
+import { dataDirectoriesOf } from '../load-data.ts';
+import { scanSnapshotFile } from './snapshot-scan.ts';
+
+/** @throws CommandError if the directory is not empty, or is a file */
+export async function checkIsFree(target: string, ports: DiskPorts): Promise<void> {
+  const names = await namesIn(target, ports);
+  if (names !== null && names.length > 0) {
+    throw new CommandError(
+      `${target} is not empty (it contains ${names[0]}); name a new or empty directory`,
+    );
+  }
+  if (names === null && (await fileKindOf(target, ports.disk)) !== 'missing') {
+    throw new CommandError(`${target} is a file; name a new or empty directory`);
+  }
+}
+
+export type NewDataDirectory = {
+  /** A path without files. */
+  readonly target: string;
+  /** Source of `myid` and the epoch files. */
+  readonly source: DataSource;
+  readonly compression: SnapshotCompression;
+};
+
+/**
+ * Writes a data directory on which a server can start: a snapshot file, which is read again as a
+ * server would, and copies of `myid` and the epochs.
+ *
+ * @returns the snapshot, and the names of the copies
+ * @throws CommandError if the snapshot cannot be read again; the disk's errors
+ */
+export async function writeDataDirectory(
+  database: Database,
+  options: NewDataDirectory,
+  ports: DiskPorts,
+): Promise<{ readonly file: SnapshotFile; readonly copied: readonly string[] }> {
+  const { target, source } = options;
+  const dir = `${target}/version-2`;
+  await ports.disk.makeDirectory(dir);
+  try {
+    // Writes the snapshot last, because servers ignore the directory without it.
+    const copied = await copySmallFiles(source, target, ports);
+    const file = await writeSnapshotOf(database, { ...options, dir }, ports);
+    return { file, copied };
+  } catch (error) {
+    ports.out.error(`${target} is incomplete; remove it before you try again`);
+    throw error;
+  }
+}
+
+/**
+ * Writes a snapshot file, and reads it again as a server would.
+ *
+ * @throws CommandError if it cannot be read again; the disk's errors
+ */
+export async function writeSnapshotOf(
+  database: Database,
+  options: { readonly dir: string; readonly compression: SnapshotCompression },
+  ports: DiskPorts,
+): Promise<SnapshotFile> {
+  // A server does not start if only one of the two sections is there. Without digests, both are
+  // omitted.
+  const namesLastZxid = database.tree.digestEnabled;
+  const file = await writeSnapshotFile(database, { ...options, namesLastZxid }, ports);
+  const { compression } = options;
+  const source = { kind: 'file', path: file.path, compression, zxid: file.zxid } as const;
+  const scan = await scanSnapshotFile(source, ports, { session() {}, acl() {}, node() {} });
+  if (scan.verdict !== 'different' && scan.nodeCount === file.nodeCount) return file;
+  throw new CommandError(
+    `${file.path} differs from what was written: the disk is unreliable; write to another disk`,
+  );
+}
+
+/** Returns the names of the files that existed. */
+async function copySmallFiles(
+  source: DataSource,
+  target: string,
+  ports: DiskPorts,
+): Promise<readonly string[]> {
+  const { snapDir } = dataDirectoriesOf(source);
+  const files: readonly (readonly [from: string, name: string])[] = [
+    [`${source.dataDir}/myid`, 'myid'],
+    ...EPOCH_FILES.map((name) => [`${snapDir}/${name}`, `version-2/${name}`] as const),
+  ];
+  const copied: string[] = [];
+  for (const [from, name] of files) {
+    if ((await fileKindOf(from, ports.disk)) === 'missing') continue;
+    await copy(from, `${target}/${name}`, ports);
+    copied.push(name.slice(name.lastIndexOf('/') + 1));
+  }
+  return copied;
+}
+
+async function copy(from: string, to: string, { disk }: DiskPorts): Promise<void> {
+  const file = await disk.openForReading(from);
+  try {
+    await writeNewFile(to, firstBytes(file, file.bytes), disk);
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,99 @@
+import type { Int64 } from 'jute-ts';
+import type { ACL } from '../../../protocol/generated/data.ts';
+import { isBelow } from '../../../protocol/path.ts';
+import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
+import type { SnapshotNode } from '../../../storage/tree/node-record.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { type Command, JSON_OPTION } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { Exit } from '../../command/exit.ts';
+import { toCountText } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { nodeJson, nodeText, SnapshotTables, treePathOf } from '../node-view.ts';
+import { pathFrom } from '../path-option.ts';
+import { scanSnapshot } from './snapshot-place.ts';
+import { findSnapshotSource, SNAPSHOT_WORD } from './snapshot-source.ts';
+import { countsText, digestText, totalJson } from './snapshot-text.ts';
+
+export const snapshotDump: Command = {
+  text: {
+    name: 'snapshot dump',
+    description:
+      'Prints the sessions and znodes of a snapshot, one on each line, with the Stat, and with the ' +
+      'ACL unless it is open to everyone. The snapshot can be of Okapi or of Apache ZooKeeper 3.4 to ' +
+      '3.9, plain, gz or snappy. Of a data directory the command prints the state that a server ' +
+      'would load; the server can be running.\n\n' +
+      'cversion is the stored value, the number of children ever created. The exit code is 1 if the ' +
+      'snapshot is damaged or its digest does not match its znodes.',
+    operands: [SNAPSHOT_WORD],
+    options: [
+      {
+        name: 'path',
+        value: 'path',
+        describe: 'print only this znode and its descendants, without sessions',
+      },
+      { name: 'data', value: null, describe: 'also print the data of znodes, as text or base64' },
+      JSON_OPTION,
+    ],
+    examples: [
+      ['snapshot dump version-2/snapshot.100000a3b', 'a snapshot file'],
+      ['snapshot dump zoo.cfg --path /app --data', 'a subtree of a server'],
+      ['snapshot dump /backup/snapshot.5.gz --json', 'for jq'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await context.openDisk();
+  const path = pathFrom(args);
+  const source = await findSnapshotSource(args.operand(0), args, ports);
+  const printer = new Printer(path, args, ports);
+  const scan = await scanSnapshot(source, ports, printer);
+  if (args.flag('json')) {
+    ports.out.json({ ...totalJson(scan), printed: printer.printedCount });
+  } else {
+    if (path !== null)
+      ports.out.line(`${toCountText(printer.printedCount)} of ${countsText(scan)}`);
+    else ports.out.line(countsText(scan));
+    if (scan.origin !== null) ports.out.line(`from ${scan.origin}`);
+    ports.out.line(`digest ${digestText(scan)}`);
+  }
+  return scan.verdict === 'different' ? Exit.FOUND_PROBLEM : Exit.FINE;
+}
+
+class Printer implements SnapshotSink {
+  printedCount = 0;
+  readonly #path: string | null;
+  readonly #ports: DiskPorts;
+  readonly #isJson: boolean;
+  readonly #withData: boolean;
+  readonly #tables: SnapshotTables = new SnapshotTables();
+
+  constructor(path: string | null, args: Arguments, ports: DiskPorts) {
+    this.#path = path;
+    this.#ports = ports;
+    this.#isJson = args.flag('json');
+    this.#withData = args.flag('data');
+  }
+
+  session(id: Int64, timeoutMs: number): void {
+    this.#tables.session(id, timeoutMs);
+    if (this.#path !== null) return;
+    if (this.#isJson) this.#ports.out.json({ session: hexText(id), timeoutMs });
+    else this.#ports.out.line(`session ${hexText(id)}  timeout ${timeoutMs} ms`);
+  }
+
+  acl(key: number, acl: readonly ACL[]): void {
+    this.#tables.acl(key, acl);
+  }
+
+  node(node: SnapshotNode): void {
+    if (this.#path !== null && !isBelow(treePathOf(node), this.#path)) return;
+    this.printedCount++;
+    const options = { tables: this.#tables, time: this.#ports.time, withData: this.#withData };
+    if (this.#isJson) this.#ports.out.json(nodeJson(node, options));
+    else this.#ports.out.line(nodeText(node, options));
+  }
+}

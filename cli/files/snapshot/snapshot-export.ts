@@ -1,0 +1,118 @@
+import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
+import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { type Command, JSON_OPTION } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { Exit } from '../../command/exit.ts';
+import { toBytesText, toPlural } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { DATA_SOURCE_WORD, type DataSource, findDataSource } from '../data-source.ts';
+import { type LoadedData, loadData } from '../load-data.ts';
+import { NO_LOGS_TEXT, originText, orphansText } from '../origin-text.ts';
+import { checkIsFree, writeDataDirectory } from './new-data-directory.ts';
+
+const COMPRESSIONS: readonly SnapshotCompression[] = ['none', 'gz', 'snappy'];
+
+export const snapshotExport: Command = {
+  text: {
+    name: 'snapshot export',
+    description:
+      'Writes the state of a server, with its sessions, to a new data directory: one snapshot file, ' +
+      'and copies of myid, acceptedEpoch and currentEpoch. Okapi and Apache ZooKeeper from 3.4 on ' +
+      'start on it. The original data does not change.\n\n' +
+      'If the server is running, the result is its state at one zxid, which is printed. To return to ' +
+      'Apache ZooKeeper without losing changes, stop the server first.',
+    operands: [
+      { name: 'data', describe: DATA_SOURCE_WORD },
+      { name: 'directory', describe: 'the new data directory; it must be empty or not exist' },
+    ],
+    options: [
+      {
+        name: 'compression',
+        value: 'kind',
+        choices: COMPRESSIONS,
+        describe:
+          'compress the snapshot (Apache ZooKeeper before 3.6 reads only uncompressed ones)',
+      },
+      {
+        name: 'without-digest',
+        value: null,
+        describe: 'omit the digest, for Apache ZooKeeper 3.9 with digest.enabled=false',
+      },
+      JSON_OPTION,
+    ],
+    examples: [
+      [
+        'snapshot export zoo.cfg /var/lib/zookeeper-new',
+        'then start a server with dataDir=/var/lib/zookeeper-new',
+      ],
+      ['snapshot export /var/lib/okapi /tmp/copy --compression gz', 'a compressed copy'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await context.openDisk();
+  const source = await findDataSource(args.operand(0), args, ports);
+  const target = args.operand(1);
+  await checkIsFree(target, ports);
+  const loaded = await loadData(source, ports, {
+    placesHold: true,
+    withoutDigest: args.flag('without-digest'),
+  });
+  const compression =
+    COMPRESSIONS.find((it) => it === args.text('compression')) ?? ('none' as const);
+  const options = { target, source, compression };
+  const { file, copied } = await writeDataDirectory(loaded.database, options, ports);
+  report({ source, target, loaded, file, copied }, args, ports);
+  return loaded.digestMismatchCount > 0 ? Exit.FOUND_PROBLEM : Exit.FINE;
+}
+
+type Exported = {
+  readonly source: DataSource;
+  readonly target: string;
+  readonly loaded: LoadedData;
+  readonly file: SnapshotFile;
+  readonly copied: readonly string[];
+};
+
+function report(exported: Exported, args: Arguments, { out }: DiskPorts): void {
+  const { source, target, loaded, file, copied } = exported;
+  const { database, user, orphans, digestMismatchCount } = loaded;
+  if (args.flag('json')) {
+    out.json({
+      directory: target,
+      file: file.path,
+      bytes: file.bytes,
+      zxid: hexText(file.zxid),
+      znodes: file.nodeCount,
+      sessions: database.sessions.size,
+      digest: database.tree.digestEnabled ? hexText(database.tree.digest) : null,
+      from: originText(loaded),
+      copied,
+      runningServer: user,
+      orphans: orphans.count,
+      digestMismatches: digestMismatchCount,
+    });
+    return;
+  }
+  const content = `${toPlural(file.nodeCount, 'znode')}, ${toPlural(database.sessions.size, 'session')}`;
+  out.line(`${file.path}: zxid ${hexText(file.zxid)}, ${content}, ${toBytesText(file.bytes)}`);
+  out.line(`source: ${originText(loaded)}`);
+  if (copied.length > 0) out.line(`also copied: ${copied.join(', ')}`);
+  if (loaded.mayLackLogs) out.line(NO_LOGS_TEXT);
+  if (orphans.count > 0) out.line(orphansText(orphans));
+  if (user !== null) {
+    out.line(
+      `${user} is running on ${source.dataDir}: the export contains its state at zxid ${hexText(file.zxid)}, and no later changes`,
+    );
+  }
+  if (digestMismatchCount > 0) {
+    out.error(
+      `the digest differs from the logged digest after ${toPlural(digestMismatchCount, 'txn')}; compare with another server of the ensemble (okapi snapshot compare)`,
+    );
+  }
+  out.line(`to start a server on it, set dataDir=${target}`);
+}

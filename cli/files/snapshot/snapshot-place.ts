@@ -1,0 +1,97 @@
+import type { Database } from '../../../storage/database.ts';
+import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { type LoadedData, loadData } from '../load-data.ts';
+import { originText } from '../origin-text.ts';
+import { type SnapshotScan, scanSnapshotFile } from './snapshot-scan.ts';
+import type { SnapshotSource } from './snapshot-source.ts';
+import { SnapshotTree } from './snapshot-tree.ts';
+
+/** Number of nodes between two points at which the output can drain. */
+const STEP_NODES = 4096;
+
+/**
+ * Reads a snapshot: a file, with one node at a time in memory, or the state that a server would
+ * load, which is loaded into memory.
+ *
+ * @throws SnapshotError; RecoveryError; the disk's errors; errors of the sink; OutputClosedError
+ */
+export async function scanSnapshot(
+  source: SnapshotSource,
+  ports: DiskPorts,
+  sink: SnapshotSink,
+): Promise<SnapshotScan> {
+  if (source.kind === 'file') return scanSnapshotFile(source, ports, sink);
+  const loaded = await loadData(source.data, ports, { placesHold: false });
+  await scanDatabase(loaded.database, ports, sink);
+  return scanOf(loaded);
+}
+
+/**
+ * Loads a snapshot into memory: the unchanged content of a file, or the state that a server would
+ * load.
+ *
+ * @throws SnapshotError; RecoveryError; the disk's errors; OutputClosedError
+ */
+export async function loadTree(
+  source: SnapshotSource,
+  ports: DiskPorts,
+): Promise<{ readonly database: Database; readonly scan: SnapshotScan }> {
+  if (source.kind === 'data') {
+    const loaded = await loadData(source.data, ports, { placesHold: false });
+    return { database: loaded.database, scan: scanOf(loaded) };
+  }
+  const tree = new SnapshotTree(source.path, ports.hashSeed);
+  const scan = await scanSnapshotFile(source, ports, tree);
+  tree.finish();
+  return { database: tree.database, scan };
+}
+
+async function scanDatabase(
+  database: Database,
+  ports: DiskPorts,
+  sink: SnapshotSink,
+): Promise<void> {
+  // Errors of the sink must not interrupt the cut, so they are thrown after the step.
+  const failures: unknown[] = [];
+  const cut = database.beginFullCut({
+    node: (image) => {
+      if (failures.length > 0) return;
+      try {
+        sink.node(image, 0);
+      } catch (error) {
+        failures.push(error);
+      }
+    },
+    removed: () => {},
+  });
+  for (const { id, timeoutMs } of cut.sessions) sink.session(id, timeoutMs);
+  for (const { key, acl } of cut.acls) sink.acl(key, acl);
+  for (let isDone = false; !isDone; ) {
+    isDone = cut.tree.step(STEP_NODES);
+    if (failures.length > 0) {
+      cut.tree.cancel();
+      throw failures[0];
+    }
+    await ports.out.drained();
+  }
+  cut.tree.keep();
+}
+
+function scanOf(loaded: LoadedData): SnapshotScan {
+  const { database, digestMismatchCount } = loaded;
+  const { tree } = database;
+  return {
+    zxid: database.lastProcessedZxid,
+    // ZooKeeper counts the root twice.
+    nodeCount: tree.nodeCount - 1,
+    sessionCount: database.sessions.size,
+    aclCount: tree.aclCount,
+    fileBytes: null,
+    bytes: null,
+    recorded: null,
+    digest: tree.digest,
+    verdict: digestMismatchCount > 0 ? 'different' : 'none',
+    origin: originText(loaded),
+  };
+}

@@ -1,0 +1,123 @@
+import { parseConnectString } from '../../../client/connect-string.ts';
+import { compareInt64, int64FromHex } from '../../../protocol/int64.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
+import { addressText } from '../../../server/ensemble/address.ts';
+import { examineMember } from '../../../server/ensemble/member-answer.ts';
+import { namedServers } from '../../../server/ensemble/named-servers.ts';
+import { removeIfThere, syncDirectoryOf } from '../../../storage/disk/disk-promises.ts';
+import { writeNewFile } from '../../../storage/disk/new-file.ts';
+import { temporaryPath } from '../../../storage/disk/replace-file.ts';
+import { snapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Command } from '../../command/command.ts';
+import {
+  type Context,
+  DEFAULT_SERVER,
+  type Download,
+  openTargetPorts,
+  type Target,
+} from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
+import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { refusalText } from '../../connect/server-command.ts';
+import { toBytesText, toPlural } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { checkIsFree } from './new-data-directory.ts';
+import { type SnapshotScan, scanSnapshotFile } from './snapshot-scan.ts';
+import { compressionOf } from './snapshot-source.ts';
+
+export const snapshotSave: Command = {
+  text: {
+    name: 'snapshot save',
+    description:
+      'Copies the present state of a running Okapi server over the network into a new data ' +
+      'directory. It reads the copy again, and verifies its checksums and its digest. Of several ' +
+      'servers, it takes the first that has a quorum. okapi restore accepts the directory as a ' +
+      `backup.\n\n${NEEDS_AUTHORIZATION}`,
+    operands: [
+      { name: 'directory', describe: 'the new data directory; it must be empty or not exist' },
+    ],
+    options: SERVER_OPTIONS,
+    examples: [
+      ['snapshot save /backup/monday -s zk1,zk2 --token-file token', 'without access to the disk'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await context.openDisk();
+  const directory = args.operand(0);
+  await checkIsFree(directory, ports);
+  const target = await openTargetPorts(args, context);
+  const server = await firstWithQuorum(target);
+  const { zxid, file, scan } = await target.download(
+    '/commands/snapshot',
+    server,
+    async (reply) => {
+      // A server without a leader refuses with the status 200.
+      const zxid = int64FromHex(String(reply.headers['last_zxid']).replace(/^0x/, ''));
+      if (zxid !== undefined) return { zxid, ...(await store(reply, { directory, zxid }, ports)) };
+      const reason = refusalText({ status: reply.status, text: await reply.text() });
+      throw new CommandError(`${server} sends no snapshot: ${reason}`);
+    },
+  );
+  const { nodeCount: znodes, sessionCount: sessions, fileBytes: bytes } = scan;
+  const hasDigest = scan.verdict === 'equal';
+  if (args.flag('json')) {
+    const digest = hasDigest ? hexText(scan.digest) : null;
+    ports.out.json({ server, file, bytes, zxid: hexText(zxid), znodes, sessions, digest });
+    return Exit.FINE;
+  }
+  const content = `${toPlural(znodes, 'znode')}, ${toPlural(sessions, 'session')}`;
+  ports.out.line(`saved zxid ${hexText(zxid)} of ${server}: ${content}, ${toBytesText(bytes!)}`);
+  ports.out.line(`verified: checksums${hasDigest ? ' and digest' : '; it has no digest'}`);
+  return Exit.FINE;
+}
+
+/** A read-only server would send an old state, and a witness an empty one. */
+async function firstWithQuorum({ connectString, servers }: Target): Promise<string> {
+  const named = parseConnectString(connectString ?? DEFAULT_SERVER).endpoints;
+  const reasons: string[] = [];
+  for (const address of await namedServers(named, servers)) {
+    const answer = await examineMember((word) => servers.askWord(address, word));
+    const role = answer.kind === 'serves' ? answer.facts.role : null;
+    if (role !== null && role !== 'read-only' && role !== 'witness') return addressText(address);
+    const reason = answer.kind === 'serves' ? `has the mode ${role}` : answer.why;
+    reasons.push(`${addressText(address)} ${reason}`);
+  }
+  throw new CommandError(
+    `cannot save a snapshot: ${reasons.join(', ')}; name a server with data and a quorum`,
+  );
+}
+
+/** Writes a snapshot, which gets its name when it is verified. Leaves no file after an error. */
+async function store(
+  { body }: Download,
+  { directory, zxid }: { readonly directory: string; readonly zxid: Zxid },
+  ports: DiskPorts,
+): Promise<{ readonly file: string; readonly scan: SnapshotScan }> {
+  const { disk } = ports;
+  const path = temporaryPath(`${directory}/snapshot`);
+  await disk.makeDirectory(directory);
+  try {
+    await writeNewFile(path, body, disk);
+    const compression = await compressionOf(path, ports);
+    const sink = { session(): void {}, acl(): void {}, node(): void {} };
+    const scan = await scanSnapshotFile({ kind: 'file', path, compression, zxid }, ports, sink);
+    // Apache's server can include later txns, which only its log would complete.
+    if (scan.verdict === 'different' || compareInt64(scan.recorded?.zxid ?? zxid, zxid) > 0) {
+      throw new CommandError(
+        `cannot use the snapshot: its digest is not that of zxid ${hexText(zxid)}; save that of another member, or use okapi backup`,
+      );
+    }
+    const file = `${directory}/version-2/${snapshotFileName({ zxid, compression })}`;
+    await disk.makeDirectory(`${directory}/version-2`);
+    await disk.rename(path, file);
+    await syncDirectoryOf(disk, file);
+    return { file, scan };
+  } finally {
+    await removeIfThere(disk, path);
+  }
+}

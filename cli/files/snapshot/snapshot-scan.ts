@@ -1,0 +1,166 @@
+import type { Int64 } from 'jute-ts';
+import type { ACL } from '../../../protocol/generated/data.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import type { SnapshotDigest } from '../../../storage/snapshot/snapshot-format.ts';
+import { SnapshotReader, type SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
+import {
+  type Chunks,
+  decompressed,
+  fileChunks,
+} from '../../../storage/snapshot/snapshot-stream.ts';
+import { crc32Bytes, crc32Int } from '../../../storage/tree/crc32.ts';
+import { DigestSum, isExcluded } from '../../../storage/tree/digest.ts';
+import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
+import { DIGEST_VERSION } from '../../../storage/txn/txn-codec.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { baseName } from '../file-kind.ts';
+import type { SnapshotFileSource } from './snapshot-source.ts';
+
+/**
+ * Result of comparing the recorded digest with that of the nodes:
+ *
+ * - 'equal', 'different': both are of the same txn.
+ * - 'later': the recorded digest is of a later txn, because the tree changed during the snapshot.
+ *   The tree has this digest only after the logs are replayed.
+ * - 'none': there is no recorded digest, or it has another version.
+ */
+export type ScanVerdict = 'equal' | 'different' | 'later' | 'none';
+
+/** Summary of a snapshot. */
+export type SnapshotScan = {
+  readonly zxid: Int64 | null;
+  readonly nodeCount: number;
+  readonly sessionCount: number;
+  readonly aclCount: number;
+  /** Size of the file; null if there is none. */
+  readonly fileBytes: number | null;
+  /** Size of the uncompressed content; null if there is no file. */
+  readonly bytes: number | null;
+  /** Digest in the snapshot; null if there is none. */
+  readonly recorded: SnapshotDigest | null;
+  /** Digest of the nodes. */
+  readonly digest: Int64;
+  readonly verdict: ScanVerdict;
+  /** Sources of the state if it is not from a single file; see `originText`. */
+  readonly origin: string | null;
+};
+
+/**
+ * Reads a snapshot file, with one node at a time in memory, and computes the digest of its nodes.
+ * Nodes can have ACL keys that are not in the table: Apache's server writes such files if a list is
+ * new during the snapshot.
+ *
+ * @throws SnapshotError; the disk's errors; errors of the sink; OutputClosedError
+ */
+export async function scanSnapshotFile(
+  source: SnapshotFileSource,
+  ports: Pick<DiskPorts, 'disk' | 'gzip' | 'progress' | 'out'>,
+  sink: SnapshotSink,
+): Promise<SnapshotScan> {
+  const { path, compression, zxid } = source;
+  const file = await ports.disk.openForReading(path);
+  const summing = new SummingSink(sink);
+  const reader = new SnapshotReader(summing, { file: path, allowUnknownAcls: true });
+  ports.progress.begin(`reading ${baseName(path)}`, file.bytes);
+  try {
+    const read = counted(fileChunks(file), (bytes) => ports.progress.advance(bytes));
+    for await (const chunk of decompressed(read, compression, { gzip: ports.gzip, file: path })) {
+      reader.push(chunk);
+      await ports.out.drained();
+    }
+    const { nodeCount, sessionCount, aclCount, bytes, digest: recorded } = reader.end();
+    const digest = summing.digest;
+    const verdict = verdictOf(recorded, digest, zxid);
+    const counts = { nodeCount, sessionCount, aclCount };
+    return {
+      zxid,
+      ...counts,
+      fileBytes: file.bytes,
+      bytes,
+      recorded,
+      digest,
+      verdict,
+      origin: null,
+    };
+  } finally {
+    ports.progress.end();
+    await file.close();
+  }
+}
+
+/** @param zxid of the snapshot; null if it is unknown */
+export function verdictOf(
+  recorded: SnapshotDigest | null,
+  digest: Int64,
+  zxid: Int64 | null,
+): ScanVerdict {
+  if (recorded === null || recorded.version !== DIGEST_VERSION) return 'none';
+  // Apache's server has no digest before its first txn, and writes 0.
+  if (equalInt64(recorded.zxid, INT64_ZERO)) return 'none';
+  if (equalInt64(recorded.value, digest)) return 'equal';
+  if (zxid === null) return 'later';
+  const order = compareInt64(recorded.zxid, zxid);
+  // The name of a new leader's snapshot has zxid 0 of its epoch, for which there is no digest yet.
+  if (order < 0) return 'none';
+  return order > 0 ? 'later' : 'different';
+}
+
+async function* counted(chunks: Chunks, onBytes: (bytes: number) => void): AsyncGenerator<Buffer> {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    yield chunk;
+    onBytes(bytes);
+  }
+}
+
+/** Forwards everything to another sink, and sums the digests of the nodes. */
+export class SummingSink implements SnapshotSink {
+  readonly #sink: SnapshotSink;
+  readonly #sum: DigestSum = new DigestSum();
+
+  constructor(sink: SnapshotSink) {
+    this.#sink = sink;
+  }
+
+  get digest(): Int64 {
+    return this.#sum.value;
+  }
+
+  session(id: Int64, timeoutMs: number): void {
+    this.#sink.session(id, timeoutMs);
+  }
+
+  acl(key: number, acl: readonly ACL[]): void {
+    this.#sink.acl(key, acl);
+  }
+
+  node(node: SnapshotNode, offset: number): void {
+    if (!isExcluded(node)) this.#sum.add(digestOf(node));
+    this.#sink.node(node, offset);
+  }
+}
+
+/** As `nodeDigestOf` of digest.ts, for bytes. */
+function digestOf({
+  bytes,
+  pathAt,
+  pathBytes,
+  dataAt,
+  dataBytes,
+  stat,
+  statAt,
+}: SnapshotNode): number {
+  let crc = crc32Bytes(0, bytes, pathAt, pathAt + pathBytes);
+  if (dataBytes > 0) crc = crc32Bytes(crc, bytes, dataAt, dataAt + dataBytes);
+  crc = crc32Ints(crc, stat, statAt, 16);
+  crc = crc32Ints(crc, stat, statAt + PersistedOffset.PZXID, 8);
+  // The fields from ctime to ephemeralOwner have the same order as in the digest.
+  return crc32Ints(crc, stat, statAt + 16, PersistedOffset.PZXID - 16) >>> 0;
+}
+
+function crc32Ints(start: number, view: DataView, at: number, bytes: number): number {
+  let crc = start;
+  for (let i = 0; i < bytes; i += 4) crc = crc32Int(crc, view.getInt32(at + i));
+  return crc;
+}

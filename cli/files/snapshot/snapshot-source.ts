@@ -1,0 +1,87 @@
+import type { Int64 } from 'jute-ts';
+import { SNAPPY_MAGIC } from '../../../storage/snapshot/snappy-stream.ts';
+import {
+  parseSnapshotFileName,
+  type SnapshotCompression,
+} from '../../../storage/snapshot/snapshot-format.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Operand } from '../../command/command.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { CommandError } from '../../command/exit.ts';
+import { type DataSource, findDataSource, namesIn } from '../data-source.ts';
+import { baseName, fileKindOf } from '../file-kind.ts';
+
+export const SNAPSHOT_WORD: Operand = {
+  name: 'snapshot',
+  describe:
+    'a snapshot file; or, for the state that a server would load, its data directory or zoo.cfg',
+};
+
+/** A snapshot file to read. */
+export type SnapshotFileSource = {
+  readonly kind: 'file';
+  readonly path: string;
+  /** Compression according to the content, not the name. */
+  readonly compression: SnapshotCompression;
+  /** Zxid in the file name; null if there is none. */
+  readonly zxid: Int64 | null;
+};
+
+/** A snapshot to read: one file, or the state that a server with these directories would load. */
+export type SnapshotSource =
+  | SnapshotFileSource
+  | { readonly kind: 'data'; readonly path: string; readonly data: DataSource };
+
+/**
+ * Finds the snapshot that `place` names.
+ *
+ * @throws CommandError if there is none; ConfigError
+ */
+export async function findSnapshotSource(
+  place: string,
+  args: Arguments,
+  ports: DiskPorts,
+): Promise<SnapshotSource> {
+  if ((await namesIn(place, ports)) !== null) return dataSource(place, args, ports);
+  const kind = await fileKindOf(place, ports.disk);
+  if (kind === 'snapshot' || kind === 'compressed') {
+    const compression = await compressionOf(place, ports);
+    return { kind: 'file', path: place, compression, zxid: zxidOfName(place) };
+  }
+  if (kind === 'txn log') {
+    throw new CommandError(`${place} is a txn log, not a snapshot; use okapi txnlog dump ${place}`);
+  }
+  // A damaged or empty snapshot has no magic number; the reader reports its actual content.
+  if (kind === 'other' && baseName(place).startsWith('snapshot.')) {
+    return { kind: 'file', path: place, compression: 'none', zxid: zxidOfName(place) };
+  }
+  return dataSource(place, args, ports);
+}
+
+async function dataSource(
+  place: string,
+  args: Arguments,
+  ports: DiskPorts,
+): Promise<SnapshotSource> {
+  return { kind: 'data', path: place, data: await findDataSource(place, args, ports) };
+}
+
+function zxidOfName(path: string): Int64 | null {
+  return parseSnapshotFileName(baseName(path))?.zxid ?? null;
+}
+
+/** Returns the compression of a file, by its first bytes. */
+export async function compressionOf(
+  path: string,
+  { disk }: Pick<DiskPorts, 'disk'>,
+): Promise<SnapshotCompression> {
+  const file = await disk.openForReading(path);
+  try {
+    const start = Buffer.alloc(SNAPPY_MAGIC.length);
+    await file.read(start, 0, start.length, 0);
+    if (start.equals(SNAPPY_MAGIC)) return 'snappy';
+    return start[0] === 0x1f && start[1] === 0x8b ? 'gz' : 'none';
+  } finally {
+    await file.close();
+  }
+}

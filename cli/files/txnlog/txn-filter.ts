@@ -1,0 +1,85 @@
+import type { Int64 } from 'jute-ts';
+import { compareInt64, equalInt64, int64ToNumber } from '../../../protocol/int64.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
+import { isBelow } from '../../../protocol/path.ts';
+import type { Txn, TxnOp } from '../../../storage/txn/txn-codec.ts';
+import { type Arguments, parseId } from '../../command/arguments.ts';
+import type { CommandOption } from '../../command/command.ts';
+import { InvocationError } from '../../command/exit.ts';
+import { MOMENT_FORM, type Moment, parseMoment } from '../../command/moment.ts';
+import type { WallClock } from '../../output/output.ts';
+import { pathFrom } from '../path-option.ts';
+import { isTypeName, pathsOf, typeName } from './txn-view.ts';
+
+/** Selects txns; a null field selects all. */
+export type TxnFilter = {
+  readonly from: Int64 | null;
+  readonly to: Int64 | null;
+  readonly since: Moment | null;
+  readonly until: Moment | null;
+  readonly path: string | null;
+  readonly session: Int64 | null;
+  readonly types: ReadonlySet<string> | null;
+};
+
+export const FILTER_OPTIONS: readonly CommandOption[] = [
+  { name: 'from', value: 'zxid', describe: 'only txns from this zxid on' },
+  { name: 'to', value: 'zxid', describe: 'only txns up to this zxid' },
+  { name: 'since', value: 'time', describe: `only txns from this time on, ${MOMENT_FORM}` },
+  { name: 'until', value: 'time', describe: 'only txns up to this time' },
+  { name: 'path', value: 'path', describe: 'only txns on this znode or its descendants' },
+  { name: 'session', value: 'id', describe: 'only txns of this session' },
+  { name: 'type', value: 'names', describe: 'only these types, as in create,multi,error' },
+];
+
+/** @throws InvocationError */
+export function filterFrom(args: Arguments, time: WallClock): TxnFilter {
+  const [since, until] = [args.text('since'), args.text('until')];
+  const session = args.text('session');
+  return {
+    from: args.zxid('from'),
+    to: args.zxid('to'),
+    since: since === null ? null : parseMoment(since, '--since', time),
+    until: until === null ? null : parseMoment(until, '--until', time, { allowsFuture: true }),
+    path: pathFrom(args),
+    session: session === null ? null : parseId(session, `--session ${session}`, 'session id'),
+    types: typesFrom(args.text('type')),
+  };
+}
+
+/** Whether a txn is within the range of zxids, which needs no decoding. */
+export function isWithin(filter: TxnFilter, zxid: Int64): boolean {
+  if (filter.from !== null && compareInt64(zxid, filter.from) < 0) return false;
+  return filter.to === null || compareInt64(zxid, filter.to) <= 0;
+}
+
+/** Whether the other conditions select a txn. */
+export function isWanted(filter: TxnFilter, txn: Txn): boolean {
+  const { path, session, types, since, until } = filter;
+  if (since !== null && compareWith(txn, since) < 0) return false;
+  if (until !== null && compareWith(txn, until) > 0) return false;
+  if (session !== null && !equalInt64(session, txn.header.clientId)) return false;
+  if (types !== null && !typesOf(txn).some((type) => types.has(typeName(type)))) return false;
+  return path === null || pathsOf(txn).some((it) => it !== null && isBelow(it, path));
+}
+
+function compareWith({ header }: Txn, moment: Moment): number {
+  if (moment.kind === 'zxid') return compareInt64(header.zxid, moment.zxid);
+  return int64ToNumber(header.time) - moment.ms;
+}
+
+/** Returns the types of a txn: for a multi, its own type and those of its operations. */
+function typesOf(op: TxnOp): readonly number[] {
+  if (op.type !== OpCode.multi) return [op.type];
+  return [op.type, ...op.body.ops.map((part) => part.type)];
+}
+
+function typesFrom(text: string | null): ReadonlySet<string> | null {
+  if (text === null) return null;
+  const names = text.split(',').map((name) => name.trim());
+  const unknown = names.find((name) => !isTypeName(name));
+  if (unknown === undefined) return new Set(names);
+  throw new InvocationError(
+    `--type ${unknown} is unknown; choose from create, create2, createContainer, createTTL, delete, deleteContainer, setData, setACL, multi, check, reconfig, createSession, closeSession and error`,
+  );
+}

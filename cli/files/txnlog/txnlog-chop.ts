@@ -1,0 +1,215 @@
+import type { Int64 } from 'jute-ts';
+import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
+import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
+import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
+import { keepBeginning } from '../../../storage/log/truncate-log.ts';
+import type { Disk } from '../../../storage/ports.ts';
+import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { type Command, JSON_OPTION } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { namesIn } from '../data-source.ts';
+import { baseName, directoryOf, fileKindOf } from '../file-kind.ts';
+import { type ScanEnd, scanLog } from './txnlog-scan.ts';
+
+export const txnlogChop: Command = {
+  text: {
+    name: 'txnlog chop',
+    description:
+      'Writes a copy of a log that ends with the txn of a given zxid, which the log must contain. ' +
+      'The original does not change, unless you use --in-place; then the command keeps a copy of ' +
+      'it.\n\n' +
+      'Servers ignore the new file under its default name. To use it, replace the log with it, and ' +
+      'remove later logs, later snapshots and the checkpoint. --in-place fails while an Okapi server ' +
+      'is running. Apache ZooKeeper does not lock its directory: stop it yourself.',
+    operands: [{ name: 'log', describe: 'a log file' }],
+    options: [
+      {
+        name: 'after',
+        value: 'zxid',
+        required: true,
+        describe: 'the last txn to keep, as in 0x100000001; required',
+      },
+      {
+        name: 'out',
+        value: 'file',
+        conflicts: 'in-place',
+        describe: 'the new file; default: chopped.<name> beside the log',
+      },
+      {
+        name: 'in-place',
+        value: null,
+        describe: 'truncate the log itself, and keep a copy as before-chop.<name>',
+      },
+      JSON_OPTION,
+    ],
+    examples: [
+      ['txnlog chop log.1 --after 0x3e8', 'writes chopped.log.1'],
+      [
+        'txnlog chop log.1 --after 0x3e8 --out /restore/version-2/log.1',
+        'writes log.1 in another directory',
+      ],
+      ['txnlog chop log.1 --after 0x3e8 --in-place', 'only while the server is stopped'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await context.openDisk();
+  const path = args.operand(0);
+  const after = args.zxid('after')!;
+  await checkIsLog(path, ports.disk);
+  if (!args.flag('in-place')) {
+    const target = args.text('out') ?? beside(path, 'chopped');
+    return report(
+      await chop(path, after, target, ports),
+      { path, target, kept: null },
+      args,
+      ports,
+    );
+  }
+  const directory = directoryOf(path);
+  await lock(directory, ports.disk);
+  try {
+    const kept = beside(path, 'before-chop');
+    const chopped = await findCut(path, after, ports);
+    await copy(path, chopped.fileBytes, kept, ports);
+    await keepBeginning(path, chopped.bytes, ports.disk);
+    return await report(chopped, { path, target: path, kept }, args, ports);
+  } finally {
+    await new Promise<void>((resolve) => ports.disk.unlockDirectory(directory, () => resolve()));
+  }
+}
+
+type Cut = {
+  /** Size in bytes of the kept part. */
+  readonly bytes: number;
+  readonly fileBytes: number;
+  readonly keptCount: number;
+  readonly droppedCount: number;
+};
+
+async function chop(path: string, after: Int64, target: string, ports: DiskPorts): Promise<Cut> {
+  const cut = await findCut(path, after, ports);
+  await copy(path, cut.bytes, target, ports);
+  return cut;
+}
+
+/** Finds the end of the txn `after`. */
+async function findCut(path: string, after: Int64, ports: DiskPorts): Promise<Cut> {
+  const seen = { count: 0, keptCount: 0, hasAfter: false };
+  const zxids: { first?: Int64; last?: Int64; cutAt?: number } = {};
+  const end: ScanEnd = await scanLog(path, { afterZxid: INT64_MINUS_ONE }, ports, (entry) => {
+    seen.count++;
+    zxids.first ??= entry.zxid;
+    zxids.last = entry.zxid;
+    if (equalInt64(entry.zxid, after)) seen.hasAfter = true;
+    // A repeated entry belongs to the kept part if no later zxid precedes it.
+    if (compareInt64(entry.zxid, after) > 0) zxids.cutAt ??= entry.offset;
+    if (zxids.cutAt === undefined) seen.keptCount++;
+  });
+  if (seen.hasAfter) {
+    return {
+      bytes: zxids.cutAt ?? end.offset,
+      fileBytes: end.fileBytes,
+      keptCount: seen.keptCount,
+      droppedCount: seen.count - seen.keptCount,
+    };
+  }
+  const { first, last } = zxids;
+  const has =
+    first === undefined || last === undefined ? 'no txn' : `${hexText(first)} to ${hexText(last)}`;
+  const damage = end.kind === 'damaged' ? `. The rest is unreadable: ${end.problem}` : '';
+  throw new CommandError(
+    `${path} does not contain zxid ${hexText(after)}: it has ${has}; okapi txnlog dump lists all txns${damage}`,
+  );
+}
+
+async function copy(path: string, bytes: number, target: string, ports: DiskPorts): Promise<void> {
+  const file = await ports.disk.openForReading(path);
+  try {
+    await writeNewFile(target, firstBytes(file, bytes), ports.disk);
+  } finally {
+    await file.close();
+  }
+}
+
+async function checkIsLog(path: string, disk: Disk): Promise<void> {
+  const kind = await fileKindOf(path, disk);
+  if (kind === 'txn log') return;
+  if (kind === 'missing') throw new CommandError(`${path} does not exist; name a log file`);
+  const what = kind === 'directory' ? 'a directory' : 'not a txn log: it does not begin with ZKLG';
+  throw new CommandError(`${path} is ${what}; name a log file, as in log.100000001`);
+}
+
+/**
+ * Returns a name beside the file that no server reads. Apache ZooKeeper reads any name that begins
+ * with `log.<zxid>`.
+ */
+function beside(path: string, prefix: string): string {
+  const directory = path.includes('/') ? path.slice(0, path.lastIndexOf('/') + 1) : '';
+  return `${directory}${prefix}.${baseName(path)}`;
+}
+
+async function lock(directory: string, disk: Disk): Promise<void> {
+  try {
+    await disk.lockDirectory(directory);
+  } catch (error) {
+    if ((error as { code?: unknown }).code !== 'EBUSY') throw error;
+    throw new CommandError(
+      `${directory} is in use by a server (${(error as Error).message}); stop it first, or write a new file with --out`,
+    );
+  }
+}
+
+async function report(
+  cut: Cut,
+  files: { readonly path: string; readonly target: string; readonly kept: string | null },
+  args: Arguments,
+  ports: DiskPorts,
+): Promise<Exit> {
+  const { path, target, kept } = files;
+  const later = await filesAfter(path, args.zxid('after')!, ports);
+  if (args.flag('json')) {
+    ports.out.json({
+      file: target,
+      keptTxns: cut.keptCount,
+      droppedTxns: cut.droppedCount,
+      copy: kept,
+      later,
+    });
+    return Exit.FINE;
+  }
+  ports.out.line(
+    `${target} ends with zxid ${hexText(args.zxid('after')!)}: ${toPlural(cut.keptCount, 'txn')} kept, ${cut.droppedCount} dropped`,
+  );
+  if (kept !== null) ports.out.line(`${kept} is a copy of the original log`);
+  if (later.length > 0) {
+    ports.out.line(`These files contain later txns. Move them away before a server starts here:`);
+    for (const name of later) ports.out.line(`  ${name}`);
+  }
+  return Exit.FINE;
+}
+
+/**
+ * Returns the files beside the log with txns after `after`: later logs, later snapshots, and the
+ * checkpoint.
+ */
+async function filesAfter(path: string, after: Int64, ports: DiskPorts): Promise<string[]> {
+  const directory = directoryOf(path);
+  const names = (await namesIn(directory, ports)) ?? [];
+  return names
+    .filter((name) => {
+      if (name === baseName(path)) return false;
+      if (name === 'checkpoint') return true;
+      const zxid = zxidOfLogFile(name) ?? parseSnapshotFileName(name)?.zxid ?? null;
+      return zxid !== null && compareInt64(zxid, after) > 0;
+    })
+    .sort()
+    .map((name) => `${directory}/${name}`);
+}

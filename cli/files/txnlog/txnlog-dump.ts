@@ -1,0 +1,157 @@
+import type { Int64 } from 'jute-ts';
+import { compareInt64, INT64_MINUS_ONE, int64ToNumber } from '../../../protocol/int64.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import { type Command, JSON_OPTION } from '../../command/command.ts';
+import type { Context } from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { Exit } from '../../command/exit.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { hexText } from '../../output/value-text.ts';
+import { baseName } from '../file-kind.ts';
+import { FILTER_OPTIONS, filterFrom, isWanted, isWithin, type TxnFilter } from './txn-filter.ts';
+import { headerText, opText } from './txn-text.ts';
+import { decodeEntry, headerJson, opJson } from './txn-view.ts';
+import { findLogFiles, LOG_WORD } from './txnlog-files.ts';
+import { type ScanEnd, type ScannedEntry, scanLog } from './txnlog-scan.ts';
+
+export const txnlogDump: Command = {
+  text: {
+    name: 'txnlog dump',
+    description:
+      'Prints the txns of logs of Okapi or Apache ZooKeeper 3.4 to 3.9, one on each line: time, ' +
+      'zxid, session, cxid, type and changes. A server can be writing to the log. The exit code is 1 ' +
+      'if a log is damaged.',
+    operands: [LOG_WORD],
+    options: [
+      ...FILTER_OPTIONS,
+      { name: 'data', value: null, describe: 'also print the data of znodes, as text or base64' },
+      JSON_OPTION,
+    ],
+    examples: [
+      ['txnlog dump /var/lib/zookeeper', 'all logs of a data directory'],
+      [
+        'txnlog dump log.100000001 --path /app --type delete,multi',
+        'who deleted something below /app',
+      ],
+      ['txnlog dump zoo.cfg --from 0x2000003e8 --data --json', 'for jq'],
+    ],
+  },
+  run,
+};
+
+async function run(args: Arguments, context: Context): Promise<Exit> {
+  const ports = await context.openDisk();
+  const filter = filterFrom(args, ports.time);
+  const printer = new TxnPrinter(filter, args, ports);
+  const { logs } = await findLogFiles(args.operand(0), args, ports);
+  let exit: Exit = Exit.FINE;
+  let afterZxid: Int64 = INT64_MINUS_ONE;
+  for (const [index, { path }] of logs.entries()) {
+    if (isBefore(filter, logs[index + 1]?.zxid) || isAfter(filter, logs[index]?.zxid)) continue;
+    const end = await scanLog(path, { afterZxid }, ports, (entry) => {
+      if (compareInt64(entry.zxid, afterZxid) > 0) afterZxid = entry.zxid;
+      printer.entry(path, entry);
+    });
+    printer.end(path, end, index === logs.length - 1);
+    if (end.kind === 'damaged') exit = Exit.FOUND_PROBLEM;
+  }
+  printer.total();
+  return printer.unreadableCount > 0 ? Exit.FOUND_PROBLEM : exit;
+}
+
+/**
+ * Whether a file can be skipped because the next one begins at or before the first selected zxid.
+ */
+function isBefore({ from }: TxnFilter, next: Int64 | null | undefined): boolean {
+  return from !== null && next !== null && next !== undefined && compareInt64(next, from) <= 0;
+}
+
+function isAfter({ to }: TxnFilter, zxid: Int64 | null | undefined): boolean {
+  return to !== null && zxid !== null && zxid !== undefined && compareInt64(zxid, to) > 0;
+}
+
+class TxnPrinter {
+  unreadableCount = 0;
+  readonly #filter: TxnFilter;
+  readonly #ports: DiskPorts;
+  readonly #isJson: boolean;
+  readonly #withData: boolean;
+  #count = 0;
+  #printedCount = 0;
+  #fileCount = 0;
+
+  constructor(filter: TxnFilter, args: Arguments, ports: DiskPorts) {
+    this.#filter = filter;
+    this.#ports = ports;
+    this.#isJson = args.flag('json');
+    this.#withData = args.flag('data');
+  }
+
+  entry(path: string, { zxid, bytes, offset }: ScannedEntry): void {
+    this.#count++;
+    if (!isWithin(this.#filter, zxid)) return;
+    const decoded = decodeEntry(bytes);
+    if (decoded.kind === 'unreadable') {
+      this.#unreadable({ path, zxid, offset, problem: decoded.problem });
+      return;
+    }
+    const { txn, digest } = decoded;
+    if (!isWanted(this.#filter, txn)) return;
+    this.#printedCount++;
+    const time = this.#ports.time.format(int64ToNumber(txn.header.time));
+    if (!this.#isJson) {
+      this.#ports.out.line(
+        `${headerText(txn.header, time)}  ${opText(txn, this.#withData)}`.trimEnd(),
+      );
+      return;
+    }
+    this.#ports.out.json({
+      ...headerJson(txn.header, time),
+      ...opJson(txn, this.#withData),
+      digest: digest === null ? null : hexText(digest.treeDigest),
+      file: path,
+      offset,
+      bytes: bytes.length,
+    });
+  }
+
+  end(path: string, end: ScanEnd, isLast: boolean): void {
+    this.#fileCount++;
+    if (end.kind === 'damaged') {
+      this.#ports.out.error(end.problem);
+    } else if (end.kind === 'torn') {
+      const why = isLast
+        ? 'a write that a crash interrupted, or that is in progress'
+        : 'as after a crash; the next file continues from there';
+      this.#note(
+        `${path} ends with an incomplete write at offset ${end.offset}: ${end.problem} (${why})`,
+      );
+    } else if (end.kind === 'empty') {
+      this.#note(`${path} is empty`);
+    }
+  }
+
+  total(): void {
+    if (this.#isJson) return;
+    const all = toPlural(this.#count, 'txn');
+    const shown = this.#printedCount === this.#count ? all : `${this.#printedCount} of ${all}`;
+    this.#ports.out.line(`${shown} in ${toPlural(this.#fileCount, 'file')}`);
+  }
+
+  #note(text: string): void {
+    if (!this.#isJson) this.#ports.out.line(text);
+  }
+
+  #unreadable(it: {
+    readonly path: string;
+    readonly zxid: Int64;
+    readonly offset: number;
+    readonly problem: string;
+  }): void {
+    this.unreadableCount++;
+    this.#ports.out.error(
+      `${it.path} at offset ${it.offset}: txn ${hexText(it.zxid)} is intact, but cannot be decoded (${it.problem}); ` +
+        `read ${baseName(it.path)} with the version that wrote it`,
+    );
+  }
+}

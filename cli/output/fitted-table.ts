@@ -1,0 +1,69 @@
+import stringWidth from 'fast-string-width';
+import type { TextStyle } from './output.ts';
+
+export type TableLayout = {
+  /** Columns that are aligned to the right. */
+  readonly right?: readonly number[];
+  /** Columns that a narrow terminal omits, the least important first. */
+  readonly optional?: readonly number[];
+  /** Column that is shortened if that is not enough. Without one, long lines wrap. */
+  readonly elastic?: number;
+};
+
+const GAP = '  ';
+/** A shorter cell says too little. */
+const MIN_ELASTIC_WIDTH = 16;
+
+/**
+ * Returns the lines of a table that fits the terminal, also with wide characters. In a pipe, all
+ * columns are complete. The cells must have no control characters other than colours.
+ */
+export function fittedTable(
+  rows: readonly (readonly string[])[],
+  style: TextStyle,
+  { right = [], optional = [], elastic }: TableLayout = {},
+): string[] {
+  const widths = new Map<number, number>();
+  for (const row of rows) {
+    for (const [at, cell] of row.entries()) {
+      widths.set(at, Math.max(widths.get(at) ?? 0, textWidth(cell)));
+    }
+  }
+  if (style.isTerminal === true) {
+    for (const [at, width] of widths) if (width === 0) widths.delete(at);
+    const excess = (): number =>
+      [...widths.values()].reduce((sum, it) => sum + it + GAP.length, -GAP.length) - style.width;
+    for (const at of optional) if (excess() > 0) widths.delete(at);
+    const width = widths.get(elastic ?? -1) ?? 0;
+    if (excess() > 0 && width > MIN_ELASTIC_WIDTH) {
+      widths.set(elastic!, Math.max(width - excess(), MIN_ELASTIC_WIDTH));
+    }
+  }
+  const columns = [...widths];
+  return rows.map((row) => {
+    const cells = columns.map(([at, width]) => {
+      const cell = shortened(row[at] ?? '', width);
+      const padding = ' '.repeat(width - textWidth(cell));
+      return right.includes(at) ? padding + cell : cell + padding;
+    });
+    return cells.join(GAP).trimEnd();
+  });
+}
+
+/** Returns the columns that a terminal needs for a line. */
+export function textWidth(text: string): number {
+  return /^[ -~]*$/.test(text) ? text.length : stringWidth(text);
+}
+
+/** Returns a line of at most `width` columns: if it is too long, without colours and with `…`. */
+export function shortened(text: string, width: number): string {
+  if (textWidth(text) <= width) return text;
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: a colour must not be cut in two
+  const plain = text.replace(/\u001b\[\d+m/g, '');
+  let kept = '';
+  for (const character of plain) {
+    if (textWidth(kept + character) >= width) break;
+    kept += character;
+  }
+  return `${kept}…`;
+}

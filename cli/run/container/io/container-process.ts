@@ -1,0 +1,176 @@
+import { mkdir } from 'node:fs/promises';
+import { exists } from '../../../../lib/io/exists.ts';
+import { ConfigError } from '../../../../server/config/config-error.ts';
+import { JVM_FLAG_VARIABLES } from '../../../../server/config/flags/jvm-flags.ts';
+import { hasSecret } from '../../../../server/config/given-settings.ts';
+import { JAAS_FILE } from '../../../../server/config/sasl/build-sasl.ts';
+import { ProcessMemory } from '../../../../server/io/process-memory.ts';
+import { readTextFile } from '../../../../server/io/text-file.ts';
+import type { Arguments } from '../../../command/arguments.ts';
+import type { Command } from '../../../command/command.ts';
+import { CommandError, Exit } from '../../../command/exit.ts';
+import { printLocalStatus } from '../../../ensemble/status/io/local-status.ts';
+import type { Output } from '../../../output/output.ts';
+import { readServerConfig } from '../../server/io/server-config.ts';
+import {
+  type ContainerFacts,
+  type ContainerPlan,
+  planContainer,
+  systemPropertiesOf,
+} from '../container-plan.ts';
+import { containerAction, containerStartText } from '../container-start.ts';
+import { heapMib } from '../heap-size.ts';
+import { isYes, readVariables, VariableError, type Variables } from '../image-variables.ts';
+import { UNPROTECTED_MARK } from '../protect-root.ts';
+import { giveTo, writeNewFile } from './container-files.ts';
+import { findContainer } from './find-container.ts';
+
+export const containerStart: Command = {
+  text: containerStartText,
+  endsProcess: true,
+  run: (args, { out }) =>
+    run(args, out).catch((error: Error) => {
+      // Also an invalid zoo.cfg has exit code 1 here, and no error shows its stack.
+      throw error instanceof VariableError ? error : new CommandError(error.message);
+    }),
+};
+
+/** Starts the server of this container, or tells about it. */
+async function run(args: Arguments, out: Output): Promise<number> {
+  const action = containerAction(args);
+  const variables = await readVariables(process.env, readText);
+  if (action === 'node-options') {
+    out.line(await nodeOptionsOf(variables));
+    return Exit.FINE;
+  }
+  // The server reads these itself, and does not know `<name>_FILE`.
+  for (const name of JVM_FLAG_VARIABLES) {
+    if (variables.has(name)) process.env[name] = variables.get(name);
+    else delete process.env[name];
+  }
+  // For tests, which keep their user: the directory that stands for `/`.
+  const root = variables.get('OKAPI_ROOT') ?? '';
+  const facts = await findContainer(variables, { root, operand: args.optionalOperand(0) });
+  if (action === 'status' || action === 'live') return printStatus(facts, action, out);
+  const plan = await planContainer(facts, readId);
+  for (const line of plan.warnings) out.error(`okapi container-start: ${line}`);
+  await writeFiles(facts.configFile, plan);
+  if (facts.image === 'confluent') await checkJaasFile(facts.configFile, plan);
+  if (facts.image === 'bitnami') await checkUsers(facts, plan);
+  return action === 'start' ? startServer(facts.configFile, plan, root === '') : Exit.FINE;
+}
+
+/** Creates the directories, and the files that do not exist. */
+async function writeFiles(configFile: string, plan: ContainerPlan): Promise<void> {
+  const { config, jaas, dataDirs, newId } = plan;
+  for (const directory of dataDirs) {
+    await mkdir(directory, { recursive: true }).catch((error: Error) => {
+      throw new Error(`cannot create ${directory}: ${error.message}; mount a volume there`);
+    });
+  }
+  if (jaas !== null) await writeNewFile(jaas.path, jaas.text, { isSecret: true });
+  if (config !== null) await writeNewFile(configFile, config, { isSecret: hasSecret(config) });
+  const [dataDir] = dataDirs;
+  if (dataDir === undefined) return;
+  // Another program can have written `myid`. A mounted zoo.cfg can have its data elsewhere.
+  const isFirst = newId !== null || (config !== null && !(await exists(`${dataDir}/version-2`)));
+  // Before `myid` and the data, with which the next start is no longer the first.
+  if (isFirst && plan.rootOwners.length > 0) {
+    await writeNewFile(`${dataDir}/${UNPROTECTED_MARK}`, '');
+  }
+  if (newId !== null) await writeNewFile(`${dataDir}/myid`, `${newId}\n`);
+}
+
+/** @throws VariableError if an existing zoo.cfg keeps `ZOO_ENABLE_AUTH` from having users */
+async function checkUsers(
+  { configFile, variables }: ContainerFacts,
+  plan: ContainerPlan,
+): Promise<void> {
+  if (plan.config !== null || !isYes(variables.get('ZOO_ENABLE_AUTH'))) return;
+  const source = { kind: 'file', path: configFile } as const;
+  if ((await readServerConfig(source, plan.systemProperties)).config.sasl.jaas !== null) return;
+  throw new VariableError(
+    `ZOO_ENABLE_AUTH has no effect: ${configFile} exists, and names no users; set ${JAAS_FILE} in that file, or remove ZOO_ENABLE_AUTH`,
+  );
+}
+
+/**
+ * Checks the JAAS file that a flag names, also if the server is started by a later command.
+ *
+ * @throws VariableError if the file is not usable
+ */
+async function checkJaasFile(path: string, { systemProperties }: ContainerPlan): Promise<void> {
+  if (!systemProperties.has(JAAS_FILE)) return;
+  await readServerConfig({ kind: 'file', path }, systemProperties).catch((error: unknown) => {
+    if (!(error instanceof ConfigError)) throw error;
+    if (!error.problems.some(({ key }) => key === JAAS_FILE)) throw error;
+    throw new VariableError(`the JAAS file of KAFKA_OPTS has no effect: ${error.message}`);
+  });
+}
+
+/** Runs the server until a signal stops it. */
+async function startServer(
+  configFile: string,
+  plan: ContainerPlan,
+  canChangeUser: boolean,
+): Promise<number> {
+  // Health checks do without the server's modules. The other user may be unable to read them.
+  const { runServer } = await import('../../server/io/run-server.ts');
+  const { systemProperties, rootOwners, dataDirs, logLevel } = plan;
+  const mark = `${dataDirs[0]}/${UNPROTECTED_MARK}`;
+  const isUnprotected = rootOwners.length > 0 && dataDirs.length > 0 && (await exists(mark));
+  const prepare = isUnprotected
+    ? (await import('./protect-znodes.ts')).protectZnodes(rootOwners, mark)
+    : null;
+  if (canChangeUser && process.getuid?.() === 0) await becomeUser(configFile, plan);
+  if (logLevel !== null) process.env['OKAPI_LOG_LEVEL'] ??= logLevel;
+  const source = { kind: 'file', path: configFile } as const;
+  return runServer({ source, systemProperties }, prepare);
+}
+
+/** Returns the options of Node.js for the memory of this container; empty if the user sets them. */
+async function nodeOptionsOf(variables: Variables): Promise<string> {
+  if (/--max[-_]old[-_]space[-_]size/.test(variables.get('NODE_OPTIONS') ?? '')) return '';
+  const levels = await new ProcessMemory().levels();
+  // The heap alone has a mark of its own.
+  const limits = levels.filter(({ lowWaterBytes }) => lowWaterBytes === null);
+  const limitBytes = Math.min(...limits.map((level) => level.limitBytes));
+  return `--max-old-space-size=${heapMib(variables, limitBytes)}`;
+}
+
+/** Asks the server of this container, and no other member. Resolves with the exit code. */
+async function printStatus(
+  { configFile, variables }: ContainerFacts,
+  action: 'status' | 'live',
+  out: Output,
+): Promise<number> {
+  const source = { kind: 'file', path: configFile } as const;
+  const { config } = await readServerConfig(source, systemPropertiesOf(variables, configFile));
+  return printLocalStatus({ path: configFile, config }, action, out);
+}
+
+async function readId(dataDir: string): Promise<string | null> {
+  const file = `${dataDir}/myid`;
+  return readText(file).catch((error: Error) => {
+    const user = `user ${process.getuid?.()}`;
+    const remedy = `give the volume to ${user}, or start the container as root, which does that`;
+    throw new Error(`cannot read ${file}: ${error.message}; ${remedy}`);
+  });
+}
+
+/** Gives the files to the server's user, and continues as that user. */
+async function becomeUser(configFile: string, plan: ContainerPlan): Promise<void> {
+  const { jaas, dataDirs, user } = plan;
+  if (user === null) return;
+  // A mounted file can be read-only.
+  await giveTo(user.uid, configFile).catch(() => {});
+  if (jaas !== null) await giveTo(user.uid, jaas.path).catch(() => {});
+  for (const directory of dataDirs) await giveTo(user.uid, directory);
+  process.setgroups?.([user.gid]);
+  process.setgid?.(user.gid);
+  process.setuid?.(user.uid);
+}
+
+async function readText(path: string): Promise<string | null> {
+  return (await readTextFile(path))?.text ?? null;
+}

@@ -1,0 +1,93 @@
+import type { Arguments } from '../../../command/arguments.ts';
+import type { Command } from '../../../command/command.ts';
+import type { Context } from '../../../command/context.ts';
+import { Exit } from '../../../command/exit.ts';
+import { findConfigFile } from '../../../connect/config/io/config-file.ts';
+import { ScriptVariables } from '../../../connect/config/io/script-variables.ts';
+import { findDataSource } from '../../../files/data-source.ts';
+import type { Output } from '../../../output/output.ts';
+import { readServerConfig } from '../../server/io/server-config.ts';
+import { restartText, startForegroundText, startText, stopText } from '../control-text.ts';
+import type { ServerPlace } from './pid-file.ts';
+import { startServer } from './start-server.ts';
+import { stopServer } from './stop-server.ts';
+
+export const start: Command = {
+  text: startText,
+  run: async (args, { out }) => {
+    const file = await useConfigFile(args, out);
+    const variables = await ScriptVariables.of(file);
+    return startIn(file, args, { variables, out });
+  },
+};
+
+export const stop: Command = {
+  text: stopText,
+  run: async (args, context) => {
+    const file = await useConfigFile(args, context.out);
+    return stopIn(file, args, { variables: await ScriptVariables.of(file), context });
+  },
+};
+
+export const restart: Command = {
+  text: restartText,
+  run: async (args, context) => {
+    if (args.flag('rolling')) {
+      const { runRollingRestart } = await import(
+        '../../../ensemble/maintenance/io/run-rolling-restart.ts'
+      );
+      return runRollingRestart(args, context);
+    }
+    const file = await useConfigFile(args, context.out);
+    const variables = await ScriptVariables.of(file);
+    const exitCode = await stopIn(file, args, { variables, context });
+    return exitCode === Exit.FINE ? startIn(file, args, { variables }) : exitCode;
+  },
+};
+
+export const startForeground: Command = {
+  text: startForegroundText,
+  endsProcess: true,
+  run: async (args, { out }) => {
+    const path = await useConfigFile(args, out);
+    const { runServer } = await import('../../server/io/run-server.ts');
+    return runServer({ source: { kind: 'file', path }, systemProperties: args.systemProperties });
+  },
+};
+
+async function useConfigFile(args: Arguments, out: Output): Promise<string> {
+  const file = await findConfigFile(args.optionalOperand(0));
+  out.error(`Using config: ${file}`);
+  return file;
+}
+
+/** @param out receives the remarks about the variables; absent if they are printed already */
+async function startIn(
+  file: string,
+  { systemProperties }: Arguments,
+  { variables, out }: { readonly variables: ScriptVariables; readonly out?: Output },
+): Promise<number> {
+  const { config } = await readServerConfig({ kind: 'file', path: file }, systemProperties);
+  for (const line of variables.remarks(config)) out?.error(line);
+  return startServer(placeOf(file, config, variables), systemProperties);
+}
+
+async function stopIn(
+  file: string,
+  { systemProperties }: Arguments,
+  { variables, context }: { readonly variables: ScriptVariables; readonly context: Context },
+): Promise<number> {
+  // A server can be stopped even if its configuration has become invalid.
+  const source = await findDataSource(file, { systemProperties }, await context.openDisk());
+  for (const line of variables.remarks(source)) context.out.error(line);
+  return stopServer(placeOf(file, source, variables));
+}
+
+function placeOf(
+  configFile: string,
+  { dataDir, dataLogDir }: Omit<ServerPlace, 'configFile'>,
+  variables: ScriptVariables,
+): ServerPlace {
+  const [pidFile, logDir] = [variables.get('ZOOPIDFILE'), variables.get('ZOO_LOG_DIR')];
+  return { configFile, dataDir, dataLogDir, pidFile, logDir };
+}

@@ -1,0 +1,190 @@
+import { basename, relative, resolve } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isatty } from 'node:tty';
+import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
+import { settledInTime } from '../../../../lib/settled-in-time.ts';
+import { type LogLevel, toggleDebug, toLogLevel } from '../../../../server/admin/log-level.ts';
+import { ConfigError } from '../../../../server/config/config.ts';
+import type { Config } from '../../../../server/config/config-type.ts';
+import { StopLimit, stopLimitMsOf } from '../../../../server/history/stop-limit.ts';
+import { limitExit } from '../../../../server/io/limit-exit.ts';
+import { openLog } from '../../../../server/io/log/log.ts';
+import {
+  ExitCode,
+  type Preparation,
+  type RunningServer,
+  startServer,
+} from '../../../../server/io/server-process.ts';
+import { SystemClock } from '../../../../server/io/system-clock.ts';
+import { SystemMachine } from '../../../../server/io/system-machine.ts';
+import { ensureStart } from '../../../../server/startup/ensure-start.ts';
+import { FileDisk } from '../../../../storage/io/file-disk.ts';
+import { explainSystemError } from '../../../command/system-error.ts';
+import { closeUnaskedDebugger } from '../../../io/close-debugger.ts';
+import { serverVersion } from '../../../io/version.ts';
+import { printError } from '../../../output/io/print-error.ts';
+import type { ServerOptions } from '../server-arguments.ts';
+import { readServerConfig } from './server-config.ts';
+import { stateListener } from './state-listener.ts';
+
+/** Limit for writing the last lines of the log after the server has stopped. */
+const LOG_FLUSH_MS = 500;
+
+/**
+ * Time that an exit waits for threads, in seconds. It ends a second after the limit of a stop at
+ * the latest.
+ */
+const EXIT_SECONDS = 4;
+
+const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
+/** Signals with which operators ask keepalived and the JVM for their state. */
+const DUMP_SIGNALS = ['SIGUSR1', 'SIGQUIT'] as const;
+
+/** Port that the commands on znodes use by default. */
+const DEFAULT_PORT = 2181;
+
+/** Whether the server was started from a terminal, whose end also ends the server. */
+function hasTerminal(): boolean {
+  return [0, 1, 2].some((fd) => isatty(fd));
+}
+
+/**
+ * Runs a server until a signal stops it. On SIGTERM and SIGINT it writes all proposals; sessions
+ * remain and can be resumed.
+ *
+ * Resolves with the exit code. The process must then exit, because its threads and ports are open.
+ */
+export function runServer(
+  options: ServerOptions,
+  prepare: Preparation | null = null,
+): Promise<number> {
+  return new Promise((end, reject) => serve(options, prepare, end).catch(reject));
+}
+
+async function serve(
+  options: ServerOptions,
+  prepare: Preparation | null,
+  end: (exitCode: number) => void,
+): Promise<void> {
+  setV8Flags();
+  const { source, systemProperties, logFormat = process.stdout.isTTY ? 'text' : 'json' } = options;
+  const level = readLogLevel();
+  if (level === null) return end(ExitCode.INVALID_INVOCATION);
+  const serverLog = openLog(level, logFormat);
+  const { log, output } = serverLog;
+  setImmediate(closeUnaskedDebugger);
+  let describe: RunningServer['describe'] = () => ({ mode: 'starting' });
+  for (const signal of DUMP_SIGNALS) {
+    process.on(signal, () => log.warn({ signal, ...describe() }, 'state of the server'));
+  }
+  process.on('SIGUSR2', () => toggleDebug(serverLog, level, log));
+  const exit = async (code: number): Promise<void> => {
+    await Promise.race([output.written(), delay(LOG_FLUSH_MS)]);
+    end(code);
+  };
+  // This includes unhandled rejections. The state in memory can be inconsistent, but the data on
+  // disk is not.
+  process.on('uncaughtException', (error) => {
+    log.error(
+      { error: error instanceof Error ? error.stack : String(error) },
+      'unexpected error; exiting',
+    );
+    process.exit(ExitCode.UNEXPECTED_ERROR);
+  });
+  // Node.js undoes what `nohup` does: without a listener the end of a login would end the server.
+  // Asked once: the terminal may be closed before the server serves.
+  const isAttached = hasTerminal();
+  if (isAttached) process.removeAllListeners('SIGHUP');
+  else process.on('SIGHUP', (signal) => log.info({ signal }, 'signal ignored'));
+  // The first process of a container ignores signals that it does not handle. Until the server
+  // serves, there is nothing to write.
+  const stopEarly = (signal: NodeJS.Signals): void => {
+    log.info({ signal }, 'stopping before the server has started');
+    void exit(0);
+  };
+  if (process.pid === 1) for (const signal of STOP_SIGNALS) process.on(signal, stopEarly);
+  try {
+    const { config, warnings, notApplicable } = await readServerConfig(source, systemProperties);
+    for (const { message } of warnings) log.warn({}, message);
+    if (notApplicable.length > 0) {
+      log.info({ keys: notApplicable }, 'ignoring keys that do not apply to Okapi');
+    }
+    const machine = new SystemMachine();
+    const clock = new SystemClock();
+    await ensureStart(config, { machine, disk: new FileDisk(), clock, log });
+    let stopLimit: StopLimit | null = null;
+    limitExit(() => {
+      const leftMs = stopLimit?.leftMs() ?? Infinity;
+      return Math.min(EXIT_SECONDS, 1 + Math.floor(leftMs / 1000));
+    });
+    const server = await startServer(
+      config,
+      serverVersion(),
+      serverLog,
+      stateListener(log),
+      prepare,
+      warnings.map(({ message }) => message),
+    );
+    describe = server.describe;
+    if (logFormat === 'text') output.write(welcomeText(config, server.port));
+    const stop = (signal: NodeJS.Signals): void => {
+      if (stopLimit !== null) return;
+      const limit = new StopLimit(stopLimitMsOf(config), clock);
+      stopLimit = limit;
+      log.info({ signal }, 'stopping');
+      settledInTime(server.stop(limit), limit.leftMs(), clock).then(
+        (isInTime) => {
+          if (isInTime) return exit(0);
+          log.error(
+            { waitingFor: limit.waitingFor, stopTimeoutMs: config.stopTimeoutMs },
+            'the stop has not ended within stopTimeoutMs; exiting; no acknowledged write is lost',
+          );
+          return exit(ExitCode.STOP_TIMED_OUT);
+        },
+        (error: Error) => {
+          log.error({ waitingFor: limit.waitingFor, error: error.message }, 'the stop has failed');
+          return exit(ExitCode.TXNLOG_ERROR);
+        },
+      );
+    };
+    for (const signal of STOP_SIGNALS) {
+      process.off(signal, stopEarly);
+      process.once(signal, stop);
+    }
+    if (isAttached) process.once('SIGHUP', stop);
+  } catch (error) {
+    const { message } = error as Error;
+    printError(`okapi: ${explainSystemError(error as Error) ?? message}`);
+    end(error instanceof ConfigError ? ExitCode.INVALID_INVOCATION : ExitCode.UNABLE_TO_START);
+  }
+}
+
+/**
+ * Returns the level that OKAPI_LOG_LEVEL names. Null, with a message, if there is no such level.
+ */
+function readLogLevel(): LogLevel | null {
+  try {
+    return toLogLevel(process.env['OKAPI_LOG_LEVEL'] || 'info');
+  } catch (error) {
+    printError(`okapi: OKAPI_LOG_LEVEL: ${(error as Error).message}`);
+    return null;
+  }
+}
+
+/** Returns what a person who has started the server needs next. */
+function welcomeText({ dataDir, ensemble }: Config, port: number): string {
+  const state =
+    ensemble === null
+      ? `Okapi serves clients on port ${port}.`
+      : `Okapi is a member of an ensemble, and serves clients on port ${port} when there is a leader.`;
+  const main = process.argv[1] ?? 'okapi';
+  const program = basename(main) === 'okapi' ? 'okapi' : `node ${relative('', main)}`;
+  const server = port === DEFAULT_PORT ? '' : ` --server localhost:${port}`;
+  return `
+${state} Its data is in ${resolve(dataDir)}.
+In another terminal:  ${program} create /hello world${server}
+                      ${program} get /hello${server}
+Ctrl-C stops it.
+
+`;
+}

@@ -1,0 +1,76 @@
+import { readFile } from 'node:fs/promises';
+import { type DecodedText, decodeText } from '../../../../lib/decode-text.ts';
+import {
+  ConfigError,
+  configFromArguments,
+  type ParsedConfig,
+  parseConfig,
+  quickStartConfig,
+  type SystemProperties,
+  warningsOfMember,
+  withMyid,
+} from '../../../../server/config/config.ts';
+import { loadConfig, protectionsOfEnvironment } from '../../../../server/config/load-config.ts';
+import { withSaslUsers } from '../../../../server/config/sasl/sasl-users.ts';
+import { readTextFile } from '../../../../server/io/text-file.ts';
+import { FileDisk } from '../../../../storage/io/file-disk.ts';
+import type { ConfigSource } from '../server-arguments.ts';
+
+const ENVIRONMENT = {
+  readText: readTextFile,
+  environmentVariable: (name: string) => process.env[name],
+};
+
+/**
+ * Reads the configuration of a server, with `myid`.
+ *
+ * @throws ConfigError
+ */
+export async function readServerConfig(
+  source: ConfigSource,
+  systemProperties: SystemProperties,
+): Promise<ParsedConfig> {
+  const files = { readText: readTextFile, disk: new FileDisk() };
+  const parsed = await withSaslUsers(await readConfig(source, systemProperties), files);
+  const { dataDir } = parsed.config;
+  const myid = (await readTextFile(`${dataDir}/myid`))?.text ?? null;
+  const config = withMyid(parsed.config, myid);
+  return { ...parsed, config, warnings: [...parsed.warnings, ...warningsOfMember(config, myid)] };
+}
+
+async function readConfig(
+  source: ConfigSource,
+  systemProperties: SystemProperties,
+): Promise<ParsedConfig> {
+  switch (source.kind) {
+    case 'file':
+      return readConfigFile(source.path, systemProperties);
+    case 'arguments':
+      return configFromArguments(
+        source.arguments,
+        systemProperties,
+        await protectionsOfEnvironment(ENVIRONMENT),
+      );
+    case 'quickStart':
+      return quickStartConfig(systemProperties, await protectionsOfEnvironment(ENVIRONMENT));
+  }
+}
+
+async function readConfigFile(
+  file: string,
+  systemProperties: SystemProperties,
+): Promise<ParsedConfig> {
+  const content = await readConfigText(file);
+  const ports = { disk: new FileDisk(), ...ENVIRONMENT };
+  return loadConfig({ file, content, systemProperties }, ports, parseConfig);
+}
+
+async function readConfigText(path: string): Promise<DecodedText> {
+  try {
+    return decodeText(await readFile(path));
+  } catch (cause) {
+    const reason = (cause as Error).message;
+    const message = `cannot read ${path}: ${reason}; name an existing zoo.cfg, or omit it`;
+    throw new ConfigError([{ code: 'UNREADABLE', key: '', source: path, line: null, message }]);
+  }
+}

@@ -1,17 +1,24 @@
 /** Entry file of the console. docs/architecture.md describes the folders. */
+
 import { render } from 'preact';
+import { hasLoginEnded } from './api/client.ts';
 import { startEvents } from './api/events.ts';
 import { logIn, watchServer } from './api/visitor.ts';
 import { App } from './app.tsx';
 import { startRouter, takeCode } from './frame/router.ts';
 import { startTheme } from './frame/theme.tsx';
 import { startClock } from './ui/time.tsx';
-import { toast } from './ui/toast.tsx';
+import { toast, withdrawToast } from './ui/toast.tsx';
+
+const LOGIN_ENDED = 'Your login has ended: it has expired, or the server has restarted.';
 
 startTheme();
 startRouter();
 startClock();
 startEvents();
+hasLoginEnded.subscribe((hasEnded) =>
+  hasEnded ? toast(LOGIN_ENDED, { tone: 'warn' }) : withdrawToast(LOGIN_ENDED),
+);
 // A new link of `okapi console` can also be pasted into an open tab.
 addEventListener('hashchange', redeemCode);
 void redeemCode().then(watchServer);

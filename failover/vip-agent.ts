@@ -1,6 +1,6 @@
 import { AgentServices, type ServicePorts } from './agent-services.ts';
-import { ownServices } from './balancer/own-services.ts';
 import type { VipConfig, VirtualServer } from './config/model.ts';
+import { ownServices } from './config/own-services.ts';
 import { settingsKey } from './config/settings-key.ts';
 import { unitFence } from './kernel/unit-fence.ts';
 import { freeRecords } from './lease/free-records.ts';

@@ -327,3 +327,9 @@ export interface Garbage {
    */
   collectGarbage(when: 'always' | 'if quick'): void;
 }
+
+/**
+ * A sequence of chunks. Each chunk is valid until the next one is requested; then its memory can be
+ * reused.
+ */
+export type Chunks = AsyncIterable<Buffer>;

@@ -14,11 +14,7 @@ import { type Purged, Purger } from './retention/purge.ts';
 import { MINIMUM_RULE, type RetentionRule } from './retention/retention.ts';
 import type { SnapshotFile } from './snapshot/snapshot-file.ts';
 import type { GzipCodec } from './snapshot/snapshot-stream.ts';
-import {
-  Snapshotter,
-  type SnapshotterOptions,
-  type WrittenSnapshot,
-} from './snapshot/snapshotter.ts';
+import { Snapshotter, type SnapshotterOptions, type WrittenSnapshot } from './snapshotter.ts';
 
 export type StorageKeeperOptions = {
   readonly directories: DataDirectories;

@@ -10,7 +10,7 @@ import {
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import { RetentionHold } from '../../storage/retention/retention-hold.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
-import { ttlKeyOf } from '../../storage/tree/ephemeral-type.ts';
+import { ttlKeyOf } from '../../storage/txn/ephemeral-type.ts';
 import type { DiskPorts } from '../command/disk-ports.ts';
 import type { DataSource } from './data-source.ts';
 

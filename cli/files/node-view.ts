@@ -2,7 +2,6 @@ import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { int64Key, int64ToNumber } from '../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
-import { EphemeralType, ephemeralType, ttlOfOwner } from '../../storage/tree/ephemeral-type.ts';
 import {
   dataOf,
   OPEN_ACL_KEY,
@@ -10,6 +9,7 @@ import {
   type SnapshotNode,
   statOf,
 } from '../../storage/tree/node-record.ts';
+import { EphemeralType, ephemeralType, ttlOfOwner } from '../../storage/txn/ephemeral-type.ts';
 import type { WallClock } from '../output/output.ts';
 import {
   aclText,

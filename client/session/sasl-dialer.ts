@@ -2,7 +2,7 @@ import { JuteError, JuteReader } from 'jute-ts';
 import { LoginError } from '../../lib/kerberos/login-error.ts';
 import { digestMd5Login } from '../../lib/sasl/digest-md5/digest-md5-login.ts';
 import type { SaslAttempt, SaslLogin } from '../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../lib/sasl-error.ts';
 import { readConnectResponse } from '../../protocol/client-codec.ts';
 import { CLIENT_SASL } from '../../protocol/client-sasl.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';

@@ -1,9 +1,9 @@
 /** Requests to `/api/v1/`. Addresses are relative to the page, for proxies with a prefix. */
 import { type Signal, signal } from '@preact/signals';
 import type { ApiErrorCode, ApiPageHeaders, ApiProblem } from '../../znodes/api/api-types.ts';
-import { type Params, toQuery } from '../frame/router.ts';
-import { readStored, writeStored } from '../frame/stored.ts';
-import { toast, withdrawToast } from '../ui/toast.tsx';
+import type { Params } from './query.ts';
+import { toQuery } from './query.ts';
+import { readStored, writeStored } from './stored.ts';
 
 /** 'LOST': no reply came. Whether a change was made is then unknown. */
 export type FailureCode = ApiErrorCode | 'LOST';
@@ -27,8 +27,9 @@ export class ApiFailure extends Error {
 export const lostSinceMs: Signal<number | undefined> = signal(undefined);
 /** Grows when replies may be outdated: after a login, a logout, and the return of the server. */
 export const generation: Signal<number> = signal(0);
+/** Whether the server has ended the login, and the visitor has not logged in or out since. */
+export const hasLoginEnded: Signal<boolean> = signal(false);
 
-const LOGIN_ENDED = 'Your login has ended: it has expired, or the server has restarted.';
 /** Servers behind one proxy share an origin, so the key has the page's path. */
 const TICKET_KEY = `okapi-ticket ${location.pathname}`;
 /** The secret of the login. */
@@ -46,7 +47,7 @@ export function setTicket(value: string | undefined, scope: 'tab' | 'browser' = 
     writeStored('localStorage', TICKET_KEY, scope === 'browser' ? value : undefined);
   }
   writeStored('sessionStorage', TICKET_KEY, value);
-  withdrawToast(LOGIN_ENDED);
+  hasLoginEnded.value = false;
   ticket.value = value;
   generation.value += 1;
 }
@@ -133,7 +134,7 @@ export async function send(name: string, options: RequestOptions = {}): Promise<
     const hasEnded = name === 'me' || (await exchange('me', {})).status === 401;
     if (hasEnded && ticket.peek() === sent) {
       setTicket(undefined);
-      toast(LOGIN_ENDED, { tone: 'warn' });
+      hasLoginEnded.value = true;
     }
     if (hasEnded) return send(name, options);
   }

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import type { ApiClient } from '../../server/http/api/ensemble-types.ts';
-import { memberLabel } from '../ensemble/member-label.ts';
 import { href } from '../frame/router.ts';
+import { memberLabel } from '../text/member-label.ts';
 import { Name, User } from '../ui/text.tsx';
 
 /** A link to a session, by the address of its client if that is known. */

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import type { ApiHidden, ApiPartial } from '../../server/http/api/ensemble-types.ts';
 import { me, openLogin } from '../api/visitor.ts';
-import { memberLabel } from '../ensemble/member-label.ts';
+import { memberLabel } from '../text/member-label.ts';
 import { Icon } from '../ui/icon.tsx';
 import { marked } from '../ui/text.tsx';
 import { canProve } from './operator-action.tsx';

@@ -9,9 +9,9 @@ import type {
 } from '../../server/http/api/ensemble-types.ts';
 import { get } from '../api/client.ts';
 import { useQuery } from '../api/use-query.ts';
-import { memberLabel } from '../ensemble/member-label.ts';
 import { href, param, route, setParams } from '../frame/router.ts';
 import { formatCount, formatNumber } from '../text/format.ts';
+import { memberLabel } from '../text/member-label.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading, PartialList, Problem } from '../ui/notices.tsx';
 import { ClaimLegend, marked, Name } from '../ui/text.tsx';

@@ -1,6 +1,8 @@
 /** The address of the data screen: `#/data?path=…&at=…&filter=…&in=…&sort=…&view=tree`. */
+
+import type { Params } from '../api/query.ts';
 import { me } from '../api/visitor.ts';
-import { href, navigate, type Params, param } from '../frame/router.ts';
+import { href, navigate, param } from '../frame/router.ts';
 import { isWithin, lineageOf } from './paths.ts';
 import type { TreeFilter } from './tree-model.ts';
 

@@ -4,13 +4,13 @@ import { isOutdated, loadEnsemble } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';
 import { Unlock } from '../clients/partial-reply.tsx';
 import { formatList } from '../clients/wording.ts';
+import { memberLabel } from '../text/member-label.ts';
 import { Command } from '../ui/command.tsx';
 import { Loading, Notice, Problem, type Tone } from '../ui/notices.tsx';
 import { marked } from '../ui/text.tsx';
 import { Advice } from './advice.tsx';
 import { Busiest } from './busiest.tsx';
 import { isWaiting, MemberCard } from './member-card.tsx';
-import { memberLabel } from './member-label.ts';
 import { Traffic } from './traffic.tsx';
 
 const EVERY_MS = 1000;

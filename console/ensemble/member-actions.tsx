@@ -8,10 +8,10 @@ import type {
 import { me } from '../api/visitor.ts';
 import { act, canProve, NeedsProof } from '../clients/operator-action.tsx';
 import { formatCount } from '../text/format.ts';
+import { memberLabel } from '../text/member-label.ts';
 import { confirmChange } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { marked } from '../ui/text.tsx';
-import { memberLabel } from './member-label.ts';
 
 export type MemberProps = {
   readonly member: ApiMember;

@@ -3,11 +3,11 @@ import type { ApiDisk, ApiMember } from '../../server/http/api/ensemble-types.ts
 import { isOutdated } from '../api/ensemble.ts';
 import { href } from '../frame/router.ts';
 import { capitalized, formatBytes, formatCount, formatNumber } from '../text/format.ts';
+import { memberLabel } from '../text/member-label.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Status } from '../ui/notices.tsx';
 import { marked, Name } from '../ui/text.tsx';
 import { MemberActions, type MemberProps } from './member-actions.tsx';
-import { memberLabel } from './member-label.ts';
 
 export function MemberCard(props: MemberProps): VNode {
   const { member } = props;

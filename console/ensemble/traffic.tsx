@@ -5,10 +5,10 @@ import { get } from '../api/client.ts';
 import { isOutdated } from '../api/ensemble.ts';
 import { useQuery } from '../api/use-query.ts';
 import { formatNumber } from '../text/format.ts';
+import { memberLabel } from '../text/member-label.ts';
 import { Problem } from '../ui/notices.tsx';
 import { marked } from '../ui/text.tsx';
 import { formatTime } from '../ui/time.tsx';
-import { memberLabel } from './member-label.ts';
 import type { Line, Plot } from './plot.tsx';
 import { hasSamples, type Metric, mergeSeries } from './series.ts';
 

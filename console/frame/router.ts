@@ -2,17 +2,15 @@
  * The state of a view is in the address, as in `#/data?path=/app&at=0x1f`, so every view has a
  * link. The field of the frame opens `#/data?path=…` and `#/search?path=…&q=…`.
  */
+
 import { type Signal, signal } from '@preact/signals';
+import type { Params } from '../api/query.ts';
+import { toQuery } from '../api/query.ts';
 
 const SCREENS = ['data', 'search', 'history', 'ensemble', 'clients'] as const;
 const PATH_PARAMS = ['path', 'lock'] as const;
 export type Screen = (typeof SCREENS)[number];
 export type Route = { readonly screen: Screen; readonly params: URLSearchParams };
-/** Parameters of an address, without undefined, null, false and ''. A list repeats its name. */
-export type Params = Readonly<
-  Record<string, string | number | boolean | null | undefined | readonly string[]>
->;
-
 /** The present address. A component that reads it is drawn again when it changes. */
 export const route: Signal<Route> = signal(parse(location.hash));
 
@@ -51,19 +49,6 @@ export function navigate(screen: Screen, params: Params = {}, { replace = false 
 export function setParams(params: Params, options: { readonly replace?: boolean } = {}): void {
   const { screen, params: present } = route.peek();
   navigate(screen, { ...Object.fromEntries(present), ...params }, options);
-}
-
-/** Returns `?a=b&c=d`, or the empty text. Slashes and colons stay readable. */
-export function toQuery(params: Params): string {
-  const query = new URLSearchParams();
-  for (const [name, value] of Object.entries(params)) {
-    if (Array.isArray(value)) for (const item of value) query.append(name, item);
-    else if (value !== undefined && value !== null && value !== false && value !== '') {
-      query.set(name, String(value));
-    }
-  }
-  const text = String(query).replaceAll('%2F', '/').replaceAll('%3A', ':');
-  return text === '' ? '' : `?${text}`;
 }
 
 function parse(hash: string): Route {

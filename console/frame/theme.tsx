@@ -1,7 +1,7 @@
 import { effect, signal } from '@preact/signals';
 import type { VNode } from 'preact';
+import { readStored, writeStored } from '../api/stored.ts';
 import { Icon } from '../ui/icon.tsx';
-import { readStored, writeStored } from './stored.ts';
 
 const KEY = 'okapi-theme';
 const SYSTEM = matchMedia('(prefers-color-scheme: dark)');

@@ -1,5 +1,5 @@
 import type { SaslServer } from '../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../lib/sasl-error.ts';
 import { readInitialMessage } from '../../protocol/election-handshake.ts';
 import {
   AuthStatus,

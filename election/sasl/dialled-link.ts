@@ -1,5 +1,5 @@
 import type { SaslAttempt } from '../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../lib/sasl-error.ts';
 import { AuthStatus, encodeAuthMessage, readAuthMessage } from '../../protocol/quorum-auth.ts';
 import type { Link, LinkEvents } from '../ports.ts';
 import { HeldWrites } from './held-writes.ts';

@@ -1,7 +1,7 @@
 import type { Timer } from '../../lib/clock.ts';
 import type { VipConfig, VirtualServer } from '../config/model.ts';
+import { ownServices } from '../config/own-services.ts';
 import type { KernelTable } from './kernel-table.ts';
-import { ownServices } from './own-services.ts';
 import { type Service, serverName } from './service.ts';
 import { type MonitorPorts, ServiceMonitor } from './service-monitor.ts';
 import type { ServiceReport } from './service-report.ts';

@@ -1,4 +1,4 @@
-import type { LoginModule } from '../sasl/jaas-file.ts';
+import type { LoginModule } from '../jaas-file.ts';
 
 /** Login module of Kerberos, and its flag. */
 export const KERBEROS_MODULE = 'com.sun.security.auth.module.Krb5LoginModule required';

@@ -1,4 +1,4 @@
-import { SaslError } from '../sasl/sasl-error.ts';
+import { SaslError } from '../sasl-error.ts';
 
 /** Why a client of Kerberos is refused. The client receives the same error for all causes. */
 export type RefusalCause =

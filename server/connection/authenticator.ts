@@ -1,7 +1,7 @@
 import { JuteReader } from 'jute-ts';
 import { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
-import { SaslError } from '../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../lib/sasl-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import {

@@ -18,7 +18,6 @@ import type { RequestIds } from '../request/request-ids.ts';
 import type { RequestObserver } from '../request/request-observer.ts';
 import { SlowRequestLog } from '../request/slow-request-log.ts';
 import type { GrowthLimit } from '../request/write/prepare-context.ts';
-import { LocalSessionWrites } from '../request/write-path/local-session-writes.ts';
 import type { ServerMode } from '../server-mode.ts';
 import type { ConnectionThrottle } from '../session/connection-throttle.ts';
 import type { HandshakeParts } from '../session/handshake.ts';
@@ -26,6 +25,7 @@ import { LocalSessions } from '../session/local-sessions.ts';
 import type { SessionIds } from '../session/session-tracker.ts';
 import type { Sessions } from '../session/sessions.ts';
 import { WatchManager } from '../watch/watch-manager.ts';
+import { LocalSessionWrites } from '../write-path/local-session-writes.ts';
 import { Admission } from './admission.ts';
 import type { KeeperClients } from './keeper-clients.ts';
 

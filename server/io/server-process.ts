@@ -34,7 +34,7 @@ import { ProcessMemory } from './process-memory.ts';
 import { followSaslCredentials } from './sasl-credentials.ts';
 import type { SocketOwner } from './sockets/client-listener.ts';
 import { ClientPorts } from './sockets/client-ports.ts';
-import { startSocketOwner } from './sockets/start-socket-owner.ts';
+import { startSocketOwner } from './start-socket-owner.ts';
 import { ServingClock } from './system-clock.ts';
 import { ProcessFacts } from './system-facts.ts';
 import { SystemMachine } from './system-machine.ts';

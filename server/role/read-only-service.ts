@@ -4,8 +4,8 @@ import {
   Service,
   type ServiceParts,
 } from '../connection/service.ts';
-import { ReadOnlyWrites } from '../request/write-path/read-only-writes.ts';
 import { ReadOnlySessions } from '../session/read-only-sessions.ts';
+import { ReadOnlyWrites } from '../write-path/read-only-writes.ts';
 
 /**
  * Creates the service of a server without a quorum, whose clients read the last state that the

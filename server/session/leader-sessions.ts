@@ -6,7 +6,7 @@ import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { writeCreateSessionTxn } from '../../protocol/generated/txn.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import { ttlKeyOf } from '../../storage/tree/ephemeral-type.ts';
+import { ttlKeyOf } from '../../storage/txn/ephemeral-type.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
 import {
   ownOrigin,

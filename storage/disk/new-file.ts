@@ -1,5 +1,4 @@
-import type { Disk, ReadableFile, WritableFile } from '../ports.ts';
-import type { Chunks } from '../snapshot/snapshot-stream.ts';
+import type { Chunks, Disk, ReadableFile, WritableFile } from '../ports.ts';
 import {
   closeFile,
   createFile,

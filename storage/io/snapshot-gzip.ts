@@ -1,5 +1,6 @@
 import { createGunzip, createGzip, type Gunzip, type Gzip } from 'node:zlib';
-import { type Chunks, type GzipCodec, GzipError } from '../snapshot/snapshot-stream.ts';
+import type { Chunks } from '../ports.ts';
+import { type GzipCodec, GzipError } from '../snapshot/snapshot-stream.ts';
 
 const CHUNK_BYTES = 256 << 10;
 

@@ -3,7 +3,7 @@ import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Database } from '../database.ts';
 import type { DataTree } from '../tree/data-tree.ts';
-import { longAt } from '../tree/long-view.ts';
+import { longAt } from '../txn/long-view.ts';
 
 /** The history of a server. */
 export type OwnHistory = {

@@ -1,10 +1,10 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { DataTree } from '../tree/data-tree.ts';
-import { longAt } from '../tree/long-view.ts';
 import type { NodeImage } from '../tree/node-image.ts';
 import { PersistedOffset, pathOf } from '../tree/node-record.ts';
 import type { CutSink } from '../tree/tree-cut.ts';
+import { longAt } from '../txn/long-view.ts';
 
 /**
  * A node that was created or changed, or whose children were changed, by a transaction above some

@@ -2,10 +2,10 @@ import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
 import { Database } from '../database.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
-import { longAt } from '../tree/long-view.ts';
 import type { NodeImage } from '../tree/node-image.ts';
 import { PersistedOffset, pathOf, type SnapshotNode } from '../tree/node-record.ts';
 import type { TreeLoader } from '../tree/tree-loader.ts';
+import { longAt } from '../txn/long-view.ts';
 
 /** Returns whether to keep a node. Its parent must be kept too. */
 export type KeepNode = (path: string, ephemeralOwner: Int64) => boolean;

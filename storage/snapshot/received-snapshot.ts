@@ -1,11 +1,12 @@
 import { equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { Database } from '../database.ts';
+import type { Chunks } from '../ports.ts';
 import { SNAPPY_MAGIC } from './snappy-stream.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { GZIP_MAGIC, type SnapshotCompression } from './snapshot-format.ts';
 import { loadSnapshot } from './snapshot-loader.ts';
-import { type Chunks, type CompressionPorts, decompressed } from './snapshot-stream.ts';
+import { type CompressionPorts, decompressed } from './snapshot-stream.ts';
 
 /** Name of the source in errors. */
 const SOURCE = 'the received snapshot';

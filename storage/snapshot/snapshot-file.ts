@@ -3,11 +3,12 @@ import type { Database } from '../database.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
 import { writeNewFile } from '../disk/new-file.ts';
 import { TEMPORARY_PREFIX, temporaryPath } from '../disk/replace-file.ts';
+import type { Chunks } from '../ports.ts';
 import { type Disk, type LogClock, type Progress, SILENT_PROGRESS } from '../ports.ts';
 import { PAUSE_MS, TimeSlices } from '../time-slices.ts';
 import { SnapshotCut } from './snapshot-cut.ts';
 import { NODE_TAIL_BYTES, type SnapshotCompression, snapshotFileName } from './snapshot-format.ts';
-import { type Chunks, compressed, type GzipCodec } from './snapshot-stream.ts';
+import { compressed, type GzipCodec } from './snapshot-stream.ts';
 
 export type SnapshotFileOptions = {
   /** The `version-2` directory for the file. */

@@ -2,6 +2,7 @@ import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import type { Database } from '../database.ts';
+import type { Chunks } from '../ports.ts';
 import { type Disk, type Progress, SILENT_PROGRESS } from '../ports.ts';
 import { OPEN_ACL_KEY, PersistedOffset, pathOf, type SnapshotNode } from '../tree/node-record.ts';
 import { LoadRefusal, type TreeLoader } from '../tree/tree-loader.ts';
@@ -13,7 +14,7 @@ import {
   type SnapshotForm,
 } from './snapshot-format.ts';
 import { type SnapshotFacts, SnapshotReader, type SnapshotSink } from './snapshot-reader.ts';
-import { type Chunks, type CompressionPorts, decompressed, fileChunks } from './snapshot-stream.ts';
+import { type CompressionPorts, decompressed, fileChunks } from './snapshot-stream.ts';
 
 export type SnapshotLoadOptions = {
   /** Path of the file, for errors. */

@@ -4,8 +4,8 @@ import { viewOf } from '../../lib/view-of.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { MAX_PACKET_DATA_BYTES } from '../../protocol/quorum-packet.ts';
 import { adler32Of } from '../adler32.ts';
-import { longAt } from '../tree/long-view.ts';
 import { OPEN_ACL_KEY, type SnapshotNode } from '../tree/node-record.ts';
+import { longAt } from '../txn/long-view.ts';
 import { SnapshotError, type SnapshotErrorCode } from './snapshot-error.ts';
 import {
   NODE_TAIL_BYTES,

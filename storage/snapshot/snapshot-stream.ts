@@ -1,14 +1,8 @@
-import type { ReadableFile } from '../ports.ts';
+import type { Chunks, ReadableFile } from '../ports.ts';
 import { SnappyError } from './snappy.ts';
 import { SnappyDecoder, SnappyEncoder } from './snappy-stream.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import type { SnapshotCompression } from './snapshot-format.ts';
-
-/**
- * A sequence of chunks. Each chunk is valid until the next one is requested; then its memory can be
- * reused.
- */
-export type Chunks = AsyncIterable<Buffer>;
 
 /** Compresses and decompresses gzip; implemented in `io/snapshot-gzip.ts`. */
 export interface GzipCodec {

@@ -18,8 +18,8 @@ import {
   TXN_ZXID_OFFSET,
 } from '../log/txn-log-format.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { longAt } from '../tree/long-view.ts';
 import type { EncodedOp, EncodedTxn } from '../txn/encoded-txn.ts';
+import { longAt } from '../txn/long-view.ts';
 import { UnsupportedTxnError } from '../txn/txn-codec.ts';
 import { TxnScanner } from '../txn/txn-scanner.ts';
 import { type LogBlock, listedCount, timeOf } from './log-index.ts';

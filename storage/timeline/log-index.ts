@@ -15,7 +15,7 @@ import {
 import { TxnLogReader } from '../log/txn-log-reader.ts';
 import type { Disk, Progress } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { longAt } from '../tree/long-view.ts';
+import { longAt } from '../txn/long-view.ts';
 import { DIGEST_BYTES, DIGEST_VERSION } from '../txn/txn-codec.ts';
 
 /** A range of a log file whose transactions have consecutive zxids. It is read in one piece. */

@@ -2,9 +2,9 @@ import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_ZERO, int64Key } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
-import { CONTAINER_OWNER, ttlKeyOf, ttlOfOwner } from '../tree/ephemeral-type.ts';
-import { longAt } from '../tree/long-view.ts';
 import { PersistedOffset, pathOf, type SnapshotNode } from '../tree/node-record.ts';
+import { CONTAINER_OWNER, ttlKeyOf, ttlOfOwner } from '../txn/ephemeral-type.ts';
+import { longAt } from '../txn/long-view.ts';
 import type { Base, Drain } from './base-reader.ts';
 import {
   type BlockReader,

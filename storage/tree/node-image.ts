@@ -1,7 +1,7 @@
 import { copyFromShared, copyWords } from '../../lib/copy-bytes.ts';
 import type { ACL, StatPersisted } from '../../protocol/generated/data.ts';
+import { setLong } from '../txn/long-view.ts';
 import type { AclCache } from './acl.ts';
-import { setLong } from './long-view.ts';
 import { STAT_BYTES, StatOffset } from './memory/stat-layout.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
+import { type EphemeralRules, EphemeralType, ephemeralType } from '../txn/ephemeral-type.ts';
 import { EphemeralIndex } from './ephemeral-index.ts';
-import { type EphemeralRules, EphemeralType, ephemeralType } from './ephemeral-type.ts';
 import { OwnedList } from './memory/owned-list.ts';
 import type { ZnodeStore } from './memory/znode-store.ts';
 

@@ -1,5 +1,5 @@
 import type { StatPersisted } from '../../protocol/generated/data.ts';
-import { longAt, setLong } from './long-view.ts';
+import { longAt, setLong } from '../txn/long-view.ts';
 
 /**
  * A persisted znode, described by the offsets of its parts. A cut of the tree emits it (NodeImage),

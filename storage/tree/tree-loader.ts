@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { isAscii } from '../../protocol/path-bytes.ts';
+import { longAt, setLong } from '../txn/long-view.ts';
 import { OPEN_ACL_ID } from './acl.ts';
-import { longAt, setLong } from './long-view.ts';
 import { StatOffset } from './memory/stat-layout.ts';
 import { ROOT_SLOT, type ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';

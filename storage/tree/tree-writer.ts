@@ -11,8 +11,8 @@ import { CONFIG_PATH, parentPath, QUOTA_PATH, ZOOKEEPER_PATH } from '../../proto
 import { parentOf } from '../../protocol/path-bytes.ts';
 import { READ_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { EncodedOp, type KnownNode } from '../txn/encoded-txn.ts';
+import { setLong } from '../txn/long-view.ts';
 import { type AclCache, OPEN_ACL_ID } from './acl.ts';
-import { setLong } from './long-view.ts';
 import { STAT_BYTES, StatOffset } from './memory/stat-layout.ts';
 import { ROOT_SLOT, type ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';

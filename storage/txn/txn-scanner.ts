@@ -5,7 +5,6 @@ import { OpCode } from '../../protocol/op-code.ts';
 import { isAscii, pathText } from '../../protocol/path-bytes.ts';
 import { RecentAcl } from '../../protocol/recent-acl.ts';
 import { isCreate } from '../../protocol/write-request.ts';
-import { CONTAINER_OWNER, ttlOwner } from '../tree/ephemeral-type.ts';
 import {
   EncodedOp,
   type EncodedTxn,
@@ -14,6 +13,7 @@ import {
   NO_OPS,
   type TxnMemory,
 } from './encoded-txn.ts';
+import { CONTAINER_OWNER, ttlOwner } from './ephemeral-type.ts';
 import {
   DIGEST_BYTES,
   DIGEST_VERSION,

@@ -6,7 +6,6 @@ import { OpCode } from '../../protocol/op-code.ts';
 import type { PathBytes } from '../../protocol/path-bytes.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import type { WriteRequest } from '../../protocol/write-request.ts';
-import { setLong } from '../tree/long-view.ts';
 import {
   EncodedOp,
   type EncodedTxn,
@@ -15,6 +14,7 @@ import {
   NO_OPS,
   type TxnMemory,
 } from './encoded-txn.ts';
+import { setLong } from './long-view.ts';
 import { DIGEST_BYTES, DIGEST_VERSION } from './txn-codec.ts';
 
 /** What a leader adds to the request for a new node. */

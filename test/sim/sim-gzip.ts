@@ -1,5 +1,6 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type Chunks, type GzipCodec, GzipError } from '../../storage/snapshot/snapshot-stream.ts';
+import type { Chunks } from '../../storage/ports.ts';
+import { type GzipCodec, GzipError } from '../../storage/snapshot/snapshot-stream.ts';
 
 /**
  * Synchronous gzip in this thread. The completion of work in other threads has no fixed order, so a

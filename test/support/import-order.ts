@@ -7,7 +7,7 @@ export type ImportGraph = ReadonlyMap<string, readonly string[]>;
 
 /**
  * The folders and files of `server/`. Each may import only those after it, so no two import each
- * other. A file belongs to the longest entry with which its path begins.
+ * other.
  */
 export const SERVER_ORDER: readonly string[] = [
   'main.ts',
@@ -27,7 +27,7 @@ export const SERVER_ORDER: readonly string[] = [
   'connection/',
   'history/',
   'memory/',
-  'request/write-path/',
+  'write-path/',
   'session/',
   'request/',
   'watch/',
@@ -96,6 +96,24 @@ export function findCircles(graph: ImportGraph): readonly string[] {
   return [...circles];
 }
 
+/** Returns the imports of the weaker direction between two folders that import each other. */
+export function findMutualFolders(graph: ImportGraph): readonly string[] {
+  const between = new Map<string, string[]>();
+  for (const [file, targets] of graph) {
+    for (const target of targets) {
+      const [from, to] = [file.split('/'), target.split('/')];
+      const depth = from.findIndex((name, at) => name !== to[at]) + 1;
+      if (depth >= from.length || depth >= to.length) continue;
+      const key = `${from.slice(0, depth).join('/')} ${to.slice(0, depth).join('/')}`;
+      between.set(key, [...(between.get(key) ?? []), `${file} imports ${target}`]);
+    }
+  }
+  return [...between].flatMap(([key, imports]) => {
+    const back = between.get(key.split(' ').reverse().join(' '));
+    return back !== undefined && imports.length <= back.length ? imports : [];
+  });
+}
+
 /** Returns the files that have no place in the order of their layer, and the imports against it. */
 export function findDisorder(graph: ImportGraph): readonly string[] {
   return [...graph].flatMap(([file, targets]) => {
@@ -111,6 +129,5 @@ export function findDisorder(graph: ImportGraph): readonly string[] {
 
 /** Returns the index of a file's entry in an order; −1 if there is none. */
 function rankOf(file: string, { top, order }: (typeof ORDERS)[number]): number {
-  const entries = order.filter((entry) => file.startsWith(top + entry));
-  return order.indexOf(entries.toSorted((a, b) => b.length - a.length)[0] ?? '');
+  return order.findIndex((entry) => file.startsWith(top + entry));
 }

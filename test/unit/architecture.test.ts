@@ -7,6 +7,7 @@ import {
   CLI_ORDER,
   findCircles,
   findDisorder,
+  findMutualFolders,
   importGraph,
   SERVER_ORDER,
 } from '../support/import-order.ts';
@@ -56,9 +57,11 @@ test('every source file keeps the rules of the house', async () => {
   assert.deepEqual(findViolations(files), []);
 });
 
-test('no source files import each other, and cli/, server/ and znodes/ keep their order', async () => {
+test('no files or folders import each other, and cli/, server/ and znodes/ keep their order', async () => {
   const graph = importGraph((await readSources()).filter((it) => !it.path.startsWith('test/')));
   assert.deepEqual([...findCircles(graph), ...findDisorder(graph)], []);
+  // Scripts still start the command by its former entry file.
+  assert.deepEqual(findMutualFolders(graph), ['server/main.ts imports cli/main.ts']);
   const entries = [
     ...SERVER_ORDER.map((entry) => `server/${entry}`),
     ...CLI_ORDER.map((entry) => `cli/${entry}`),
@@ -77,16 +80,22 @@ test('a circle is found if it has only types, and two paths to one file are none
   assert.deepEqual(findCircles(importGraph(files)), ['lib/b.ts → lib/io/c.ts → lib/b.ts']);
 });
 
+test('two folders that import each other are found at any depth', () => {
+  const graph = importGraph([
+    { path: 'lib/x/a/one.ts', text: "import '../b/io/two.ts';\nimport '../b/three.ts';" },
+    { path: 'lib/x/b/four.ts', text: "import '../a/five.ts';\nimport '../six.ts';" },
+  ]);
+  assert.deepEqual(findMutualFolders(graph), ['lib/x/b/four.ts imports lib/x/a/five.ts']);
+});
+
 test('an import against the order of server/ is found, and so is a folder without a place', () => {
   const graph = importGraph([
     { path: 'server/http/a.ts', text: "import '../admin/b.ts';" },
     { path: 'server/admin/c.ts', text: "import type { D } from '../http/d.ts';" },
-    { path: 'server/request/e.ts', text: "import './write-path/f.ts';" },
     { path: 'server/new/g.ts', text: '' },
   ]);
   assert.deepEqual(findDisorder(graph), [
     'server/admin/c.ts must not import server/http/d.ts; see SERVER_ORDER',
-    'server/request/e.ts must not import server/request/write-path/f.ts; see SERVER_ORDER',
     'server/new/g.ts has no place in SERVER_ORDER',
   ]);
 });

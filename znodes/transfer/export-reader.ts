@@ -2,7 +2,7 @@ import { hasTooManyValues, MAX_JSON_VALUES } from '../../lib/json-values.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
-import { MAX_TTL_MS } from '../../storage/tree/ephemeral-type.ts';
+import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
 import type { Counters } from '../tree/counters.ts';
 import { MAX_SEQUENCE } from '../tree/counters.ts';
 import { EXPORT_FORMAT, EXPORT_VERSION, PERMISSION_LETTERS } from './export-format.ts';

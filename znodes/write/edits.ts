@@ -6,7 +6,7 @@ import type { ACL } from '../../protocol/generated/data.ts';
 import { isSpecialPath, validatePath } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
-import { MAX_TTL_MS } from '../../storage/tree/ephemeral-type.ts';
+import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromHex } from '../api/api-json.ts';
 import { isMaskedAcl } from '../tree/acls.ts';

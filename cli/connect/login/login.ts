@@ -1,6 +1,6 @@
 import type { SaslOptions, SaslUser } from '../../../client/sasl-options.ts';
+import { DIGEST_MODULE, JaasError, parseJaasFile } from '../../../lib/jaas-file.ts';
 import { isKerberosModule } from '../../../lib/kerberos/login-options.ts';
-import { DIGEST_MODULE, JaasError, parseJaasFile } from '../../../lib/sasl/jaas-file.ts';
 import { InvocationError } from '../../command/exit.ts';
 import type { LoginDefaults } from '../login-defaults.ts';
 import { credentialsOfModule, kerberosOptions } from './kerberos-options.ts';

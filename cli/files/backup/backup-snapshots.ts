@@ -4,7 +4,7 @@ import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
 import type { ZxidFile } from '../../../storage/files/data-directories.ts';
-import type { Disk, ReadableFile } from '../../../storage/ports.ts';
+import type { Chunks, Disk, ReadableFile } from '../../../storage/ports.ts';
 import {
   isDamage,
   loadCandidate,
@@ -17,7 +17,6 @@ import {
   parseSnapshotFileName,
 } from '../../../storage/snapshot/snapshot-format.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
-import type { Chunks } from '../../../storage/snapshot/snapshot-stream.ts';
 import { crc32Bytes } from '../../../storage/tree/crc32.ts';
 import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';

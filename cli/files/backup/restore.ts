@@ -4,7 +4,7 @@ import type { Database } from '../../../storage/database.ts';
 import { partOfDatabase } from '../../../storage/recovery/part-of-database.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
-import { EphemeralType, ephemeralType, ttlKeyOf } from '../../../storage/tree/ephemeral-type.ts';
+import { EphemeralType, ephemeralType, ttlKeyOf } from '../../../storage/txn/ephemeral-type.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';

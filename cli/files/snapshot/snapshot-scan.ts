@@ -1,13 +1,10 @@
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import type { Chunks } from '../../../storage/ports.ts';
 import type { SnapshotDigest } from '../../../storage/snapshot/snapshot-format.ts';
 import { SnapshotReader, type SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
-import {
-  type Chunks,
-  decompressed,
-  fileChunks,
-} from '../../../storage/snapshot/snapshot-stream.ts';
+import { decompressed, fileChunks } from '../../../storage/snapshot/snapshot-stream.ts';
 import { crc32Bytes, crc32Int } from '../../../storage/tree/crc32.ts';
 import { DigestSum, isExcluded } from '../../../storage/tree/digest.ts';
 import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';

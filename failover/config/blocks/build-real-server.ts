@@ -2,6 +2,7 @@ import { parseIp } from '../ip-address.ts';
 import type { RealServer, ScriptUser, Tunnel } from '../model.ts';
 import type { Section } from '../section.ts';
 import { readCommand } from '../values/read-command.ts';
+import { readPort } from '../values/read-service-targets.ts';
 import {
   buildHealthChecks,
   type CheckDefaults,
@@ -104,10 +105,4 @@ function readTunnel(options: string): Tunnel | 'ipip' | null {
   if (port !== 0) return null;
   if (type === 'gre') return checksum === 'remcsum' ? null : { type, port: null, checksum };
   return type === 'ipip' && checksum === 'nocsum' ? type : null;
-}
-
-/** Returns a port; 0 for all ports, and if it is invalid. */
-export function readPort(text: string): number {
-  const port = Number(text);
-  return Number.isInteger(port) && port >= 0 && port <= 65_535 ? port : 0;
 }

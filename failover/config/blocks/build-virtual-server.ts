@@ -4,19 +4,14 @@ import type { Section } from '../section.ts';
 import { readCommand } from '../values/read-command.ts';
 import { readScheduling } from '../values/read-scheduling.ts';
 import {
+  readPort,
   readTarget,
   type ServiceGroups,
   type ServiceTarget,
 } from '../values/read-service-targets.ts';
 import type { GlobalDefaults } from './build-global.ts';
 import type { CheckDefaults } from './build-health-checks.ts';
-import {
-  buildRealServer,
-  readCheckDefaults,
-  readMethod,
-  readPort,
-  WEIGHT,
-} from './build-real-server.ts';
+import { buildRealServer, readCheckDefaults, readMethod, WEIGHT } from './build-real-server.ts';
 import { fitPort, fitRealServers } from './fit-real-servers.ts';
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'] as const;

@@ -1,4 +1,3 @@
-import { readPort } from '../blocks/build-real-server.ts';
 import { parseIp } from '../ip-address.ts';
 import type { Remarks } from '../remarks.ts';
 import { type Statement, statementText } from '../statement.ts';
@@ -51,4 +50,10 @@ function expandRange(word: string): readonly string[] {
   const length = Number.parseInt(last, radix) - from + 1;
   if (!(length >= 1 && length <= MAX_RANGE)) return [];
   return Array.from({ length }, (_, at) => `${start}${(from + at).toString(radix)}`);
+}
+
+/** Returns a port; 0 for all ports, and if it is invalid. */
+export function readPort(text: string): number {
+  const port = Number(text);
+  return Number.isInteger(port) && port >= 0 && port <= 65_535 ? port : 0;
 }

@@ -1,5 +1,5 @@
-import { ownServices } from '../../balancer/own-services.ts';
 import type { VipConfig } from '../../config/model.ts';
+import { ownServices } from '../../config/own-services.ts';
 import { leaseUnitsOf } from '../../lease-unit.ts';
 import { type FenceRefusal, refusalIn } from '../fence-refusal.ts';
 import { unitFence } from '../unit-fence.ts';

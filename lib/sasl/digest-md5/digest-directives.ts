@@ -1,4 +1,4 @@
-import { SaslError } from '../sasl-error.ts';
+import { SaslError } from '../../sasl-error.ts';
 
 /** Directives of a message, by their names in lower case. */
 export type Directives = ReadonlyMap<string, Buffer>;

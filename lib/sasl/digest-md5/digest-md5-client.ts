@@ -1,5 +1,5 @@
+import { SaslError } from '../../sasl-error.ts';
 import type { SaslClient } from '../mechanism.ts';
-import { SaslError } from '../sasl-error.ts';
 import { parseDirectives, quoted } from './digest-directives.ts';
 import { type DigestFacts, digestResponse } from './digest-response.ts';
 

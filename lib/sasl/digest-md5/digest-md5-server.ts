@@ -1,6 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
+import { SaslError } from '../../sasl-error.ts';
 import type { SaslIdentity, SaslServer } from '../mechanism.ts';
-import { SaslError } from '../sasl-error.ts';
 import { type Directives, parseDirectives, quoted } from './digest-directives.ts';
 import { type DigestFacts, digestResponse } from './digest-response.ts';
 

@@ -2,7 +2,7 @@
 
 import { applicationTag, DerReader, der } from '../../der.ts';
 import type { Checksum } from '../../kerberos/structures.ts';
-import { SaslError } from '../sasl-error.ts';
+import { SaslError } from '../../sasl-error.ts';
 
 /**
  * Limit of a token. Active Directory's `MaxTokenSize` is at most 65,535 bytes; a client that

@@ -10,8 +10,8 @@ import {
 import { decrypt, type EncryptionKey, KeyUsage, randomKey } from '../../kerberos/encryption.ts';
 import { KerberosError } from '../../kerberos/kerberos-error.ts';
 import { formatPrincipal } from '../../kerberos/principal.ts';
+import { SaslError } from '../../sasl-error.ts';
 import type { SaslClient } from '../mechanism.ts';
-import { SaslError } from '../sasl-error.ts';
 import {
   decodeContextToken,
   encodeContextToken,

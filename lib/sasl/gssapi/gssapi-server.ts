@@ -11,8 +11,8 @@ import { encrypt, KeyUsage, type RandomBytes, randomKey } from '../../kerberos/e
 import { KerberosError } from '../../kerberos/kerberos-error.ts';
 import { formatPrincipal, type Principal, showPrincipal } from '../../kerberos/principal.ts';
 import { TicketError } from '../../kerberos/ticket-error.ts';
+import { SaslError } from '../../sasl-error.ts';
 import type { SaslIdentity, SaslServer } from '../mechanism.ts';
-import { SaslError } from '../sasl-error.ts';
 import {
   decodeContextToken,
   encodeContextToken,

@@ -16,7 +16,7 @@ import {
   KeyUsage,
   typeOfKey,
 } from '../../kerberos/encryption.ts';
-import { SaslError } from '../sasl-error.ts';
+import { SaslError } from '../../sasl-error.ts';
 
 /** What both sides know about a token before it is sent. */
 export type WrapContext = {

@@ -1,5 +1,5 @@
 import type { DecodedText } from '../../../lib/decode-text.ts';
-import { DIGEST_MODULE, type LoginModule } from '../../../lib/sasl/jaas-file.ts';
+import { DIGEST_MODULE, type LoginModule } from '../../../lib/jaas-file.ts';
 import type { Disk } from '../../../storage/ports.ts';
 import type { Findings } from '../config-error.ts';
 import { JAAS_FILE } from './build-sasl.ts';

@@ -1,5 +1,6 @@
 /** Reads the krb5.conf and the keytabs that the configuration of a server names. */
 
+import type { LoginModule } from '../../../lib/jaas-file.ts';
 import { KerberosError } from '../../../lib/kerberos/kerberos-error.ts';
 import {
   isUsable,
@@ -22,7 +23,6 @@ import {
   showPrincipal,
 } from '../../../lib/kerberos/principal.ts';
 import { listPrincipals, listTypes } from '../../../lib/kerberos/service-keys.ts';
-import type { LoginModule } from '../../../lib/sasl/jaas-file.ts';
 import { readSmallFile } from '../../../storage/disk/read-small-file.ts';
 import type { Findings } from '../config-error.ts';
 import type { KeytabLogin, Krb5Source } from '../config-type.ts';

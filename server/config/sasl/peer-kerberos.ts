@@ -4,6 +4,7 @@ import {
   refusalOf,
   TRUSTED_PRINCIPALS,
 } from '../../../election/sasl/peer-admission.ts';
+import type { LoginModule } from '../../../lib/jaas-file.ts';
 import type { Krb5Conf } from '../../../lib/kerberos/krb5-conf.ts';
 import { LoginError } from '../../../lib/kerberos/login-error.ts';
 import { type LoginOptions, loginOptionsOf } from '../../../lib/kerberos/login-options.ts';
@@ -14,7 +15,6 @@ import {
   showPrincipal,
 } from '../../../lib/kerberos/principal.ts';
 import { principalOf, serviceNamesOf } from '../../../lib/kerberos/service-names.ts';
-import type { LoginModule } from '../../../lib/sasl/jaas-file.ts';
 import { isWildcard } from '../../../protocol/election-handshake.ts';
 import type { Findings, Place } from '../config-error.ts';
 import type { Config, PeerKerberosConfig, PeerSaslConfig } from '../config-type.ts';

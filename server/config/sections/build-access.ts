@@ -3,6 +3,7 @@ import type { Findings } from '../config-error.ts';
 import type { AuthProviderConfig, Config, EnforceAuthConfig } from '../config-type.ts';
 import { DIGEST_ALGORITHMS } from '../keys/keys-security.ts';
 import { JAAS_FILE, readSasl } from '../sasl/build-sasl.ts';
+import { SASL_LINE } from '../sasl/sasl-users.ts';
 import type { Settings } from '../settings.ts';
 import { namesIn } from './names-in.ts';
 
@@ -18,9 +19,6 @@ const SCHEMES_BY_CLASS: ReadonlyMap<string, { scheme: string; here: boolean }> =
 ]);
 const CLASSES_HERE = [...SCHEMES_BY_CLASS].flatMap(([name, { here }]) => (here ? name : []));
 const CLASS_PREFIX = 'org.apache.zookeeper.server.auth.';
-/** Line that enables ACLs with the scheme `sasl`. */
-export const SASL_LINE: string = `authProvider.sasl=${CLASS_PREFIX}SASLAuthenticationProvider`;
-
 type Access = Pick<
   Config,
   | 'skipAcl'

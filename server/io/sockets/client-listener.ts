@@ -2,7 +2,6 @@ import type { Duplex } from 'node:stream';
 import type { Log } from '../../../lib/log.ts';
 import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
 import type { Transport, TransportHandler } from '../../ports.ts';
-import type { ThreadReaders } from '../threads/thread-readers.ts';
 import type {
   SocketListener,
   SocketListenerEvents,
@@ -37,8 +36,6 @@ export type ClientListenerParts = {
   readonly accept: (transport: Transport) => TransportHandler | undefined;
   /** Takes the connections that speak HTTP; null if they are treated as the others. */
   readonly onHttp: ((stream: Duplex, firstBytes: Buffer) => void) | null;
-  /** Null if the main thread answers all reads. */
-  readonly readers: ThreadReaders | null;
   /** `jute.maxbuffer`. Socket threads leave longer requests to the main thread. */
   readonly maxRequestBytes: number;
 } & Pick<SocketListenerEvents, 'onHandshakeFailed' | 'onHandshakeExceeded'>;

@@ -25,8 +25,13 @@ import type {
 import { CHECK_MS, StallWatch } from './stall-watch.ts';
 import { ThreadConnection } from './thread-connection.ts';
 import { ThreadLink } from './thread-link.ts';
-import type { ReaderThread } from './thread-readers.ts';
+import type { ReaderThread, ThreadReaders } from './thread-readers.ts';
 import { WordAfterReports } from './word-after-reports.ts';
+
+export type SocketThreadParts = ClientListenerParts & {
+  /** Null if the main thread answers all reads. */
+  readonly readers: ThreadReaders | null;
+};
 
 /** Capacity of a ring. More waits in the memory of the thread that sends it. */
 const RING_BYTES = 1 << 20;
@@ -52,7 +57,7 @@ export class SocketThreads implements SocketOwner {
    * Resolves when `count` threads run. More than one need the option `reusePort` of Node.js. If a
    * thread cannot start, ends the others and rejects.
    */
-  static async start(count: number, parts: ClientListenerParts): Promise<SocketThreads> {
+  static async start(count: number, parts: SocketThreadParts): Promise<SocketThreads> {
     const threads = new SocketThreads();
     const results = await Promise.allSettled(
       Array.from({ length: count }, async () => {
@@ -128,7 +133,7 @@ export class SocketThreads implements SocketOwner {
 
 /** The main thread's side of a socket thread. */
 class ThreadHandle implements ReaderThread {
-  readonly #parts: ClientListenerParts;
+  readonly #parts: SocketThreadParts;
   /** All threads, including this one. */
   readonly #all: SocketThreads;
   readonly #worker: Worker;
@@ -143,7 +148,7 @@ class ThreadHandle implements ReaderThread {
   #onFinished: () => void = () => {};
 
   /** Resolves when the thread runs. Rejects if the system or Node.js cannot start it. */
-  static async start(parts: ClientListenerParts, all: SocketThreads): Promise<ThreadHandle> {
+  static async start(parts: SocketThreadParts, all: SocketThreads): Promise<ThreadHandle> {
     const thread = new ThreadHandle(parts, all);
     // The first message is `started`. After it there is no listener for errors, so that an error of
     // the thread ends the process, as one of the main thread does.
@@ -152,7 +157,7 @@ class ThreadHandle implements ReaderThread {
     return thread;
   }
 
-  private constructor(parts: ClientListenerParts, all: SocketThreads) {
+  private constructor(parts: SocketThreadParts, all: SocketThreads) {
     this.#all = all;
     this.#parts = parts;
     const { maxRequestBytes } = parts;

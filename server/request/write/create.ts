@@ -13,8 +13,8 @@ import { isPlainPath, validatePath } from '../../../protocol/path.ts';
 import { parentOf, pathText } from '../../../protocol/path-bytes.ts';
 import { Permission } from '../../../protocol/permission.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
-import { CONTAINER_OWNER, isValidTtl, ttlOwner } from '../../../storage/tree/ephemeral-type.ts';
 import { isMalformedQuota } from '../../../storage/tree/quota.ts';
+import { CONTAINER_OWNER, isValidTtl, ttlOwner } from '../../../storage/txn/ephemeral-type.ts';
 import { listedBytes } from './node-state.ts';
 import {
   checkSession,

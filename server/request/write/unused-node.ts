@@ -5,7 +5,7 @@ import {
   EphemeralType,
   ephemeralType,
   ttlOfOwner,
-} from '../../../storage/tree/ephemeral-type.ts';
+} from '../../../storage/txn/ephemeral-type.ts';
 
 export type UnusedNodeRules = EphemeralRules & {
   /** Age in ms at which a container that never had a child is unused; null if it never is. */

@@ -24,10 +24,10 @@ import type {
 } from '../../request/write/prepare-context.ts';
 import { Preparer } from '../../request/write/preparer.ts';
 import { SequenceNumbers } from '../../request/write/sequence-numbers.ts';
-import { Proposer, type Quorum } from '../../request/write-path/proposer.ts';
-import { WriteQueue } from '../../request/write-path/write-queue.ts';
 import { LeaderSessions } from '../../session/leader-sessions.ts';
 import { SessionTracker } from '../../session/session-tracker.ts';
+import { Proposer, type Quorum } from '../../write-path/proposer.ts';
+import { WriteQueue } from '../../write-path/write-queue.ts';
 
 export type LeadOptions = {
   readonly mode: 'standalone' | 'leader';

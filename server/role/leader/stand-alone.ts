@@ -5,7 +5,7 @@ import type { Zxid } from '../../../protocol/zxid.ts';
 import type { ServiceParts } from '../../connection/service.ts';
 import type { History, LogListener } from '../../history/history.ts';
 import type { Request } from '../../request/request.ts';
-import type { Quorum } from '../../request/write-path/proposer.ts';
+import type { Quorum } from '../../write-path/proposer.ts';
 import { LeaderService } from './leader-service.ts';
 
 /** The only voter. */

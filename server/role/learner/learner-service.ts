@@ -7,9 +7,9 @@ import {
   Service,
   type ServiceParts,
 } from '../../connection/service.ts';
-import { Forwarder } from '../../request/write-path/forwarder.ts';
-import { LearnerGrowth } from '../../request/write-path/learner-growth.ts';
 import { type LeaderLink, LearnerSessions } from '../../session/learner-sessions.ts';
+import { Forwarder } from '../../write-path/forwarder.ts';
+import { LearnerGrowth } from '../../write-path/learner-growth.ts';
 
 /**
  * Service of a follower or observer. It executes reads, and forwards all other requests to the

@@ -11,7 +11,7 @@ import {
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { isSameBytes, type PathBytes } from '../../../protocol/path-bytes.ts';
 import type { EncodedOp } from '../../txn/encoded-txn.ts';
-import { longAt, setLong } from '../long-view.ts';
+import { longAt, setLong } from '../../txn/long-view.ts';
 import { PersistedOffset, type SnapshotNode } from '../node-record.ts';
 import type { Arena } from './arena.ts';
 import { STAT_BYTES, StatOffset } from './stat-layout.ts';

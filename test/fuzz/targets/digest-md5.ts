@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { DigestMd5Client } from '../../../lib/sasl/digest-md5/digest-md5-client.ts';
 import { DigestMd5Server } from '../../../lib/sasl/digest-md5/digest-md5-server.ts';
-import { SaslError } from '../../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../../lib/sasl-error.ts';
 import { CLIENT_SASL } from '../../../protocol/client-sasl.ts';
 import { accepts, type Target } from '../target.ts';
 

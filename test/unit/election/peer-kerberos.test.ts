@@ -10,7 +10,7 @@ import { LoginError } from '../../../lib/kerberos/login-error.ts';
 import { GssapiClient } from '../../../lib/sasl/gssapi/gssapi-client.ts';
 import { GssapiServer } from '../../../lib/sasl/gssapi/gssapi-server.ts';
 import type { SaslAttempt, SaslLogin } from '../../../lib/sasl/mechanism.ts';
-import { SaslError } from '../../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../../lib/sasl-error.ts';
 import { encodeInitialMessage } from '../../../protocol/election-handshake.ts';
 import {
   encodeAuthMessage,

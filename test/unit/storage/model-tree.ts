@@ -5,7 +5,7 @@ import { compareInt64, INT64_ZERO, int64Key } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { DigestSum, nodeDigestOf } from '../../../storage/tree/digest.ts';
-import { CONTAINER_OWNER, ttlOwner } from '../../../storage/tree/ephemeral-type.ts';
+import { CONTAINER_OWNER, ttlOwner } from '../../../storage/txn/ephemeral-type.ts';
 import type { MultiOp, Txn, TxnOp } from '../../../storage/txn/txn-codec.ts';
 import { halvesOf } from '../../support/stat-halves.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { OkapiClient } from '../../../../client/okapi-client.ts';
 import { passwordLogin, SaslDialer } from '../../../../client/session/sasl-dialer.ts';
 import { DigestMd5Server } from '../../../../lib/sasl/digest-md5/digest-md5-server.ts';
-import { SaslError } from '../../../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../../../lib/sasl-error.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { readGetSASLRequest, writeSetSASLResponse } from '../../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';

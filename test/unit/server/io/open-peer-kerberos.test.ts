@@ -6,7 +6,7 @@ import { toServerId } from '../../../../election/server-id.ts';
 import { EMPTY_KRB5_CONF } from '../../../../lib/kerberos/krb5-conf.ts';
 import type { Principal } from '../../../../lib/kerberos/principal.ts';
 import { ReplayCache } from '../../../../lib/kerberos/replay-cache.ts';
-import { SaslError } from '../../../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../../../lib/sasl-error.ts';
 import { openPeerKerberos } from '../../../../server/io/open-peer-kerberos.ts';
 import {
   choiceToken,

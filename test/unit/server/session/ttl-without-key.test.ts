@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { firstSessionId } from '../../../../server/session/session-tracker.ts';
-import { ttlKeyOf, ttlOwner } from '../../../../storage/tree/ephemeral-type.ts';
+import { ttlKeyOf, ttlOwner } from '../../../../storage/txn/ephemeral-type.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { createTtl, read } from '../../../vectors/requests.ts';
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
+import type { Chunks } from '../../../../storage/ports.ts';
 import { SNAPPY_MAGIC } from '../../../../storage/snapshot/snappy-stream.ts';
 import {
-  type Chunks,
   compressed,
   decompressed,
   fileChunks,

@@ -4,9 +4,9 @@ import type { ACL, StatPersisted } from '../../../../protocol/generated/data.ts'
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
 import type { DataTree } from '../../../../storage/tree/data-tree.ts';
-import { CONTAINER_OWNER, ttlOwner } from '../../../../storage/tree/ephemeral-type.ts';
 import { dataOf, pathOf, snapshotNode, statOf } from '../../../../storage/tree/node-record.ts';
 import { LoadRefusal } from '../../../../storage/tree/tree-loader.ts';
+import { CONTAINER_OWNER, ttlOwner } from '../../../../storage/txn/ephemeral-type.ts';
 import {
   create,
   createContainer,

@@ -4,8 +4,8 @@ import { JuteReader } from 'jute-ts';
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { pathText } from '../../../../protocol/path-bytes.ts';
-import { CONTAINER_OWNER, ttlOwner } from '../../../../storage/tree/ephemeral-type.ts';
 import type { EncodedOp } from '../../../../storage/txn/encoded-txn.ts';
+import { CONTAINER_OWNER, ttlOwner } from '../../../../storage/txn/ephemeral-type.ts';
 import {
   DIGEST_VERSION,
   decodeTxn,

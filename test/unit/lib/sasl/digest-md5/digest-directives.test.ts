@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseDirectives, quoted } from '../../../../../lib/sasl/digest-md5/digest-directives.ts';
 import { DigestMd5Server } from '../../../../../lib/sasl/digest-md5/digest-md5-server.ts';
-import { SaslError } from '../../../../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../../../../lib/sasl-error.ts';
 import { mutateBytes } from '../../../../support/mutate-bytes.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';

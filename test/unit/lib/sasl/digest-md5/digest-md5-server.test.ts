@@ -4,7 +4,7 @@ import { parseDirectives } from '../../../../../lib/sasl/digest-md5/digest-direc
 import { DigestMd5Client } from '../../../../../lib/sasl/digest-md5/digest-md5-client.ts';
 import { DigestMd5Server } from '../../../../../lib/sasl/digest-md5/digest-md5-server.ts';
 import { digestResponse } from '../../../../../lib/sasl/digest-md5/digest-response.ts';
-import { SaslError } from '../../../../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../../../../lib/sasl-error.ts';
 import { Random } from '../../../../support/random.ts';
 
 // The exchange of RFC 2831, section 4.

@@ -7,7 +7,7 @@ import {
   type WrapContext,
   wrap,
 } from '../../../../../lib/sasl/gssapi/wrap-token.ts';
-import { SaslError } from '../../../../../lib/sasl/sasl-error.ts';
+import { SaslError } from '../../../../../lib/sasl-error.ts';
 import { mutateBytes } from '../../../../support/mutate-bytes.ts';
 import { Random } from '../../../../support/random.ts';
 import { seedCount } from '../../../../support/seed-count.ts';

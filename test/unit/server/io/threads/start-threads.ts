@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test';
-import type { ClientListenerParts } from '../../../../../server/io/sockets/client-listener.ts';
 import { SystemMachine } from '../../../../../server/io/system-machine.ts';
+import type { SocketThreadParts } from '../../../../../server/io/threads/socket-threads.ts';
 import { SocketThreads } from '../../../../../server/io/threads/socket-threads.ts';
 import { ThreadReaders } from '../../../../../server/io/threads/thread-readers.ts';
 
@@ -16,7 +16,7 @@ export const CAN_SHARE_PORT: boolean = new SystemMachine().resources().canShareP
 export async function startThreads(
   t: TestContext,
   count: number,
-  parts: Partial<ClientListenerParts> = {},
+  parts: Partial<SocketThreadParts> = {},
 ): Promise<{ readonly threads: SocketThreads; readonly port: number; close(): void }> {
   const threads = await SocketThreads.start(CAN_SHARE_PORT ? count : 1, {
     log: { debug() {}, info() {}, warn() {}, error() {} },

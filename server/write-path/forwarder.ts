@@ -1,15 +1,15 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Id } from '../../../protocol/generated/data.ts';
-import type { TxnHeader } from '../../../protocol/generated/txn.ts';
-import { isKeeperWrite } from '../../../protocol/keeper.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { LeaderAbilities, LearnerRequest } from '../../../protocol/quorum-bodies.ts';
-import { isRaising } from '../../../protocol/raising.ts';
-import type { LeaderLink } from '../../session/learner-sessions.ts';
-import type { Sessions } from '../../session/sessions.ts';
-import type { RequestPipeline, WritePath } from '../pipeline.ts';
-import type { Request } from '../request.ts';
-import type { RequestIds } from '../request-ids.ts';
+import { ErrorCode } from '../../protocol/error-code.ts';
+import type { Id } from '../../protocol/generated/data.ts';
+import type { TxnHeader } from '../../protocol/generated/txn.ts';
+import { isKeeperWrite } from '../../protocol/keeper.ts';
+import { OpCode } from '../../protocol/op-code.ts';
+import type { LeaderAbilities, LearnerRequest } from '../../protocol/quorum-bodies.ts';
+import { isRaising } from '../../protocol/raising.ts';
+import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
+import type { Request } from '../request/request.ts';
+import type { RequestIds } from '../request/request-ids.ts';
+import type { LeaderLink } from '../session/learner-sessions.ts';
+import type { Sessions } from '../session/sessions.ts';
 
 export type ForwarderParts = {
   readonly leader: Pick<LeaderLink, 'request'> & LeaderAbilities;

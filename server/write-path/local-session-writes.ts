@@ -1,13 +1,13 @@
 import { JuteReader } from 'jute-ts';
-import { isCreateMode, isEphemeral } from '../../../protocol/create-mode.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { readCreateRequest } from '../../../protocol/generated/proto.ts';
-import { isMalformed } from '../../../protocol/malformed-request-error.ts';
-import { readMultiRequest } from '../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { Sessions } from '../../session/sessions.ts';
-import type { RequestPipeline, WritePath } from '../pipeline.ts';
-import type { Request } from '../request.ts';
+import { isCreateMode, isEphemeral } from '../../protocol/create-mode.ts';
+import { ErrorCode } from '../../protocol/error-code.ts';
+import { readCreateRequest } from '../../protocol/generated/proto.ts';
+import { isMalformed } from '../../protocol/malformed-request-error.ts';
+import { readMultiRequest } from '../../protocol/multi-codec.ts';
+import { OpCode } from '../../protocol/op-code.ts';
+import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
+import type { Request } from '../request/request.ts';
+import type { Sessions } from '../session/sessions.ts';
 
 export type LocalSessionWritesParts = {
   readonly next: WritePath;

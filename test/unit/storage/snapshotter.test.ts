@@ -1,16 +1,16 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { INT64_MINUS_ONE, int64ToNumber } from '../../../../protocol/int64.ts';
-import { Database } from '../../../../storage/database.ts';
-import { SNAPSHOT_MARK } from '../../../../storage/snapshot/snapshot-format.ts';
-import { Snapshotter, type SnapshotterOptions } from '../../../../storage/snapshot/snapshotter.ts';
-import { diskError, SimDisk } from '../../../sim/disk.ts';
-import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
-import { encoded } from '../../../support/encode-txn.ts';
-import { Random } from '../../../support/random.ts';
-import { TREE } from '../checkpoint-fixtures.ts';
-import * as make from '../tree-txns.ts';
-import { DIR, ManualClock, NotedLog } from '../txn-log-fixtures.ts';
+import { INT64_MINUS_ONE, int64ToNumber } from '../../../protocol/int64.ts';
+import { Database } from '../../../storage/database.ts';
+import { SNAPSHOT_MARK } from '../../../storage/snapshot/snapshot-format.ts';
+import { Snapshotter, type SnapshotterOptions } from '../../../storage/snapshotter.ts';
+import { diskError, SimDisk } from '../../sim/disk.ts';
+import { SIM_GZIP } from '../../sim/sim-gzip.ts';
+import { encoded } from '../../support/encode-txn.ts';
+import { Random } from '../../support/random.ts';
+import { TREE } from './checkpoint-fixtures.ts';
+import * as make from './tree-txns.ts';
+import { DIR, ManualClock, NotedLog } from './txn-log-fixtures.ts';
 
 /** A snapshotter with a database that applies txns. Records all events of the snapshotter. */
 class Scene {

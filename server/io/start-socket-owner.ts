@@ -1,12 +1,13 @@
-import type { Config } from '../../config/config-type.ts';
-import type { ProcessResources } from '../../startup/process-resources.ts';
-import { StartError } from '../../startup/start-error.ts';
-import { planThreads } from '../../startup/thread-plan.ts';
-import { SocketThreads } from '../threads/socket-threads.ts';
-import type { ClientListenerParts, SocketOwner } from './client-listener.ts';
-import { serveSocket } from './serve-socket.ts';
-import { SocketListener } from './socket-listener.ts';
-import { createSocketTurns } from './socket-turns.ts';
+import type { Config } from '../config/config-type.ts';
+import type { ProcessResources } from '../startup/process-resources.ts';
+import { StartError } from '../startup/start-error.ts';
+import { planThreads } from '../startup/thread-plan.ts';
+import type { ClientListenerParts, SocketOwner } from './sockets/client-listener.ts';
+import { serveSocket } from './sockets/serve-socket.ts';
+import { SocketListener } from './sockets/socket-listener.ts';
+import { createSocketTurns } from './sockets/socket-turns.ts';
+import type { SocketThreadParts } from './threads/socket-threads.ts';
+import { SocketThreads } from './threads/socket-threads.ts';
 
 /**
  * Starts the socket threads that `socketThreads` asks for, and logs their number. If those of
@@ -18,7 +19,7 @@ import { createSocketTurns } from './socket-turns.ts';
 export async function startSocketOwner(
   config: Config,
   resources: ProcessResources,
-  parts: ClientListenerParts & { readonly onThreadFailure: (reason: string) => void },
+  parts: SocketThreadParts & { readonly onThreadFailure: (reason: string) => void },
 ): Promise<{ readonly sockets: SocketOwner; readonly threadCount: number }> {
   const { log } = parts;
   const { count, answersReads, reason } = planThreads(config, resources);

@@ -1,4 +1,4 @@
-import type { VipConfig, VirtualServer } from '../config/model.ts';
+import type { VipConfig, VirtualServer } from './model.ts';
 
 /**
  * Returns the virtual servers with direct routing that have this machine among their real servers.

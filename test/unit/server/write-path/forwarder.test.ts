@@ -1,18 +1,18 @@
 /** Requests that a learner forwards, and the clients that receive the replies. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TxnHeader } from '../../../../../protocol/generated/txn.ts';
-import { INT64_ZERO, int64FromNumber } from '../../../../../protocol/int64.ts';
-import { OpCode } from '../../../../../protocol/op-code.ts';
-import type { LearnerRequest } from '../../../../../protocol/quorum-bodies.ts';
-import type { RequestPipeline } from '../../../../../server/request/pipeline.ts';
+import type { TxnHeader } from '../../../../protocol/generated/txn.ts';
+import { INT64_ZERO, int64FromNumber } from '../../../../protocol/int64.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import type { LearnerRequest } from '../../../../protocol/quorum-bodies.ts';
+import type { RequestPipeline } from '../../../../server/request/pipeline.ts';
 import {
   Request,
   RequestQueue,
   type SessionConnection,
-} from '../../../../../server/request/request.ts';
-import { RequestIds } from '../../../../../server/request/request-ids.ts';
-import { Forwarder } from '../../../../../server/request/write-path/forwarder.ts';
+} from '../../../../server/request/request.ts';
+import { RequestIds } from '../../../../server/request/request-ids.ts';
+import { Forwarder } from '../../../../server/write-path/forwarder.ts';
 
 const SESSION = int64FromNumber(77);
 

@@ -1,12 +1,12 @@
 /** Requests whose txns would be too long for any server to read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ErrorCode } from '../../../../../protocol/error-code.ts';
-import type { ACL } from '../../../../../protocol/generated/data.ts';
-import { OpCode } from '../../../../../protocol/op-code.ts';
-import { InProcessServer } from '../../../../sim/in-process-server.ts';
-import type { NetworkClient } from '../../../../sim/network-client.ts';
-import { auth, create, multi, type Operation, read, setAcl } from '../../../../vectors/requests.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import type { ACL } from '../../../../protocol/generated/data.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { InProcessServer } from '../../../sim/in-process-server.ts';
+import type { NetworkClient } from '../../../sim/network-client.ts';
+import { auth, create, multi, type Operation, read, setAcl } from '../../../vectors/requests.ts';
 
 /** `auth` stands for all identities of the client, so a short request results in a long txn. */
 const OWN: readonly ACL[] = [{ perms: 31, id: { scheme: 'auth', id: '' } }];

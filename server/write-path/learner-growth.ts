@@ -1,19 +1,19 @@
 import { JuteReader } from 'jute-ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { isMalformed } from '../../../protocol/malformed-request-error.ts';
-import { readMultiRequest } from '../../../protocol/multi-codec.ts';
-import { isMulti, OpCode } from '../../../protocol/op-code.ts';
-import { RecentAcl } from '../../../protocol/recent-acl.ts';
+import { ErrorCode } from '../../protocol/error-code.ts';
+import { isMalformed } from '../../protocol/malformed-request-error.ts';
+import { readMultiRequest } from '../../protocol/multi-codec.ts';
+import { isMulti, OpCode } from '../../protocol/op-code.ts';
+import { RecentAcl } from '../../protocol/recent-acl.ts';
 import {
   isCreate,
   readKeeperRequest,
   readWriteRequest,
   type WriteRequest,
-} from '../../../protocol/write-request.ts';
-import type { DataTree } from '../../../storage/tree/data-tree.ts';
-import type { RequestPipeline, WritePath } from '../pipeline.ts';
-import type { Request } from '../request.ts';
-import type { GrowthLimit } from '../write/prepare-context.ts';
+} from '../../protocol/write-request.ts';
+import type { DataTree } from '../../storage/tree/data-tree.ts';
+import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
+import type { Request } from '../request/request.ts';
+import type { GrowthLimit } from '../request/write/prepare-context.ts';
 import type { Forwarder } from './forwarder.ts';
 
 export type LearnerGrowthParts = {

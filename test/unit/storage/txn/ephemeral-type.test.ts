@@ -9,7 +9,7 @@ import {
   MAX_TTL_MS,
   ttlOfOwner,
   ttlOwner,
-} from '../../../../storage/tree/ephemeral-type.ts';
+} from '../../../../storage/txn/ephemeral-type.ts';
 
 const PLAIN = { extendedTypesEnabled: false, emulate353TtlNodes: false };
 const EXTENDED = { extendedTypesEnabled: true, emulate353TtlNodes: false };

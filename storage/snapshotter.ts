@@ -1,20 +1,20 @@
 import type { Int64 } from 'jute-ts';
-import type { Log } from '../../lib/log.ts';
-import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
-import { zxidToString } from '../../protocol/zxid.ts';
-import type { Database } from '../database.ts';
-import { drawLimit } from '../draw-limit.ts';
-import type { DataDirectories } from '../files/data-directories.ts';
-import type { Disk, LogClock } from '../ports.ts';
-import { lastSnapshotOf, surveyFiles } from '../retention/file-survey.ts';
+import type { Log } from '../lib/log.ts';
+import { compareInt64, INT64_ZERO } from '../protocol/int64.ts';
+import { zxidToString } from '../protocol/zxid.ts';
+import type { Database } from './database.ts';
+import { drawLimit } from './draw-limit.ts';
+import type { DataDirectories } from './files/data-directories.ts';
+import type { Disk, LogClock } from './ports.ts';
+import { lastSnapshotOf, surveyFiles } from './retention/file-survey.ts';
 import {
   expectedSnapshotBytes,
   removeUnfinishedSnapshots,
   type SnapshotFile,
   type SnapshotFileOptions,
   SnapshotFileWriter,
-} from './snapshot-file.ts';
-import type { GzipCodec } from './snapshot-stream.ts';
+} from './snapshot/snapshot-file.ts';
+import type { GzipCodec } from './snapshot/snapshot-stream.ts';
 
 export type SnapshotterOptions = Omit<SnapshotFileOptions, 'dir'> & {
   readonly directories: DataDirectories;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { JaasError, parseJaasFile } from '../../../../lib/sasl/jaas-file.ts';
-import { Random } from '../../../support/random.ts';
+import { JaasError, parseJaasFile } from '../../../lib/jaas-file.ts';
+import { Random } from '../../support/random.ts';
 
 /** Returns the modules of each section as `class line {options}`. */
 function parse(text: string): Record<string, string[]> {

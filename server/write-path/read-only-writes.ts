@@ -1,7 +1,7 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { RequestPipeline, WritePath } from '../pipeline.ts';
-import type { Request } from '../request.ts';
+import { ErrorCode } from '../../protocol/error-code.ts';
+import { OpCode } from '../../protocol/op-code.ts';
+import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
+import type { Request } from '../request/request.ts';
 
 /** Write path of a server without a quorum. It rejects all writes except closeSession. */
 export class ReadOnlyWrites implements WritePath {

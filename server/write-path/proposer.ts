@@ -1,14 +1,14 @@
-import { isKeeperWrite } from '../../../protocol/keeper.ts';
-import { OPS_PER_STEP } from '../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
-import type { TxnWriter } from '../../../storage/txn/txn-writer.ts';
-import type { ServerMetrics } from '../../metrics/server-metrics.ts';
-import type { Clock } from '../../ports.ts';
-import type { RequestPipeline, WritePath } from '../pipeline.ts';
-import type { Request } from '../request.ts';
-import type { RequestIds } from '../request-ids.ts';
-import type { Preparer } from '../write/preparer.ts';
+import { isKeeperWrite } from '../../protocol/keeper.ts';
+import { OPS_PER_STEP } from '../../protocol/multi-codec.ts';
+import { OpCode } from '../../protocol/op-code.ts';
+import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
+import type { TxnWriter } from '../../storage/txn/txn-writer.ts';
+import type { ServerMetrics } from '../metrics/server-metrics.ts';
+import type { Clock } from '../ports.ts';
+import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
+import type { Request } from '../request/request.ts';
+import type { RequestIds } from '../request/request-ids.ts';
+import type { Preparer } from '../request/write/preparer.ts';
 
 /** The voters that commit the transactions of a server that leads. */
 export interface Quorum {

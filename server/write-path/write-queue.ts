@@ -1,11 +1,11 @@
-import { Fifo } from '../../../lib/fifo.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { DataTree } from '../../../storage/tree/data-tree.ts';
-import type { Clock } from '../../ports.ts';
-import type { LeaderSessions } from '../../session/leader-sessions.ts';
-import { TurnBudget } from '../../turn-budgets.ts';
-import type { RequestPipeline, WritePath } from '../pipeline.ts';
-import type { Request } from '../request.ts';
+import { Fifo } from '../../lib/fifo.ts';
+import { OpCode } from '../../protocol/op-code.ts';
+import type { DataTree } from '../../storage/tree/data-tree.ts';
+import type { Clock } from '../ports.ts';
+import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
+import type { Request } from '../request/request.ts';
+import type { LeaderSessions } from '../session/leader-sessions.ts';
+import { TurnBudget } from '../turn-budgets.ts';
 import type { Proposer } from './proposer.ts';
 
 export type WriteQueueParts = {

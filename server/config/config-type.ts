@@ -577,3 +577,7 @@ export type AuthProviderConfig = {
   /** The scheme that the class stands for, where it is one of Apache ZooKeeper's own; else null. */
   readonly scheme: string | null;
 };
+
+/** Line that enables ACLs with the scheme `sasl`. */
+export const SASL_LINE =
+  'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider';

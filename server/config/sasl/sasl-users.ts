@@ -3,6 +3,7 @@ import { isKerberosModule } from '../../../lib/kerberos/login-options.ts';
 import type { ParsedConfig } from '../config.ts';
 import { ConfigError, Findings } from '../config-error.ts';
 import type { Config, JaasSource, SaslConfig } from '../config-type.ts';
+import { SASL_LINE } from '../config-type.ts';
 import { DEFAULT_SECTION, IGNORE_UNUSABLE, JAAS_FILE } from './build-sasl.ts';
 import { checkValues, exampleOf, type SaslFiles, type Sections, usersOf } from './jaas-section.ts';
 import { withPeerUsers } from './peer-sasl.ts';
@@ -137,7 +138,3 @@ export function clientUsers(
   if (superPassword !== null && users.has('super')) users.set('super', superPassword);
   return users;
 }
-
-/** Line that enables ACLs with the scheme `sasl`. */
-export const SASL_LINE =
-  'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider';

@@ -1,9 +1,9 @@
 import { nearestName } from '../../../lib/nearest-name.ts';
 import type { Findings } from '../config-error.ts';
 import type { AuthProviderConfig, Config, EnforceAuthConfig } from '../config-type.ts';
+import { SASL_LINE } from '../config-type.ts';
 import { DIGEST_ALGORITHMS } from '../keys/keys-security.ts';
 import { JAAS_FILE, readSasl } from '../sasl/build-sasl.ts';
-import { SASL_LINE } from '../sasl/sasl-users.ts';
 import type { Settings } from '../settings.ts';
 import { namesIn } from './names-in.ts';
 

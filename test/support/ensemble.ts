@@ -8,7 +8,7 @@ import path from 'node:path';
 import { findApache, findDebianApache, startApache } from './apache-server.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { freePort } from './free-port.ts';
-import { startOkapi } from './okapi-server.ts';
+import { OKAPI_MAIN, type OkapiOptions, startOkapi } from './okapi-server.ts';
 import { pauseBetweenProbes } from './probe-pause.ts';
 import { makeTempDir, type TempDir } from './temp-dir.ts';
 import type { ServerOptions, TestServer } from './test-server.ts';
@@ -75,6 +75,8 @@ export class EnsembleMember {
   readonly dataDir: string;
   readonly ports: Ports;
   kind: MemberKind;
+  /** Main file of the version that the kind `okapi` starts. */
+  main: string = OKAPI_MAIN;
   config: Readonly<Record<string, string>> = {};
   properties: Readonly<Record<string, string>> = {};
   hosts: readonly string[] = ['127.0.0.1'];
@@ -116,7 +118,8 @@ export class EnsembleMember {
     ready: ServerOptions['ready'] = 'serving',
   ): Promise<TestServer> {
     assert(this.#server === null, `server ${this.sid} runs already`);
-    const options: ServerOptions = {
+    const options: OkapiOptions = {
+      main: this.main,
       dataDir: this.dataDir,
       port: this.ports.client,
       readyTimeoutMs: PATIENCE_MS,

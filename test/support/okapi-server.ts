@@ -6,6 +6,8 @@ import { type ServerOptions, startServer, type TestServer } from './test-server.
 /** Options of an Okapi server; `properties` become `-Dkey=value`. */
 export type OkapiOptions = ServerOptions & {
   readonly properties?: Readonly<Record<string, string>>;
+  /** Main file of another version. */
+  readonly main?: string;
   /** Options of Node.js. */
   readonly nodeOptions?: readonly string[];
 };
@@ -36,7 +38,7 @@ export async function startOkapi(options: OkapiOptions = {}): Promise<TestServer
       program: process.execPath,
       args: (configFile) => [
         ...(options.nodeOptions ?? []),
-        OKAPI_MAIN,
+        options.main ?? OKAPI_MAIN,
         'server',
         ...properties.map(([key, value]) => `-D${key}=${value}`),
         configFile,

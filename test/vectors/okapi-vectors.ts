@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ReleaseState } from './release-directories.ts';
 
@@ -40,4 +41,25 @@ function readVersion(version: string): OkapiVector[] {
       }
       return { version, name, directory: path.join(folder, name), states };
     });
+}
+
+/** Returns the arguments of `okapi` that print all rows of a data directory or a backup. */
+export function historyOf(directory: string): string[] {
+  return ['history', '-r', '/', '--ephemerals', '--json', '--from', directory];
+}
+
+/** Returns the authors in that output by session, since releases can divide rows differently. */
+export function authorsIn(output: string): Record<string, unknown> {
+  const lines = output.trim().split('\n');
+  const rows = lines.map((line) => JSON.parse(line)).filter(({ kind }) => kind === 'row');
+  return Object.fromEntries(rows.map(({ session, author }) => [session, author]));
+}
+
+/** Returns the path of `file` in each version that has it. */
+export function versionsWith(file: string): { version: string; file: string }[] {
+  const found = readdirSync(OKAPI_VECTORS)
+    .map((version) => ({ version, file: path.join(OKAPI_VECTORS, version, file) }))
+    .filter((it) => existsSync(it.file));
+  assert(found.length > 0, `no version has ${file}`);
+  return found;
 }

@@ -1,6 +1,6 @@
 /**
- * Records data directories and a backup of an earlier version of Okapi, and what its servers
- * answered: see okapi/README.md.
+ * Records what a version of Okapi stores, what its servers answered, and its interface: see
+ * okapi/README.md.
  *
  *     OKAPI_MAIN=<built copy of that version>/dist/server/main.js node dist/test/vectors/record-okapi.js [name]
  *
@@ -23,8 +23,11 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { fillServer, toRecord } from './fill-server.ts';
 import { holdLease } from './lease-holder.ts';
-import { OKAPI_VECTORS } from './okapi-vectors.ts';
+import { authorsIn, historyOf, OKAPI_VECTORS } from './okapi-vectors.ts';
+import { type Facts, formatFacts, readInterface } from './public-interface.ts';
+import { readMetrics, useServer } from './server-metrics.ts';
 import { type EnsembleRecord, startStored, untilMode } from './stored-ensemble.ts';
+import { continueRecipes, leaveRecipes } from './stored-recipes.ts';
 
 /** Checkpoints often, and logs that are not extended by much. */
 const CONFIG = { snapCount: '20', preAllocSize: '16', maxSessionTimeout: '600000' };
@@ -33,6 +36,7 @@ const PROPERTIES = {
   'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
 };
 
+const dist = path.resolve(OKAPI_MAIN, '../..');
 const run = promisify(execFile);
 const version = await okapi('version').then((text) => /okapi ([\d.]+)/.exec(text)?.[1] ?? '?');
 const target = path.join(OKAPI_VECTORS, process.argv[2] ?? version);
@@ -41,6 +45,10 @@ await recordStandalone('SIGTERM', 'stopped');
 await recordStandalone('SIGKILL', 'killed');
 await recordMember();
 await recordEnsemble();
+await recordAuthors();
+await recordRecipes();
+await recordAuthority();
+await recordInterface();
 
 async function okapi(...args: string[]): Promise<string> {
   return (await run(process.execPath, [OKAPI_MAIN, ...args])).stdout;
@@ -55,7 +63,11 @@ async function recordStandalone(signal: 'SIGTERM' | 'SIGKILL', name: string): Pr
   const server = await startOkapi({ dataDir, config: CONFIG, properties: PROPERTIES });
   try {
     const sessions = await fillServer(server, { isNew: true });
-    if (signal === 'SIGTERM') await backUp(server, sessions);
+    if (signal === 'SIGTERM') {
+      await backUp(server, sessions);
+      const login = ['--server', `127.0.0.1:${server.port}`, '--auth', 'digest:super:test'];
+      await writeFile(path.join(target, 'export.jsonl'), await okapi('export', '/a', ...login));
+    }
     await writeMore(server, 30);
     await until(
       () => server.log().includes('wrote a checkpoint'),
@@ -137,7 +149,6 @@ async function recordEnsemble(): Promise<void> {
     await servers[1]!.kill('SIGKILL');
     await whenServing(1, /leader/);
     await writeMore(first, 12);
-    const dist = path.resolve(OKAPI_MAIN, '../..');
     await holdLease(dist, { name: 'old', servers: `127.0.0.1:${first.port}` });
     const state = toRecord(await readServerState(first), sessions);
     const record: EnsembleRecord = { root, ports, config: String(config), ...state };
@@ -149,6 +160,66 @@ async function recordEnsemble(): Promise<void> {
     await Promise.all(servers.map((server) => server.end()));
     await temp.remove();
   }
+}
+
+async function recordAuthors(): Promise<void> {
+  const temp = await makeTempDir('vectors');
+  const authors: Record<string, unknown> = {};
+  for (const name of ['stopped', 'backup']) {
+    const copy = path.join(temp.path, name);
+    await cp(path.join(target, name), copy, { recursive: true });
+    authors[name] = authorsIn(await okapi(...historyOf(copy)));
+  }
+  await writeFile(path.join(target, 'authors.json'), `${JSON.stringify(authors, null, 1)}\n`);
+  await temp.remove();
+}
+
+/** The znodes of recipes, and what the recipes of the same version find there after a restart. */
+async function recordRecipes(): Promise<void> {
+  const temp = await makeTempDir('vectors');
+  const options = { dataDir: temp.path, config: { ...CONFIG, snapCount: '100000' } };
+  const first = await startOkapi(options);
+  const client = await leaveRecipes(dist, `127.0.0.1:${first.port}`);
+  await first.stop();
+  await client.close();
+  await cp(temp.path, path.join(target, 'recipes'), { recursive: true });
+  const second = await startOkapi(options);
+  const results = await continueRecipes(dist, `127.0.0.1:${second.port}`);
+  await writeFile(path.join(target, 'recipes.json'), `${JSON.stringify(results, null, 1)}\n`);
+  await second.stop();
+  await temp.remove();
+}
+
+async function recordAuthority(): Promise<void> {
+  const temp = await makeTempDir('vectors');
+  const dir = path.join(temp.path, 'secure');
+  const clients = ['--client', 'app', '--client', 'gone'];
+  await okapi('secure', 'zk1', 'zk2', 'zk3', ...clients, '--days', '7300', '--dir', dir);
+  await okapi('secure', 'revoke', 'gone', '--dir', dir);
+  await cp(dir, path.join(target, 'secure'), { recursive: true });
+  await temp.remove();
+}
+
+async function recordInterface(): Promise<void> {
+  await writeFile(path.join(target, 'interface.txt'), formatFacts(await readInterface(dist)));
+  const standalone = await startOkapi();
+  const ensemble = await Ensemble.make({ 1: { kind: 'okapi' }, 2: { kind: 'okapi' } });
+  await ensemble.startAll();
+  const leader = await ensemble.leader();
+  const follower = ensemble.running.find((it) => it !== leader)!;
+  const servers = { standalone, leader: leader.server, follower: follower.server };
+  for (const [role, { port }] of Object.entries(servers)) {
+    await useServer(port, role === 'follower' ? '/other' : '/app');
+    const facts: Facts = new Map(
+      // Whether these have a series depends on the garbage collector.
+      [...(await readMetrics(port))].map(([name, words]) => [
+        name,
+        /^(nodejs|jvm)_gc_/.test(name) ? words.slice(0, 1) : words,
+      ]),
+    );
+    await writeFile(path.join(target, `metrics-${role}.txt`), formatFacts(facts));
+  }
+  await Promise.all([standalone.stop(), ensemble.remove()]);
 }
 
 async function writeMore(server: Pick<TestServer, 'host' | 'port'>, count: number): Promise<void> {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { IGNORED, type Instruction, readStages } from '../../support/dockerfile.ts';
+import { LAST_RELEASE } from '../../support/earlier-release.ts';
 import { CLONE } from '../host/folders.ts';
 import { bash, runProgram, sh } from '../host/run-program.ts';
 import { nodeRoot } from './base-images.ts';
@@ -9,7 +10,7 @@ import { type Image, packLayer } from './image.ts';
 import { IMAGE_PATH, mountStage, parseCopy, stageScript } from './stage-script.ts';
 
 /** The commit of the release from which the upgrade is tested, and the tag of its image. */
-export const OLD_RELEASE = 'e89c71f3';
+export const OLD_RELEASE: string = LAST_RELEASE.commit;
 
 /** Returns a folder with the files of `OLD_RELEASE`. */
 export async function oldSources(signal: AbortSignal): Promise<string> {

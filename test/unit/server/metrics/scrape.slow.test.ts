@@ -4,10 +4,12 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { connect } from '../../../../client/index.ts';
 import { Ensemble, until } from '../../../support/ensemble.ts';
 import { metricShapes } from '../../../support/metric-shapes.ts';
 import { startOkapi } from '../../../support/okapi-server.ts';
+import { versionsWith } from '../../../vectors/okapi-vectors.ts';
+import { missingFacts, parseFacts } from '../../../vectors/public-interface.ts';
+import { readMetrics, useServer } from '../../../vectors/server-metrics.ts';
 
 const VECTORS = path.resolve(import.meta.dirname, '../../../../../test/vectors');
 /** Some metrics come from /proc. */
@@ -20,16 +22,12 @@ async function scrape(port: number): Promise<string> {
 }
 
 /** Asserts that a server has each name, type, label, bucket and quantile of release 0.1.0. */
-async function assertReleasedMetrics(port: number, role: string): Promise<void> {
+async function assertFirstMetrics(port: number, role: string): Promise<void> {
   const released = readFileSync(path.join(VECTORS, 'metrics-0.1.0.txt'), 'utf8')
     .split('\n')
     .map((line) => line.split(' '))
     .filter(([roles]) => roles === 'all' || roles === role);
   assert.ok(released.length > 150);
-  const client = await connect(`127.0.0.1:${port}`);
-  await client.create('/app');
-  await client.getData('/app');
-  await client.close();
   let missing: readonly string[] = [];
   await until(
     async () => {
@@ -43,7 +41,25 @@ async function assertReleasedMetrics(port: number, role: string): Promise<void> 
   );
 }
 
-test('a standalone server has the metrics of release 0.1.0', { skip }, async (t) => {
+/** Asserts the same of all releases, and the keys of `mntr`, after a write and a read. */
+async function assertReleasedMetrics(port: number, role: string): Promise<void> {
+  await useServer(port, role === 'follower' ? '/other' : '/app');
+  if (role !== 'follower') await assertFirstMetrics(port, role);
+  for (const { file } of versionsWith(`metrics-${role}.txt`)) {
+    const released = parseFacts(readFileSync(file, 'utf8'));
+    assert.ok(released.size > 150);
+    let missing: readonly string[] = [];
+    await until(
+      async () => {
+        missing = missingFacts(released, await readMetrics(port));
+        return missing.length === 0;
+      },
+      () => `missing: ${missing.join(', ')}`,
+    );
+  }
+}
+
+test('a standalone server has the metrics of earlier releases', { skip }, async (t) => {
   const server = await startOkapi();
   t.after(() => server.stop());
   // The first scrapes overlap while prom-client loads.
@@ -57,11 +73,13 @@ test('a standalone server has the metrics of release 0.1.0', { skip }, async (t)
   await assertReleasedMetrics(server.port, 'standalone');
 });
 
-test('a leader has the metrics of release 0.1.0', { skip }, async (t) => {
+test('a leader and a follower have the metrics of earlier releases', { skip }, async (t) => {
   const ensemble = await Ensemble.make({ 1: { kind: 'okapi' }, 2: { kind: 'okapi' } });
   t.after(() => ensemble.remove());
   await ensemble.startAll();
-  await assertReleasedMetrics((await ensemble.leader()).ports.client, 'leader');
+  const leader = await ensemble.leader();
+  await assertReleasedMetrics(leader.ports.client, 'leader');
+  await assertReleasedMetrics(ensemble.member(3 - leader.sid).ports.client, 'follower');
 });
 
 test('prom-client loads on demand, shows all CPU time, and lets the process end', async () => {

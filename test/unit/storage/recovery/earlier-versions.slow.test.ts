@@ -3,9 +3,10 @@
  * and backups.
  */
 import assert from 'node:assert/strict';
-import { cp } from 'node:fs/promises';
+import { cp, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
+import { membersFileOf, parseStoredMembers } from '../../../../server/config/stored-members.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
@@ -14,8 +15,13 @@ import { readEpochs, startEpochs } from '../../../../storage/recovery/epoch-file
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../support/tool-run.ts';
-import { type OkapiVector, readOkapiVectors } from '../../../vectors/okapi-vectors.ts';
+import {
+  type OkapiVector,
+  readOkapiVectors,
+  versionsWith,
+} from '../../../vectors/okapi-vectors.ts';
 import { checkRecordedState } from '../../../vectors/recorded-state.ts';
+import type { EnsembleRecord } from '../../../vectors/stored-ensemble.ts';
 import { TREE } from '../checkpoint-fixtures.ts';
 import { NotedLog } from '../txn-log-fixtures.ts';
 
@@ -23,7 +29,7 @@ const temp = await makeTempDir('earlier');
 after(() => temp.remove());
 
 const VECTORS = readOkapiVectors();
-const DIRECTORIES = VECTORS.filter(({ name }) => name !== 'backup' && name !== 'ensemble');
+const DIRECTORIES = VECTORS.filter(({ name }) => ['stopped', 'killed', 'member'].includes(name));
 
 /** Starts from a data directory, like a server. */
 async function start(
@@ -54,9 +60,9 @@ test('the vectors contain directories and a backup of each earlier version', () 
   const kinds = ['backup', 'killed', 'member', 'stopped'];
   assert.deepEqual(
     names.sort(),
-    ['0.1.0', '0.1.0-aab277fb']
+    ['0.1.0', '0.1.0-aab277fb', '0.2.0']
       .flatMap((version) => kinds.map((kind) => `${version} ${kind}`))
-      .concat('0.1.0-aab277fb ensemble')
+      .concat('0.1.0-aab277fb ensemble', '0.2.0 ensemble', '0.2.0 recipes', '0.2.0 secure')
       .sort(),
   );
 });
@@ -99,6 +105,23 @@ for (const { version, directory } of DIRECTORIES.filter(({ name }) => name === '
     const epochs = await readEpochs(path.join(directory, 'version-2'), new FileDisk());
     assert.deepEqual(epochs, { accepted: 1, current: 1 });
     assert.deepEqual(startEpochs(epochs, { hi: 1, lo: 5 }), epochs);
+  });
+}
+
+for (const { version, file } of versionsWith(membersFileOf('ensemble/1/data'))) {
+  test(`the stored members of version ${version} are those of its last reconfig`, async () => {
+    const vector = VECTORS.find((it) => it.version === version && it.name === 'ensemble')!;
+    const { config, ports } = stateOf(vector) as EnsembleRecord;
+    const members = parseStoredMembers(await readFile(file, 'utf8'));
+    assert(typeof members !== 'string', `${members}`);
+    assert.deepEqual(
+      { ...members, committed: members.committed?.text },
+      {
+        committed: config,
+        proposed: null,
+        firstAddresses: ports.slice(0, 3).map(([, , election]) => `127.0.0.1:${election}`),
+      },
+    );
   });
 }
 

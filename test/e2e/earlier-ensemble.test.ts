@@ -8,13 +8,13 @@ import { decodeRecord } from '../../failover/lease/lease-record.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { readWitnessPosition } from '../../server/history/witness-position.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
+import { readServerState } from '../interop/takeover/server-state.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { toRecord } from '../vectors/fill-server.ts';
 import { holdLease, LEASE_MS, LEASE_PATH } from '../vectors/lease-holder.ts';
 import { readOkapiVectors } from '../vectors/okapi-vectors.ts';
 import { type EnsembleRecord, startStored, untilMode } from '../vectors/stored-ensemble.ts';
-import { readServerState } from './takeover/server-state.ts';
 
 const SIDS = [1, 2, 3];
 

@@ -1,0 +1,87 @@
+/** The procedure of docs/upgrading.md, with the real program of the last release. */
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { test } from 'node:test';
+import { CONFIG_PATH } from '../../protocol/path.ts';
+import { SessionHolder, SteadyWriter } from '../interop/ensemble/steady-clients.ts';
+import { readServerState } from '../interop/takeover/server-state.ts';
+import { buildRelease, LAST_RELEASE } from '../support/earlier-release.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { SUPER_DIGEST } from '../support/targets.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { fillServer, toRecord } from '../vectors/fill-server.ts';
+import { loadFrom } from '../vectors/public-interface.ts';
+
+const { version, commit } = LAST_RELEASE;
+const kind = 'okapi';
+const OPTIONS = {
+  // Each program starts from checkpoints of the other one, and from its logs behind them.
+  config: { snapCount: '60', preAllocSize: '64', socketThreads: '0' },
+  properties: {
+    'zookeeper.extendedTypesEnabled': 'true',
+    'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
+  },
+};
+
+test(`an ensemble of ${version} is upgraded and goes back, and loses no write or session`, async (t) => {
+  const temp = await makeTempDir('release');
+  const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, OPTIONS);
+  t.after(() => ensemble.remove().then(() => temp.remove()));
+  const dist = await buildRelease(commit, temp.path);
+  const earlierMain = path.join(dist, 'cli/main.js');
+  for (const member of ensemble.members.values()) member.main = earlierMain;
+  await ensemble.startAll();
+  await fillServer(ensemble.member(1).server, { isNew: true });
+
+  const earlier = await loadFrom<typeof import('../../client/index.ts')>(dist, 'client/index');
+  const servers = ensemble.connectString;
+  const ofEarlier = await earlier.connect({ servers, sessionTimeoutMs: 60_000, retry: true });
+  t.after(() => ofEarlier.close());
+  await ofEarlier.create('/of-earlier', null, { mode: earlier.CreateMode.EPHEMERAL });
+  const holder = await SessionHolder.begin(servers, '/of-today');
+  t.after(() => holder.client.close());
+  const writer = await SteadyWriter.begin(servers, '/orders');
+  t.after(() => writer.client.close());
+
+  const isEarlier = async (sid: number): Promise<boolean> =>
+    (await ensemble.member(sid).figure('zk_version'))!.includes(`okapi.${version},`);
+  const moveTo = async (main: string): Promise<void> => {
+    const leader = await ensemble.leader();
+    for (const member of [...ensemble.running.filter((it) => it !== leader), leader]) {
+      await writer.untilWritten(10);
+      assert.equal(await member.figure('zk_digest_mismatches_count'), '0');
+      await member.end('SIGTERM');
+      await writer.untilWritten(10);
+      member.main = main;
+      await ensemble.start(member.sid);
+      assert.equal(await isEarlier(member.sid), main === earlierMain);
+    }
+  };
+
+  await moveTo(OKAPI_MAIN);
+  // The earlier release has no such requests, and must read their transactions.
+  await holder.client.multi([
+    { kind: 'create', path: '/raised', data: 'x', minVersion: 12 },
+    { kind: 'raise', path: '/raised', sequence: 50_000 },
+  ]);
+  await moveTo(earlierMain);
+  await writer.untilWritten(10);
+  await writer.stop();
+
+  assert.equal((await ofEarlier.getData('/raised')).stat.version, 12);
+  const mode = earlier.CreateMode.PERSISTENT_SEQUENTIAL;
+  assert.equal(await ofEarlier.create('/raised/n-', null, { mode }), '/raised/n-0000050000');
+  const { stat } = await ofEarlier.getData('/of-earlier');
+  assert.deepEqual(stat.ephemeralOwner, ofEarlier.session?.id);
+  await holder.check();
+  await Promise.all([ofEarlier.close(), holder.client.close()]);
+  const trees = [];
+  for (const member of ensemble.running) {
+    // Each member gives that znode the time of its own start.
+    const { [CONFIG_PATH]: _, ...nodes } = toRecord(await readServerState(member.server), []).nodes;
+    trees.push(nodes);
+    assert.equal(await member.figure('zk_digest_mismatches_count'), '0');
+  }
+  assert.deepEqual(trees.slice(1), [trees[0], trees[0]]);
+});

@@ -1,0 +1,19 @@
+/**
+ * Programs, scripts and configurations of earlier versions find all that they name. If this fails,
+ * restore what is missing. Edit a recorded file only where the new form accepts more.
+ */
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { versionsWith } from '../vectors/okapi-vectors.ts';
+import { missingFacts, parseFacts, readInterface } from '../vectors/public-interface.ts';
+
+for (const { version, file } of versionsWith('interface.txt')) {
+  test(`the commands, options, keys, routes and exported names of version ${version} exist`, async () => {
+    const earlier = parseFacts(await readFile(file, 'utf8'));
+    assert(earlier.size > 400);
+    const today = await readInterface(path.resolve(import.meta.dirname, '../..'));
+    assert.deepEqual(missingFacts(earlier, today), []);
+  });
+}

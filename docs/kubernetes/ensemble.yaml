@@ -96,7 +96,7 @@ spec:
                   matchLabels: { app: zookeeper }
       containers:
         - name: zookeeper
-          image: okapi:0.2.0
+          image: okapi:0.3.0
           env:
             # A member finds its number by its host name.
             - name: ZOO_SERVERS

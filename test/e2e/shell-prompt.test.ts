@@ -176,6 +176,9 @@ test('Ctrl-C ends a command and not the shell; questions and editors get the ter
   await screen.press('new\r', /has version 2\n.*> $/);
   assert.equal(await screen.enter('get a'), 'new\n');
 
+  for (let i = 0; i < 5; i++) await client.setData('/app/a/b', `${i}`);
+  assert.match(await screen.enter('history a/b'), /The last of 5 such changes/);
+
   await screen.press('rm -r a\r', /\[yes\/no\] $/);
   await screen.press(CTRL_C);
   assert.equal(await screen.enter('ls a'), '[b]');

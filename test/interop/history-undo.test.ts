@@ -474,6 +474,8 @@ describe('on a default installation', () => {
     assertRun(await run('history -r /q'), 0, /Not shown: 1 row of ephemeral/);
     assertRun(await run('history -r /q --ephemerals'), 0, /created \/q\/owner \(ephemeral\)/);
     await deleteTree(client, '/q');
+    const deleted = JSON.parse((await run('history /q --json')).out.split('\n')[0]!);
+    assert.equal(Date.parse(deleted.time), deleted.lastWallMs);
     assertRun(await run('undo /q --yes'), 0, /\/q\/owner: it was ephemeral/);
     assert.deepEqual(await client.getChildren('/q'), ['n-0000000004']);
     assert.equal(await next(), '/q/n-0000000006');
@@ -539,7 +541,8 @@ describe('on a default installation', () => {
     const client = await session(t, servers, 'eve:pw');
     await client.create('/h');
     for (let i = 0; i < 6; i++) await client.setData('/h', String(i));
-    assertRun(await run('history /h'), 0, /The last of 6 such changes[\s\S]*\+5[\s\S]*--unfold/);
+    assertRun(await run('history /h --fold'), 0, /last of 6 such changes[\s\S]*\+5[\s\S]*--unfold/);
+    assert.equal((await run('history /h')).out.match(/^ +\+\d$/gm)?.length, 6);
     assertRun(await run('history /h --author eve'), 1, /need an administrator/);
     assertRun(await run('history /h --kind moves'), 2, /no such kind/);
     for (const [options, count] of [

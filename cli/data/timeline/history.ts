@@ -30,8 +30,8 @@ export const history: Command = {
     name: 'history',
     description:
       'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
-      'recursive delete or change of ACLs is one row. Repeated changes of a znode by one session ' +
-      'are folded. The last line says how far back the logs reach.\n\n' +
+      'recursive delete or change of ACLs is one row. On a terminal, repeated changes of a znode by ' +
+      'one session are folded. The last line says how far back the logs reach.\n\n' +
       'An old value needs the permission to read, by the ACL of then and by the later ones. ' +
       'Authors, and more than history.retainHours, need an administrator, or --from. A digest user is only what the client has claimed.',
     operands: [PATH_OPERAND],
@@ -52,7 +52,7 @@ export const history: Command = {
         describe: 'only the rows of a user, an address or a session (0x…)',
       },
       { name: 'unfold', value: null, describe: 'show each of the repeated changes of a znode' },
-      { name: 'fold', value: null, conflicts: 'unfold', describe: 'fold them also with --json' },
+      { name: 'fold', value: null, conflicts: 'unfold', describe: 'fold them also in a pipe or JSON' },
       { name: 'ephemerals', value: null, describe: 'also show ephemeral znodes below the path' },
       ...FROM_OPTIONS,
       TOKEN_OPTION,
@@ -78,7 +78,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   if (limit === 0) throw new InvocationError('--limit 0: no row would be shown; write 1 or more');
   const { wanted, ...filter } = filterOf(args);
   const isFiltered = wanted !== null || Object.keys(filter).length > 0;
-  const fold = args.flag('fold') || !(isJson || args.flag('unfold'));
+  const fold = args.flag('fold') || (style.isTerminal === true && !isJson && !args.flag('unfold'));
   const past = await openPast(args, context);
   const recursive = args.flag('recursive');
   const query = {
@@ -196,7 +196,7 @@ function printRow(
     return;
   }
   const { source: _source, next: _next, changes, ...fields } = row;
-  const time = context.time.format(row.firstWallMs);
+  const time = context.time.format(row.lastWallMs);
   context.out.json({ ...fields, time, author: author === 'hidden' ? null : author, changes });
 }
 

@@ -66,22 +66,26 @@ export function countsText(counts: Record<ActionKind, number>, tense: 'plan' | '
   return parts.join(', ') || 'nothing was left to do';
 }
 
-/** Returns an action with the values that it writes, in the forms of the API. */
-export function actionJson(action: NodeChange): object {
+/**
+ * Returns the lines of an action, with the values that it writes in the forms of the API. A line
+ * `skipNumbers` says by how much the next sequential number rises.
+ */
+export function actionJson(action: NodeChange): object[] {
   const { kind, path } = action;
-  if (kind === 'delete') return { kind, path };
+  if (kind === 'delete') return [{ kind, path }];
   const { data, acl, counters = NO_COUNTERS } = action;
-  if (kind === 'change' && kindOf(action) === 'raise') {
-    const count = shortfall(countersOf(action.present.stat).sequence, counters.sequence);
-    return { kind: 'skipNumbers', path, count, counters };
-  }
-  return {
+  const present = kind === 'create' ? NO_COUNTERS : countersOf(action.present.stat);
+  const count = shortfall(present.sequence, counters.sequence);
+  const skip = { kind: 'skipNumbers', path, count, counters };
+  if (kindOf(action) === 'raise') return [skip];
+  const write = {
     kind,
     path,
     ...(data === undefined ? {} : { data: toApiData(data && asBuffer(data)) }),
     ...(acl === undefined ? {} : { acl: toApiAcl(acl, 'whole') }),
     ...(kind === 'create' ? { lifetime: action.lifetime, counters } : {}),
   };
+  return count > 0 ? [write, skip] : [write];
 }
 
 function linesOf(action: NodeChange, style: TextStyle): string[] {

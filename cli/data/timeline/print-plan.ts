@@ -169,7 +169,7 @@ export async function printPlanJson(proposal: Proposal, { out }: Context): Promi
   });
   for await (const batch of judgeTree(undo, null)) {
     for (const { goal, verdict } of batch) {
-      if (verdict.change !== undefined) out.json(actionJson(verdict.change));
+      for (const line of verdict.change ? actionJson(verdict.change) : []) out.json(line);
       for (const kind of ['live', 'obstacle', 'limit'] as const) {
         if (verdict[kind] !== undefined) out.json({ kind, path: goal.path, reason: verdict[kind] });
       }

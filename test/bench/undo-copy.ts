@@ -92,7 +92,7 @@ async function measure(busy: BusyEnsemble, probes: OkapiClient[], count: number)
   await okapi('printed undo', `${hint} --yes`);
   await okapi('rm -r', 'rm -r /copy');
   await okapi('plain undo', 'undo /copy --yes');
-  assert.equal(await okapi('diff', 'diff /app /copy'), '');
+  assert.equal(await okapi('diff', 'diff --counters /app /copy'), '');
 }
 
 for (const count of positionals.length > 0 ? positionals.map(Number) : [1e5, 1e6]) {

@@ -74,7 +74,7 @@ test('a copy of the root of Keeper leaves out /keeper, and no counter goes back'
   const ends = [`${keeper.address}/`, `${okapi}/`];
   assert.match((await run(['cp', '-r', ...ends])).err, /\/keeper belongs to ClickHouse Keeper/);
   assert.equal(
-    (await run(['diff', '-q', ...ends], 1)).out.replace(/^\+ \/imported.*\n?/gm, ''),
+    (await run(['diff', '--counters', '-q', ...ends], 1)).out.replace(/^\+ \/imported.*\n?/gm, ''),
     '',
   );
   for (const top of ['/ch', '/imported/ch']) {
@@ -110,7 +110,7 @@ test('a copy to Keeper counts up, trusts no cversion there, and refuses high cou
   await run(['cp', '-r', ...ends]);
   assert.ok(keeper.nodes.get('/to')!.sequence >= 20);
   assert.equal(keeper.nodes.get('/to/own')!.sequence, 3);
-  assert.match((await run(['diff', ...ends])).err, /Keeper does not show its counters/);
+  assert.match((await run(['diff', '--counters', ...ends])).err, /Keeper does not show its counters/);
   await client.multi([{ kind: 'raise', path: '/to', sequence: 1e6 }]);
   assert.match((await run(['cp', '-r', ...ends], 1)).err, /too high to count up to\n {2}\/to\n/);
   assert.deepEqual(keeper.unknownTypes, []);
@@ -179,7 +179,7 @@ test('history shows a recursive remove, and undo restores its subtree', async (t
   const { out } = await run(['history', '-r', '/gone', '--since', before, '-s', okapi]);
   assert.equal(out.match(/ 0x\w+ {2}deleted /g)?.length, 1, out);
   await run(['undo', '/gone', '--to', before, '--yes', '-s', okapi]);
-  await run(['diff', '/gone', '--at', before, '-s', okapi]);
+  await run(['diff', '--counters', '/gone', '--at', before, '-s', okapi]);
 });
 
 test("okapi bench uses Keeper's requests, also below a chroot, and leaves nothing", async () => {

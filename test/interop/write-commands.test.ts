@@ -222,7 +222,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
         await succeed(['cp', '-r', top, `127.0.0.1:${other.port}${top}`, ...BOB, '--same-login']);
         assert.deepEqual(await contentOf(otherClient, top), content, `seed ${seed}`);
         for (const copy of [`${top}-in/x`, `127.0.0.1:${other.port}${top}`])
-          await succeed(['diff', top, copy, ...BOB, '--same-login']);
+          await succeed(['diff', '--counters', top, copy, ...BOB, '--same-login']);
       }
     });
 
@@ -235,11 +235,13 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       await writeFile(file, (await succeed(['export', '/n'])).out);
       await client.create('/n-bare');
       assert.match(
-        (await fail(['diff', '/n', '/n-bare'], /^$/)).out,
+        (await fail(['diff', '--counters', '/n', '/n-bare'], /^$/)).out,
         /children is lower: 7 -> 0\n.*3 -> 0\n.*2 -> 0$/,
       );
-      await succeed(['diff', '/n-bare', '/n']);
-      await succeed(['diff', '/n', '/n-bare', '--ignore-counters']);
+      await succeed(['diff', '--counters', '/n-bare', '/n']);
+      const plain = await succeed(['diff', '/n', '/n-bare']);
+      assert.equal(plain.out, '');
+      assert.match(plain.err, /^warning: .* lower counter .* 1 znode; .* --counters$/);
       for (const line of ['cp /n /n-cp', 'cp /n /n-bare', `import ${file} /n-in`, 'mv /n /n-mv']) {
         await succeed(line.split(' '));
         assert.deepEqual(await numbersOf(client, line.split(' ').at(-1)!), [7, 3, 2], line);
@@ -285,7 +287,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
           assert(/run the command again/.test(last.err) && ++count < 50, last.err);
         }
         assert(count > 1);
-        await succeed(['diff', '/cut', `/cut-${method}`, ...BOB]);
+        await succeed(['diff', '--counters', '/cut', `/cut-${method}`, ...BOB]);
       }
     });
 
@@ -408,7 +410,7 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       const top = `/login${index}`;
       await client.create(top);
       await otherClient.create(top, null, { acl: ACLS[2]! });
-      const diff = ['diff', top, `127.0.0.1:${other.port}${top}`, '--ignore-acl', ...BOB];
+      const diff = ['diff', '--counters', top, `127.0.0.1:${other.port}${top}`, '--ignore-acl', ...BOB];
       await fail(diff, /without a login; --same-login/);
       await succeed([...diff, '--same-login']);
       const line = ['cp', top, `127.0.0.1:${other.port}${top}/a`];

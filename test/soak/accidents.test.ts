@@ -92,7 +92,7 @@ async function runSeed(t: TestContext, site: Site, seed: number): Promise<void> 
     await t.test(`seed ${seed}: ${name}`, async () => {
       const to = `/accidents/${seed}-copy-${at}`;
       await copy(port, original, to);
-      await runLine(`${HOST}:${port}`, `okapi diff ${original} ${to}`);
+      await runLine(`${HOST}:${port}`, `okapi diff --counters ${original} ${to}`);
       await assertEqualsModel(client, to, model);
     });
   }

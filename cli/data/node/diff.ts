@@ -11,6 +11,7 @@ import type { Context, Target } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { ADDRESS_FORM, resolveAddress, type ZnodeAddress } from '../../command/znode-path.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
+import { toPlural } from '../../output/text-table.ts';
 import { aclText, dataJson } from '../../output/value-text.ts';
 import { paint, shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
@@ -34,8 +35,10 @@ export const diff: Command = {
       'Compares the names, data and ACLs of two subtrees, which can be on two ensembles. With ' +
       '--at, the first one is read as it was then, and the second one defaults to the same path ' +
       'now. A line that begins with - has a znode of the first subtree only, + of the second one ' +
-      'only, and ~ one that differs. A znode also differs if the second has a lower counter ' +
-      '(next sequential number, version or aversion), or another kind.\n\n' +
+      'only, and ~ one that differs.\n\n' +
+      'To check a copy, add --counters. A znode then also differs if the second has a lower ' +
+      'counter (next sequential number, version or aversion), or another kind. Without it, such ' +
+      'znodes only get a warning.\n\n' +
       'The exit code is 0 if they are equal, and 1 if they differ. It is also 1, with a message ' +
       'on standard error, if the comparison fails or is partial.',
     operands: [
@@ -45,7 +48,7 @@ export const diff: Command = {
     options: [
       { name: 'brief', short: 'q', value: null, describe: 'print only the paths' },
       { name: 'ignore-acl', value: null, describe: 'do not compare ACLs' },
-      { name: 'ignore-counters', value: null, describe: 'do not compare counters and kinds' },
+      { name: 'counters', value: null, describe: 'also compare counters and kinds' },
       ALWAYS_RECURSIVE,
       ...TREE_OPTIONS,
       ...SECOND_TARGET_OPTIONS,
@@ -53,7 +56,7 @@ export const diff: Command = {
     examples: [
       ['diff /app/staging /app/live', 'two subtrees'],
       ['diff /app --at 1h', 'what has changed in the last hour'],
-      ['diff /app zk2:2181/app', 'with another ensemble'],
+      ['diff --counters /app zk2:2181/app', 'with a copy on another ensemble'],
     ],
   },
   run,
@@ -83,17 +86,15 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     ? target
     : await openSecondTarget(second.servers, target, args, outer);
   const rightTree = ClientTree.of(await rightTarget.connect());
-  const side = {
-    withAcl: !args.flag('ignore-acl'),
-    withCounters: !args.flag('ignore-counters'),
-    mayBeAbsent: other === null,
-  };
+  const side = { withAcl: !args.flag('ignore-acl'), mayBeAbsent: other === null };
+  const withCounters = args.flag('counters');
   const pairs = pairEntries(walk(leftTree, first, side), walk(rightTree, second, side));
   const visit = new TreeVisit(context);
   let isEmpty = true;
   let differs = false;
   let hasKeeper = false;
   let hidesCounters = false;
+  let behindCount = 0;
   context.progress.begin('comparing', null, 'znodes');
   for await (const { left, right } of pairs) {
     isEmpty = false;
@@ -107,14 +108,21 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     hasKeeper ||= isOwn;
     if ((isOwn && (left === null || right === null)) || (hasKeeper && isSystemPath(entry.path)))
       continue;
-    const change = changeOf(left, right, side);
+    const behind = left && right ? behindParts(left, right) : [];
+    if (behind.length > 0) behindCount++;
+    const change = changeOf(left, right, side, withCounters ? behind : []);
     if (change === null) continue;
     differs = true;
     if (args.flag('json')) context.out.json(changeJson(change, side));
     else printChange(change, args, context);
   }
   context.progress.end();
-  if (hidesCounters) context.out.error(HIDDEN_COUNTERS);
+  if (withCounters && hidesCounters) context.out.error(HIDDEN_COUNTERS);
+  if (!withCounters && behindCount > 0) {
+    context.out.error(
+      `warning: the second subtree has a lower counter or another kind in ${toPlural(behindCount, 'znode')}; if it is a copy, see them with --counters`,
+    );
+  }
   if (isEmpty)
     throw new CommandError(`${first.path}: the node exists neither then nor now; check the path`);
   return visit.end() === Exit.FINE && !differs ? Exit.FINE : Exit.FOUND_PROBLEM;
@@ -134,10 +142,10 @@ function askingOnce(context: Context): Context {
 async function* walk(
   tree: TreeReader,
   { servers, path }: ZnodeAddress,
-  { withAcl, withCounters, mayBeAbsent }: Side,
+  { mayBeAbsent }: Side,
 ): AsyncGenerator<WalkEntry> {
   try {
-    yield* walkEntries(tree, { path, parts: withCounters ? 'all' : withAcl ? 'acl' : 'data' });
+    yield* walkEntries(tree, { path, parts: 'all' });
   } catch (error) {
     if (!isZkError(error, ErrorCode.NONODE)) throw error;
     if (!mayBeAbsent)
@@ -145,7 +153,7 @@ async function* walk(
   }
 }
 
-type Side = Readonly<Record<'withAcl' | 'withCounters' | 'mayBeAbsent', boolean>>;
+type Side = Readonly<Record<'withAcl' | 'mayBeAbsent', boolean>>;
 type Part = 'data' | 'acl' | 'counters' | 'kind';
 
 type Change = {
@@ -158,17 +166,24 @@ type Change = {
 function changeOf(
   left: TreeNode | null,
   right: TreeNode | null,
-  { withAcl, withCounters }: Side,
+  { withAcl }: Side,
+  further: readonly Part[],
 ): Change | null {
   if (left === null || right === null) return { left, right, parts: [] };
   const parts: Part[] = isSameValue(left.data, right.data) ? [] : ['data'];
   if (withAcl && aclKey(left) !== aclKey(right)) parts.push('acl');
-  // No copy has the server's znodes, or ephemeral ones.
-  if (withCounters && !isSystemPath(left.path) && !hasOwner(left.stat)) {
-    if (counterLines(left, right).length > 0) parts.push('counters');
-    if (isOtherKind(left.lifetime, right.lifetime)) parts.push('kind');
-  }
+  parts.push(...further);
   return parts.length === 0 ? null : { left, right, parts };
+}
+
+/** Returns what `right` lacks as a copy of `left`, apart from data and ACL. */
+function behindParts(left: TreeNode, right: TreeNode): Part[] {
+  const parts: Part[] = [];
+  // No copy has the server's znodes, or ephemeral ones.
+  if (isSystemPath(left.path) || hasOwner(left.stat)) return parts;
+  if (counterLines(left, right).length > 0) parts.push('counters');
+  if (isOtherKind(left.lifetime, right.lifetime)) parts.push('kind');
+  return parts;
 }
 
 function counterLines(left: TreeNode, right: TreeNode): string[] {

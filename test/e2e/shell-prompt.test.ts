@@ -1,11 +1,11 @@
 /** `okapi shell` in a pseudo-terminal of 80 columns. */
 import assert from 'node:assert/strict';
-import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { stripVTControlCharacters } from 'node:util';
+import { promisify, stripVTControlCharacters } from 'node:util';
 import { lendClient } from '../../cli/data/shell/lend-client.ts';
 import { digestId } from '../../client/digest-id.ts';
 import { connect } from '../../client/io/connect.ts';
@@ -192,6 +192,26 @@ test('Ctrl-C ends a command and not the shell; questions and editors get the ter
   await screen.press('top\r', /requests|req\/s/i);
   await screen.press('q', /> $/);
   assert.equal(await screen.enter('pwd'), '/app');
+});
+
+test('acl --set asks before a lock-out at the prompt, and only warns a script with a terminal', {
+  skip,
+}, async (t) => {
+  const server = `127.0.0.1:${(await OKAPI.start(t)).port}`;
+  const client = await connect(server);
+  t.after(() => client.close());
+  await client.create('/a');
+  const line = ['acl', '/a', '--set', 'world:anyone:r'];
+  const screen = new Screen(t, ['-server', server], '');
+  await screen.press('');
+  await screen.press(`${line.join(' ')}\r`, /lock yourself out.*\[yes\/no\] $/s);
+  await screen.press('no\r');
+  assert.equal((await client.getACL('/a')).stat.aversion, 0);
+
+  const args = [IN_TERMINAL, process.execPath, MAIN, ...line, '-s', server];
+  const { stdout } = await promisify(execFile)('python3', args, { timeout: 30_000 });
+  assert.match(stdout, /warning: this ACL may lock you out/);
+  assert.equal((await client.getACL('/a')).stat.aversion, 1);
 });
 
 test('an interrupted command sends nothing more, and leaves no watch in the session', {

@@ -13,7 +13,7 @@ import { ClientTree } from '../../connect/client-tree.ts';
 import { aclText, lineText } from '../../output/value-text.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
 import { requestOn, walkEntries } from '../node/read-tree.ts';
-import { lockOutQuestion } from './warnings.ts';
+import { LOCK_OUT, lockOutQuestion } from './warnings.ts';
 
 export const acl: Command = {
   text: {
@@ -21,8 +21,8 @@ export const acl: Command = {
     description:
       'Prints the ACLs of znodes, or replaces them. The permissions are c (create children), d ' +
       '(delete children), r (read), w (write) and a (change the ACL). Children inherit nothing.\n\n' +
-      'An id of digest is a user and the hash of the password. On a terminal, the command asks ' +
-      'before it sets an ACL that may lock you out.',
+      'An id of digest is a user and the hash of the password. On a terminal, the command warns ' +
+      'of an ACL that may lock you out. In okapi shell, it asks first.',
     operands: [{ ...PATH_OPERAND, isRepeated: true }],
     options: [
       { name: 'set', value: 'acl', describe: `the new ACL, ${ACL_FORM}` },
@@ -52,8 +52,11 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const target = await context.openTarget(args);
   const client = await target.connect();
   if (wanted !== null && context.canAsk() && !args.flag('yes')) {
+    // A script that was started by hand has a terminal too, and must not wait for an answer.
+    const isAtPrompt = context.workingDirectory !== undefined;
     const question = await lockOutQuestion(client, target, wanted);
-    if (question !== null) await requireConsent(question, args, context);
+    if (question !== null && isAtPrompt) await requireConsent(question, args, context);
+    else if (question !== null) context.out.error(`warning: ${LOCK_OUT}`);
   }
   const print = (path: string, entries: readonly ACL[] | null): void => {
     const acl = aclText(entries);

@@ -1,7 +1,22 @@
 import { type Address, addressText } from '../../server/ensemble/address.ts';
 import type { EnsemblePorts } from '../../server/ensemble/ensemble-ports.ts';
 import { namedServers } from '../../server/ensemble/named-servers.ts';
+import { sightServer } from '../../server/ensemble/sighting.ts';
 import { InvocationError } from '../command/exit.ts';
+
+/** Resolves with the first running server of a name, and says so if the name has several. */
+export async function firstServer(
+  name: Address,
+  ports: EnsemblePorts,
+  warn: (text: string) => void,
+): Promise<Address> {
+  const servers = await namedServers([name], ports);
+  if (servers.length === 1) return servers[0]!;
+  const seen = await Promise.all(servers.map((it) => sightServer(it, ports)));
+  const first = seen.find(({ answer }) => answer.kind === 'serves')?.address ?? servers[0]!;
+  warn(`warning: ${addressText(name)} stands for several servers; using ${addressText(first)}`);
+  return first;
+}
 
 /**
  * Resolves with the server that a name stands for, for a command that changes a certain server.

@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { MemberAnswer } from '../../../server/ensemble/member-answer.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { systemEnsemblePorts } from '../../connect/members/io/system-ensemble-ports.ts';
-import { oneServer } from '../../connect/one-server.ts';
+import { firstServer } from '../../connect/one-server.ts';
 import type { Output } from '../../output/output.ts';
 import { type BenchPlan, planText, windowOf } from '../bench-plan.ts';
 import { type BenchCase, CLICKHOUSE_CASE, rowsOf } from '../cases.ts';
@@ -86,7 +86,7 @@ export class BenchRun {
     const servers = await Promise.all(
       this.#plan.servers.map(async (it) => ({
         ...it,
-        endpoint: await oneServer(it.endpoint, ports),
+        endpoint: await firstServer(it.endpoint, ports, (text) => this.#out.error(text)),
       })),
     );
     // All before the first session, and one by one: the server counts every connection.

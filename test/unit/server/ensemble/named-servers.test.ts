@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { oneServer } from '../../../../cli/connect/one-server.ts';
+import { firstServer, oneServer } from '../../../../cli/connect/one-server.ts';
 import { type Address, addressText } from '../../../../server/ensemble/address.ts';
 import type { EnsemblePorts } from '../../../../server/ensemble/ensemble-ports.ts';
 import { learnEnsemble } from '../../../../server/ensemble/learn-ensemble.ts';
@@ -41,6 +41,10 @@ for (const kind of ['okapi', 'apache'] as const) {
     );
     assert.equal((await learnEnsemble({ named: [NAME] }, ports)).members.length, 3);
     await assert.rejects(oneServer(NAME, ports), /all:2181 stands for several servers/);
+    const warnings: string[] = [];
+    const first = await firstServer(NAME, ports, (text) => void warnings.push(text));
+    assert.equal(addressText(first), 'all=1.0.0.2:2181');
+    assert.match(warnings.join(), /several servers; using all=1\.0\.0\.2/);
   });
 
   test(`a machine of ${kind} with several addresses is one server`, async () => {

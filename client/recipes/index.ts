@@ -22,7 +22,7 @@ export type { Contender } from './locks/line.ts';
 export { Lock, type LockOptions } from './locks/lock.ts';
 export type { ContenderOptions } from './locks/lock-line.ts';
 export { type MultiHeld, type MultiHolding, MultiLock } from './locks/multi-lock.ts';
-export { type LockSide, ReadWriteLock } from './locks/read-write-lock.ts';
+export { type LockSide, ReadWriteLock, type RunnableLockSide } from './locks/read-write-lock.ts';
 export type { Holding, LockedWork } from './locks/run.ts';
 export { Semaphore, type SemaphoreOptions } from './locks/semaphore.ts';
 export { TokenResetError } from './locks/token-floor.ts';

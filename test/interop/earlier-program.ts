@@ -1,6 +1,6 @@
 /**
- * A program that compiles and runs with the client of release 0.1.0. Do not adapt it: if it fails,
- * so do the programs of users.
+ * A program that compiles and runs with the client of releases 0.1.0 and 0.2.0. Do not adapt it: if
+ * it fails, so do the programs of users.
  */
 import assert from 'node:assert/strict';
 import {
@@ -15,6 +15,7 @@ import {
   type NodeStat,
   type WatchEvent,
 } from '../../client/index.ts';
+import type { LockSide } from '../../client/recipes/index.ts';
 
 /** Does not compile if a listener can get another type of event. */
 const EVENT_LETTERS: Readonly<Record<WatchEvent['type'], string>> = {
@@ -25,6 +26,12 @@ const EVENT_LETTERS: Readonly<Record<WatchEvent['type'], string>> = {
   DataWatchRemoved: 'r',
   ChildWatchRemoved: 'r',
   PersistentWatchRemoved: 'r',
+};
+
+/** Does not compile if the type gets a further method. */
+export const TAKEN_LOCK: LockSide = {
+  acquire: () => Promise.reject(new Error('the lock is taken')),
+  tryAcquire: async () => null,
 };
 
 const firstServer = ({ servers }: ClientOptions | ConnectOptions): string => servers.split(',')[0]!;

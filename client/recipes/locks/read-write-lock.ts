@@ -9,7 +9,10 @@ import { LOCKABLES } from './lockable.ts';
 import { runLocked } from './run.ts';
 
 /** The readers' or the writers' side of a {@link ReadWriteLock}. */
-export type LockSide = Pick<Lock, 'run' | 'acquire' | 'tryAcquire'>;
+export type LockSide = Pick<Lock, 'acquire' | 'tryAcquire'>;
+
+/** A {@link LockSide} with `run`, which a program's own implementation need not have. */
+export type RunnableLockSide = LockSide & Pick<Lock, 'run'>;
 
 /**
  * A lock for any number of readers or one writer, in the order of arrival: a waiting writer blocks
@@ -17,15 +20,15 @@ export type LockSide = Pick<Lock, 'run' | 'acquire' | 'tryAcquire'>;
  */
 export class ReadWriteLock {
   readonly path: string;
-  readonly read: LockSide;
-  readonly write: LockSide;
+  readonly read: RunnableLockSide;
+  readonly write: RunnableLockSide;
   readonly #client: OkapiClient;
 
   /** @param path parent of the contenders' znodes; it is created if necessary */
   constructor(client: OkapiClient, path: string, options: LockOptions = {}) {
-    const side = (markers: Markers): LockSide => {
+    const side = (markers: Markers): RunnableLockSide => {
       const line = new LockLine(client, path, options, { name: 'ReadWriteLock', markers });
-      const methods: LockSide = {
+      const methods: RunnableLockSide = {
         run: (work, wait = {}) => runLocked(line, work, wait),
         acquire: (wait: WaitOptions = {}): Promise<Held> => line.acquire(wait),
         tryAcquire: (wait: WaitOptions = {}): Promise<Held | null> => line.tryAcquire(wait),

@@ -9,7 +9,7 @@ import {
   type Held,
   type Holding,
   LockLostError,
-  type LockSide,
+  type RunnableLockSide,
 } from '../../../../client/recipes/index.ts';
 import { Violation } from '../../checkers/violation.ts';
 import { isExpected, type Program } from '../program.ts';
@@ -23,7 +23,7 @@ export function isLost(signal: AbortSignal): boolean {
 }
 
 /** Uses `run`, `acquire` or `tryAcquire`. */
-export async function take(program: Program, lock: LockSide, hold: Hold): Promise<void> {
+export async function take(program: Program, lock: RunnableLockSide, hold: Hold): Promise<void> {
   if (program.random.chance(40)) return await run(program, lock, hold);
   const onlyTries = !program.isCalm && program.random.chance(30);
   const held = await lock[onlyTries ? 'tryAcquire' : 'acquire'](program.waiting());

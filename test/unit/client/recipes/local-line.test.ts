@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OkapiClient } from '../../../../client/index.ts';
-import { Lock, type LockSide, ReadWriteLock, Semaphore } from '../../../../client/recipes/index.ts';
+import { Lock, type RunnableLockSide, ReadWriteLock, Semaphore } from '../../../../client/recipes/index.ts';
 import { Admission } from '../../../../client/recipes/locks/admission.ts';
 import { usedHeapBytes } from '../../../support/used-heap.ts';
 import { stageTest } from './stage.ts';
@@ -10,7 +10,7 @@ function together<T>(count: number, call: (at: number) => Promise<T>): Promise<T
   return Promise.all(Array.from({ length: count }, (_, at) => call(at)));
 }
 
-const sideOf = (client: OkapiClient, side: 'read' | 'write'): LockSide =>
+const sideOf = (client: OkapiClient, side: 'read' | 'write'): RunnableLockSide =>
   new ReadWriteLock(client, '/a')[side];
 
 const CALLER_COUNT = 200;

@@ -110,7 +110,10 @@ test('a copy to Keeper counts up, trusts no cversion there, and refuses high cou
   await run(['cp', '-r', ...ends]);
   assert.ok(keeper.nodes.get('/to')!.sequence >= 20);
   assert.equal(keeper.nodes.get('/to/own')!.sequence, 3);
-  assert.match((await run(['diff', '--counters', ...ends])).err, /Keeper does not show its counters/);
+  assert.match(
+    (await run(['diff', '--counters', ...ends])).err,
+    /Keeper does not show its counters/,
+  );
   await client.multi([{ kind: 'raise', path: '/to', sequence: 1e6 }]);
   assert.match((await run(['cp', '-r', ...ends], 1)).err, /too high to count up to\n {2}\/to\n/);
   assert.deepEqual(keeper.unknownTypes, []);

@@ -476,7 +476,11 @@ describe('on a default installation', () => {
     await deleteTree(client, '/q');
     const deleted = JSON.parse((await run('history /q --json')).out.split('\n')[0]!);
     assert.equal(Date.parse(deleted.time), deleted.lastWallMs);
-    assertRun(await run('undo /q --dry-run --json'), 0, /"skipNumbers","path":"\/q","count":[1-6],/);
+    assertRun(
+      await run('undo /q --dry-run --json'),
+      0,
+      /"skipNumbers","path":"\/q","count":[1-6],/,
+    );
     assertRun(await run('undo /q --yes'), 0, /\/q\/owner: it was ephemeral/);
     assert.deepEqual(await client.getChildren('/q'), ['n-0000000004']);
     assert.equal(await next(), '/q/n-0000000006');

@@ -410,7 +410,14 @@ for (const [index, kind] of SERVERS.slice(0, 2).entries()) {
       const top = `/login${index}`;
       await client.create(top);
       await otherClient.create(top, null, { acl: ACLS[2]! });
-      const diff = ['diff', '--counters', top, `127.0.0.1:${other.port}${top}`, '--ignore-acl', ...BOB];
+      const diff = [
+        'diff',
+        '--counters',
+        top,
+        `127.0.0.1:${other.port}${top}`,
+        '--ignore-acl',
+        ...BOB,
+      ];
       await fail(diff, /without a login; --same-login/);
       await succeed([...diff, '--same-login']);
       const line = ['cp', top, `127.0.0.1:${other.port}${top}/a`];

@@ -52,7 +52,12 @@ export const history: Command = {
         describe: 'only the rows of a user, an address or a session (0x…)',
       },
       { name: 'unfold', value: null, describe: 'show each of the repeated changes of a znode' },
-      { name: 'fold', value: null, conflicts: 'unfold', describe: 'fold them also in a pipe or JSON' },
+      {
+        name: 'fold',
+        value: null,
+        conflicts: 'unfold',
+        describe: 'fold them also in a pipe or JSON',
+      },
       { name: 'ephemerals', value: null, describe: 'also show ephemeral znodes below the path' },
       ...FROM_OPTIONS,
       TOKEN_OPTION,

@@ -9,7 +9,7 @@ import type { Target } from '../../command/context.ts';
 import { identitiesOf } from '../../connect/session-user.ts';
 import { lineText } from '../../output/value-text.ts';
 
-export const LOCK_OUT = 'this ACL may lock you out: it does not give you both r and a';
+export const LOCK_OUT = 'this ACL may lock you out: no entry is known to give you r, or a';
 export const BROKEN_JSON = 'the old value is valid JSON, and the new one is not';
 
 /** Returns the question before an ACL that may take READ or ADMIN from the session; else null. */

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OkapiClient } from '../../../../client/index.ts';
-import { Lock, type RunnableLockSide, ReadWriteLock, Semaphore } from '../../../../client/recipes/index.ts';
+import {
+  Lock,
+  ReadWriteLock,
+  type RunnableLockSide,
+  Semaphore,
+} from '../../../../client/recipes/index.ts';
 import { Admission } from '../../../../client/recipes/locks/admission.ts';
 import { usedHeapBytes } from '../../../support/used-heap.ts';
 import { stageTest } from './stage.ts';

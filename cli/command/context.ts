@@ -68,11 +68,7 @@ export type Target = {
    *
    * @throws CommandError if there is no reply
    */
-  http(
-    method: 'GET' | 'POST',
-    path: string,
-    server?: string,
-  ): Promise<{ readonly status: number; readonly text: string }>;
+  http(method: 'GET' | 'POST', path: string, server?: string): Promise<HttpAnswer>;
   /**
    * Gets a reply of any size from a server, and passes it to `read` while it arrives.
    *
@@ -90,6 +86,13 @@ export type Target = {
   openApiOf(server: string): Promise<ApiClient>;
   /** Asks servers about themselves, without credentials. */
   readonly servers: EnsemblePorts;
+};
+
+/** Reply of a server to an HTTP request on its client port. */
+export type HttpAnswer = {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, unknown>>;
+  readonly text: string;
 };
 
 /** An HTTP reply. Read either `body` or `text`; both throw CommandError if it is cut off. */

@@ -4,6 +4,7 @@ import { type Address, addressText } from '../../server/ensemble/address.ts';
 import { learnEnsemble } from '../../server/ensemble/learn-ensemble.ts';
 import { examineMember } from '../../server/ensemble/member-answer.ts';
 import { namedServers } from '../../server/ensemble/named-servers.ts';
+import type { HttpAnswer } from '../command/context.ts';
 import { DEFAULT_SERVER, type TargetPorts } from '../command/context.ts';
 import { CommandError } from '../command/exit.ts';
 import { oneServer } from './one-server.ts';
@@ -37,7 +38,7 @@ export async function runOnServer(
 }
 
 /** Returns the reason in the reply of a server that has not executed a command. */
-export function refusalText({ status, text }: Awaited<ReturnType<TargetPorts['http']>>): string {
+export function refusalText({ status, text }: HttpAnswer): string {
   return String(fieldsOf(text)['error'] ?? (text.trim() || `HTTP status ${status}`));
 }
 

@@ -52,8 +52,8 @@ export function MemberCard(props: MemberProps): VNode {
 }
 
 /** Returns whether a member runs, but does not serve. */
-export function isWaiting({ state, isSelf, problem }: ApiMember): boolean {
-  return state !== 'serves' && (isSelf || /^(runs|loads)\b/.test(problem ?? ''));
+export function isWaiting({ state, isSelf, waitsFor }: ApiMember): boolean {
+  return state !== 'serves' && (isSelf || waitsFor !== undefined);
 }
 
 function Role({ member }: { readonly member: ApiMember }): VNode {

@@ -30,6 +30,8 @@ export type MemberAnswer =
       readonly why: string;
       /** Whether the server runs, and will serve when it has a leader and its data. */
       readonly isStarting?: true;
+      /** Whether it starts, and loads its data. */
+      readonly isLoading?: true;
       /** Whether this machine cannot resolve its name, which says nothing about the server. */
       readonly isUnknownHost?: true;
     };
@@ -61,7 +63,7 @@ export async function examineMember(ask: Ask): Promise<MemberAnswer> {
       : unavailable(why);
   }
   if (srvr.trim() === NOT_SERVING) {
-    return { kind: 'unavailable', why: await whyNotServing(ask), isStarting: true };
+    return { kind: 'unavailable', ...(await whyNotServing(ask)), isStarting: true };
   }
   if (/^Mode: /m.test(srvr)) return { kind: 'serves', facts: factsOfSrvr(srvr) };
   // Other servers that speak the protocol can forbid srvr, which does not mean that they fail.
@@ -73,12 +75,12 @@ export async function examineMember(ask: Ask): Promise<MemberAnswer> {
   );
 }
 
-async function whyNotServing(ask: Ask): Promise<string> {
+async function whyNotServing(ask: Ask): Promise<{ why: string; isLoading?: true }> {
   // Apache's server has no such word, and closes the connection.
   const loading = await ask(LOADING);
   return typeof loading === 'string' && loading !== '' && !isRefused(loading)
-    ? `loads its data: ${loading}`
-    : 'runs, but has no leader yet';
+    ? { why: `loads its data: ${loading}`, isLoading: true }
+    : { why: 'runs, but has no leader yet' };
 }
 
 function unavailable(why: string): MemberAnswer {

@@ -22,6 +22,8 @@ export type StatusRow = {
   /** Number of transactions behind the leader; null if it is unknown. */
   readonly lag: number | null;
   readonly problem: string | null;
+  /** What the server waits for, if it runs and does not serve yet. */
+  readonly waitsFor?: 'data' | 'leader';
 };
 
 /** Returns a row for each server: first the named ones in their order, then the others by id. */
@@ -48,7 +50,15 @@ export function rowOfServer(server: KnownServer, { leader }: LearnedEnsemble): S
   const facts =
     factsOf(isReadOnly ? instead : sighting) ?? (role === null ? null : { ...NO_FACTS, role });
   const lag = state === 'serves' ? lagBehind(facts, leader) : null;
-  return { name: nameOf(server), id, state, facts, lag, problem };
+  return {
+    name: nameOf(server),
+    id,
+    state,
+    facts,
+    lag,
+    problem,
+    ...waitingOf(sighting ?? instead, problem),
+  };
 }
 
 function rowOfOther(
@@ -66,7 +76,16 @@ function rowOfOther(
         unavailable: 'missing',
       } as const
     )[kind];
-    return { name, id: null, state, facts: kind === 'foreign' ? null : facts, lag: null, problem };
+    const shown = kind === 'foreign' ? null : facts;
+    return {
+      name,
+      id: null,
+      state,
+      facts: shown,
+      lag: null,
+      problem,
+      ...waitingOf(sighting, problem),
+    };
   }
   const serves = saysItServes(sighting);
   const isExplained = !serves || (kind === 'unproven' && ensemble.others.length > 1);
@@ -78,7 +97,15 @@ function rowOfOther(
     facts,
     lag,
     problem: isExplained ? problem : null,
+    ...waitingOf(sighting, problem),
   };
+}
+
+/** An answer counts if it is the problem of the row, and not that of another server. */
+function waitingOf(seen: Sighting | null, problem: string | null): Pick<StatusRow, 'waitsFor'> {
+  const answer = seen?.answer;
+  if (answer?.kind !== 'unavailable' || !answer.isStarting || answer.why !== problem) return {};
+  return { waitsFor: answer.isLoading ? 'data' : 'leader' };
 }
 
 /** Returns what a server has said of itself; null if it does not serve. */

@@ -22,6 +22,7 @@ import { type Credentials, parseCredentials } from './credentials.ts';
 import { mayBeUrlAlone } from './foreign-request.ts';
 import type { HttpReply, HttpRequest } from './http-message.ts';
 import { type NamesConfig, publicNames } from './public-names.ts';
+import { type RefusalCode, toRefusalHeader } from './refusal-header.ts';
 import type { Users } from './users.ts';
 
 export type AuthorizerConfig = AccessConfig &
@@ -248,14 +249,18 @@ export class Authorizer {
   #checkCredentials(request: HttpRequest, need: 'proof' | 'root ACL'): Refusal | null {
     const header = request.headers['authorization'];
     if (header === undefined) {
-      return { status: 401, reason: `this request needs authorization; ${this.#remedy(need)}` };
+      return this.#withRemedy(
+        { status: 401, reason: 'this request needs authorization' },
+        need,
+        'NO_CREDENTIALS',
+      );
     }
     const refusal = this.#verify(parseCredentials(header), request, need);
     if (refusal === null || refusal.status === 503) return refusal;
     // The header is not logged: a mistyped secret is nearly the secret.
     const { remoteAddress: client, path } = request;
     this.#ports.log.warn({ client, path, reason: refusal.reason }, 'HTTP credentials refused');
-    return { ...refusal, reason: `${refusal.reason}; ${this.#remedy(need)}` };
+    return this.#withRemedy(refusal, need, 'REFUSED');
   }
 
   #verify(
@@ -328,7 +333,7 @@ export class Authorizer {
     return forwarded.slice(forwarded.lastIndexOf(',') + 1).trim();
   }
 
-  #remedy(need: 'proof' | 'root ACL'): string {
+  #withRemedy(refusal: Refusal, need: 'proof' | 'root ACL', code: RefusalCode): Refusal {
     const { http, superDigest, superCertificate } = this.#config;
     const ways = [
       ...(http?.tokenFile === null ? [] : ['the token of http.tokenFile (Bearer TOKEN)']),
@@ -336,9 +341,16 @@ export class Authorizer {
       ...(superCertificate === null ? [] : ['the certificate of the super user (x509)']),
       ...(need === 'proof' ? [] : ['an identity that the ACL of / names (digest, x509 or ip)']),
     ];
-    return ways.length === 0
-      ? 'the server has no token and no super user: set http.tokenFile or DigestAuthenticationProvider.superDigest, and restart it'
-      : `authorize with ${ways.join(', or ')}`;
+    const remedy =
+      ways.length === 0
+        ? 'the server has no token and no super user: set http.tokenFile or DigestAuthenticationProvider.superDigest, and restart it'
+        : `authorize with ${ways.join(', or ')}`;
+    const header = toRefusalHeader(ways.length === 0 ? 'NO_ADMINISTRATOR' : code, refusal.reason);
+    return {
+      ...refusal,
+      reason: `${refusal.reason}; ${remedy}`,
+      headers: { ...refusal.headers, ...header },
+    };
   }
 }
 

@@ -14,9 +14,14 @@ export type TimelineProblem =
 export class TimelineError extends Error {
   override readonly name: string = 'TimelineError';
   readonly problem: TimelineProblem;
+  /** What has failed, and why. */
+  readonly reason: string;
+  readonly remedy: string;
 
-  constructor(problem: TimelineProblem, message: string) {
-    super(message);
+  constructor(problem: TimelineProblem, reason: string, remedy: string) {
+    super(`${reason}; ${remedy}`);
+    this.reason = reason;
+    this.remedy = remedy;
     this.problem = problem;
   }
 }

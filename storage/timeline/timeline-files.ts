@@ -44,6 +44,7 @@ export function isMissingFile(error: unknown): boolean {
 export function filesChanged({ name }: ZxidFile): TimelineError {
   return new TimelineError(
     { code: 'FILES_CHANGED', file: name },
-    `cannot read the history: ${name} was purged or changed meanwhile; try again`,
+    `cannot read the history: ${name} was purged or changed meanwhile`,
+    'try again',
   );
 }

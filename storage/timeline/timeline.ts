@@ -315,11 +315,14 @@ export class FileTimeline implements Timeline {
 
   async #beforeReach(moment: Moment): Promise<TimelineError> {
     const from = await this.#firstStateOf(this.#pieces);
-    const why =
+    const [why, remedy] =
       from === null
-        ? 'there is no snapshot from which the logs continue; use a backup or another server'
-        : `the history reaches back to ${pointText(from)}; name a later moment, or use a backup`;
-    return new TimelineError({ code: 'BEFORE_REACH', from }, `${failure(moment)}: ${why}`);
+        ? ['there is no snapshot from which the logs continue', 'use a backup or another server']
+        : [
+            `the history reaches back to ${pointText(from)}`,
+            'name a later moment, or use a backup',
+          ];
+    return new TimelineError({ code: 'BEFORE_REACH', from }, `${failure(moment)}: ${why}`, remedy);
   }
 
   async #inGap(moment: Moment, gap: Gap): Promise<TimelineError> {
@@ -329,7 +332,8 @@ export class FileTimeline implements Timeline {
       next === null ? 'no later state is known' : `the next known state is ${pointText(next)}`;
     return new TimelineError(
       { code: 'IN_GAP', gap, next },
-      `${failure(moment)}: ${gapText(gap)}, and ${known}; name another moment, or use a backup or another server`,
+      `${failure(moment)}: ${gapText(gap)}, and ${known}`,
+      'name another moment, or use a backup or another server',
     );
   }
 
@@ -339,7 +343,8 @@ export class FileTimeline implements Timeline {
       moment.kind === 'time' ? 'it is in the future of this history, which' : 'the history';
     return new TimelineError(
       { code: 'AFTER_REACH', to },
-      `${failure(moment)}: ${why} ends with ${pointText(to)}; name an earlier moment`,
+      `${failure(moment)}: ${why} ends with ${pointText(to)}`,
+      'name an earlier moment',
     );
   }
 }

@@ -366,6 +366,5 @@ function toApiChange(change: ViewedChange, hasData: boolean): Api.ApiChange {
 function rethrow(error: unknown): never {
   if (!(error instanceof TimelineError)) throw error;
   const { code } = error.problem;
-  const [, message = error.message, remedy = null] = /^(.*); (.*)$/s.exec(error.message) ?? [];
-  throw new ApiError(code === 'FILES_CHANGED' ? 'UNAVAILABLE' : code, message, remedy);
+  throw new ApiError(code === 'FILES_CHANGED' ? 'UNAVAILABLE' : code, error.reason, error.remedy);
 }

@@ -177,8 +177,7 @@ async function checkFile({ clock }: TreeRequest, file: Buffer): Promise<CheckedE
     return await checkExport(() => readExport(readLines(chunks(), 'file'), 'file'));
   } catch (error) {
     if (!(error instanceof ExportError)) throw error;
-    const [, why = error.message, remedy = null] = /^(.*?); (.*)$/s.exec(error.message) ?? [];
-    throw new ApiError('BAD_REQUEST', `cannot import ${why}`, remedy);
+    throw new ApiError('BAD_REQUEST', `cannot import ${error.reason}`, error.remedy);
   }
 }
 

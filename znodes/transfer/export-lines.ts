@@ -11,11 +11,25 @@ type Encoding = 'utf8' | 'utf16le' | 'utf16be';
 /** A file is no valid export. The message has place, cause and remedy. */
 export class ExportError extends Error {
   override readonly name: string = 'ExportError';
+  /** The place, and what is wrong there. */
+  readonly reason: string;
+  readonly remedy: string;
+
+  constructor(reason: string, remedy: string) {
+    super(`${reason}; ${remedy}`);
+    this.reason = reason;
+    this.remedy = remedy;
+  }
 }
 
 /** Returns the error about a line of a file. */
-export function lineError(name: string, number: number, problem: string): ExportError {
-  return new ExportError(`${name}:${number}: ${problem}`);
+export function lineError(
+  name: string,
+  number: number,
+  reason: string,
+  remedy: string,
+): ExportError {
+  return new ExportError(`${name}:${number}: ${reason}`, remedy);
 }
 
 /**
@@ -45,7 +59,8 @@ export async function* readLines(
     throw lineError(
       name,
       number,
-      'the line is not valid UTF-8; save the file as UTF-8, or export it again',
+      'the line is not valid UTF-8',
+      'save the file as UTF-8, or export it again',
     );
   };
   for await (const chunk of chunks) {
@@ -68,7 +83,8 @@ export async function* readLines(
       throw lineError(
         name,
         number + 1,
-        'the line exceeds 8 MiB, which no znode needs; name a file of okapi export',
+        'the line exceeds 8 MiB, which no znode needs',
+        'name a file of okapi export',
       );
     }
   }
@@ -80,7 +96,7 @@ export async function* readLines(
 /** A file begins with a byte order mark or with an ASCII character. */
 function encodingOf([first, second]: Buffer, name: string): Encoding {
   if (first === 0x1f && second === 0x8b) {
-    throw new ExportError(`${name}: the file is compressed; run gunzip -c FILE | okapi import -`);
+    throw new ExportError(`${name}: the file is compressed`, 'run gunzip -c FILE | okapi import -');
   }
   if ((first === 0xff && second === 0xfe) || second === 0) return 'utf16le';
   return (first === 0xfe && second === 0xff) || first === 0 ? 'utf16be' : 'utf8';

@@ -29,9 +29,14 @@ export type ExportSummary = {
 type Fields = Readonly<Record<string, unknown>>;
 
 /** What is wrong with the present line. */
-class LineProblem extends Error {}
+class LineProblem extends Error {
+  readonly remedy: string;
 
-const AGAIN = 'correct the line, or export the znodes again';
+  constructor(reason: string, remedy = 'correct the line, or export the znodes again') {
+    super(reason);
+    this.remedy = remedy;
+  }
+}
 
 /**
  * Yields the znodes of a file in the format of export-format.ts, and validates each line. The file
@@ -55,7 +60,8 @@ export async function* readExport(
     try {
       if (deniedCount !== null) {
         throw new LineProblem(
-          'text follows the last line of the export; import one export at a time',
+          'text follows the last line of the export',
+          'import one export at a time',
         );
       }
       const fields = parseFields(text, { isFirst: order === null });
@@ -69,17 +75,20 @@ export async function* readExport(
         count++;
       }
     } catch (error) {
-      throw error instanceof LineProblem ? lineError(name, number, error.message) : error;
+      throw error instanceof LineProblem
+        ? lineError(name, number, error.message, error.remedy)
+        : error;
     }
     if (node !== null) yield node;
   }
   if (order === null)
-    throw new ExportError(`${name}: the file is empty; name a file of okapi export`);
+    throw new ExportError(`${name}: the file is empty`, 'name a file of okapi export');
   if (deniedCount === null) {
     throw lineError(
       name,
       lastNumber,
-      'the file is cut off after this line: the line with "end" is missing; copy or export it again',
+      'the file is cut off after this line: the line with "end" is missing',
+      'copy or export it again',
     );
   }
   return { path: order.top, deniedCount, hasKinds };
@@ -101,7 +110,7 @@ class NodeOrder {
   }
 
   add({ path, isEphemeral }: SourceNode): void {
-    const fail = (why: string): LineProblem => new LineProblem(`${path} ${why}; ${AGAIN}`);
+    const fail = (why: string): LineProblem => new LineProblem(`${path} ${why}`);
     const ancestors = this.#ancestors;
     if (ancestors.length === 0) {
       if (path !== this.top) throw fail(`is not ${this.top}, which the first line names`);
@@ -126,7 +135,8 @@ function parseFields(text: string, { isFirst }: { readonly isFirst: boolean }): 
   if (hasTooManyValues(text)) {
     if (isFirst) return {};
     throw new LineProblem(
-      `the line has more than ${MAX_JSON_VALUES} values; shorten its ACL, or remove it`,
+      `the line has more than ${MAX_JSON_VALUES} values`,
+      'shorten its ACL, or remove it',
     );
   }
   let value: unknown;
@@ -140,31 +150,33 @@ function parseFields(text: string, { isFirst }: { readonly isFirst: boolean }): 
   if (isFirst) return {};
   const why =
     text.startsWith('{') && !text.endsWith('}') ? 'is cut off' : 'is not an object in JSON';
-  throw new LineProblem(`the line ${why}; ${AGAIN}`);
+  throw new LineProblem(`the line ${why}`);
 }
 
 function readHeader({ format, version, path }: Fields): string {
   if (format !== EXPORT_FORMAT) {
     throw new LineProblem(
-      `the line is not the header of an export, {"format":"${EXPORT_FORMAT}",…}; name a file of okapi export, with one object on each line`,
+      `the line is not the header of an export, {"format":"${EXPORT_FORMAT}",…}`,
+      'name a file of okapi export, with one object on each line',
     );
   }
   if (version === EXPORT_VERSION) return readPath(path);
-  throw new LineProblem(
-    typeof version === 'number' && version > EXPORT_VERSION
-      ? `the format has version ${version}, and this okapi reads version ${EXPORT_VERSION}; use a newer okapi`
-      : `"version" is not ${EXPORT_VERSION}; ${AGAIN}`,
-  );
+  if (typeof version === 'number' && version > EXPORT_VERSION) {
+    const reason = `the format has version ${version}, and this okapi reads version ${EXPORT_VERSION}`;
+    throw new LineProblem(reason, 'use a newer okapi');
+  }
+  throw new LineProblem(`"version" is not ${EXPORT_VERSION}`);
 }
 
 /** Returns the number of denied znodes. */
 function readEnd({ count, denied = 0 }: Fields, foundCount: number): number {
   if (typeof count !== 'number' || typeof denied !== 'number') {
-    throw new LineProblem(`"count" or "denied" is not a number; ${AGAIN}`);
+    throw new LineProblem('"count" or "denied" is not a number');
   }
   if (count === foundCount) return denied;
   throw new LineProblem(
-    `"count" is ${count}, but the file has ${foundCount} ${foundCount === 1 ? 'znode' : 'znodes'}; if you have added or removed lines, correct "count"; otherwise export the znodes again`,
+    `"count" is ${count}, but the file has ${foundCount} ${foundCount === 1 ? 'znode' : 'znodes'}`,
+    'if you have added or removed lines, correct "count"; otherwise export the znodes again',
   );
 }
 
@@ -172,10 +184,9 @@ function readNode(fields: Fields): SourceNode {
   const { path, value, acl, ephemeral = false, counters } = fields;
   const lifetime = readLifetime(fields);
   const valid = readPath(path);
-  if (typeof ephemeral !== 'boolean')
-    throw new LineProblem(`"ephemeral" is not true or false; ${AGAIN}`);
+  if (typeof ephemeral !== 'boolean') throw new LineProblem('"ephemeral" is not true or false');
   if (!Array.isArray(acl) || acl.length === 0) {
-    throw new LineProblem(`"acl" is not a list with at least one entry; ${AGAIN}`);
+    throw new LineProblem('"acl" is not a list with at least one entry');
   }
   return {
     path: valid,
@@ -189,10 +200,9 @@ function readNode(fields: Fields): SourceNode {
 
 /** Returns null for a line without a mark, which an export of Apache's server never has. */
 function readLifetime({ container = false, ttlMs }: Fields): NodeLifetime | null {
-  if (typeof container !== 'boolean')
-    throw new LineProblem(`"container" is not true or false; ${AGAIN}`);
+  if (typeof container !== 'boolean') throw new LineProblem('"container" is not true or false');
   if (ttlMs === undefined) return container ? { kind: 'container' } : null;
-  if (container) throw new LineProblem(`a container cannot have "ttlMs"; ${AGAIN}`);
+  if (container) throw new LineProblem('a container cannot have "ttlMs"');
   return { kind: 'ttl', ttlMs: readInteger(ttlMs, '"ttlMs"', [1, MAX_TTL_MS]) };
 }
 
@@ -212,12 +222,12 @@ function readCounters(counters: unknown): Counters {
 function readInteger(value: unknown, name: string, [min, max]: readonly [number, number]): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max)
     return value;
-  throw new LineProblem(`${name} is not a whole number from ${min} to ${max}; ${AGAIN}`);
+  throw new LineProblem(`${name} is not a whole number from ${min} to ${max}`);
 }
 
 function readPath(path: unknown): string {
   const problem = validatePath(typeof path === 'string' ? path : null);
-  if (problem !== null) throw new LineProblem(`"path" is invalid: ${problem}; ${AGAIN}`);
+  if (problem !== null) throw new LineProblem(`"path" is invalid: ${problem}`);
   return path as string;
 }
 
@@ -226,23 +236,20 @@ function readValue(value: unknown): Buffer | null {
   const { text, base64 }: Fields = isFields(value) ? value : {};
   if (typeof text === 'string' && base64 === undefined) {
     if (!/\p{Surrogate}/u.test(text)) return Buffer.from(text);
-    throw new LineProblem(
-      `"text" has half of a surrogate pair, which UTF-8 cannot store; ${AGAIN}`,
-    );
+    throw new LineProblem('"text" has half of a surrogate pair, which UTF-8 cannot store');
   }
   if (typeof base64 !== 'string' || text !== undefined) {
-    throw new LineProblem(`"value" is not null, {"text":"…"} or {"base64":"…"}; ${AGAIN}`);
+    throw new LineProblem('"value" is not null, {"text":"…"} or {"base64":"…"}');
   }
   const bytes = Buffer.from(base64, 'base64');
   // Node.js skips invalid characters.
   if (bytes.toString('base64') === base64) return bytes;
-  throw new LineProblem(`"base64" is not valid base64; ${AGAIN}`);
+  throw new LineProblem('"base64" is not valid base64');
 }
 
 function readAclEntry(entry: unknown, index: number): ACL {
   const { scheme, id, permissions }: Fields = isFields(entry) ? entry : {};
-  const fail = (why: string): LineProblem =>
-    new LineProblem(`entry ${index + 1} of "acl" ${why}; ${AGAIN}`);
+  const fail = (why: string): LineProblem => new LineProblem(`entry ${index + 1} of "acl" ${why}`);
   if (typeof scheme !== 'string' || scheme === '' || typeof id !== 'string') {
     throw fail('lacks "scheme" or "id"');
   }

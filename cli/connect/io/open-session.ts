@@ -36,11 +36,12 @@ export async function openSession(
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
   }).catch(async (error: unknown) => {
     if (isZkError(error, ErrorCode.AUTHFAILED) && sasl !== null && isKerberos(sasl)) {
-      throw new CommandError(`cannot log in at ${String(error.cause)}`);
+      throw new CommandError(`cannot log in at ${String(error.cause)}`, { code: 'LOGIN_REJECTED' });
     }
     if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
     throw new CommandError(
       `cannot connect to ${(await findRefusal(options)) ?? String(error.cause)}`,
+      { code: 'UNREACHABLE' },
     );
   });
   try {

@@ -1,14 +1,24 @@
 /** Turns the errors of a client and of the commands into those of the API. */
+
 import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
+import type { ApiErrorCode } from '../../../znodes/api/api-types.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { explainSystemError } from '../../command/system-error.ts';
 
 export const GIVE_PROOF: string = 'start okapi console with --token-file, or --auth digest:super';
 const GIVE_LOGIN = 'start okapi console with --auth, --keytab or --client-configuration';
 
-/** Returns a remedy that fits `okapi console`, whose page has no login. */
+/** The page of `okapi console` has no login, so these replace the remedies of a server. */
+const REMEDIES: Partial<Record<ApiErrorCode, string>> = {
+  NO_AUTH: GIVE_LOGIN,
+  UNAUTHENTICATED: GIVE_LOGIN,
+  LOGIN_REQUIRED: GIVE_LOGIN,
+  NOT_ADMINISTRATOR: GIVE_PROOF,
+};
+
+/** Replaces the remedy of an `ApiHidden` likewise. Servers of all releases send only its text. */
 export function commandRemedy(remedy: string): string {
   if (!/^log in\b/i.test(remedy)) return remedy;
   return /token|super/.test(remedy) ? GIVE_PROOF : GIVE_LOGIN;
@@ -34,10 +44,8 @@ export async function* explainedLines<T>(lines: AsyncIterable<T>): AsyncGenerato
 
 function toApiError(error: unknown): unknown {
   if (error instanceof ApiError) {
-    const { remedy } = error.problem;
-    return remedy === null
-      ? error
-      : ApiError.of({ ...error.problem, remedy: commandRemedy(remedy) });
+    const remedy = REMEDIES[error.problem.code];
+    return remedy === undefined ? error : ApiError.of({ ...error.problem, remedy });
   }
   if (error instanceof CommandError || error instanceof InvocationError) {
     return new ApiError('UNAVAILABLE', error.message);

@@ -8,7 +8,7 @@ import type { PastApi } from '../../../znodes/api/api-types.ts';
 import type { Past } from '../../../znodes/past/past.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Context, Target } from '../../command/context.ts';
-import { CommandError } from '../../command/exit.ts';
+import { hasFailed } from '../../command/exit.ts';
 import { openPast } from '../past/open-past.ts';
 import { explained, explainedLines } from './api-failure.ts';
 import type { KeptSession } from './kept-session.ts';
@@ -92,8 +92,7 @@ export class ConsolePast {
         session: { target: { ...target, openApiOf }, client },
       });
     } catch (error) {
-      const isFinal = error instanceof CommandError && error.message.includes('--from');
-      throw isFinal ? new ApiError('NOT_SUPPORTED', error.message) : error;
+      throw hasFailed(error, 'NO_HISTORY') ? new ApiError('NOT_SUPPORTED', error.message) : error;
     }
   }
 

@@ -82,7 +82,7 @@ export class KeptSession {
       } catch (error) {
         if (!(error instanceof CommandError) && !isZkError(error)) throw error;
         const isRejected =
-          isZkError(error, ErrorCode.AUTHFAILED) || error.message.startsWith('cannot log in');
+          isZkError(error, ErrorCode.AUTHFAILED) || error.code === 'LOGIN_REJECTED';
         this.#setProblem(error.message);
         if (isRejected) this.#ports.onChange(error.message);
         await this.#ports.pause(isRejected ? RETRY_LOGIN_MS : RETRY_MS);

@@ -103,7 +103,9 @@ export function connectedClient(session: ShellSession): ReturnType<Target['conne
   return session.connected(null).catch((error: unknown) => {
     if (!isZkError(error, ErrorCode.CONNECTIONLOSS)) throw error;
     const reason = session.client.lastFailure ?? session.servers;
-    throw new CommandError(`cannot connect to ${reason}; try again, or connect to other servers`);
+    throw new CommandError(`cannot connect to ${reason}; try again, or connect to other servers`, {
+      code: 'UNREACHABLE',
+    });
   });
 }
 

@@ -96,7 +96,7 @@ export class Shell {
       const known = [ZkCliError, ZkError, CommandError, InvocationError, ConnectStringError];
       if (!known.some((it) => error instanceof it)) throw error;
       const { message } = error as Error;
-      this.#ports.error(this.#isPrompt ? message.replace(JAVA_PREFIX, '') : message);
+      this.#ports.error(this.#isPrompt && error instanceof ZkCliError ? error.reason : message);
       this.#exitCode = error instanceof ZkCliError ? error.exitCode : Exit.FOUND_PROBLEM;
       // The later lines of a script would run on the wrong servers, or in the wrong directory.
       const isFatal = error instanceof ZkCliCrash || !(error instanceof ZkCliError);
@@ -174,7 +174,7 @@ export class Shell {
       await untilAborted(zkCli.run(words, adapt, signal), signal);
     } catch (error) {
       const reason = this.#isPrompt && !session.isConnected ? session.client.lastFailure : null;
-      const isLoss = error instanceof ZkCliError && error.message.includes('= ConnectionLoss');
+      const isLoss = error instanceof ZkCliError && error.code === ErrorCode.CONNECTIONLOSS;
       throw isLoss && reason !== null ? new ZkCliError(`${error.message}: ${reason}`) : error;
     }
     if (name === 'connect' && scheme !== undefined && this.#directory !== null) {
@@ -277,9 +277,6 @@ export class Shell {
     return new InvocationError(`unknown command: ${name}; ${remedy}`);
   }
 }
-
-/** The names of Java's exceptions, which only scripts need. */
-const JAVA_PREFIX = /^(Exception in thread "main" |org\.apache\.commons\.cli\.\w+: )/;
 
 function firstWords({ name, aliases = [] }: CommandEntry): readonly string[] {
   return [name.split(' ')[0]!, ...aliases];

@@ -6,6 +6,8 @@ import {
   type NoReport,
 } from '../../../server/ensemble/activity/member-survey.ts';
 import type { EnsembleHints } from '../../../server/ensemble/learned-ensemble.ts';
+import { readRefusalHeader } from '../../../server/http/refusal-header.ts';
+import type { HttpAnswer } from '../../command/context.ts';
 import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 
@@ -51,9 +53,10 @@ async function askReport(
   path: string,
 ): Promise<string | NoReport> {
   try {
-    const { status, text } = await target.http('GET', path, name);
+    const answer = await target.http('GET', path, name);
+    const { status, text } = answer;
     if (status === 200) return text;
-    if (status === 401 || status === 403) return { remedy: remedyOf(text), isFinal: true };
+    if (status === 401 || status === 403) return { remedy: remedyOf(answer), isFinal: true };
     return { remedy: `${name} answers ${status}: ${text.trim()}`, isFinal: false };
   } catch (error) {
     if (error instanceof CommandError) return { remedy: error.message, isFinal: false };
@@ -65,10 +68,8 @@ async function askReport(
 }
 
 /** Turns the refusal of a server, which is written for any HTTP client, into options. */
-function remedyOf(refusal: string): string {
-  if (refusal.includes('has no token and no super user')) {
-    return 'set http.tokenFile in zoo.cfg, and pass --token-file';
-  }
-  if (refusal.includes('needs authorization')) return GIVE_PROOF;
-  return `${refusal.trim().split(/[;,]/)[0]}; ${GIVE_PROOF}`;
+function remedyOf({ headers, text }: HttpAnswer): string {
+  const { code, reason } = readRefusalHeader(headers);
+  if (code === 'NO_ADMINISTRATOR') return 'set http.tokenFile in zoo.cfg, and pass --token-file';
+  return code === 'NO_CREDENTIALS' ? GIVE_PROOF : `${reason ?? text.trim()}; ${GIVE_PROOF}`;
 }

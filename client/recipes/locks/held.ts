@@ -44,7 +44,8 @@ export interface Grant extends Held {
  */
 export type LossCause = 'unconfirmed' | 'sessionEnded' | 'deleted';
 
-const EXPLANATIONS: Readonly<Record<LossCause, string>> = {
+/** Completes "the lock is lost". */
+export const LOSS_EXPLANATIONS: Readonly<Record<LossCause, string>> = {
   unconfirmed: 'the ensemble has not confirmed the session in time',
   sessionEnded: 'the session has ended',
   deleted: "the holder's znode was deleted",
@@ -58,7 +59,7 @@ export class LockLostError extends Error {
   readonly reason: LossCause;
 
   constructor(path: string, reason: LossCause) {
-    super(`lock ${path} is lost: ${EXPLANATIONS[reason]}; stop the work that it protects`);
+    super(`lock ${path} is lost: ${LOSS_EXPLANATIONS[reason]}; stop the work that it protects`);
     this.path = path;
     this.reason = reason;
   }

@@ -63,6 +63,8 @@ export type ApiMember = {
   readonly kind: 'voter' | 'witness' | 'observer' | 'standalone' | null;
   /** Completes a sentence about the member, as in `runs, but has no leader yet`. */
   readonly problem: string | null;
+  /** What it waits for, if it runs and does not serve yet. Earlier releases omit it. */
+  readonly waitsFor?: 'data' | 'leader';
   /** As in `okapi 0.3.0`, or `3.9.5` for Apache ZooKeeper. */
   readonly version: string | null;
   /** Only Okapi's servers can be drained, and hand over. */

@@ -24,6 +24,7 @@ export async function findConfigFile(text: string | null): Promise<string> {
   }
   throw new InvocationError(
     `there is no configuration file at ${[...tried].join(', ')}; name an existing zoo.cfg by its path`,
+    { code: 'NO_CONFIG_FILE' },
   );
 }
 

@@ -1,15 +1,12 @@
 import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { endpointToString, parseConnectString } from '../../../../client/connect-string.ts';
-import type { Download } from '../../../command/context.ts';
+import type { Download, HttpAnswer } from '../../../command/context.ts';
 import { CommandError } from '../../../command/exit.ts';
 import type { Login } from '../../login/login.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
 const TIMEOUT_MS = 10_000;
-
-/** Reply of a server to an HTTP request on its client port. */
-export type HttpAnswer = { readonly status: number; readonly text: string };
 
 type HttpQuestion = {
   readonly method: string;
@@ -25,8 +22,9 @@ type HttpQuestion = {
 
 /** Sends a request to the first server of `servers`. @throws CommandError if there is no reply */
 export function askOverHttp(servers: string, question: HttpQuestion): Promise<HttpAnswer> {
-  return readOverHttp(servers, question, async ({ status, text }) => ({
+  return readOverHttp(servers, question, async ({ status, headers, text }) => ({
     status,
+    headers,
     text: await text(),
   }));
 }

@@ -54,7 +54,9 @@ async function ticketOf(
   try {
     const ticket = await session.httpTicket();
     if (ticket !== null) return { address, ticket };
-    throw new CommandError(`${failure}: it has http.enabled=false; remove that, or ${FROM_FILES}`);
+    throw new CommandError(`${failure}: it has http.enabled=false; remove that, or ${FROM_FILES}`, {
+      code: 'NO_HISTORY',
+    });
   } catch (error) {
     if (!isZkError(error, ErrorCode.UNIMPLEMENTED)) throw error;
   }
@@ -64,6 +66,7 @@ async function ticketOf(
     (await answersHttp(address, access))
       ? `${failure}: its release of Okapi has no history; upgrade it, or ${FROM_FILES}`
       : `${failure}: it is Apache ZooKeeper, or an earlier Okapi, which serve no history; ${FROM_FILES}`,
+    { code: 'NO_HISTORY' },
   );
 }
 

@@ -4,7 +4,7 @@ import { type Address, addressText } from '../../../../server/ensemble/address.t
 import type { EnsembleHints } from '../../../../server/ensemble/learned-ensemble.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
-import { CommandError, InvocationError } from '../../../command/exit.ts';
+import { CommandError, hasFailed, InvocationError } from '../../../command/exit.ts';
 import type { Output } from '../../../output/output.ts';
 import { findConfigFile } from '../../config/io/config-file.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
@@ -37,9 +37,8 @@ export async function findOwnAddress(
   { tls }: ServerAccess,
   out: Pick<Output, 'error'>,
 ): Promise<Address> {
-  let file: string | null = null;
   try {
-    file = await findConfigFile(null);
+    const file = await findConfigFile(null);
     return await readOwnAddress(file, { systemProperties, usesTls: tls !== false }, configPorts());
   } catch (error) {
     const isExpected = [CommandError, InvocationError, ConfigError].some(
@@ -47,7 +46,7 @@ export async function findOwnAddress(
     );
     if (!isExpected && !('code' in (error as object))) throw error;
     const { message } = error as Error;
-    const hasNone = file === null && !process.env['ZOOCFGDIR'] && message.startsWith('there is no');
+    const hasNone = hasFailed(error, 'NO_CONFIG_FILE') && !process.env['ZOOCFGDIR'];
     if (!hasNone)
       out.error(`okapi status: asking ${addressText(DEFAULT_ADDRESS)}, because ${message}`);
     return DEFAULT_ADDRESS;

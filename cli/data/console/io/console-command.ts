@@ -14,7 +14,7 @@ import { SystemClock } from '../../../../server/io/system-clock.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../../command/command.ts';
 import { type Context, DEFAULT_SERVER, type Target } from '../../../command/context.ts';
-import { CommandError, Exit, InvocationError } from '../../../command/exit.ts';
+import { CommandError, Exit, hasFailed, InvocationError } from '../../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../../connect/client-options.ts';
 import { openTarget, type SystemTarget } from '../../../connect/io/open-target.ts';
 import { visibleLine } from '../../../output/visible-text.ts';
@@ -169,8 +169,7 @@ async function firstSession(
   try {
     return await target.connect();
   } catch (error) {
-    const isRefused = error instanceof CommandError && error.message.startsWith('cannot connect');
-    if (!isRefused || !(hasFiles || isStarting)) throw error;
+    if (!hasFailed(error, 'UNREACHABLE') || !(hasFiles || isStarting)) throw error;
     note(`${error.message}; retrying`);
     return null;
   }

@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
+import { LOSS_EXPLANATIONS, LockLostError } from '../../../../client/recipes/locks/held.ts';
 import { CommandError } from '../../../command/exit.ts';
 import {
   closeAndName,
@@ -232,9 +233,9 @@ export class GuardedProgram {
   }
 }
 
-/** Returns the part of a LockLostError's message that says why. */
+/** Returns why a lock was lost. */
 export function causeOfLoss(error: Error): string {
-  return error.message.replace(/^lock .* is lost: |; [^;]*$/gs, '');
+  return error instanceof LockLostError ? LOSS_EXPLANATIONS[error.reason] : error.message;
 }
 
 /** Monotonic time that all processes of this machine share. */

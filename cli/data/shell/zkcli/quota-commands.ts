@@ -6,9 +6,9 @@ import { parentPath, QUOTA_PATH } from '../../../../protocol/path.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../../../storage/tree/quota.ts';
 import { StatsTrack } from '../../../../storage/tree/stats-track.ts';
 import { visitSubtree } from './subtree.ts';
-import { optionProblem, parseInteger } from './syntax.ts';
+import { parseInteger } from './syntax.ts';
 import { usageText, type ZkCliCommand, type ZkCliPorts } from './zkcli-command.ts';
-import { ZkCliError } from './zkcli-error.ts';
+import { OptionError, ZkCliError } from './zkcli-error.ts';
 
 /** Key of `StatsTrack` for each option. */
 const KEYS: Readonly<Record<string, string>> = {
@@ -32,7 +32,7 @@ const setquota: ZkCliCommand = {
     if (letter === '') {
       const choices =
         '-n num soft quota, -b bytes soft quota, -N num hard quota, -B bytes hard quota';
-      throw new ZkCliError(optionProblem('MissingOption', `Missing required option: [${choices}]`));
+      throw new OptionError('MissingOption', `Missing required option: [${choices}]`);
     }
     if (path === undefined) throw new ZkCliError(usageText(setquota));
     // zkCli reports these problems with the exit code 0.

@@ -1,5 +1,5 @@
 /** The words, options and numbers of a line, as zkCli 3.9.7 reads them. */
-import { ZkCliCrash, ZkCliError } from './zkcli-error.ts';
+import { OptionError, ZkCliCrash } from './zkcli-error.ts';
 
 /** The options of a command by name, and whether each takes a value. */
 export type OptionSet = {
@@ -16,9 +16,9 @@ export type ParsedLine = {
 };
 
 /** An option that the command does not have. */
-export class UnknownOptionError extends ZkCliError {
+export class UnknownOptionError extends OptionError {
   constructor(word: string) {
-    super(optionProblem('UnrecognizedOption', `Unrecognized option: ${word}`));
+    super('UnrecognizedOption', `Unrecognized option: ${word}`);
   }
 }
 
@@ -47,14 +47,14 @@ export function parseOptions(words: readonly string[], set: OptionSet): ParsedLi
   let open: string | null = null;
   const checkNoneIsOpen = (): void => {
     if (open === null) return;
-    throw new ZkCliError(optionProblem('MissingArgument', `Missing argument for option: ${open}`));
+    throw new OptionError('MissingArgument', `Missing argument for option: ${open}`);
   };
   const add = (name: string, value: string | null): void => {
     checkNoneIsOpen();
     const [other = name] = options.keys();
     if (set.isExclusive === true && other !== name) {
       const text = `The option '${name}' was specified but an option from this group has already been selected: '${other}'`;
-      throw new ZkCliError(optionProblem('AlreadySelected', text));
+      throw new OptionError('AlreadySelected', text);
     }
     if (value === null) open = name;
     else if (!options.has(name)) options.set(name, value);
@@ -85,11 +85,6 @@ export function parseOptions(words: readonly string[], set: OptionSet): ParsedLi
   }
   checkNoneIsOpen();
   return { operands, options };
-}
-
-/** Returns the message of an exception of Apache Commons CLI. */
-export function optionProblem(kind: string, text: string): string {
-  return `org.apache.commons.cli.${kind}Exception: ${text}`;
 }
 
 /** Parses a decimal number of Java with so many bits; null if it is invalid or too large. */

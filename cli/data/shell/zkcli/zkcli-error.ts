@@ -5,17 +5,36 @@ import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
 export class ZkCliError extends Error {
   override readonly name: string = 'ZkCliError';
   readonly exitCode: number;
+  /** The error code of the request that has failed, if one has. */
+  readonly code: number | undefined;
+  /** The message without the name of a Java exception, which only scripts need. */
+  readonly reason: string;
 
-  constructor(message: string, exitCode = 1) {
-    super(message);
+  constructor(reason: string, { exitCode = 1, code, javaPrefix = '' }: ZkCliErrorOptions = {}) {
+    super(javaPrefix + reason);
     this.exitCode = exitCode;
+    this.code = code;
+    this.reason = reason;
+  }
+}
+
+type ZkCliErrorOptions = {
+  readonly exitCode?: number;
+  readonly code?: number;
+  readonly javaPrefix?: string;
+};
+
+/** An exception of Apache Commons CLI. */
+export class OptionError extends ZkCliError {
+  constructor(kind: string, reason: string) {
+    super(reason, { javaPrefix: `org.apache.commons.cli.${kind}Exception: ` });
   }
 }
 
 /** An exception that zkCli does not catch. It ends a script, whose later lines must not run. */
 export class ZkCliCrash extends ZkCliError {
   constructor(exception: string) {
-    super(`Exception in thread "main" ${exception}`);
+    super(exception, { javaPrefix: 'Exception in thread "main" ' });
   }
 }
 

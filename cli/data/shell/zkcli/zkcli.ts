@@ -117,7 +117,7 @@ export class ZkCli {
       if (!isZkError(error)) throw error;
       // Apache's client has no limit for a request: it reports the loss of the silent connection.
       const code = error.code === ErrorCode.REQUESTTIMEOUT ? ErrorCode.CONNECTIONLOSS : error.code;
-      throw new ZkCliError(failureText({ code, path: error.path }));
+      throw new ZkCliError(failureText({ code, path: error.path }), { code });
     }
   }
 
@@ -145,6 +145,8 @@ export class ZkCli {
     const { error } = this.#host;
     error('ZooKeeper -server host:port -client-configuration properties-file cmd args');
     for (const [each, usage] of ZKCLI_USAGES) error(`\t${each} ${usage}`);
-    return new ZkCliError(`Command not found: Command not found ${name}`, NOT_FOUND_EXIT_CODE);
+    return new ZkCliError(`Command not found: Command not found ${name}`, {
+      exitCode: NOT_FOUND_EXIT_CODE,
+    });
   }
 }

@@ -5,7 +5,7 @@ import { parseDuration } from '../../../../lib/text/moment.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Target } from '../../../command/context.ts';
-import { CommandError, InvocationError } from '../../../command/exit.ts';
+import { hasFailed, InvocationError } from '../../../command/exit.ts';
 
 const RETRY_MS = 500;
 /** The longest delay of a timer. */
@@ -42,8 +42,7 @@ export async function connectPatiently(
       const client = await target.connect();
       if (!isFinal(client.state)) return client;
     } catch (error) {
-      const isRefused = error instanceof CommandError && error.message.startsWith('cannot connect');
-      if (!isRefused && !isConnectionError(error)) throw error;
+      if (!hasFailed(error, 'UNREACHABLE') && !isConnectionError(error)) throw error;
       onFailure((error as Error).message);
     }
     await pause(RETRY_MS, null, { signal }).catch(() => null);

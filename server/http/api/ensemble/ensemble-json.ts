@@ -56,7 +56,7 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
     text,
   });
   if (rows.every(({ state }) => state !== 'serves')) {
-    if (rows.some(({ problem }) => problem?.startsWith('loads its data'))) {
+    if (rows.some(({ waitsFor }) => waitsFor === 'data')) {
       return verdict(unknown.length > 0 ? 'unknown' : 'noQuorum', 'loading data');
     }
     if (rows.length === 1 && ensemble.config === null) return verdict('noQuorum', 'not serving');
@@ -91,6 +91,7 @@ function memberJson(
     role,
     kind,
     problem,
+    ...(row.waitsFor && { waitsFor: row.waitsFor }),
     version,
     isOkapi: version?.startsWith('okapi') === true,
     isDrained: isDraining,

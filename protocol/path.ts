@@ -1,3 +1,4 @@
+import { isBelow } from '../lib/text/znode-path.ts';
 import type { PathBytes } from './path-bytes.ts';
 
 /** Path of the root; the empty string also refers to it. */
@@ -99,18 +100,7 @@ function lastSlashOf(path: string): number {
 
 /** Returns whether a znode belongs to the server: /zookeeper and its descendants. */
 export function isSystemPath(path: string): boolean {
-  return path === ZOOKEEPER_PATH || path.startsWith(`${ZOOKEEPER_PATH}/`);
-}
-
-/** Whether `path` is `prefix` or below it. */
-export function isBelow(path: string, prefix: string): boolean {
-  if (prefix === '/') return true;
-  return path === prefix || path.startsWith(`${prefix}/`);
-}
-
-/** Returns the path of a child. */
-export function childPath(parent: string, name: string): string {
-  return parent === '/' ? `/${name}` : `${parent}/${name}`;
+  return isBelow(path, ZOOKEEPER_PATH);
 }
 
 /** Returns the last part of a path; empty for the root. */

@@ -1,5 +1,6 @@
 import { parseConnectString } from '../../client/connect-string.ts';
-import { isBelow, ZOOKEEPER_PATH } from '../../protocol/path.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
+import { ZOOKEEPER_PATH } from '../../protocol/path.ts';
 import type { Target } from '../command/context.ts';
 
 /** Returns the chroot of a target; empty if it has none. */

@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { asBuffer } from '../../lib/as-buffer.ts';
+import { toLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
@@ -62,19 +63,10 @@ export function isOpenAcl(acl: readonly ACL[] | null): boolean {
   return acl !== null && aclText(acl) === aclText(OPEN_ACL_UNSAFE);
 }
 
-const LETTERS: readonly (readonly [letter: string, bit: number])[] = [
-  ['c', Permission.CREATE],
-  ['d', Permission.DELETE],
-  ['r', Permission.READ],
-  ['w', Permission.WRITE],
-  ['a', Permission.ADMIN],
-];
-
 /** Returns permissions as zkCli writes them, as in `cdrwa`. */
 export function permsText(perms: number): string {
-  const letters = LETTERS.filter(([, bit]) => (perms & bit) !== 0).map(([letter]) => letter);
   const other = perms & ~Permission.ALL;
-  return letters.join('') + (other === 0 ? '' : `+${other}`) || '-';
+  return toLetters(perms) + (other === 0 ? '' : `+${other}`) || '-';
 }
 
 function textOf(data: Uint8Array): string | null {

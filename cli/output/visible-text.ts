@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../lib/as-buffer.ts';
+import { shellWord } from '../../lib/text/shell-word.ts';
 import type { TextStyle } from './output.ts';
 
 /** Control characters of C0 and C1 except tab and line feed, and marks that reorder text. */
@@ -52,7 +53,7 @@ export function shownPath(path: string, { isTerminal }: TextStyle): string {
   if (isTerminal !== true) return path.includes('\n') ? JSON.stringify(path) : path;
   // Spaces and invisible characters beyond ASCII would be lost or overlooked without quotes.
   if (!/[^\w@%+=:,./\u00a1-\uffff-]|[\s\u00ad\u061c\u200b-\u206f]|^=/.test(path)) return path;
-  if (visibleLine(path) === path) return `'${path.replaceAll("'", "'\\''")}'`;
+  if (visibleLine(path) === path) return shellWord(path);
   return `$'${visibleLine(path.replace(/['\\]/g, '\\$&'))}'`;
 }
 

@@ -1,6 +1,6 @@
 import path from 'node:path';
+import { shellWord } from '../../lib/text/shell-word.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { shellWord } from '../output/shell-word.ts';
 import { textTable } from '../output/text-table.ts';
 import {
   ADMIN,

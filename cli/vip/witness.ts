@@ -1,5 +1,6 @@
 import { VIP_ROOT } from '../../failover/lease/lease-paths.ts';
 import { PEER_PORT } from '../../failover/lease/peer-message.ts';
+import { shellWord } from '../../lib/text/shell-word.ts';
 import type { StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { ConfigError } from '../../server/config/config-error.ts';
 import { asAscii } from '../../server/config/properties.ts';
@@ -9,7 +10,6 @@ import type { Context } from '../command/context.ts';
 import { InvocationError } from '../command/exit.ts';
 import type { VipPorts } from '../command/vip-ports.ts';
 import { parseClientConfiguration } from '../connect/tls/client-configuration.ts';
-import { shellWord } from '../output/shell-word.ts';
 import { systemdUnit } from '../run/service/systemd-unit.ts';
 import { vipUnit } from '../run/service/vip-unit.ts';
 import { DEFAULT_FILE } from './site.ts';

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { DIGEST_ID_PATTERN } from '../../lib/text/digest-form.ts';
+import { PERMISSIONS } from '../../lib/text/permission-letters.ts';
 import type { ApiAclEntry, ApiNode } from '../../znodes/api/api-types.ts';
 import { me } from '../api/visitor.ts';
 import { formatCount } from '../text/format.ts';
@@ -8,7 +9,7 @@ import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
-import { ADMIN, certainPermissions, PERMISSIONS, READ, toOperand } from './acl-words.ts';
+import { ADMIN, certainPermissions, READ, toOperand } from './acl-words.ts';
 import { Action } from './action.tsx';
 import { sendChanges } from './requests.ts';
 

@@ -1,22 +1,10 @@
 /** ACLs as people read them, and as the command line writes them. */
+import { PERMISSIONS, toLetters } from '../../lib/text/permission-letters.ts';
 import type { ApiAclEntry, ApiMe } from '../../znodes/api/api-types.ts';
 
 export const READ = 1;
 export const ADMIN = 16;
 export const ALL = 31;
-
-/** In the order of the letters `cdrwa`. */
-export const PERMISSIONS = [
-  { bit: 4, letter: 'c', word: 'create' },
-  { bit: 8, letter: 'd', word: 'delete' },
-  { bit: 1, letter: 'r', word: 'read' },
-  { bit: 2, letter: 'w', word: 'write' },
-  { bit: 16, letter: 'a', word: 'admin' },
-] as const;
-
-export function toLetters(perms: number): string {
-  return PERMISSIONS.map((it) => (perms & it.bit ? it.letter : '')).join('');
-}
 
 export function toWords(perms: number): string {
   if ((perms & ALL) === ALL) return 'may do everything';

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { childPath } from '../../lib/text/znode-path.ts';
 import type { ApiStat } from '../../znodes/api/api-types.ts';
 import type { ApiTable, ApiTableRow } from '../../znodes/api/tree-types.ts';
 import { get } from '../api/client.ts';
@@ -12,7 +13,6 @@ import { Name, NodeName, Size } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { useSteadyOrder } from '../ui/use-steady-order.ts';
 import { Action } from './action.tsx';
-import { childOf } from './paths.ts';
 import { go, linkTo, readPlace } from './place.ts';
 
 const FIRST_ROWS = 50;
@@ -142,7 +142,7 @@ function Row({ row: { name, stat, preview }, parent, isStale }: RowProps): VNode
   return (
     <tr class={isStale ? 'muted' : undefined}>
       <th scope="row">
-        <a href={linkTo(childOf(parent, name))}>
+        <a href={linkTo(childPath(parent, name))}>
           <NodeName name={name} />
         </a>
       </th>

@@ -1,11 +1,11 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { childPath } from '../../lib/text/znode-path.ts';
 import type { ApiAclEntry } from '../../znodes/api/api-types.ts';
 import { useQuery } from '../api/use-query.ts';
 import { Confirm } from '../ui/confirm.tsx';
 import { Notice } from '../ui/notices.tsx';
 import { ALL, READ, toOperand } from './acl-words.ts';
-import { childOf } from './paths.ts';
 import { go } from './place.ts';
 import { readNode, sendChanges } from './requests.ts';
 
@@ -26,7 +26,7 @@ type CreateDialogProps = {
 
 /** Creates a persistent znode with its missing parents, and opens it. */
 export function CreateDialog({ path: selected, isMissing, onClose }: CreateDialogProps): VNode {
-  const [path, setPath] = useState(isMissing ? selected : childOf(selected, ''));
+  const [path, setPath] = useState(isMissing ? selected : childPath(selected, ''));
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState<string>();
   const [isSequential, setSequential] = useState(false);
@@ -73,7 +73,7 @@ export function CreateDialog({ path: selected, isMissing, onClose }: CreateDialo
           onInput={(event) => setPath(event.currentTarget.value)}
         />
       </label>
-      {lacksName && path !== childOf(selected, '') && (
+      {lacksName && path !== childPath(selected, '') && (
         <p class="muted small">Add a name, or remove the slash at the end.</p>
       )}
       <label class="field">

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import type { ApiStat } from '../../znodes/api/api-types.ts';
 import type { ApiChanged } from '../../znodes/api/tree-types.ts';
 import { hasCode } from '../api/client.ts';
@@ -8,7 +9,7 @@ import { Confirm } from '../ui/confirm.tsx';
 import { Loading, Notice, Problem } from '../ui/notices.tsx';
 import { Name } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
-import { isWithin, parentOf, sharedTop, topsOf } from './paths.ts';
+import { parentOf, sharedTop, topsOf } from './paths.ts';
 import { go, hasHistory, readPlace } from './place.ts';
 import { putBack } from './put-back.tsx';
 import { readNode, readSizes, seen, sendChanges } from './requests.ts';
@@ -51,7 +52,7 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
       if (hasCode(error, 'CONFLICT', 'NOT_EMPTY', 'NO_NODE')) counted.reload();
       throw error;
     });
-    const shown = tops.find((it) => isWithin(readPlace().path, it));
+    const shown = tops.find((it) => isBelow(readPlace().path, it));
     if (shown !== undefined) go({ path: parentOf(shown) });
     reportDeletion(tops, changed);
     onDone?.();

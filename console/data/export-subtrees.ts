@@ -1,10 +1,11 @@
+import { toLetters } from '../../lib/text/permission-letters.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { send } from '../api/client.ts';
 import { formatCount } from '../text/format.ts';
 import { visible } from '../text/visible.ts';
 import { commandText, copyText, download } from '../ui/command.tsx';
 import { toast } from '../ui/toast.tsx';
-import { toLetters } from './acl-words.ts';
-import { comparePaths, isWithin, lineageOf, nameOf, sharedTop, topsOf } from './paths.ts';
+import { comparePaths, lineageOf, nameOf, sharedTop, topsOf } from './paths.ts';
 import { atOption } from './place.ts';
 import { readNode } from './requests.ts';
 
@@ -18,7 +19,7 @@ type Part = { readonly lines: string; readonly count: number; readonly denied: n
 export async function exportSubtrees(paths: Iterable<string>, at?: string): Promise<void> {
   const tops = topsOf(paths);
   const top = sharedTop(tops);
-  const all = [...new Set(tops.flatMap(lineageOf))].filter((it) => isWithin(it, top));
+  const all = [...new Set(tops.flatMap(lineageOf))].filter((it) => isBelow(it, top));
   try {
     const parts: Part[] = [];
     for (const path of all.sort(comparePaths)) {

@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { equalData } from '../../lib/text/equal-data.ts';
 import { readablePath } from '../../lib/text/readable-name.ts';
 import type { ApiNode, ApiStat } from '../../znodes/api/api-types.ts';
 import { lostSinceMs } from '../api/client.ts';
@@ -28,7 +29,6 @@ import { atOption, go, hasHistory, isWritable, linkTo } from './place.ts';
 import { putBack } from './put-back.tsx';
 import { readNode } from './requests.ts';
 import { SaveDialog } from './save-dialog.tsx';
-import { isSameBytes } from './value-codec.ts';
 import { ValueView } from './value-view.tsx';
 
 /** A znode with more children is not examined as a lock at each visit. */
@@ -288,7 +288,7 @@ function SinceThen({ node, at }: { readonly node: ApiNode; readonly at: string }
   const { path, stat } = node;
   const now = useQuery((abort) => readNode({ path }, abort), [], { everyMs: 3000 }).data;
   if (now === undefined || lostSinceMs.value !== undefined) return null;
-  const hasSameValue = now !== null && isSameBytes(toBytes(now.data), toBytes(node.data));
+  const hasSameValue = now !== null && equalData(toBytes(now.data), toBytes(node.data));
   const isSame =
     hasSameValue &&
     now.stat.aversion === stat.aversion &&

@@ -1,5 +1,7 @@
 /** Paths of znodes, which begin with a slash and do not end with one, except for the root. */
 
+import { childPath, isBelow } from '../../lib/text/znode-path.ts';
+
 export function parentOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/')) || '/';
 }
@@ -8,27 +10,18 @@ export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1) || '/';
 }
 
-export function childOf(parent: string, name: string): string {
-  return parent === '/' ? `/${name}` : `${parent}/${name}`;
-}
-
 /** Returns the root, each further ancestor, and `path` itself. */
 export function lineageOf(path: string): string[] {
   const paths = ['/'];
-  for (const name of path.split('/')) if (name !== '') paths.push(childOf(paths.at(-1)!, name));
+  for (const name of path.split('/')) if (name !== '') paths.push(childPath(paths.at(-1)!, name));
   return paths;
-}
-
-/** Whether `path` is `top` or a descendant of it. */
-export function isWithin(path: string, top: string): boolean {
-  return path === top || path.startsWith(childOf(top, ''));
 }
 
 /** Returns those of `paths` that have no ancestor among them, in depth-first order. */
 export function topsOf(paths: Iterable<string>): string[] {
   const tops: string[] = [];
   for (const path of [...paths].sort(comparePaths)) {
-    if (tops.length === 0 || !isWithin(path, tops.at(-1)!)) tops.push(path);
+    if (tops.length === 0 || !isBelow(path, tops.at(-1)!)) tops.push(path);
   }
   return tops;
 }
@@ -41,5 +34,5 @@ export function comparePaths(a: string, b: string): number {
 
 /** Returns the deepest path that each of `paths` is within. */
 export function sharedTop(paths: readonly string[]): string {
-  return lineageOf(paths[0] ?? '/').findLast((it) => paths.every((path) => isWithin(path, it)))!;
+  return lineageOf(paths[0] ?? '/').findLast((it) => paths.every((path) => isBelow(path, it)))!;
 }

@@ -1,9 +1,10 @@
 /** The address of the data screen: `#/data?path=…&at=…&filter=…&in=…&sort=…&view=tree`. */
 
+import { isBelow } from '../../lib/text/znode-path.ts';
 import type { Params } from '../api/query.ts';
 import { me } from '../api/visitor.ts';
 import { href, navigate, param } from '../frame/router.ts';
-import { isWithin, lineageOf } from './paths.ts';
+import { lineageOf } from './paths.ts';
 import type { TreeFilter } from './tree-model.ts';
 
 export type Place = {
@@ -58,7 +59,7 @@ export function isNarrow(): boolean {
 
 function toParams(change: Partial<Place>): Params {
   const { path, at, filter, pane } = { ...readPlace(), ...change };
-  const kept = filter !== undefined && isWithin(path, filter.parent) ? filter : undefined;
+  const kept = filter !== undefined && isBelow(path, filter.parent) ? filter : undefined;
   return {
     path,
     at,

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { equalData } from '../../lib/text/equal-data.ts';
 import { isJson } from '../../lib/text/is-json.ts';
 import type { ApiNode } from '../../znodes/api/api-types.ts';
 import { hasCode } from '../api/client.ts';
@@ -14,13 +15,7 @@ import { toast } from '../ui/toast.tsx';
 import { mergeTexts } from './merge-texts.ts';
 import { toGzip, unpacked } from './open-gzip.ts';
 import { readNode, seen, sendChanges } from './requests.ts';
-import {
-  fromEditable,
-  isSameBytes,
-  looksBinary,
-  mixesEncodings,
-  toApiData,
-} from './value-codec.ts';
+import { fromEditable, looksBinary, mixesEncodings, toApiData } from './value-codec.ts';
 
 type SaveDialogProps = {
   /** The znode from which the new value was made. */
@@ -80,7 +75,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
       const now = isPacked && stored !== null ? await unpacked(stored) : stored;
       if (now?.stat.mzxid === target?.stat.mzxid) throw error;
       // After a lost reply, the conflict can be with the visitor's own write.
-      if (now === null || !isSameBytes(toBytes(now.data), written)) {
+      if (now === null || !equalData(toBytes(now.data), written)) {
         setTarget(now);
         setChoice(undefined);
         return 'stay';

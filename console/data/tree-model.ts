@@ -1,10 +1,11 @@
+import { childPath, isBelow } from '../../lib/text/znode-path.ts';
 import type { ApiStat } from '../../znodes/api/api-types.ts';
 import type {
   ApiTreeChildren,
   ApiWatched,
   TreeChildrenQuery,
 } from '../../znodes/api/tree-types.ts';
-import { childOf, isWithin, lineageOf, nameOf, parentOf } from './paths.ts';
+import { lineageOf, nameOf, parentOf } from './paths.ts';
 import { type Branch, type Child, indexOf, type Listing, layOut, positionOf } from './tree-rows.ts';
 
 /** Children in one request: several screens, so that scrolling rarely waits. */
@@ -106,7 +107,7 @@ export class TreeModel {
 
   close(path: string): void {
     for (const map of [this.#openings, this.#listings, this.#deferred]) {
-      for (const key of map.keys()) if (isWithin(key, path)) map.delete(key);
+      for (const key of map.keys()) if (isBelow(key, path)) map.delete(key);
     }
     this.#update();
   }
@@ -138,7 +139,7 @@ export class TreeModel {
     this.#deferred.clear();
     for (const [path, { offset, isLoading }] of this.#openings) {
       this.#openings.set(path, { offset, isLoading: false, isForeign: true });
-      if (isLoading || this.#listings.has(path) || isWithin(this.#selected, path))
+      if (isLoading || this.#listings.has(path) || isBelow(this.#selected, path))
         this.#load(path, 'user');
     }
   }
@@ -244,7 +245,7 @@ export class TreeModel {
         [...(this.#listings.get(path)?.children.values() ?? [])].map(nameOfChild),
       );
       for (const { name } of listing.children.values()) {
-        if (!old.has(name)) this.#glow(childOf(path, name));
+        if (!old.has(name)) this.#glow(childPath(path, name));
       }
       this.#listings.set(path, listing);
       this.#deferred.delete(path);

@@ -3,8 +3,9 @@
  * cost of all functions here does not depend on the number of children.
  */
 
+import { childPath } from '../../lib/text/znode-path.ts';
 import type { ApiStat } from '../../znodes/api/api-types.ts';
-import { childOf, lineageOf, nameOf } from './paths.ts';
+import { lineageOf, nameOf } from './paths.ts';
 
 export type Child = {
   readonly name: string;
@@ -49,8 +50,8 @@ const NO_CHILDREN: Listing = { total: 0, childCount: 0, children: new Map() };
 export function layOut(listings: ReadonlyMap<string, Listing>, path = '/'): Branch {
   const listing = listings.get(path) ?? NO_CHILDREN;
   const open = [...listing.children]
-    .filter(([, { name }]) => listings.has(childOf(path, name)))
-    .map(([position, { name }]) => ({ position, branch: layOut(listings, childOf(path, name)) }))
+    .filter(([, { name }]) => listings.has(childPath(path, name)))
+    .map(([position, { name }]) => ({ position, branch: layOut(listings, childPath(path, name)) }))
     .sort((a, b) => a.position - b.position);
   return {
     path,
@@ -81,7 +82,7 @@ function rowBelow(parent: Branch, offset: number, depth: number): Row {
     depth,
     position,
     total: parent.listing.total,
-    path: child && childOf(parent.path, child.name),
+    path: child && childPath(parent.path, child.name),
     child,
     isOpen: parent.open.some((it) => it.position === position),
   };

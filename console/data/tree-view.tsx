@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { useEvents } from '../api/events.ts';
 import { formatBytes, formatCount, formatNumber } from '../text/format.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -7,7 +8,7 @@ import { NodeName } from '../ui/text.tsx';
 import { toast } from '../ui/toast.tsx';
 import { drafts, isUnsaved } from './drafts.ts';
 import { tree, treeVersion, useTreeAt } from './open-tree.ts';
-import { isWithin, lineageOf, parentOf } from './paths.ts';
+import { lineageOf, parentOf } from './paths.ts';
 import { go, isNarrow, type Place } from './place.ts';
 import { indexOf, type Row, rowAt } from './tree-rows.ts';
 import { useRowWindow } from './use-row-window.ts';
@@ -111,8 +112,8 @@ export function TreeView({ place, checked, onCheck, onDelete }: TreeViewProps): 
 
   function close(path: string): void {
     if (path === '/') return;
-    const endsFilter = place.filter !== undefined && isWithin(place.filter.parent, path);
-    if (isWithin(place.path, path)) {
+    const endsFilter = place.filter !== undefined && isBelow(place.filter.parent, path);
+    if (isBelow(place.path, path)) {
       go({ path, pane: 'tree', ...(endsFilter && { filter: undefined }) }, { replace: true });
     }
     tree.close(path);

@@ -68,10 +68,6 @@ export function toApiData(bytes: Uint8Array): NonNullable<ApiData> {
   return { base64: btoa(binary) };
 }
 
-export function isSameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, index) => byte === b[index]);
-}
-
 export function joinBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(parts.reduce((sum, it) => sum + it.length, 0));
   let offset = 0;

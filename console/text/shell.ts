@@ -1,3 +1,4 @@
+import { shellWord } from '../../lib/text/shell-word.ts';
 import { toPieces } from './visible.ts';
 
 /** Returns `okapi` with arguments, quoted for bash and zsh. False and undefined are left out. */
@@ -8,7 +9,7 @@ export function toCommand(args: readonly (string | false | undefined)[]): string
 /** Quotes a word. Hidden characters become escapes of their bytes, and never reach a terminal. */
 export function quote(word: string): string {
   if (/^[\w@%+:,./-][\w@%+=:,./-]*$/.test(word)) return word;
-  if (!hasHidden(word)) return `'${word.replaceAll("'", "'\\''")}'`;
+  if (!hasHidden(word)) return shellWord(word);
   return `$'${Array.from(word, escapeCharacter).join('')}'`;
 }
 

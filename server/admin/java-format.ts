@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import { civilDate } from '../../lib/utc-time.ts';
+import { isoUtcTime } from '../../lib/utc-time.ts';
 
 /**
  * Formats a number as Java's `Double.toString`: always with a fraction, and with an exponent below
@@ -32,26 +32,13 @@ export function javaSocketAddress(address: string, port: number): string {
  * deviates: Java prints local time with the name of the zone, which is unknown here.
  */
 export function javaDate(msSince1970: number): string {
-  const seconds = Math.floor(msSince1970 / 1000);
-  const days = Math.floor(seconds / 86_400);
-  const secondOfDay = seconds - days * 86_400;
-  const { year, month, day } = civilDate(days);
-  const time = [secondOfDay / 3600, (secondOfDay / 60) % 60, secondOfDay % 60]
-    .map((part) => twoDigits(Math.floor(part)))
-    .join(':');
-  // 1 January 1970 was a Thursday.
-  const weekday = WEEKDAYS[(((days + 4) % 7) + 7) % 7];
-  return `${weekday} ${MONTHS[month]} ${twoDigits(day)} ${time} UTC ${year}`;
+  const [weekday, day, month, year, time] = new Date(msSince1970).toUTCString().split(/,? /);
+  return `${weekday} ${month} ${day} ${time} UTC ${year}`;
 }
 
 /** Formats a time as `2026-02-11 20:18`, in UTC. */
 export function minuteInUtc(msSince1970: number): string {
-  const minutes = Math.floor(msSince1970 / 60_000);
-  const days = Math.floor(minutes / 1440);
-  const minuteOfDay = minutes - days * 1440;
-  const { year, month, day } = civilDate(days);
-  const date = `${year}-${twoDigits(month + 1)}-${twoDigits(day)}`;
-  return `${date} ${twoDigits(Math.floor(minuteOfDay / 60))}:${twoDigits(minuteOfDay % 60)}`;
+  return isoUtcTime(msSince1970).slice(0, 16).replace('T', ' ');
 }
 
 /** Formats signed 64 bits in decimal. */
@@ -73,28 +60,8 @@ export function int64ToDecimal(value: Int64): string {
   return `${negative ? '-' : ''}${rest}${digits}`;
 }
 
-const WEEKDAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'] as const;
-const MONTHS = [
-  'Jan',
-  'Feb',
-  'Mar',
-  'Apr',
-  'May',
-  'Jun',
-  'Jul',
-  'Aug',
-  'Sep',
-  'Oct',
-  'Nov',
-  'Dec',
-] as const;
-
 function withFraction(digits: string): string {
   return digits.includes('.') ? digits : `${digits}.0`;
-}
-
-function twoDigits(n: number): string {
-  return `${n}`.padStart(2, '0');
 }
 
 /** Returns all eight groups without leading zeros; the zone of a link-local address is kept. */

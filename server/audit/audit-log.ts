@@ -1,5 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { shortened } from '../../lib/client-text.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
 import { isKeeperOp } from '../../protocol/keeper.ts';
@@ -162,7 +163,7 @@ export class AuditLog implements RequestObserver {
     if (version !== undefined) return false;
     const paths = this.#parts.excludedSetData;
     if (paths === undefined || operation !== 'setData' || result !== 'success') return false;
-    return paths.some((path) => path === '/' || znode === path || znode?.startsWith(`${path}/`));
+    return paths.some((path) => isBelow(znode ?? '', path));
   }
 }
 

@@ -1,4 +1,5 @@
 import { JuteReader } from 'jute-ts';
+import { toLetters } from '../../lib/text/permission-letters.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import {
@@ -12,7 +13,6 @@ import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { readMultiRequest } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { pathText } from '../../protocol/path-bytes.ts';
-import { Permission } from '../../protocol/permission.ts';
 import { RecentAcl } from '../../protocol/recent-acl.ts';
 import { isCreate, readKeeperRequest, type WriteRequest } from '../../protocol/write-request.ts';
 import type { Request } from '../request/request.ts';
@@ -126,14 +126,6 @@ function modeName(flags: number): string {
   return MODE_NAMES.get(flags) ?? 'unknown';
 }
 
-const PERMISSION_LETTERS = [
-  [Permission.CREATE, 'c'],
-  [Permission.DELETE, 'd'],
-  [Permission.READ, 'r'],
-  [Permission.WRITE, 'w'],
-  [Permission.ADMIN, 'a'],
-] as const;
-
 /**
  * Returns an ACL in Apache's format (ZKUtil.aclToString), which has nothing between the entries.
  *
@@ -143,8 +135,7 @@ function aclText(acl: readonly ACL[]): string {
   return acl
     .map(({ perms, id: { scheme, id } }) => {
       const shown = scheme === 'digest' ? (id ?? '').replace(/:.*$/s, ':x') : id;
-      const letters = PERMISSION_LETTERS.filter(([bit]) => (perms & bit) !== 0);
-      return `${scheme}:${shown}:${letters.map(([, letter]) => letter).join('')}`;
+      return `${scheme}:${shown}:${toLetters(perms)}`;
     })
     .join('');
 }

@@ -1,7 +1,8 @@
 import type { Int64 } from 'jute-ts';
 import { Fifo } from '../../lib/fifo.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { compareInt64, equalInt64, int64Key } from '../../protocol/int64.ts';
-import { isBelow, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { Action, Actions, Change, ChangeOp, Gap, Row, RowCursor } from './timeline-types.ts';
 
 /** Number of changes that a row keeps. */

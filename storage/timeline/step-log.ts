@@ -1,9 +1,10 @@
 /** Searches the logs for the transactions of a session or a subtree, without old values. */
 import type { Int64 } from 'jute-ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import { isBelow, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { encodePath } from '../../protocol/path-bytes.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { BlockReader, changeOpOf } from './block-reader.ts';

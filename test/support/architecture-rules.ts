@@ -283,10 +283,7 @@ function checkState(file: SourceFile, source: ScannedSource): readonly string[] 
 
 function checkPurity(file: SourceFile, source: ScannedSource): readonly string[] {
   // These forms are a calendar, and no clock.
-  const code = source.code.replace(
-    /Date(?=\.UTC\()|(?<=new )Date(?=\(\w+\)\.toISOString)/g,
-    'date',
-  );
+  const code = source.code.replace(/Date(?=\.UTC\()|(?<=new )Date(?=\([^\s)])/g, 'date');
   return FORBIDDEN_GLOBALS.flatMap(({ name, pattern }) =>
     [...code.matchAll(pattern)].map(
       (match) => `${file.path}:${lineOf(source.code, match.index)}: ${name} in pure code`,

@@ -5,13 +5,14 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { JuteReader, JuteWriter } from 'jute-ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { type ACL, type Stat, writeStat } from '../../protocol/generated/data.ts';
 import * as proto from '../../protocol/generated/proto.ts';
 import { INT64_ZERO, int64FromNumber } from '../../protocol/int64.ts';
 import { writeMultiEnd, writeMultiResultHeader } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import { isBelow, nameOf, parentPath } from '../../protocol/path.ts';
+import { nameOf, parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 
 export type KeeperNode = {

@@ -225,6 +225,7 @@ for (const { path: file, text, says } of BAD) {
 const GOOD: readonly SourceFile[] = [
   { path: 'console/x.tsx', text: "import type { A } from '../server/http/api/api-types.ts';" },
   { path: 'server/x.ts', text: "import { a } from '../storage/a.ts';\nimport 'node:assert';" },
+  { path: 'storage/x.ts', text: 'f(new Date(ms).toUTCString(), Date.UTC(2026, 0));' },
   { path: 'storage/x.ts', text: "import type { Int64 } from 'jute-ts';" },
   { path: 'cli/main.ts', text: "import { a } from './io/a.ts';\nprocess.exit(Date.now());" },
   { path: 'server/io/x.ts', text: "import net from 'node:net';\nimport { a } from '../a.ts';" },

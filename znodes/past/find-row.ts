@@ -1,6 +1,8 @@
 /** One row of a history, and all of its changes. */
+
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { isBelow, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
 import type { ApiChange, ApiGap, ApiReach, ApiRow, ApiWhole, Hex } from '../api/api-types.ts';
 import { type FoundRow, openHistory, type RowsQuery } from './history-rows.ts';

@@ -1,5 +1,7 @@
 /** Completes the rows of a query whose actions reach beyond its path or its period. */
-import { isBelow, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+
+import { isBelow } from '../../lib/text/znode-path.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { ApiAction, ApiRow, ApiTxn, ApiWhole, Hex, HistoryQuery } from '../api/api-types.ts';
 import { addToHex, compareHex, isApiError, type PastSource } from './past.ts';
 

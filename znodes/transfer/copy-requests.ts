@@ -1,6 +1,8 @@
 /** Executes `POST import` and `POST copy`. Both compare all with the tree before they write. */
+
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { isBelow, isSystemPath, parentPath } from '../../protocol/path.ts';
+import { isSystemPath, parentPath } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { ApiCopied, ApiImported } from '../api/tree-types.ts';

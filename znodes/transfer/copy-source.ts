@@ -1,10 +1,11 @@
 /** The znodes that a copy or an export takes from a tree. */
 
 import { escapeUnprintable } from '../../lib/client-text.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import type { Stat } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { KEEPER_PATH } from '../../protocol/keeper.ts';
-import { isBelow, isSystemPath, ROOT_PATH } from '../../protocol/path.ts';
+import { isSystemPath, ROOT_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { countersToKeep } from '../tree/counters.ts';
 import { hasOwner } from '../tree/present-nodes.ts';

@@ -1,21 +1,17 @@
 /** Compares a subtree or an export with the place to which it is copied. */
 
+import { equalData } from '../../lib/text/equal-data.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { KEEPER_PATH } from '../../protocol/keeper.ts';
-import { isBelow, isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { isMaskedAcl, looksEqual, permitsAll } from '../tree/acls.ts';
 import { countersOf, lowerCounters, NO_COUNTERS, shortfall } from '../tree/counters.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
-import {
-  equalData,
-  hasOwner,
-  isOtherKind,
-  missingParents,
-  PresentNodes,
-} from '../tree/present-nodes.ts';
+import { hasOwner, isOtherKind, missingParents, PresentNodes } from '../tree/present-nodes.ts';
 import type { TreePort, Unread } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { isPlainInterim } from '../write/interim-acl.ts';

@@ -1,22 +1,7 @@
-/**
- * The file of `okapi export`: lines of JSON in UTF-8. A header, a line for each znode with parents
- * first, and a last line whose absence shows that the file is cut off. Readers ignore unknown
- * fields.
- */
-import { Permission } from '../../protocol/permission.ts';
 import type { Counters } from '../tree/counters.ts';
 
 export const EXPORT_FORMAT = 'okapi-export';
 export const EXPORT_VERSION = 1;
-
-/** The letters of `permissions`, in their order. */
-export const PERMISSION_LETTERS: readonly (readonly [letter: string, bit: number])[] = [
-  ['c', Permission.CREATE],
-  ['d', Permission.DELETE],
-  ['r', Permission.READ],
-  ['w', Permission.WRITE],
-  ['a', Permission.ADMIN],
-];
 
 export type ExportHeader = {
   readonly format: typeof EXPORT_FORMAT;

@@ -1,11 +1,12 @@
 import { hasTooManyValues, MAX_JSON_VALUES } from '../../lib/json-values.ts';
+import { fromLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
 import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
 import type { Counters } from '../tree/counters.ts';
 import { MAX_SEQUENCE } from '../tree/counters.ts';
-import { EXPORT_FORMAT, EXPORT_VERSION, PERMISSION_LETTERS } from './export-format.ts';
+import { EXPORT_FORMAT, EXPORT_VERSION } from './export-format.ts';
 import { ExportError, type Line, lineError } from './export-lines.ts';
 
 /** A znode of a file or of an ensemble, with its path there. */
@@ -258,8 +259,7 @@ function readAclEntry(entry: unknown, index: number): ACL {
   }
   if (scheme === 'world' && id !== 'anyone') throw fail('needs the id anyone for the scheme world');
   if (scheme === 'digest' && !id.includes(':')) throw fail('needs user:hash for the scheme digest');
-  const given = PERMISSION_LETTERS.filter(([letter]) => permissions.includes(letter));
-  return { perms: given.reduce((sum, [, bit]) => sum | bit, 0), id: { scheme, id } };
+  return { perms: fromLetters(permissions), id: { scheme, id } };
 }
 
 function isFields(value: unknown): value is Fields {

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../lib/as-buffer.ts';
+import { toLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import {
   EXPORT_FORMAT,
@@ -7,7 +8,6 @@ import {
   type ExportEnd,
   type ExportedNode,
   type ExportHeader,
-  PERMISSION_LETTERS,
 } from './export-format.ts';
 import type { SourceNode } from './export-reader.ts';
 
@@ -78,7 +78,7 @@ function toAclText(acl: readonly ACL[]): AclText {
   const entries = acl.map(({ id, perms }) => ({
     scheme: id.scheme ?? '',
     id: id.id ?? '',
-    permissions: PERMISSION_LETTERS.map(([letter, bit]) => (perms & bit ? letter : '')).join(''),
+    permissions: toLetters(perms),
   }));
   const isMasked = entries.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'));
   return { acl, json: asciiJson(entries), isMasked };

@@ -1,8 +1,8 @@
 import { escapeUnprintable } from '../../lib/client-text.ts';
 import type { SpoolOptions } from '../../lib/spool.ts';
 import { Spool } from '../../lib/spool.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import type { Stat } from '../../protocol/generated/data.ts';
-import { isBelow } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
 import { countersOf } from '../tree/counters.ts';
 import type { WriteSession } from '../tree/tree-port.ts';

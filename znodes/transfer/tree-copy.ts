@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { isBelow, parentPath } from '../../protocol/path.ts';
+import { parentPath } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { Finding } from '../tree/findings.ts';

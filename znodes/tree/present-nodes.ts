@@ -89,11 +89,6 @@ export function isOtherKind(a: NodeLifetime | undefined, b: NodeLifetime | undef
   return a !== undefined && b !== undefined && (a.kind !== b.kind || a.ttlMs !== b.ttlMs);
 }
 
-/** Returns whether two values have the same bytes. Null differs from an empty value. */
-export function equalData(a: Uint8Array | null, b: Uint8Array | null): boolean {
-  return a === null || b === null ? a === b : Buffer.compare(a, b) === 0;
-}
-
 /**
  * Returns the ancestors of a path that do not exist, parents first.
  *

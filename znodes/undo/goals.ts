@@ -2,7 +2,8 @@
 
 import type { SpoolOptions } from '../../lib/spool.ts';
 import { Spool } from '../../lib/spool.ts';
-import { isBelow, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
+import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import type { NodeValue } from '../../storage/timeline/timeline-types.ts';
 import { fromApiAcl, fromApiData, fromApiLifetime } from '../api/api-json.ts';

@@ -3,9 +3,9 @@
  * writes, because clients go on. Only what differs has a change, so a repetition does the rest.
  */
 
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
-import { isBelow } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
 import { hasOwner, PresentNodes } from '../tree/present-nodes.ts';

@@ -1,7 +1,8 @@
 /** Finds the row that an undo means. On a busy tree, the last row is hardly ever the accident. */
 
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { isBelow, parentPath } from '../../protocol/path.ts';
+import { parentPath } from '../../protocol/path.ts';
 import { isCounterChild } from '../../protocol/raising.ts';
 import { isFolded } from '../../storage/timeline/rows.ts';
 import { ApiError } from '../api/api-error.ts';

@@ -1,5 +1,6 @@
 /** Decides what an undo does with one znode, from its goal and its present state. */
 
+import { equalData } from '../../lib/text/equal-data.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, int64ToNumber } from '../../protocol/int64.ts';
 import { isSystemPath } from '../../protocol/path.ts';
@@ -7,7 +8,7 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import { hasNoOtherReaders, looksEqual, maskedAcl } from '../tree/acls.ts';
 import { countersOf, lowerCounters, shortfall } from '../tree/counters.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
-import { equalData, hasOwner, isOtherKind } from '../tree/present-nodes.ts';
+import { hasOwner, isOtherKind } from '../tree/present-nodes.ts';
 import type { Unread } from '../tree/tree-port.ts';
 import { isMarkedInterim } from '../write/interim-acl.ts';
 import type { NodeChange, NodeCreation, NodeUpdate } from '../write/node-change.ts';

@@ -1,7 +1,8 @@
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
-import { isBelow, parentPath } from '../../protocol/path.ts';
+import { parentPath } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { hasNoOtherReaders, permitsAll } from '../tree/acls.ts';
 import { shortfall } from '../tree/counters.ts';

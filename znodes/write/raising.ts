@@ -3,8 +3,8 @@
  * (protocol/raising.ts). Elsewhere each number takes a write, so only short distances are made up.
  */
 
+import { childPath } from '../../lib/text/znode-path.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
-import { childPath } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { COUNTER_CHILD } from '../../protocol/raising.ts';
 import { ApiError } from '../api/api-error.ts';

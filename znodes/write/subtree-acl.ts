@@ -1,7 +1,8 @@
+import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
-import { isBelow, ZOOKEEPER_PATH } from '../../protocol/path.ts';
+import { ZOOKEEPER_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { ApiError } from '../api/api-error.ts';
 import { toApiStat, toHex } from '../api/api-json.ts';

@@ -1,4 +1,4 @@
-import { childPath } from '../../../protocol/path.ts';
+import { childPath } from '../../../lib/text/znode-path.ts';
 import { visibleLine } from '../../output/visible-text.ts';
 import { Arguments } from '../arguments.ts';
 import type { CommandText } from '../command.ts';

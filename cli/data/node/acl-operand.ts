@@ -1,19 +1,11 @@
 import { DIGEST_REMEDY, lacksHash } from '../../../lib/text/digest-form.ts';
+import { fromLetters } from '../../../lib/text/permission-letters.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
-import { Permission } from '../../../protocol/permission.ts';
 import { InvocationError } from '../../command/exit.ts';
 
 /** Describes what `parseAcl` reads. */
 export const ACL_FORM =
   'as in x509:CN=app:cdrwa,world:anyone:r; auth gives all permissions to the own identities';
-
-const BITS: Readonly<Record<string, number>> = {
-  c: Permission.CREATE,
-  d: Permission.DELETE,
-  r: Permission.READ,
-  w: Permission.WRITE,
-  a: Permission.ADMIN,
-};
 
 /**
  * Reads an ACL in the format of zkCli: entries `scheme:id:permissions`, separated by commas. An id
@@ -38,12 +30,7 @@ export function parseAcl(text: string): readonly ACL[] {
         `entry ${acl.length + 1} of the ACL matches no login: digest takes the hash of a password, not the password; ${DIGEST_REMEDY}`,
       );
     }
-    acl.push({ perms: parsePermissions(letters), id: { scheme, id } });
+    acl.push({ perms: fromLetters(letters), id: { scheme, id } });
   }
   return acl;
-}
-
-/** Returns the bits for letters of `cdrwa`. */
-export function parsePermissions(letters: string): number {
-  return [...letters].reduce((sum, letter) => sum | BITS[letter]!, 0);
 }

@@ -1,4 +1,5 @@
 import { isZkError } from '../../../client/zk-error.ts';
+import { equalData } from '../../../lib/text/equal-data.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { isSystemPath } from '../../../protocol/path.ts';
 import { isKeepersOwn } from '../../../znodes/transfer/copy-source.ts';
@@ -25,7 +26,7 @@ import {
   serversOption,
 } from './second-target.ts';
 import { ALWAYS_RECURSIVE } from './subtree-arguments.ts';
-import { isSameValue, valueDifference } from './value-difference.ts';
+import { valueDifference } from './value-difference.ts';
 import { TreeVisit } from './visit-tree.ts';
 
 export const diff: Command = {
@@ -170,7 +171,7 @@ function changeOf(
   further: readonly Part[],
 ): Change | null {
   if (left === null || right === null) return { left, right, parts: [] };
-  const parts: Part[] = isSameValue(left.data, right.data) ? [] : ['data'];
+  const parts: Part[] = equalData(left.data, right.data) ? [] : ['data'];
   if (withAcl && aclKey(left) !== aclKey(right)) parts.push('acl');
   parts.push(...further);
   return parts.length === 0 ? null : { left, right, parts };

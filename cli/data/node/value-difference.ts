@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { type StructuredPatchHunk, structuredPatch } from 'diff';
 import { asBuffer } from '../../../lib/as-buffer.ts';
+import { equalData } from '../../../lib/text/equal-data.ts';
 import { shortened, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { toPlural } from '../../output/text-table.ts';
@@ -30,7 +31,7 @@ export function valueDifference(
   style: TextStyle,
   { context = 3, maxLines = Number.POSITIVE_INFINITY, width }: DifferenceOptions = {},
 ): string[] {
-  if (isSameValue(before, after)) return [];
+  if (equalData(before, after)) return [];
   const [old, now] = [textOf(before), textOf(after)];
   if (old === null || now === null || old === now) {
     return [
@@ -51,11 +52,6 @@ export function valueDifference(
   });
   if (lines.length <= maxLines + 1) return lines;
   return [...lines.slice(0, maxLines), `… ${toPlural(lines.length - maxLines, 'more line')}`];
-}
-
-/** Whether two values have the same bytes. Null differs from empty. */
-export function isSameValue(a: Uint8Array | null, b: Uint8Array | null): boolean {
-  return a === null || b === null ? a === b : asBuffer(a).equals(b);
 }
 
 /** Returns null for binary data. */

@@ -1,5 +1,6 @@
 import { Chroot } from '../../../client/chroot.ts';
-import { isBelow, ROOT_PATH } from '../../../protocol/path.ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
+import { ROOT_PATH } from '../../../protocol/path.ts';
 import type { ApiChange, ApiGap, ApiRow, PastApi } from '../../../znodes/api/api-types.ts';
 
 /** Returns an API whose paths are below `prefix`, as those of a session with this chroot. */

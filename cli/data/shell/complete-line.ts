@@ -1,7 +1,7 @@
-import { childPath } from '../../../protocol/path.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
+import { childPath } from '../../../lib/text/znode-path.ts';
 import { type CommandEntry, dashed } from '../../command/command.ts';
 import { resolvePath } from '../../command/znode-path.ts';
-import { shellWord } from '../../output/shell-word.ts';
 import { needsQuotes, splitPromptLine } from './prompt-words.ts';
 import { findCommand, OWN_COMMANDS } from './shell-commands.ts';
 import { ZKCLI_COMMANDS, ZKCLI_USAGES } from './zkcli/zkcli.ts';

@@ -1,6 +1,6 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
-import { isBelow } from '../../../protocol/path.ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { Hex } from '../../../znodes/api/api-types.ts';
 import { AuthorFinder } from '../../../znodes/past/author-finder.ts';
 import type { Past } from '../../../znodes/past/past.ts';

@@ -1,5 +1,6 @@
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { isBelow, ZOOKEEPER_PATH } from '../../../protocol/path.ts';
+import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
 import { addToHex } from '../../../znodes/past/past.ts';
 import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
 import type { Finding } from '../../../znodes/tree/findings.ts';

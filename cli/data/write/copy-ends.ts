@@ -1,9 +1,10 @@
 import type { NodeStat } from '../../../client/node-stat.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { childPath, isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
-import { childPath, isBelow, nameOf, parentPath, validatePath } from '../../../protocol/path.ts';
+import { nameOf, parentPath, validatePath } from '../../../protocol/path.ts';
 import { CopySource } from '../../../znodes/transfer/copy-source.ts';
 import type { TreePort } from '../../../znodes/tree/tree-port.ts';
 import type { Arguments } from '../../command/arguments.ts';

@@ -1,3 +1,5 @@
+import { equalData } from '../../../lib/text/equal-data.ts';
+
 const LINE_FEED = 0x0a;
 const RETURN = 0x0d;
 
@@ -12,5 +14,5 @@ export function editedData(original: Uint8Array | null, saved: Uint8Array): Uint
     end -= saved.at(-2) === RETURN && before.at(-1) !== RETURN ? 2 : 1;
   }
   const data = saved.subarray(0, end);
-  return Buffer.compare(before, data) === 0 ? null : data;
+  return equalData(before, data) ? null : data;
 }

@@ -1,8 +1,9 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { asBuffer } from '../../../lib/as-buffer.ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { isBelow, nameOf, parentPath, QUOTA_PATH } from '../../../protocol/path.ts';
+import { nameOf, parentPath, QUOTA_PATH } from '../../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { LIMITS_NODE, limitsPath, statsPath } from '../../../storage/tree/quota.ts';
 import { StatsTrack } from '../../../storage/tree/stats-track.ts';

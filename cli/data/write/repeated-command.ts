@@ -1,8 +1,8 @@
 import { endpointToString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Target } from '../../command/context.ts';
-import { shellWord } from '../../output/shell-word.ts';
 
 const REPEATED_OPTIONS = ['server', 'auth', 'auth-file', 'keytab', 'client-configuration'];
 

@@ -1,8 +1,8 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { momentOptions } from '../../../lib/text/undo-words.ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { isBelow } from '../../../protocol/path.ts';
 import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../../znodes/write/multis.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';

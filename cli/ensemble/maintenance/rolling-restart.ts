@@ -1,4 +1,5 @@
 import type { ServerId } from '../../../election/server-id.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
 import { type Address, addressText } from '../../../server/ensemble/address.ts';
 import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
 import { keepsQuorumWithout } from '../../../server/ensemble/fault-tolerance.ts';
@@ -15,7 +16,6 @@ import { factsOf } from '../../../server/ensemble/status-rows.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { oneServer } from '../../connect/one-server.ts';
 import type { Output } from '../../output/output.ts';
-import { shellWord } from '../../output/shell-word.ts';
 
 /** What a rolling restart needs from the outside. */
 export type RollingRestartPorts = {

@@ -1,6 +1,7 @@
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
 import { addressText } from '../../../server/ensemble/address.ts';
 import { serverOf } from '../../../server/ensemble/learned-ensemble.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -8,7 +9,6 @@ import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
-import { shellWord } from '../../output/shell-word.ts';
 import { JOIN_OPTIONS, type JoiningPorts, joinServer } from './join-server.ts';
 import { judgeChange, statesOf } from './judge-change.ts';
 import { checkIsFree } from './member-add.ts';

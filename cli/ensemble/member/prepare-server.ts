@@ -1,6 +1,7 @@
 import { digestId } from '../../../client/digest-id.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
 import { HIDDEN } from '../../../server/config/given-settings.ts';
 import { type SettingValues, SUPER_DIGEST } from '../../../server/config/shared-settings.ts';
 import { referenceOf } from '../../../server/ensemble/conclude.ts';
@@ -8,7 +9,6 @@ import type { LearnedEnsemble } from '../../../server/ensemble/learned-ensemble.
 import type { Arguments } from '../../command/arguments.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
-import { shellWord } from '../../output/shell-word.ts';
 import { type NewServerFiles, newServerFiles } from './new-server-files.ts';
 import type { RunningEnsemble } from './running-ensemble.ts';
 import type { Steps } from './steps.ts';

@@ -1,6 +1,7 @@
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { formatServerLine } from '../../../election/server-line.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import { ConfigError, withMyid } from '../../../server/config/config.ts';
 import { isWitness } from '../../../server/config/read-witnesses.ts';
@@ -14,7 +15,6 @@ import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { clientPlaceOf } from '../../connect/tls/client-place.ts';
 import { type DataSource, findDataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
-import { shellWord } from '../../output/shell-word.ts';
 import { textTable, toCountText } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { askMembers, type Question } from './ask-members.ts';

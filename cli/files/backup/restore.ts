@@ -1,5 +1,6 @@
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
-import { isBelow, QUOTA_PATH } from '../../../protocol/path.ts';
+import { QUOTA_PATH } from '../../../protocol/path.ts';
 import type { Database } from '../../../storage/database.ts';
 import { partOfDatabase } from '../../../storage/recovery/part-of-database.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';

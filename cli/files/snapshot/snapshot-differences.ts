@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { ACL, StatPersisted } from '../../../protocol/generated/data.ts';
 import { equalInt64, int64Key, int64ToNumber } from '../../../protocol/int64.ts';
-import { isBelow } from '../../../protocol/path.ts';
 import type { Database } from '../../../storage/database.ts';
 import { SnapshotError } from '../../../storage/snapshot/snapshot-error.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
-import { isBelow } from '../../../protocol/path.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
 import type { SnapshotNode } from '../../../storage/tree/node-record.ts';
 import type { Arguments } from '../../command/arguments.ts';

@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { compareInt64, equalInt64, int64ToNumber } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { isBelow } from '../../../protocol/path.ts';
 import type { Txn, TxnOp } from '../../../storage/txn/txn-codec.ts';
 import { type Arguments, parseId } from '../../command/arguments.ts';
 import type { CommandOption } from '../../command/command.ts';

@@ -1,4 +1,4 @@
-import { shellWord } from '../../output/shell-word.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
 import type { TemporaryLayout, TemporaryServer } from './temporary-layout.ts';
 
 /** What the text says besides the layout. */

@@ -2,8 +2,10 @@
  * Recognizes the actions of clients that consist of several transactions. It reads the whole logs,
  * so an action is the same whatever the path, the period and the page of a query.
  */
+
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { compareInt64, int64Key } from '../../../protocol/int64.ts';
-import { isBelow, nameOf, ROOT_PATH } from '../../../protocol/path.ts';
+import { nameOf, ROOT_PATH } from '../../../protocol/path.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import { pathHash } from '../../../storage/timeline/step-log.ts';

@@ -1,7 +1,9 @@
 /** Finds what cp, import and undo write in several multis, with the ACLs that they set last. */
+
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { equalInt64, int64Key } from '../../../protocol/int64.ts';
-import { isBelow, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
+import { parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import { comparePaths } from '../../../storage/timeline/path-filter.ts';
 import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';

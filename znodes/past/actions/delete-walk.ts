@@ -8,8 +8,10 @@
  * - A multi that deletes a whole subtree, and was not full, has ended a command.
  * - Siblings that go one by one with many pauses are the items of a queue.
  */
+
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
-import { isBelow, nameOf, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
+import { nameOf, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import { ancestorsOf, previousZxid } from '../../../storage/timeline/old-values.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
 import { type Found, isPause, Members, onlyDeletes } from './steps.ts';

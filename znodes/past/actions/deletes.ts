@@ -1,5 +1,6 @@
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { compareInt64, equalInt64, int64Key } from '../../../protocol/int64.ts';
-import { isBelow, parentPath, ROOT_PATH } from '../../../protocol/path.ts';
+import { parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import { ancestorsOf, previousZxid } from '../../../storage/timeline/old-values.ts';
 import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';

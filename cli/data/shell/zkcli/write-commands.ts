@@ -1,9 +1,11 @@
 /** The commands of zkCli that change znodes. */
+
 import { isZkError, ZkError } from '../../../../client/zk-error.ts';
+import { fromLetters } from '../../../../lib/text/permission-letters.ts';
 import { CreateMode } from '../../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import type { ACL } from '../../../../protocol/generated/data.ts';
-import { OPEN_ACL_UNSAFE, Permission } from '../../../../protocol/permission.ts';
+import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
 import { listByLevel, visitSubtree } from './subtree.ts';
 import { intOrCrash, type ParsedLine, parseInteger, pathProblem } from './syntax.ts';
 import { printStat, type ZkCliCommand, type ZkCliPorts } from './zkcli-command.ts';
@@ -172,14 +174,6 @@ function createKind(options: ParsedLine['options']): { mode: CreateMode; ttlMs?:
   return { mode: CreateMode[mode], ttlMs: Number(ttlMs) };
 }
 
-const PERMISSIONS: ReadonlyMap<string, number> = new Map([
-  ['c', Permission.CREATE],
-  ['d', Permission.DELETE],
-  ['r', Permission.READ],
-  ['w', Permission.WRITE],
-  ['a', Permission.ADMIN],
-]);
-
 /** Reads an ACL as zkCli does, which reports invalid entries and letters, and uses the rest. */
 function parseAcl(text: string, { error }: ZkCliPorts): readonly ACL[] {
   const entries = text.split(',');
@@ -190,12 +184,10 @@ function parseAcl(text: string, { error }: ZkCliPorts): readonly ACL[] {
       error(`${entry} does not have the form scheme:id:perm`);
       return [];
     }
-    let perms = 0;
     for (const letter of letters) {
-      if (!PERMISSIONS.has(letter)) error(`Unknown perm type: ${letter}`);
-      perms |= PERMISSIONS.get(letter) ?? 0;
+      if (fromLetters(letter) === 0) error(`Unknown perm type: ${letter}`);
     }
-    return [{ perms, id: { scheme, id } }];
+    return [{ perms: fromLetters(letters), id: { scheme, id } }];
   });
 }
 

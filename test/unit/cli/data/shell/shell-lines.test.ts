@@ -11,7 +11,7 @@ import { isZkCliLine } from '../../../../../cli/data/shell/shell-commands.ts';
 import { parseOptions, splitScriptLine } from '../../../../../cli/data/shell/zkcli/syntax.ts';
 import { ZKCLI_USAGES } from '../../../../../cli/data/shell/zkcli/zkcli.ts';
 import { ZkCliError } from '../../../../../cli/data/shell/zkcli/zkcli-error.ts';
-import { shellWord } from '../../../../../cli/output/shell-word.ts';
+import { shellWord } from '../../../../../lib/text/shell-word.ts';
 
 /** Returns 500 lists of words from characters that the parsers care about; always the same. */
 function oddWords(): string[][] {

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
-import { type IncomingMessage, request } from 'node:http';
+import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import timers from 'node:timers/promises';
 import type { Int64 } from '../../../client/index.ts';
+import { sendHttp } from '../../../lib/io/send-http.ts';
 import { TemporaryEnsemble } from '../../run/temporary/io/temporary-ensemble.ts';
 import type { TemporaryServer } from '../../run/temporary/temporary-layout.ts';
 import { hexOfSession, isClient } from '../session-id.ts';
@@ -194,13 +195,15 @@ export class RunningServer implements TestServer {
 
   /** Sends a command as the super user. The status is 0 if there was no reply. */
   async #post(id: number, command: string, body: string = ''): Promise<Reply> {
-    const url = `http://${this.members[id - 1]!.address}/commands/${command}`;
+    const { hostname, port } = new URL(`tcp://${this.members[id - 1]!.address}`);
     const headers = { authorization: `digest ${this.superUser}` };
     try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        request(url, { method: 'POST', headers, agent: false }, resolve)
-          .on('error', reject)
-          .end(body);
+      const response = await sendHttp({
+        connect: () => connect(Number(port), hostname),
+        method: 'POST',
+        path: `/commands/${command}`,
+        headers,
+        body,
       });
       return { status: response.statusCode ?? 0, error: (await text(response)).trim() };
     } catch (error) {

@@ -1,9 +1,8 @@
-import { once } from 'node:events';
-import { request } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import { loadTls } from '../../../lib/io/load-tls.ts';
 import { PeerVerifier } from '../../../lib/io/peer-verifier.ts';
+import { sendHttp } from '../../../lib/io/send-http.ts';
 import { checkServerName } from '../../../lib/io/server-identity.ts';
 import { SINGLE_HANDSHAKE } from '../../../lib/tls/single-handshake.ts';
 import { type TlsSettings, toClientContext } from '../../../lib/tls/tls-settings.ts';
@@ -11,6 +10,7 @@ import type { NoReply } from '../../admin/srvr-answer.ts';
 import { type Address, addressText } from '../../ensemble/address.ts';
 import type { MemberReply } from '../../http/api/ensemble/ensemble-port.ts';
 import { SharedAnswers } from '../../http/api/ensemble/shared-answers.ts';
+import { askWord, opened } from '../ask-word.ts';
 
 /** The client ports of one member; null if it is not known to have such a port. */
 export type MemberPorts = { readonly plain: Address | null; readonly secure: Address | null };
@@ -51,23 +51,13 @@ export class MemberLink {
     this.#settings = settings;
   }
 
-  async askWord(ports: MemberPorts, word: string): Promise<string | NoReply> {
-    const signal = AbortSignal.timeout(QUESTION_MS);
-    let isOpen = false;
-    try {
-      const socket = await this.#open(ports, false, signal);
-      isOpen = true;
-      socket.write(word);
-      return await textOf(socket);
-    } catch (error) {
-      if (signal.aborted) return { kind: 'timeout', afterMs: QUESTION_MS };
-      const { code } = error as NodeJS.ErrnoException;
-      // A server that has not read everything closes with a reset.
-      if (isOpen && code === 'ECONNRESET') return '';
-      if (code === 'ECONNREFUSED') return { kind: 'refused' };
-      if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return { kind: 'unknownHost' };
-      return { kind: 'failed', reason: `cannot be asked: ${reasonOf(error)}` };
-    }
+  askWord(ports: MemberPorts, word: string): Promise<string | NoReply> {
+    return askWord(word, {
+      open: (signal) => this.#open(ports, false, signal),
+      timeoutMs: QUESTION_MS,
+      maxBytes: MAX_REPLY_BYTES,
+      explain: (error) => `cannot be asked: ${reasonOf(error)}`,
+    });
   }
 
   async send(ports: MemberPorts, asked: MemberRequest): Promise<MemberReply> {
@@ -78,15 +68,10 @@ export class MemberLink {
     try {
       const socket = await this.#open(ports, needsTls, signal);
       isUnsent = false;
-      const headers = {
-        host: 'localhost',
-        ...(authorization === undefined ? {} : { authorization }),
-      };
+      const headers = authorization === undefined ? {} : { authorization };
       try {
-        const sent = request({ method, path, headers, createConnection: () => socket }).end();
-        sent.on('error', () => {});
-        const [message] = await once(sent, 'response');
-        return { status: message.statusCode, text: await textOf(message) };
+        const message = await sendHttp({ connect: () => socket, method, path, headers });
+        return { status: message.statusCode ?? 0, text: await textOf(message) };
       } finally {
         socket.destroy();
       }
@@ -160,17 +145,6 @@ async function loadTrust(settings: TlsSettings): Promise<Trust> {
     secureContext: createSecureContext({ ...options, secureOptions: SINGLE_HANDSHAKE }),
     verifier: new PeerVerifier(context),
   };
-}
-
-async function opened(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
-  // The reader of the socket also receives the error.
-  socket.on('error', () => {});
-  const end = (): void => void socket.destroy(new Error('timeout'));
-  if (signal.aborted) end();
-  signal.addEventListener('abort', end);
-  socket.once('close', () => signal.removeEventListener('abort', end));
-  await once(socket, event);
-  return socket;
 }
 
 async function textOf(stream: AsyncIterable<Buffer>): Promise<string> {

@@ -1,12 +1,14 @@
-import { type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { endpointToString, parseConnectString } from '../../../../client/connect-string.ts';
+import { sendHttp } from '../../../../lib/io/send-http.ts';
 import type { Download, HttpAnswer } from '../../../command/context.ts';
 import { CommandError } from '../../../command/exit.ts';
 import type { Login } from '../../login/login.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 
-const TIMEOUT_MS = 10_000;
+const QUESTION_TIMEOUT_MS = 30_000;
+/** A hand-over can wait for an election, and the end of a session for its lease. */
+const ACTION_TIMEOUT_MS = 120_000;
 
 type HttpQuestion = {
   readonly method: string;
@@ -35,51 +37,36 @@ export function askOverHttp(servers: string, question: HttpQuestion): Promise<Ht
  */
 export async function readOverHttp<T>(
   servers: string,
-  { method, path, login, access, headers = {}, body = null, timeoutMs = TIMEOUT_MS }: HttpQuestion,
+  { method, path, login, access, headers = {}, body = null, timeoutMs }: HttpQuestion,
   read: (reply: Download) => Promise<T>,
 ): Promise<T> {
   const [endpoint] = parseConnectString(servers).endpoints;
-  const { host, port } = endpoint!;
   const { sockets, tls } = access;
   const authorization = await login.authorization();
-  const sent = request({
-    host,
-    port,
+  const failure = (error: unknown, ifReset: string | null): CommandError => {
+    const isReset = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
+    const reason = (isReset && ifReset) || sockets.explain(error as Error, endpoint!);
+    return new CommandError(`cannot ask ${endpointToString(endpoint!)}: ${reason}`);
+  };
+  const message = await sendHttp({
+    connect: () => sockets.open(endpoint!),
     method,
     path,
-    timeout: timeoutMs,
-    createConnection: () => sockets.open(endpoint!),
     headers: {
-      host: 'localhost',
       ...(authorization === null ? {} : { authorization }),
       ...(body === null ? {} : { 'content-type': 'application/json' }),
       ...headers,
     },
-  });
-  let reason = 'the connection ended during the reply';
-  const failure = (): Error =>
-    new CommandError(`cannot ask ${endpointToString(endpoint!)}: ${reason}`);
-  const message = await new Promise<IncomingMessage>((resolve, reject) => {
-    let isHttp = tls !== false;
-    sent.on('response', (response) => {
-      isHttp = true;
-      resolve(response);
-    });
-    sent.on('timeout', () => sent.destroy(new Error(`no reply within ${timeoutMs / 1000} s`)));
-    sent.on('error', (error: NodeJS.ErrnoException) => {
-      reason =
-        error.code === 'ECONNRESET' && !isHttp
-          ? 'it does not answer HTTP; is it an Okapi server?'
-          : sockets.explain(error, { host, port });
-      reject(failure());
-    });
-    sent.end(body ?? undefined);
+    body,
+    silenceMs: timeoutMs ?? (method === 'POST' ? ACTION_TIMEOUT_MS : QUESTION_TIMEOUT_MS),
+  }).catch((error: unknown) => {
+    throw failure(error, tls === false ? 'it does not answer HTTP; is it an Okapi server?' : null);
   });
   async function* chunks(): AsyncGenerator<Buffer> {
     try {
       yield* message;
-    } catch {
-      throw failure();
+    } catch (error) {
+      throw failure(error, 'the connection ended during the reply');
     }
   }
   try {
@@ -91,6 +78,6 @@ export async function readOverHttp<T>(
       text: () => text(chunks()),
     });
   } finally {
-    if (!message.readableEnded) sent.destroy();
+    if (!message.readableEnded) message.destroy();
   }
 }

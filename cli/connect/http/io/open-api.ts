@@ -1,6 +1,7 @@
-import { type IncomingMessage, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
+import { sendHttp } from '../../../../lib/io/send-http.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { type Address, addressText } from '../../../../server/ensemble/address.ts';
 import { TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
@@ -87,7 +88,7 @@ type Get = {
   readonly silenceMs: number;
 };
 
-function get(
+async function get(
   address: Address,
   { target, headers, silenceMs }: Get,
   { sockets }: ServerAccess,
@@ -96,19 +97,11 @@ function get(
     new CommandError(
       `cannot ask ${addressText(address)}: ${sockets.explain(error as Error, address)}`,
     );
-  return new Promise((resolve, reject) => {
-    const options = {
-      path: target,
-      createConnection: () => sockets.open(address),
-      headers: { host: 'localhost', ...headers },
-    };
-    const sent = request(options, (message) =>
-      resolve({ status: message.statusCode ?? 0, lines: linesOf(message, failure) }),
-    );
-    sent.setTimeout(silenceMs, () => sent.destroy(new Error(`no reply in ${silenceMs / 1000} s`)));
-    sent.on('error', (error) => reject(failure(error)));
-    sent.end();
+  const connect = () => sockets.open(address);
+  const message = await sendHttp({ connect, path: target, headers, silenceMs }).catch((error) => {
+    throw failure(error);
   });
+  return { status: message.statusCode ?? 0, lines: linesOf(message, failure) };
 }
 
 async function* linesOf(

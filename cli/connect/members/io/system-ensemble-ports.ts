@@ -47,25 +47,13 @@ async function askHttp(
   { sockets }: ServerAccess,
 ): ReturnType<EnsemblePorts['askHttp']> {
   // Commands on znodes do without these modules, which are slow to load.
-  const { request } = await import('node:http');
+  const { sendHttp } = await import('../../../../lib/io/send-http.ts');
   const { text } = await import('node:stream/consumers');
-  return new Promise((resolve) => {
-    const sent = request(
-      {
-        ...address,
-        path,
-        signal: AbortSignal.timeout(TIMEOUT_MS),
-        headers: { host: 'localhost' },
-        createConnection: () => sockets.open(address),
-      },
-      (message) => {
-        text(message).then(
-          (body) => resolve({ status: message.statusCode ?? 0, text: body }),
-          () => resolve(null),
-        );
-      },
-    );
-    sent.on('error', () => resolve(null));
-    sent.end();
-  });
+  try {
+    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const message = await sendHttp({ connect: () => sockets.open(address), path, signal });
+    return { status: message.statusCode ?? 0, text: await text(message) };
+  } catch {
+    return null;
+  }
 }

@@ -9,6 +9,7 @@ import {
   statusReport,
 } from '../../../../server/admin/srvr-answer.ts';
 import { type Address, addressText } from '../../../../server/ensemble/address.ts';
+import { askWord, opened } from '../../../../server/io/ask-word.ts';
 
 export type AskOptions = {
   readonly timeoutMs: number;
@@ -97,51 +98,11 @@ export function ask(
   word: string,
   { timeoutMs, sockets = PLAIN_SOCKETS }: AskOptions,
 ): Promise<string | NoReply> {
-  return new Promise((resolve) => {
-    const socket = sockets.open(address);
-    const chunks: Buffer[] = [];
-    let receivedBytes = 0;
-    const finish = (answer: string | NoReply): void => {
-      clearTimeout(timer);
-      socket.destroy();
-      resolve(answer);
-    };
-    // One timer for connecting and replying, so that a slow peer cannot extend the wait byte by
-    // byte.
-    const timer = setTimeout(() => finish({ kind: 'timeout', afterMs: timeoutMs }), timeoutMs);
-    let isOpen = false;
-    socket.on(sockets.openEvent, () => {
-      isOpen = true;
-      socket.write(word);
-    });
-    socket.on('data', (chunk: Buffer) => {
-      chunks.push(chunk);
-      receivedBytes += chunk.length;
-      if (receivedBytes > maxBytesOf(word)) {
-        finish({ kind: 'failed', reason: 'the reply is too long for a ZooKeeper server' });
-      }
-    });
-    socket.on('error', (error: NodeJS.ErrnoException) => {
-      // A server that has not read everything closes with a reset.
-      const isClosed =
-        isOpen && chunks.length === 0 && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
-      finish(isClosed ? '' : failure(error));
-    });
-    socket.on('end', () => {
-      // If a handshake was not completed, an error with the reason follows.
-      if (isOpen) finish(Buffer.concat(chunks).toString('utf8'));
-    });
-    const failure = (error: NodeJS.ErrnoException): NoReply => {
-      switch (error.code) {
-        case 'ECONNREFUSED':
-          return { kind: 'refused' };
-        case 'ENOTFOUND':
-        case 'EAI_AGAIN':
-          return { kind: 'unknownHost' };
-        default:
-          return { kind: 'failed', reason: sockets.explain(error, address) };
-      }
-    };
+  return askWord(word, {
+    open: (signal) => opened(sockets.open(address), sockets.openEvent, signal),
+    timeoutMs,
+    maxBytes: maxBytesOf(word),
+    explain: (error) => sockets.explain(error, address),
   });
 }
 

@@ -31,9 +31,6 @@ export type RouteParts = {
   readonly clock: Clock;
 };
 
-/** A hand-over can wait for an election. */
-const ACTION_TIMEOUT_MS = 60_000;
-
 /** Returns the routes of `okapi console`. @throws an error about the token, or about `--from` */
 export async function openRoutes(
   parts: RouteParts,
@@ -73,7 +70,6 @@ export async function openRoutes(
     send: (address, { ticket, ...request }) =>
       askOverHttp(addressText(address), {
         ...request,
-        ...timeoutOf(request.method),
         headers: ticket === null ? { [REQUEST_HEADER]: '1' } : { [TICKET_HEADER]: ticket },
         login: httpLogin,
         access,
@@ -87,7 +83,6 @@ export async function openRoutes(
         path,
         login: httpLogin,
         access,
-        ...timeoutOf(method),
       }).catch((error: Error) => ({ problem: error.message })),
   };
   const visitorOf = (): EnsembleVisitor => ({
@@ -140,8 +135,4 @@ export async function openRoutes(
     clock,
   });
   return { handlers, me: () => user.me() };
-}
-
-function timeoutOf(method: string): { readonly timeoutMs?: number } {
-  return method === 'POST' ? { timeoutMs: ACTION_TIMEOUT_MS } : {};
 }

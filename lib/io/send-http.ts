@@ -1,0 +1,43 @@
+import { type IncomingMessage, request } from 'node:http';
+import type { Socket } from 'node:net';
+
+export type HttpRequestOptions = {
+  /** Returns the connection, which serves only this request. */
+  readonly connect: () => Socket;
+  /** Default GET. */
+  readonly method?: string;
+  readonly path: string;
+  /** `host` is `localhost` unless it is named here. Servers accept that name at any address. */
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | null;
+  /** Limit for the time in which nothing arrives, from connecting to the end of the reply. */
+  readonly silenceMs?: number;
+  readonly signal?: AbortSignal;
+};
+
+/**
+ * Sends one HTTP request to a server, and resolves when the reply begins. A later failure is thrown
+ * by the reading of the reply. Destroying the reply closes the connection.
+ */
+export function sendHttp(options: HttpRequestOptions): Promise<IncomingMessage> {
+  const { connect, method, path, body, silenceMs, signal } = options;
+  const headers = { host: 'localhost', ...options.headers };
+  return new Promise((resolve, reject) => {
+    const socket = connect();
+    let reply: IncomingMessage | undefined;
+    const sent = request(
+      { method, path, headers, signal, createConnection: () => socket },
+      (message) => {
+        reply = message;
+        resolve(message);
+      },
+    );
+    // Without an agent, Node.js ignores the option `timeout` of a request.
+    if (silenceMs !== undefined) {
+      socket.setTimeout(silenceMs, () =>
+        (reply ?? sent).destroy(new Error(`no reply within ${silenceMs / 1000} s`)),
+      );
+    }
+    sent.on('error', reject).end(body ?? undefined);
+  });
+}

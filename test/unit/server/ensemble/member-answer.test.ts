@@ -77,6 +77,7 @@ test('examineMember returns the reason when a member does not serve', async () =
       kind: 'unavailable',
       why,
       ...isStarting,
+      ...(why.startsWith('loads') && { isLoading: true }),
       ...isUnknownHost,
     });
   }

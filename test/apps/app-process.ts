@@ -7,9 +7,9 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { findJava } from '../support/apache-server.ts';
 import { ChildHandle } from '../support/child-handle.ts';
-import { until } from '../support/ensemble.ts';
 import { skipUnless } from '../support/program.ts';
 import { makeFolder } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { assertLoopbackOnly } from './loopback-only.ts';
 
 /** Time limit for an expected event, in ms. It allows for several JVMs on a busy machine. */

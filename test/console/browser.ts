@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import { after, type TestContext } from 'node:test';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { until } from '../support/ensemble.ts';
+import { until } from '../support/until.ts';
 
 /** Time limit for what a page is expected to show, in ms. It allows for a busy machine. */
 const PATIENCE_MS = 60_000;

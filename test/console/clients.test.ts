@@ -4,8 +4,8 @@ import { after, before, describe, test } from 'node:test';
 import type { Locator } from 'playwright-core';
 import { CreateMode, connect, type OkapiClient } from '../../client/index.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
-import { until } from '../support/ensemble.ts';
 import { startOkapi } from '../support/okapi-server.ts';
+import { until } from '../support/until.ts';
 import { assertAccessible, skipWithoutChromium, useBrowser } from './browser.ts';
 import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
 

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { CreateMode, digestId, type OkapiClient } from '../../client/index.ts';
 import type { ApiActivity } from '../../znodes/api/api-types.ts';
 import type { ApiAuthoredRow, ApiRows, ApiUndoPlan } from '../../znodes/api/undo-types.ts';
-import { until } from '../support/ensemble.ts';
+import { until } from '../support/until.ts';
 import { type ConsoleServers, startServers, TOKEN } from './servers.ts';
 
 const ANN = 'digest ann:secret';

@@ -9,11 +9,12 @@ import { SYSTEM_NAMES } from '../../lib/io/certificate-hosts.ts';
 import { whyOtherServer } from '../../lib/tls/certificate-names.ts';
 import { parseConfig } from '../../server/config/config.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
-import { OKAPI_MAIN, type OkapiOptions, startOkapi } from '../support/okapi-server.ts';
-import { runProgram } from '../support/program.ts';
+import { type OkapiOptions, startOkapi } from '../support/okapi-server.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const WITH_OPENSSL = { skip: skipWithoutCertificates('pem') };
 const MEMBERS = { 1: { kind: 'okapi' }, 2: { kind: 'okapi' }, 3: { kind: 'okapi' } } as const;
@@ -35,10 +36,6 @@ async function start(t: TestContext, options: OkapiOptions) {
   const server = await startOkapi(options);
   t.after(() => server.stop());
   return { server, address: `127.0.0.1:${server.port}` };
-}
-
-function okapi(...args: readonly string[]) {
-  return runProgram({ command: process.execPath, args: [OKAPI_MAIN, ...args], timeoutMs: 60_000 });
 }
 
 test('CVE-2018-8012: a server without credentials cannot join members that require SASL', async (t) => {
@@ -116,7 +113,7 @@ test(
     const file = `${directory}/client.properties`;
     const settings = Object.entries({ ...stores, 'client.secure': 'true' });
     await writeFile(file, settings.map(([name, value]) => `zookeeper.${name}=${value}\n`).join(''));
-    const client = await okapi('ls', '/', '--server', address, '--client-configuration', file);
+    const client = await runOkapi(['ls', '/', '--server', address, '--client-configuration', file]);
     assert.equal(client.exitCode, 0, client.stderr);
     const texts = [client.stdout, client.stderr];
     for (const word of ['conf', 'envi']) texts.push(await fourLetterWord(server.port, word));
@@ -146,7 +143,7 @@ test(
     for (const sid of [1, 2]) await ensemble.start(sid, { ready: 'answering' });
     await ensemble.member(2).untilLogged(/its certificate is for DNS:zk9/);
     assert.equal(await ensemble.member(2).figure('zk_server_state'), undefined);
-    const { stdout } = await okapi('doctor', ensemble.member(2).server.configFile);
+    const { stdout } = await runOkapi(['doctor', ensemble.member(2).server.configFile]);
     assert.match(stdout, /will refuse .*: its certificate is for DNS:zk9/);
     assert.match(stdout, /would not connect to the member at .*: its certificate is for DNS:zk9/);
   },

@@ -22,11 +22,12 @@ import type {
 } from '../../server/http/api/ensemble-types.ts';
 import type { ApiLogin, ApiProblem } from '../../znodes/api/api-types.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { makeFolder } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const TOKEN = 'Bearer token-of-the-operator';
 const SUPER = `Basic ${btoa('super:secret')}`;

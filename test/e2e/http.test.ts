@@ -6,8 +6,9 @@ import { test } from 'node:test';
 import { CreateMode, digestId, int64ToHex, connect as openClient } from '../../client/index.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
-import { OKAPI_MAIN, skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
+import type { ProgramResult } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 
@@ -110,11 +111,7 @@ test('a server answers HTTP requests on the ports that its configuration names',
   assert.equal(await status(server.port, '/metrics'), 403);
   // The level of the log.
   const level = (...args: string[]): Promise<ProgramResult> =>
-    runProgram({
-      command: process.execPath,
-      args: [OKAPI_MAIN, 'log-level', ...args, '--server', `127.0.0.1:${admin}`],
-      timeoutMs: 60_000,
-    });
+    runOkapi(['log-level', ...args, '--server', `127.0.0.1:${admin}`]);
   assert.equal((await level()).stdout, 'info\n');
   const refused = await level('debug');
   assert.deepEqual([refused.exitCode, refused.stdout], [1, '']);

@@ -10,11 +10,11 @@ import {
   makeCertificates,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 type Reply = { readonly status: number | undefined; readonly body: string };
 

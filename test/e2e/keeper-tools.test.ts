@@ -1,10 +1,8 @@
 /** Copies from and to a mock of ClickHouse Keeper, and the commands with `clickhouse.enabled`. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { after, before, type TestContext, test } from 'node:test';
-import { promisify } from 'node:util';
 import { runCommand } from '../../cli/command/run-command.ts';
 import { hexText } from '../../cli/output/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
@@ -12,11 +10,11 @@ import { Permission } from '../../protocol/permission.ts';
 import { newSession, RawConnection, requestOf } from '../soak/raw-connection.ts';
 import { MockKeeper } from '../support/mock-keeper.ts';
 import { startOkapi } from '../support/okapi-server.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { contextOf, KeptOutput, parseOkapi, runOkapiTool } from '../support/tool-run.ts';
 
-const MAIN = resolve(import.meta.dirname, '../../cli/main.js');
 const KEY = { 'clickhouse.enabled': 'true' };
 
 let server: TestServer;
@@ -188,7 +186,7 @@ test('history shows a recursive remove, and undo restores its subtree', async (t
 test("okapi bench uses Keeper's requests, also below a chroot, and leaves nothing", async () => {
   await client.create('/bench');
   const line = ['bench', `${okapi}/bench`, '--case', 'clickhouse', '--seconds', '0.2', '--yes'];
-  const { stdout } = await promisify(execFile)(process.execPath, [MAIN, ...line]);
+  const stdout = await okapiOutput(line);
   assert.match(stdout, /^clickhouse +[1-9].*\n {2}requests: ClickHouse Keeper's$/m);
   assert.deepEqual(await client.getChildren('/bench'), []);
 });

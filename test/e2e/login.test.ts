@@ -11,7 +11,8 @@ import { connect, Permission } from '../../client/index.ts';
 import { openEnsemble } from '../../failover/lease/io/open-ensemble.ts';
 import type { ReadResult } from '../../failover/lease/ports.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
+import { skipUnless } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { OKAPI } from '../support/targets.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
@@ -31,8 +32,6 @@ describe('logging in', () => {
     await writeFile(path.join(temp.path, name), text);
     return path.join(temp.path, name);
   };
-  const okapi = (args: readonly string[], env = {}): Promise<ProgramResult> =>
-    runProgram({ command: process.execPath, args: [OKAPI_MAIN, ...args], env, timeoutMs: 60_000 });
 
   before(async () => {
     temp = await makeTempDir('login');
@@ -53,13 +52,13 @@ describe('logging in', () => {
     await write('auth', '\uFEFFdigest:bob:hüsh\r\n');
     const keys = 'okapi.authFile=auth\nokapi.tokenFile=token\nokapi.servers=';
     const env = { OKAPI_CLIENT_CONFIGURATION: await write('one.cfg', keys + servers) };
-    assert.equal((await okapi(['get', '/bob'], env)).stdout, 'private');
-    assert.equal((await okapi(['log-level', 'warn'], env)).stdout, 'warn\n');
-    assert.match((await okapi(['status'], env)).stdout, /standalone/);
+    assert.equal((await runOkapi(['get', '/bob'], { env })).stdout, 'private');
+    assert.equal((await runOkapi(['log-level', 'warn'], { env })).stdout, 'warn\n');
+    assert.match((await runOkapi(['status'], { env })).stdout, /standalone/);
     const other = { ...env, OKAPI_AUTH: 'digest:bob:wrong' };
-    assert.match((await okapi(['get', '/bob'], other)).stderr, /not permitted/);
+    assert.match((await runOkapi(['get', '/bob'], { env: other })).stderr, /not permitted/);
     const two = await write('two.cfg', `${keys}${servers},${servers}`);
-    const drain = await okapi(['drain', '--client-configuration', two]);
+    const drain = await runOkapi(['drain', '--client-configuration', two]);
     assert.match(drain.stderr, /lists several servers .*; name one with --server/);
   });
 
@@ -69,12 +68,12 @@ describe('logging in', () => {
     const address = `127.0.0.1:${(await startWithSasl(t, OKAPI, jaasFile, required)).port}`;
     const bench = ['bench', address, '--case', 'get-1x1', '--seconds', '0.1', '--yes'];
     const jaas = `java.security.auth.login.config=${jaasFile}\nzookeeper.sasl.clientconfig=Bob`;
-    assert.equal((await okapi(bench)).exitCode, 1);
+    assert.equal((await runOkapi(bench)).exitCode, 1);
     for (const env of [
       { OKAPI_AUTH: 'digest:bob:any' },
       { OKAPI_CLIENT_CONFIGURATION: await write('jaas.cfg', jaas) },
     ]) {
-      const { exitCode, stderr } = await okapi(bench, env);
+      const { exitCode, stderr } = await runOkapi(bench, { env });
       assert.equal(exitCode, 0, stderr);
     }
     const sasl = { username: 'bob', password: USERS.bob };

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { connect } from '../../client/index.ts';
-import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { issue, keyStoreOf } from '../support/pki.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 for (const socketThreads of ['0', '1']) {
   test(`a long request is logged and counted, also over TLS, with socketThreads=${socketThreads}`, async (t) => {

@@ -3,10 +3,10 @@ import { writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { READ_ACL_UNSAFE } from '../../protocol/permission.ts';
-import { until } from '../support/ensemble.ts';
-import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
-import { runProgram } from '../support/program.ts';
+import { startOkapi } from '../support/okapi-server.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 test('the start and the doctor list what is open, with the stored ACL of /', async (t) => {
   const temp = await makeTempDir('open-access');
@@ -25,8 +25,7 @@ test('the start and the doctor list what is open, with the stored ACL of /', asy
 
   const file = `${temp.path}/zoo.cfg`;
   await writeFile(file, `dataDir=${dataDir}\nclientPort=${server.port}\n`);
-  const args = [OKAPI_MAIN, 'doctor', file];
-  const doctor = await runProgram({ command: process.execPath, args, timeoutMs: 60_000 });
+  const doctor = await runOkapi(['doctor', file]);
   assert.equal(doctor.exitCode, 0, doctor.stdout);
   assert.match(doctor.stdout, /^open +to everybody: client port \d+ .*ACL of \/ grants read, /m);
 });

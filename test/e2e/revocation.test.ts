@@ -1,19 +1,17 @@
 /** A running server applies a changed file with revocation lists on each kind of port. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
-import { promisify } from 'node:util';
 import { connect as connectClient } from '../../client/index.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { type Holder, issue, keyStoreOf, listOf } from '../support/pki.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
-const MAIN = path.resolve(import.meta.dirname, '../../cli/main.js');
 const HOST = '127.0.0.1';
 
 test('a revocation reaches the secure port, the AdminServer and commands', async (t) => {
@@ -87,8 +85,7 @@ test('a revocation reaches the secure port, the AdminServer and commands', async
       `ssl.crl.location=${await write('list', list)}`,
     ];
     const options = ['--client-configuration', await write('client.cfg', lines.join('\n'))];
-    const args = [MAIN, 'ls', '/', '--server', `localhost:${securePort}`, ...options];
-    return (await promisify(execFile)(process.execPath, args)).stdout;
+    return okapiOutput(['ls', '/', '--server', `localhost:${securePort}`, ...options]);
   };
   assert.match(await listRoot(listOf(root)), /zookeeper/);
   await assert.rejects(listRoot(listOf(root, { revoked: [own!] })), /CN=server .* is revoked/);

@@ -8,20 +8,14 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
-import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
-const TIMEOUT_MS = 120_000;
 const SIDS = [1, 2, 3];
-
-function okapi(...args: readonly string[]): Promise<ProgramResult> {
-  const program = { command: process.execPath, args: [OKAPI_MAIN, ...args], timeoutMs: TIMEOUT_MS };
-  return runProgram(program);
-}
 
 /** Starts three servers. Returns their addresses and the directory with `<sid>.cfg` and `token`. */
 async function startThree(t: TestContext): Promise<{ servers: string[]; directory: string }> {
@@ -45,11 +39,11 @@ async function startThree(t: TestContext): Promise<{ servers: string[]; director
     await writeFile(path.join(directory, `${sid}.cfg`), own + limits + lines.join(''));
   }
   t.after(async () => {
-    await Promise.all(SIDS.map((sid) => okapi('stop', path.join(directory, `${sid}.cfg`))));
+    await Promise.all(SIDS.map((sid) => runOkapi(['stop', path.join(directory, `${sid}.cfg`)])));
     await temp.remove();
   });
   for (const sid of SIDS) {
-    const { exitCode, stderr } = await okapi('start', path.join(directory, `${sid}.cfg`));
+    const { exitCode, stderr } = await runOkapi(['start', path.join(directory, `${sid}.cfg`)]);
     assert.equal(exitCode, 0, stderr);
   }
   // `okapi start` returns when a member has loaded its data, which is before it follows a leader.
@@ -70,7 +64,7 @@ test('members are restarted and drained, and clients keep their sessions', async
   const { id } = client.session!;
 
   const restart = `'${process.execPath}' '${OKAPI_MAIN}' restart '${directory}'/{id}.cfg`;
-  const rolling = await okapi('restart', '--rolling', servers.join(), '--with', restart);
+  const rolling = await runOkapi(['restart', '--rolling', servers.join(), '--with', restart]);
   assert.equal(rolling.exitCode, 0, rolling.stdout + rolling.stderr);
   assert.equal(rolling.stdout.match(/serves after/g)?.length, 3);
   assert.notEqual(await client.exists('/mine'), null);
@@ -78,26 +72,29 @@ test('members are restarted and drained, and clients keep their sessions', async
 
   const used = `127.0.0.1:${client.endpoint?.port}`;
   const options = ['--server', used, '--token-file', path.join(directory, 'token')];
-  const drained = await okapi('drain', ...options, '--seconds', '1');
+  const drained = await runOkapi(['drain', ...options, '--seconds', '1']);
   assert.match(drained.stdout, /^1 clients? move.*\nThe server has no clients/, drained.stderr);
   await client.sync('/');
   assert.notEqual(`127.0.0.1:${client.endpoint?.port}`, used);
-  assert.match((await okapi('status', servers.join())).stdout, /drained: its clients are moved/);
-  assert.equal((await okapi('drain', ...options, '--undo')).exitCode, 0);
-  const balanced = await okapi('rebalance', ...options);
+  assert.match(
+    (await runOkapi(['status', servers.join()])).stdout,
+    /drained: its clients are moved/,
+  );
+  assert.equal((await runOkapi(['drain', ...options, '--undo'])).exitCode, 0);
+  const balanced = await runOkapi(['rebalance', ...options]);
   assert.match(balanced.stdout, /The clients are evenly distributed/, balanced.stderr);
   assert.deepEqual(client.session?.id, id);
 });
 
 test('a rolling restart ends at the first member that does not return', async (t) => {
   const { servers } = await startThree(t);
-  const { exitCode, stdout, stderr } = await okapi(
+  const { exitCode, stdout, stderr } = await runOkapi([
     'restart',
     '--rolling',
     servers.join(),
     '--with',
     'echo cannot restart {port}; exit 7',
-  );
+  ]);
   assert.equal(exitCode, 1);
   assert.match(stdout, /^[\d.:]+: restarting\ncannot restart \d+\n$/, stderr);
   assert.match(stderr, /exit code 7\. No further member was restarted\./);

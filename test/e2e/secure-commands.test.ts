@@ -10,8 +10,8 @@ import {
 } from '../support/certificates.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
-import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import { startOkapi } from '../support/okapi-server.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 
@@ -29,18 +29,8 @@ describe('okapi commands with TLS', { skip: skipWithoutCertificates('pem') }, ()
     await writeFile(target, lines.join(''));
     return target;
   };
-  const okapi = (
-    args: readonly string[],
-    env: Readonly<Record<string, string>> = {},
-  ): Promise<ProgramResult> =>
-    runProgram({
-      command: process.execPath,
-      args: [OKAPI_MAIN, ...args],
-      env,
-      timeoutMs: 60_000,
-    });
   const succeed = async (...args: readonly string[]): Promise<string> => {
-    const result = await okapi([...args, '--client-configuration', file]);
+    const result = await runOkapi([...args, '--client-configuration', file]);
     assert.equal(result.exitCode, 0, `${args.join(' ')}: ${result.stdout}${result.stderr}`);
     return result.stdout;
   };
@@ -78,8 +68,10 @@ describe('okapi commands with TLS', { skip: skipWithoutCertificates('pem') }, ()
       `-Dzookeeper.ssl.trustStore.location=${certificates.ca.pem}`,
     ];
     for (const { stdout, stderr } of [
-      await okapi(['shell', '-server', address, '-client-configuration', file, 'whoami']),
-      await okapi(['shell', '-server', address, 'whoami'], { CLIENT_JVMFLAGS: flags.join('\n ') }),
+      await runOkapi(['shell', '-server', address, '-client-configuration', file, 'whoami']),
+      await runOkapi(['shell', '-server', address, 'whoami'], {
+        env: { CLIENT_JVMFLAGS: flags.join('\n ') },
+      }),
     ]) {
       assert.match(stdout, /^x509: /m, stderr);
     }
@@ -97,9 +89,9 @@ describe('okapi commands with TLS', { skip: skipWithoutCertificates('pem') }, ()
 
   it('finds the file in the environment, and the port in zoo.cfg', async () => {
     const env = { OKAPI_CLIENT_CONFIGURATION: file };
-    const { stdout } = await okapi(['status', path.join(temp.path, 'zoo.cfg')], env);
+    const { stdout } = await runOkapi(['status', path.join(temp.path, 'zoo.cfg')], { env });
     assert.equal(stdout, 'Mode: standalone\n');
-    const without = await okapi(['status', path.join(temp.path, 'zoo.cfg')]);
+    const without = await runOkapi(['status', path.join(temp.path, 'zoo.cfg')]);
     assert.match(
       without.stderr,
       /only a secureClientPort, .*; add --client-configuration <file>$/m,
@@ -109,7 +101,7 @@ describe('okapi commands with TLS', { skip: skipWithoutCertificates('pem') }, ()
   it('checks the health of a container that has no other port', async () => {
     const env = { ZOO_CONF_DIR: temp.path, ZOO_DATA_DIR: temp.path };
     for (const question of ['--status', '--live']) {
-      const { exitCode, stdout, stderr } = await okapi(['container-start', question], env);
+      const { exitCode, stdout, stderr } = await runOkapi(['container-start', question], { env });
       assert.deepEqual([exitCode, stdout], [0, 'Mode: standalone\n'], stderr);
     }
   });
@@ -118,7 +110,7 @@ describe('okapi commands with TLS', { skip: skipWithoutCertificates('pem') }, ()
     const print = ['vip', 'install', '--print'];
     const option = / vip --client-configuration (\S+) \$KEEPALIVED_OPTIONS /;
     const given = await succeed(...print);
-    const inherited = await okapi(print, { OKAPI_CLIENT_CONFIGURATION: file });
+    const inherited = await runOkapi(print, { env: { OKAPI_CLIENT_CONFIGURATION: file } });
     assert.equal(option.exec(given)?.[1], file);
     assert.equal(inherited.stdout, given);
   });
@@ -135,7 +127,7 @@ describe('okapi commands with TLS', { skip: skipWithoutCertificates('pem') }, ()
     ];
     for (const [settings, message] of cases) {
       const configuration = await write('other.cfg', settings);
-      const result = await okapi(['status', address, '--client-configuration', configuration]);
+      const result = await runOkapi(['status', address, '--client-configuration', configuration]);
       assert.match((result.stdout + result.stderr).trim(), message);
       assert.notEqual(result.exitCode, 0);
     }

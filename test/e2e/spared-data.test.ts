@@ -8,7 +8,8 @@ import { after, before, test } from 'node:test';
 import { parseAcl } from '../../cli/data/node/acl-operand.ts';
 import { connect, type OkapiClient } from '../../client/index.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
-import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { startOkapi } from '../support/okapi-server.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 
@@ -29,10 +30,10 @@ after(async () => {
 test('delete --recursive stops at a znode that may not be read', async () => {
   await client.create('/d');
   await client.create('/d/secret', null, { acl: parseAcl('ip:10.0.0.1:cdrwa') });
-  const line = [OKAPI_MAIN, 'delete', '--recursive', '/d', '-s', `127.0.0.1:${server.port}`];
-  const { status, stderr } = spawnSync(process.execPath, line, { encoding: 'utf8' });
+  const line = ['delete', '--recursive', '/d', '-s', `127.0.0.1:${server.port}`];
+  const { exitCode, stderr } = await runOkapi(line);
   assert.match(stderr, /\/d\/secret: not permitted by the ACL/);
-  assert.equal(status, 1);
+  assert.equal(exitCode, 1);
   assert.deepEqual(await client.getChildren('/d'), ['secret']);
 });
 

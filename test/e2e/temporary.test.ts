@@ -6,12 +6,11 @@ import { createServer } from 'node:net';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { lookUpProcess } from '../../cli/run/control/io/process-lookup.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { runProgram } from '../support/program.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { TemporaryRun } from '../support/temporary-run.ts';
+import { until } from '../support/until.ts';
 
 async function start(t: TestContext, ...args: string[]): Promise<[TemporaryRun, string]> {
   const temp = await makeTempDir('try');
@@ -38,22 +37,19 @@ function untilGone(temp: string, pids: readonly number[]): Promise<void> {
 test('three members serve status, handover and member, and outlive a killed one', async (t) => {
   const [run, temp] = await start(t, '--members', '3', '--first-port', '0');
   const env = await run.environment();
-  const okapi = async (...args: string[]): Promise<string> => {
-    const program = { command: process.execPath, args: [OKAPI_MAIN, ...args], env };
-    const { exitCode, stdout, stderr } = await runProgram({ ...program, timeoutMs: 60_000 });
-    assert.equal(exitCode, 0, stdout + stderr);
-    return stdout;
-  };
   const directory = path.dirname(env['OKAPI_CLIENT_CONFIGURATION']!);
   assert.equal(statSync(directory).mode & 0o777, 0o700);
-  assert.match(await okapi('status'), /tolerates 1 more failure/);
+  assert.match(await okapiOutput(['status'], { env }), /tolerates 1 more failure/);
 
-  await okapi('start', await run.printed(/okapi start (\S+)/));
+  await okapiOutput(['start', await run.printed(/okapi start (\S+)/)], { env });
   const spare = Number(readFileSync(`${directory}/okapi-4/zookeeper_server.pid`, 'utf8'));
-  assert.match(await okapi('member', 'add', await run.printed(/add '(.*)'/)), /4 is a voter/);
-  assert.match(await okapi('member', 'remove', '4'), /has 3 voters/);
+  assert.match(
+    await okapiOutput(['member', 'add', await run.printed(/add '(.*)'/)], { env }),
+    /4 is a voter/,
+  );
+  assert.match(await okapiOutput(['member', 'remove', '4'], { env }), /has 3 voters/);
 
-  await okapi('handover', '--to', '1');
+  await okapiOutput(['handover', '--to', '1'], { env });
   process.kill(pidsOf(run)[0]!, 'SIGKILL');
   await run.printed(/server 1 has ended with signal SIGKILL/);
   await until(
@@ -64,7 +60,7 @@ test('three members serve status, handover and member, and outlive a killed one'
     () => 'expected: the others have a leader',
   );
   // The first server of the client configuration is the killed one.
-  assert.match(await okapi('handover'), /^Server [23] leads/);
+  assert.match(await okapiOutput(['handover'], { env }), /^Server [23] leads/);
 
   assert.equal(await run.stop(), 0);
   assert.deepEqual(readdirSync(temp), []);

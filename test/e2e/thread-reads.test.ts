@@ -13,13 +13,13 @@ import {
 } from '../../client/index.ts';
 import { RawConnection } from '../bench/at-size/raw-connection.ts';
 import { RequestEncoder } from '../bench/at-size/tree.ts';
-import { until } from '../support/ensemble.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { metric } from '../support/metric.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { issue, keyStoreOf } from '../support/pki.ts';
 import { saslProperties, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const HOST = '127.0.0.1';
 const NO_AUTH = { code: ErrorCode.NOAUTH };
@@ -32,10 +32,6 @@ async function open(
   const client = await connect({ ...options, servers: `${HOST}:${port}` });
   t.after(() => client.close());
   return client;
-}
-
-async function countByThreads(port: number): Promise<number> {
-  return Number(/zk_socket_thread_read_count\t(\d+)/.exec(await fourLetterWord(port, 'mntr'))![1]);
 }
 
 /** Checks that threads answer the owner of a znode, until it loses its permission, and no other. */
@@ -52,7 +48,7 @@ async function checkReads(port: number, owner: OkapiClient, id: Id, other: Okapi
         assert.deepEqual([`${data}`, stat?.dataLength, children], ['secret', 6, []]);
         await assert.rejects(other.getData('/own'), NO_AUTH);
       }
-      return (await countByThreads(port)) >= 30;
+      return (await metric(port, 'zk_socket_thread_read_count')) >= 30;
     },
     () => 'the main thread executes the reads',
   );
@@ -121,7 +117,7 @@ test('a read above jute.maxbuffer closes the connection, although a thread could
   await until(
     async () => {
       assert.equal(await read(maxBytes), ErrorCode.NONODE);
-      return (await countByThreads(server.port)) > 0;
+      return (await metric(server.port, 'zk_socket_thread_read_count')) > 0;
     },
     () => 'the main thread executes the reads',
   );

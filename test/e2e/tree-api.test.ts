@@ -9,10 +9,11 @@ import { toApiAcl, toHex } from '../../znodes/api/api-json.ts';
 import type { ApiAuthors, ApiLastLine } from '../../znodes/api/api-types.ts';
 import type * as Api from '../../znodes/api/tree-types.ts';
 import { ApiVisitor, RefusedError, refusalOf } from '../support/api-visitor.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 
 const { READ, WRITE, CREATE, DELETE, ADMIN, ALL } = Permission;
 const [ANN, BOB, SUPER] = ['ann:secret', 'bob:secret', 'super:secret'];

@@ -7,9 +7,9 @@ import { createServer, type Server } from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { ChildHandle } from '../support/child-handle.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const OKAPI = path.resolve(import.meta.dirname, '../../cli/main.js');
 const IPVSADM = path.resolve(import.meta.dirname, '../support/ipvsadm.js');

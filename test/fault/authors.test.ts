@@ -1,21 +1,16 @@
 /** The authors of writes survive kill -9, go into a backup, and do not disturb Apache's server. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { promisify } from 'node:util';
 import { connect } from '../../client/io/connect.ts';
 import { FileDisk } from '../../storage/io/file-disk.ts';
 import { AuthorReader } from '../../storage/timeline/authors.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
-import { until } from '../support/ensemble.ts';
-import { OKAPI_MAIN, skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
+import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-
-async function okapi(...args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(process.execPath, [OKAPI_MAIN, ...args])).stdout;
-}
+import { until } from '../support/until.ts';
 
 test('authors survive kill -9, are backed up, and Apache ZooKeeper starts beside them', {
   skip: skipWithoutOkapi() || skipWithoutApache(),
@@ -43,7 +38,7 @@ test('authors survive kill -9, are backed up, and Apache ZooKeeper starts beside
       async () => (await lookup(dataDir)) !== undefined,
       () => 'the author is not stored',
     );
-    await okapi('backup', dataDir, backup);
+    await okapiOutput(['backup', dataDir, backup]);
     await server.kill('SIGKILL');
   }
   for (const dir of [dataDir, backup]) {
@@ -54,7 +49,7 @@ test('authors survive kill -9, are backed up, and Apache ZooKeeper starts beside
       assert.equal((await stat(path.join(authors, name))).mode & 0o777, 0o600);
     }
   }
-  assert.match(await okapi('doctor', dataDir), /^reach +history back to /m);
+  assert.match(await okapiOutput(['doctor', dataDir]), /^reach +history back to /m);
   const config = { 'autopurge.purgeInterval': '1' };
   await (await startApache({ dataDir, config })).stop();
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { openClient } from '../../client/io/connect.ts';
 import { SystemMachine } from '../../server/io/system-machine.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { metric } from '../support/metric.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { OkapiRun } from './okapi-run.ts';
 
@@ -51,8 +51,7 @@ async function serveAndStop(run: OkapiRun, port: number, count: number): Promise
   await run.whenServing();
   const client = openClient({ servers: `127.0.0.1:${port}`, sessionTimeoutMs: 30_000 });
   await client.getData('/').finally(() => client.close());
-  const metrics = await fourLetterWord(port, 'mntr');
-  assert.match(metrics, new RegExp(`^zk_socket_thread_count\t${count}$`, 'm'));
+  assert.equal(await metric(port, 'zk_socket_thread_count'), count);
   const { exitCode, output } = await run.end('SIGTERM');
   assert.equal(exitCode, 0, output);
   return output;
@@ -95,8 +94,7 @@ Object.defineProperty(process, 'arch', { value: '${architecture}' });`;
     const client = openClient({ servers: `127.0.0.1:${port}`, sessionTimeoutMs: 30_000 });
     for (let i = 0; i < 100; i++) await client.getData('/');
     await client.close();
-    const count = /^zk_socket_thread_read_count\t(\d+)$/m.exec(await fourLetterWord(port, 'mntr'));
-    assert.equal(Number(count?.[1]) > 0, answersReads);
+    assert.equal((await metric(port, 'zk_socket_thread_read_count')) > 0, answersReads);
     await serveAndStop(run, port, canSharePort ? 4 : 1);
   });
 }

@@ -1,12 +1,12 @@
 import { equal, match, ok } from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
 import { freePort } from '../support/free-port.ts';
-import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
+import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { damageSize } from '../unit/storage/damaged-checkpoint.ts';
 import { failingFiles } from './failing-files.ts';
@@ -77,13 +77,9 @@ for (const failing of ['lock', 'map'] as const) {
       match(output, failing === 'lock' ? /enable file locks/ : /cannot map files/);
     }
 
-    const zooCfg = ['doctor', temp.path];
-    const doctor = spawnSync(process.execPath, [OKAPI_MAIN, ...zooCfg], {
-      env: { ...process.env, ...env },
-      encoding: 'utf8',
-    });
+    const doctor = await runOkapi(['doctor', temp.path], { env });
     match(doctor.stdout, /warning {2}checkpoints: .* checkpoints are unavailable/);
-    equal(doctor.status, 0);
+    equal(doctor.exitCode, 0);
 
     const last = await OkapiRun.start(t, place);
     await last.whenServing();

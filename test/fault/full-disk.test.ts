@@ -7,7 +7,9 @@ import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { until } from '../support/until.ts';
 import { OkapiRun } from './okapi-run.ts';
 import { SmallDisk, type SmallDiskKind } from './small-disk.ts';
 
@@ -17,8 +19,6 @@ const KINDS: readonly { readonly kind: SmallDiskKind; readonly mib: number }[] =
 ];
 const NODE_BYTES = 20_000;
 const KIB = 1024;
-/** Time limit in ms for each wait. */
-const PATIENCE_MS = 120_000;
 /** Timeout of a session that must outlast a full disk. Its client tolerates a pause of 8 s. */
 const SESSION_MS = 12_000;
 
@@ -30,22 +30,6 @@ function openTo(
   const client = openClient({ servers: `127.0.0.1:${port}`, reconnectMinMs: 20, ...options });
   t.after(() => client.close());
   return client;
-}
-
-/** Returns the value of a metric in `mntr`. */
-async function metric(port: number, name: string): Promise<number> {
-  const lines = (await fourLetterWord(port, 'mntr')).split('\n');
-  const line = lines.find((each) => each.startsWith(`${name}\t`));
-  ok(line !== undefined, `mntr shows ${name}`);
-  return Number(line.split('\t')[1]);
-}
-
-async function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-  const end = performance.now() + PATIENCE_MS;
-  while (!(await isSo())) {
-    ok(performance.now() < end, `${what}, within ${PATIENCE_MS} ms`);
-    await delay(20);
-  }
 }
 
 /** A client that records its acknowledged writes: nodes by number, each with different bytes. */
@@ -114,12 +98,12 @@ for (const { kind, mib } of KINDS) {
     reader.onState((state) => states.push(state));
     const writer = new Writer(openTo(t, port, { sessionTimeoutMs: 60_000 }));
     writer.start();
-    await until('some writes are answered', () => writer.acknowledged.size > 20);
+    await until(() => writer.acknowledged.size > 20, 'some writes are answered');
 
     disk.leave(0);
     await until(
-      'the log waits for room',
       async () => (await metric(port, 'zk_txn_log_held_count')) > 0,
+      'the log waits for room',
     );
     // Replies to these may still be on their way.
     const answered = (await reader.getChildren('/')).filter((name) => name.startsWith('n-')).length;
@@ -137,7 +121,7 @@ for (const { kind, mib } of KINDS) {
     equal(states.join(), '', `the reader stays connected, but was ${states}\n${run.output}`);
 
     disk.clear();
-    await until('writes go on', () => writer.acknowledged.size > answered + 4);
+    await until(() => writer.acknowledged.size > answered + 4, 'writes go on');
     await writer.end();
     equal(await metric(port, 'zk_txn_log_held_time_ms'), 0);
     const { output } = await run.end('SIGKILL');
@@ -198,7 +182,7 @@ for (const { kind } of KINDS) {
     await other.close();
     ok((await metric(port, 'zk_disk_low_refused_count')) >= 1);
 
-    await until('the server takes data again', async () => !(await isRefused(client, next)));
+    await until(async () => !(await isRefused(client, next)), 'the server takes data again');
     kept.push(next);
     equal(await metric(port, 'zk_txn_log_held_count'), 0);
     const { output } = await run.end('SIGKILL');
@@ -227,13 +211,13 @@ for (const { kind } of KINDS) {
     await client.create('/here', contentOf(1));
     disk.leave(3000 * KIB);
     let id = 0;
-    await until('it is noticed', async () => isRefused(client, id++));
+    await until(async () => isRefused(client, id++), 'it is noticed');
     for (const end = performance.now() + 1500; performance.now() < end; await delay(50)) {
       ok(await isRefused(client, id));
       await client.setData('/here', contentOf(2));
     }
     disk.clear();
-    await until('it is noticed', async () => !(await isRefused(client, id)));
+    await until(async () => !(await isRefused(client, id)), 'it is noticed');
     equal((await run.end('SIGTERM')).exitCode, 0);
   });
 }
@@ -252,11 +236,11 @@ test('okapi server stops within seconds when the disk is full, and logs what was
   await run.whenServing();
   const writer = new Writer(openTo(t, place.port, { sessionTimeoutMs: 60_000 }));
   writer.start();
-  await until('some writes are answered', () => writer.acknowledged.size > 20);
+  await until(() => writer.acknowledged.size > 20, 'some writes are answered');
   disk.leave(0);
-  await until('the log waits', async () => (await metric(place.port, 'zk_txn_log_held_count')) > 0);
+  await until(async () => (await metric(place.port, 'zk_txn_log_held_count')) > 0, 'the log waits');
   const outstanding = (): Promise<number> => metric(place.port, 'zk_outstanding_requests');
-  await until('all writes wait', async () => (await outstanding()) === 4);
+  await until(async () => (await outstanding()) === 4, 'all writes wait');
   const ended = writer.end().then(
     () => null,
     (error: Error) => error,

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
-import { until } from '../support/ensemble.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
+import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 import { RawClient } from './bad-input-raw-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
 
@@ -59,11 +59,6 @@ async function openMany(
   return clients;
 }
 
-async function aliveConnections(port: number): Promise<number> {
-  const metrics = await fourLetterWord(port, 'mntr');
-  return Number(/^zk_num_alive_connections\s+(\d+)/m.exec(metrics)?.[1]);
-}
-
 test('okapi server serves other clients when ten thousand connections are idle', {
   skip: skipWithoutOkapi(),
 }, async (t) => {
@@ -81,7 +76,7 @@ test('okapi server serves other clients when ten thousand connections are idle',
   // Plus the witness and the connection that sends the query.
   // A socket thread may not have accepted the last silent connections yet.
   await until(
-    async () => (await aliveConnections(server.port)) === count + 2,
+    async () => (await metric(server.port, 'zk_num_alive_connections')) === count + 2,
     () => `the server does not have ${count + 2} connections`,
   );
   const grown = (await residentBytes(server.pid)) - before;
@@ -103,6 +98,6 @@ test('okapi server closes all connections without a handshake in time', {
   const witness = await Witness.start(server.port);
   const clients = await openMany(t, LEAST_SOCKETS, () => RawClient.open(server.port));
   await Promise.all(clients.map((client) => client.until(() => false)));
-  assert.equal(await aliveConnections(server.port), 2);
+  assert.equal(await metric(server.port, 'zk_num_alive_connections'), 2);
   await witness.stop();
 });

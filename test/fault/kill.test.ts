@@ -13,13 +13,13 @@ import {
   int64ToHex,
 } from '../../protocol/int64.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
-import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 import { KillWriter } from './kill-writer.ts';
 import { OkapiRun } from './okapi-run.ts';
 

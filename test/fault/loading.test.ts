@@ -4,11 +4,12 @@ import { mkdirSync } from 'node:fs';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
-import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
+import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { OkapiRun } from './okapi-run.ts';
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n';
@@ -41,7 +42,7 @@ function openSession(port: number): Promise<Buffer> {
 }
 
 async function untilAnswering(port: number): Promise<void> {
-  while ((await fourLetterWord(port, 'ruok', 1000).catch(() => '')) === '') await delay(20);
+  await until(async () => (await fourLetterWord(port, 'ruok', 1000).catch(() => '')) !== '');
 }
 
 test('okapi server answers four-letter words, and reports a port in use, while it loads its data', {
@@ -64,9 +65,9 @@ test('okapi server answers four-letter words, and reports a port in use, while i
   equal(await fourLetterWord(port, 'isro'), 'null');
   match(await fourLetterWord(port, 'conf'), /not in the whitelist/);
   equal((await openSession(port)).length, 0, 'the connection is closed without an answer');
-  const status = spawnSync(process.execPath, [OKAPI_MAIN, 'status', `127.0.0.1:${port}`]);
-  match(String(status.stdout), /is loading its data/);
-  equal(status.status, 1);
+  const status = await runOkapi(['status', `127.0.0.1:${port}`]);
+  match(status.stdout, /is loading its data/);
+  equal(status.exitCode, 1);
 
   // The data directory is in use too, but the port is checked first.
   const second = await OkapiRun.start(t, { dataDir: temp.path, port });

@@ -5,12 +5,12 @@ import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const TERMINAL = path.resolve(import.meta.dirname, '../../../test/fault/terminal.py');
 const PATIENCE_MS = 20_000;
@@ -48,18 +48,11 @@ async function start(
     await ended;
     await temp.remove();
   });
-  await until('it serves', async () =>
-    (await fourLetterWord(port, 'srvr', 1000).catch(() => '')).includes('Mode: '),
+  await until(
+    async () => (await fourLetterWord(port, 'srvr', 1000).catch(() => '')).includes('Mode: '),
+    'it serves',
   );
   return { port, child };
-}
-
-async function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-  const end = performance.now() + PATIENCE_MS;
-  while (!(await isSo())) {
-    ok(performance.now() < end, `${what}, within ${PATIENCE_MS} ms`);
-    await delay(20);
-  }
 }
 
 async function write({ port }: Server): Promise<void> {
@@ -71,7 +64,7 @@ async function write({ port }: Server): Promise<void> {
 
 async function stop({ child }: Server): Promise<void> {
   child.kill('SIGTERM');
-  await until('it ends', () => child.exitCode !== null || child.signalCode !== null);
+  await until(() => child.exitCode !== null || child.signalCode !== null, 'it ends');
   equal(child.exitCode, 0);
 }
 
@@ -147,10 +140,10 @@ test('okapi server writes the queued lines when its log is read again', { skip }
   closeSync(pipe.writer);
   await write(server);
   let text = '';
-  await until('the first line is there', () => {
+  await until(() => {
     text += pipe.read();
     return /"msg":"serving clients"/.test(text);
-  });
+  }, 'the first line is there');
   await stop(server);
   match(text + pipe.read(), /"signal":"SIGTERM","msg":"stopping"/);
 });
@@ -184,8 +177,9 @@ test('okapi server switches its log to debug and back when it receives SIGUSR2',
   });
   for (const expected of ['debug', 'info']) {
     child.kill('SIGUSR2');
-    await until(`the level is ${expected}`, () =>
-      text.includes(`"logLevel":"${expected}","msg":"log level changed"}`),
+    await until(
+      () => text.includes(`"logLevel":"${expected}","msg":"log level changed"}`),
+      `the level is ${expected}`,
     );
     text = '';
   }

@@ -7,11 +7,11 @@ import { openClient } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { isZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { until } from '../support/ensemble.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
 import { OkapiRun } from './okapi-run.ts';
 
@@ -37,11 +37,6 @@ function openTo(t: TestContext, port: number): OkapiClient {
   const client = openClient({ servers: `127.0.0.1:${port}`, sessionTimeoutMs: 30_000 });
   t.after(() => client.close());
   return client;
-}
-
-async function metric(port: number, name: string): Promise<number> {
-  const text = await fourLetterWord(port, 'mntr', 30_000);
-  return Number(new RegExp(`^${name}\\t(.*)$`, 'm').exec(text)?.[1]);
 }
 
 /** Creates nodes until the server rejects them. */

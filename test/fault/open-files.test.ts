@@ -1,18 +1,17 @@
-import { equal, match, ok } from 'node:assert/strict';
+import { equal, match } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectSocket, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { OkapiRun } from './okapi-run.ts';
 
-const PATIENCE_MS = 20_000;
 const hasPrlimit = spawnSync('prlimit', ['--version']).status === 0;
 const skip = hasPrlimit ? skipWithoutOkapi() : 'prlimit (util-linux) is not installed';
 
@@ -31,14 +30,6 @@ async function start(
 /** Sets the maximum number of open files of a process. */
 function limitFiles(pid: number, count: number): void {
   equal(spawnSync('prlimit', ['--pid', String(pid), `--nofile=${count}:`]).status, 0);
-}
-
-async function until(what: string, isSo: () => boolean | Promise<boolean>): Promise<void> {
-  const end = performance.now() + PATIENCE_MS;
-  while (!(await isSo())) {
-    ok(performance.now() < end, `${what}, within ${PATIENCE_MS} ms`);
-    await delay(20);
-  }
 }
 
 test('okapi server delays writes while it cannot open a new log file', {
@@ -63,14 +54,15 @@ test('okapi server delays writes while it cannot open a new log file', {
     }
   };
   const writing = write();
-  await until('the log waits', () =>
-    run.output.includes('cannot open a new file of the transaction log'),
+  await until(
+    () => run.output.includes('cannot open a new file of the transaction log'),
+    'the log waits',
   );
   const before = answered;
   for (let i = 0; i < 20; i++) equal((await reader.getData('/first')).stat.version, 0);
   equal(answered, before, 'nothing is acknowledged that is not written');
   limitFiles(run.pid, 1024);
-  await until('writes continue', () => answered > before + 100);
+  await until(() => answered > before + 100, 'writes continue');
   isWriting = false;
   await writing;
   equal((await client.getChildren('/')).length, answered + 2);
@@ -100,12 +92,13 @@ test('okapi server reserves open files for itself when clients would use them al
     sockets.push(socket);
     await once(socket, 'connect').catch(() => {});
   }
-  await until('the others are rejected', () => closedCount >= limit);
+  await until(() => closedCount >= limit, 'the others are rejected');
   for (let i = 0; i < 100; i++) await first.create(`/n-${i}`);
   equal((await first.getChildren('/')).length, 101);
   for (const socket of sockets) socket.destroy();
-  await until('there is room again', async () =>
-    (await fourLetterWord(port, 'ruok').catch(() => '')).includes('imok'),
+  await until(
+    async () => (await fourLetterWord(port, 'ruok').catch(() => '')).includes('imok'),
+    'there is room again',
   );
   const { exitCode, output } = await run.end('SIGTERM');
   equal(exitCode, 0, output);

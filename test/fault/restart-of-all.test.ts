@@ -5,8 +5,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
-import { Ensemble, type EnsembleMember, until } from '../support/ensemble.ts';
+import { Ensemble, type EnsembleMember } from '../support/ensemble.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { until } from '../support/until.ts';
 
 const LARGE_BYTES = 900_000;
 /** 90 MB. Such a snapshot takes seconds to send, load and write. */

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import { until } from '../support/until.ts';
 
 const OLD = [1, 2, 3];
 const NEW = [1, 2, 3, 4, 5];

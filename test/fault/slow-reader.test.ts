@@ -20,11 +20,11 @@ import {
   makeCertificates,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
-import { until } from '../support/ensemble.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
+import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 import { bytesOf, frame, PATIENCE_MS, RawClient, request } from './bad-input-raw-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
 import { failingFiles } from './failing-files.ts';
@@ -133,9 +133,8 @@ class Scene {
     assert.ok(Number(unsent()) < limitBytes, `the server kept ${unsent()} bytes`);
   }
 
-  async metric(name: string): Promise<number> {
-    const metrics = await fourLetterWord(this.server.port, 'mntr');
-    return Number(new RegExp(`^${name}\\s+(\\d+)`, 'm').exec(metrics)?.[1]);
+  metric(name: string): Promise<number> {
+    return metric(this.server.port, name);
   }
 }
 

@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { openClient } from '../../client/io/connect.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { failingFiles } from './failing-files.ts';
 import { OkapiRun } from './okapi-run.ts';
 
@@ -77,7 +77,7 @@ describe('the end of a server', { concurrency: true, skip: process.platform !== 
     await client.create('/acknowledged', null);
     await writeFile(stall, '');
     const pending = assert.rejects(client.create('/pending', null));
-    while (!/^Outstanding: 1/m.test(await fourLetterWord(place.port, 'srvr'))) await delay(10);
+    await until(async () => /^Outstanding: 1/m.test(await fourLetterWord(place.port, 'srvr')));
     const { exitCode, output } = await run.end('SIGTERM');
     assert.match(output, /"waitingFor":"the disk of the transaction log"/);
     assert.equal(exitCode, null, 'only SIGKILL ends a thread that waits for the disk');

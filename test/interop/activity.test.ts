@@ -11,11 +11,12 @@ import type { OkapiClient } from '../../client/okapi-client.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { TemporaryRun } from '../support/temporary-run.ts';
+import { until } from '../support/until.ts';
 
 const PYTHON = '/usr/bin/python3';
 const SCREEN = path.resolve(import.meta.dirname, '../../../test/interop/python/screen_session.py');

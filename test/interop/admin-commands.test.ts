@@ -11,10 +11,11 @@ import { ADMIN_COMMANDS } from '../../server/http/commands/admin-commands.ts';
 import { END_SESSION_COMMAND } from '../../server/http/commands/end-session-command.ts';
 import { MAINTENANCE_COMMANDS } from '../../server/http/commands/maintenance-commands.ts';
 import { skipWithoutAdminServer, startApache } from '../support/apache-server.ts';
-import { Ensemble, type MemberKind, until } from '../support/ensemble.ts';
+import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { OWN_METRICS } from '../support/own-metrics.ts';
+import { until } from '../support/until.ts';
 import { ask, comparableLines, type Reply, withName } from './comparable-reply.ts';
 
 const KINDS = ['apache', 'okapi'] as const;

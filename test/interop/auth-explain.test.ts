@@ -11,9 +11,8 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
 import { Permission } from '../../protocol/permission.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { runProgram } from '../support/program.ts';
 import { Random } from '../support/random.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import type { TestServer } from '../support/test-server.ts';
@@ -146,11 +145,7 @@ for (const [target, settings, rounds] of COMPARISONS) {
 
 async function explain(server: TestServer, ...args: string[]) {
   const named = args.includes('--server') ? [] : ['--server', `127.0.0.1:${server.port}`];
-  return await runProgram({
-    command: process.execPath,
-    args: [OKAPI_MAIN, 'auth', 'explain', ...args, ...named],
-    timeoutMs: 60_000,
-  });
+  return await runOkapi(['auth', 'explain', ...args, ...named]);
 }
 
 async function explained(server: TestServer, ...args: string[]): Promise<string> {

@@ -17,12 +17,12 @@ import { API_ROUTES, COMMAND_ROUTES, PATH_ROUTES } from '../../server/http/acces
 import type { Addition } from '../../server/startup/beyond-apache.ts';
 import { skipWithoutAdminServer, startApache } from '../support/apache-server.ts';
 import { makeCertificates } from '../support/certificates.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { SASL_PROVIDER, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 
 type Installation = {
   readonly config?: Readonly<Record<string, string>>;

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { until } from '../support/until.ts';
 
 const MAX_BYTES = 0x9f_ffff;
 const DATA_BYTES = 2_500_000;

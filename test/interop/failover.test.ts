@@ -8,9 +8,10 @@ import path from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { type Program, runChecks, skipUnless } from '../support/program.ts';
+import { until } from '../support/until.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
 import { typeScript, ZKCLI_PATTERNS } from './typed-session.ts';
 

@@ -6,13 +6,12 @@ import { type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, type MemberPlan, until } from '../support/ensemble.ts';
+import { Ensemble, type MemberPlan } from '../support/ensemble.ts';
 import { EventQueue } from '../support/event-queue.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import type { ProgramResult } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-
-const TIMEOUT_MS = 60_000;
+import { until } from '../support/until.ts';
 
 async function start(
   t: TestContext,
@@ -27,11 +26,7 @@ async function start(
   await ensemble.startAll([2, 3]);
   await ensemble.startAll([1]);
   const run = (command = '', ...args: readonly string[]): Promise<ProgramResult> =>
-    runProgram({
-      command: process.execPath,
-      args: [OKAPI_MAIN, command, '--token-file', token, ...args],
-      timeoutMs: TIMEOUT_MS,
-    });
+    runOkapi([command, '--token-file', token, ...args]);
   return { ensemble, run };
 }
 

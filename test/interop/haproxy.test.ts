@@ -6,10 +6,11 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect, ErrorCode, isZkError, type OkapiClient } from '../../client/index.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const isMissing = spawnSync('haproxy', ['-v']).error !== undefined;
 const skip = isMissing && process.env['CI'] !== 'true' ? 'haproxy is not installed' : false;

@@ -6,11 +6,12 @@ import { chmod, cp, mkdir, readdir, readFile, rename, symlink, writeFile } from 
 import { get } from 'node:http';
 import { describe, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { runProgram } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { ContainerScripts } from '../unit/cli/run/container/container-process.ts';
 import {
   CLONE,
@@ -25,8 +26,7 @@ import {
 const SECURE = 'tls.secret=zk,token.secret=zk,jaas.secret=users,jaas.required=true';
 
 async function okapi(...args: string[]): Promise<string> {
-  const program = { command: process.execPath, args: [OKAPI_MAIN, ...args], timeoutMs: 60_000 };
-  const { exitCode, stdout, stderr } = await runProgram(program);
+  const { exitCode, stdout, stderr } = await runOkapi(args);
   return exitCode === 0 ? stdout : `failed: ${stderr}`;
 }
 

@@ -13,11 +13,12 @@ import { toHex } from '../../znodes/api/api-json.ts';
 import type { ApiErrorCode, ApiRow } from '../../znodes/api/api-types.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 
 const ANN = { auth: 'digest:ann:secret' };
 const ANN_ONLY: readonly ACL[] = [

@@ -12,12 +12,13 @@ import { AuthStatus, encodeAuthMessage } from '../../protocol/quorum-auth.ts';
 import { WireClient } from '../differential/wire-client.ts';
 import { handshakeFrame, requestFrame } from '../sim/network-client.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, type MemberPlan, until } from '../support/ensemble.ts';
+import { Ensemble, type MemberPlan } from '../support/ensemble.ts';
 import { Kdc, skipWithoutKdc } from '../support/kdc.ts';
 import { makeLogin } from '../support/kerberos-tickets.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { runProgram } from '../support/program.ts';
 import { Random } from '../support/random.ts';
+import { until } from '../support/until.ts';
 
 const REQUIRED = {
   'quorum.auth.enableSasl': 'true',

@@ -14,8 +14,7 @@ import {
 import { KERBEROS_MODULE } from '../../lib/kerberos/login-options.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { AES_TYPES, Kdc, skipWithoutKdc } from '../support/kdc.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { runProgram } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { saslProperties } from '../support/sasl-servers.ts';
 import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
@@ -94,12 +93,7 @@ describe('logging in by Kerberos', { concurrency: 1, skip: skipWithoutKdc() }, (
       await client.close();
       await kdc.kinit('alice', alice);
       const get = (args: readonly string[], env = {}) =>
-        runProgram({
-          command: process.execPath,
-          args: [OKAPI_MAIN, 'get', '/alice', '--server', servers, ...args],
-          env: { ...kdc.env, ...env },
-          timeoutMs: 60_000,
-        });
+        runOkapi(['get', '/alice', '--server', servers, ...args], { env: { ...kdc.env, ...env } });
       const jaas = `-Djava.security.auth.login.config=${kdc.file('jaas')}`;
       for (const args of [['--auth', 'kerberos'], ['--keytab', alice], [jaas]]) {
         const { stdout, stderr } = await get(args);

@@ -8,9 +8,10 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { create, type Operation, onPath, read, setData } from '../vectors/requests.ts';
 import { forEachInFlight, WireSession } from './takeover/wire-session.ts';
 

@@ -5,33 +5,22 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { digestId } from '../../client/digest-id.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import type { ProgramResult } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const OKAPI = { kind: 'okapi' } as const;
 const SUPER_DIGEST = 'DigestAuthenticationProvider.superDigest';
 const ONLY_SRVR = { '4lw.commands.whitelist': 'srvr' };
 
-function okapi(
-  args: readonly string[],
-  env: Readonly<Record<string, string>> = {},
-): Promise<ProgramResult> {
-  return runProgram({
-    command: process.execPath,
-    args: [OKAPI_MAIN, ...args],
-    env,
-    timeoutMs: 60_000,
-  });
-}
-
 /** Resolves with the output of a command when it matches. */
 async function untilShown(what: RegExp, ...args: readonly string[]): Promise<ProgramResult> {
-  let result = await okapi(args);
+  let result = await runOkapi(args);
   await until(
     async () => {
-      if (!what.test(result.stdout)) result = await okapi(args);
+      if (!what.test(result.stdout)) result = await runOkapi(args);
       return what.test(result.stdout);
     },
     () => `${what} is not in:\n${result.stdout}${result.stderr}`,
@@ -62,7 +51,7 @@ test('one address shows dead, foreign, emptied and differing members as what the
 
   // At least one of these is sent to a follower, which has to find its leader.
   for (const to of ['2', '3']) {
-    const { stdout, stderr } = await okapi([
+    const { stdout, stderr } = await runOkapi([
       'handover',
       '--server',
       one.address,
@@ -85,7 +74,7 @@ test('one address shows dead, foreign, emptied and differing members as what the
   await ensemble.start(3, { servers: [3] });
   const foreign = await untilShown(/another ensemble|does not follow the leader/, ...status);
   assert.match(foreign.stdout, /tolerates no more failures/);
-  const rolling = await okapi([
+  const rolling = await runOkapi([
     'restart',
     '--rolling',
     ensemble.connectString,
@@ -124,13 +113,13 @@ test('one address shows dead, foreign, emptied and differing members as what the
     Object.entries(settings).map(([key, value]) => `${key}=${value}\n`),
   );
   assert.match(
-    (await okapi(['doctor', file])).stdout,
+    (await runOkapi(['doctor', file])).stdout,
     /^warning +members: skipACL is yes here, but no on/m,
   );
-  const found = await okapi(['doctor'], { ZOOCFGDIR: temp.path });
+  const found = await runOkapi(['doctor'], { env: { ZOOCFGDIR: temp.path } });
   assert.equal(found.stderr, `Using config: ${file}\n`);
   assert.match(found.stdout, /^myid +2$/m);
-  const own = await okapi(['status'], { ZOOCFGDIR: temp.path });
+  const own = await runOkapi(['status'], { env: { ZOOCFGDIR: temp.path } });
   assert.deepEqual([own.exitCode, own.stderr], [0, '']);
   assert.match(own.stdout, /^Mode: (leader|follower)\n$/);
 });
@@ -159,7 +148,7 @@ test("Apache's servers that permit only srvr prove their ids by sessions", {
       .map((line) => JSON.parse(line).id),
     [4, 2, 1],
   );
-  const twice = await okapi([
+  const twice = await runOkapi([
     'status',
     `${named[0]},${named[0]?.replace('127.0.0.1', 'localhost')}`,
   ]);

@@ -14,7 +14,6 @@ import type * as Tree from '../../znodes/api/tree-types.ts';
 import type { ApiRows, ApiUndoPlan } from '../../znodes/api/undo-types.ts';
 import { startServers, TOKEN } from '../console/servers.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { LocalConsole } from '../support/local-console.ts';
 import { startOkapi } from '../support/okapi-server.ts';
@@ -22,6 +21,7 @@ import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 
 const BOB = ['--auth', 'digest:bob:pw'];
 const only = (user: string, perms = 31) => ({

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { getEventListeners, once } from 'node:events';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import {
   type ConnectOptions,
   CreateMode,
@@ -23,12 +22,9 @@ import {
 import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 
 const SEQUENTIAL = { mode: CreateMode.EPHEMERAL_SEQUENTIAL };
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await delay(2);
-}
 
 async function aborted(signal: AbortSignal): Promise<unknown> {
   if (!signal.aborted) await once(signal, 'abort');

@@ -5,9 +5,10 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { digestId } from '../../client/digest-id.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import type { ProgramResult } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
+import { until } from '../support/until.ts';
 
 const AUTH = ['--auth', 'digest:super:secret'] as const;
 
@@ -27,11 +28,7 @@ for (const kind of ['okapi', 'apache'] as const) {
       );
       t.after(() => ensemble.remove());
       const okapi = (...args: readonly string[]): Promise<ProgramResult> =>
-        runProgram({
-          command: process.execPath,
-          args: [OKAPI_MAIN, 'member', ...args, '--server', ensemble.connectString],
-          timeoutMs: 60_000,
-        });
+        runOkapi(['member', ...args, '--server', ensemble.connectString]);
       const succeeds = async (...args: readonly string[]): Promise<string> => {
         const { exitCode, stdout, stderr } = await okapi(...args);
         assert.equal(exitCode, 0, `${args}: ${stdout}${stderr}`);

@@ -10,6 +10,7 @@ import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type EnsembleMember, type MemberKind } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { runProgram } from '../support/program.ts';
+import { SessionHolder, SteadyWriter } from '../support/steady-clients.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { commandsOf } from './ensemble/guide.ts';
 import {
@@ -18,7 +19,6 @@ import {
   COMPARABLE_CONFIG,
   countsFalseAlarms,
 } from './ensemble/members-agree.ts';
-import { SessionHolder, SteadyWriter } from './ensemble/steady-clients.ts';
 
 const GUIDE = 'migration.md';
 const SIDS = [1, 2, 3] as const;

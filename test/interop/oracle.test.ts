@@ -5,7 +5,8 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, type EnsembleMember, until } from '../support/ensemble.ts';
+import { Ensemble, type EnsembleMember } from '../support/ensemble.ts';
+import { until } from '../support/until.ts';
 
 async function say(member: EnsembleMember, answer: '0' | '1'): Promise<void> {
   await writeFile(path.join(member.dataDir, 'oracle'), answer);

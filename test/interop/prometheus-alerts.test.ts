@@ -9,11 +9,12 @@ import { OkapiFamilies } from '../../server/metrics/okapi-families.ts';
 import { PrometheusExposition } from '../../server/metrics/prometheus.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
 import { SmallDisk } from '../fault/small-disk.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { issue, keyStoreOf, listOf } from '../support/pki.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { ServerOptions, TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 import { RULES, scrape, skipWithoutPrometheus as skip } from './prometheus/prometheus-program.ts';
 import { fires } from './prometheus/rule-test.ts';
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, describe, type TestContext, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import {
   type ConnectOptions,
   CreateMode,
@@ -17,14 +16,11 @@ import {
   Queue,
   TreeCache,
 } from '../../client/recipes/index.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
+import { metric } from '../support/metric.ts';
 import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 import type { TestServer } from '../support/test-server.ts';
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await pause(5);
-}
+import { until } from '../support/until.ts';
 
 /** Returns a function that tells whether a promise has settled. */
 function track(promise: Promise<unknown>): () => boolean {
@@ -95,7 +91,7 @@ for (const kind of SERVERS.slice(0, 2)) {
     const hasChildren = (client: OkapiClient, path: string, count: number): Promise<void> =>
       until(async () => (await client.exists(path))?.numChildren === count);
     const hasNoWatches = (): Promise<void> =>
-      until(async () => /zk_watch_count\s+0\n/.test(await fourLetterWord(server.port, 'mntr')));
+      until(async () => (await metric(server.port, 'zk_watch_count')) === 0);
 
     test('items come in the order of the puts, and one that is given back comes last', async (t) => {
       const client = await open(t);

@@ -13,9 +13,10 @@ import {
   ReadWriteLock,
   ServiceRegistry,
 } from '../../client/recipes/index.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
+import { until } from '../support/until.ts';
 import { SMALL_JVM } from './java-side.ts';
 import { RecipeProcess, type ServiceFields, skipWithoutCuratorAndKazoo } from './recipe-process.ts';
 

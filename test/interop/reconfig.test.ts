@@ -16,8 +16,9 @@ import {
 import { OpCode } from '../../protocol/op-code.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, type MemberKind, until } from '../support/ensemble.ts';
+import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { runChecks, skipUnless } from '../support/program.ts';
+import { until } from '../support/until.ts';
 import { read } from '../vectors/requests.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
 import { REJECTED, requestOf } from './reconfig-cases.ts';

@@ -9,15 +9,10 @@ import { CreateMode } from '../../protocol/create-mode.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
-import { Ensemble, type EnsembleMember, epochsOf, until } from '../support/ensemble.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import { Ensemble, type EnsembleMember, epochsOf } from '../support/ensemble.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-
-function okapi(...args: readonly string[]): Promise<ProgramResult> {
-  const command = process.execPath;
-  return runProgram({ command, args: [OKAPI_MAIN, ...args], timeoutMs: 60_000 });
-}
+import { until } from '../support/until.ts';
 
 /** Server lines with client addresses, as `server.N` settings. */
 function linesOf({ members }: Ensemble): Readonly<Record<string, string>> {
@@ -82,7 +77,7 @@ it('okapi recover takes the newest data of two of five servers, and others can j
   const [one, two, five] = [ensemble.member(1), ensemble.member(2), ensemble.member(5)];
   await write(one.address, '/early');
   const file = await writeConfig(ensemble, five);
-  const hasQuorum = await okapi('recover', file, '--yes');
+  const hasQuorum = await runOkapi(['recover', file, '--yes']);
   assert.equal(hasQuorum.exitCode, 1);
   assert.match(hasQuorum.stderr, /the ensemble has a quorum, and needs no recovery/);
   await five.end('SIGTERM');
@@ -90,20 +85,20 @@ it('okapi recover takes the newest data of two of five servers, and others can j
   await untilInTxnLog(one, '/late');
   await ensemble.endAll('SIGKILL');
 
-  const enough = await okapi('recover', file, one.dataDir, two.dataDir, '--yes');
+  const enough = await runOkapi(['recover', file, one.dataDir, two.dataDir, '--yes']);
   assert.match(enough.stderr, /a quorum still has its data; start servers 1, 2, 5/);
 
   await one.start({ ...ensemble.configOf(1), ...lines }, 'answering');
   await one.untilLogged(/new election/);
-  const elsewhere = await okapi('recover', file, '--yes');
+  const elsewhere = await runOkapi(['recover', file, '--yes']);
   assert.equal(elsewhere.exitCode, 1, elsewhere.stdout);
   assert.match(elsewhere.stderr, new RegExp(`${one.address} has newer data than this machine`));
   await one.end('SIGTERM');
 
-  const asked = await okapi('recover', file, one.dataDir);
+  const asked = await runOkapi(['recover', file, one.dataDir]);
   assert.equal(asked.exitCode, 1);
   assert.match(asked.stderr, /nothing was changed; to form the new ensemble, add --yes/);
-  const done = await okapi('recover', file, one.dataDir, '--yes');
+  const done = await runOkapi(['recover', file, one.dataDir, '--yes']);
   assert.equal(done.exitCode, 0, done.stderr);
   assert.match(done.stdout, /^ *1 .* newest$/m);
   assert.match(
@@ -164,7 +159,8 @@ for (const kind of ['okapi', 'apache'] as const) {
     const epochs = await epochsOf(ensemble.member(3));
     const file = await writePlainConfig(ensemble, ensemble.member(1));
     const recover = async (login: string): Promise<string> =>
-      (await okapi('recover', file, '--yes', `-Djava.security.auth.login.config=${login}`)).stderr;
+      (await runOkapi(['recover', file, '--yes', `-Djava.security.auth.login.config=${login}`]))
+        .stderr;
     assert.match(await recover(jaas), /server 2, .* the ensemble has a quorum/);
     // Another file, because the servers reload theirs.
     await writeFile(`${jaas}.wrong`, users('guess'));
@@ -199,7 +195,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     await ensemble.endAll('SIGKILL');
 
     const file = await writePlainConfig(ensemble, one);
-    const done = await okapi('recover', file, '--yes');
+    const done = await runOkapi(['recover', file, '--yes']);
     assert.equal(done.exitCode, 0, done.stderr);
     assert.match(done.stdout, /^All writes after .* are lost.*sessions have expired/ms);
     one.kind = 'okapi';
@@ -241,7 +237,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     await two.start(configOfAll, 'answering');
     await two.untilLogged(/new election/i);
     const file = await writeConfig(ensemble, one);
-    const done = await okapi('recover', file, '--yes');
+    const done = await runOkapi(['recover', file, '--yes']);
     assert.equal(done.exitCode, 0, done.stderr);
     assert.match(done.stdout, /^server 2, .*: has no data$.*servers 2, 3 could acknowledge/ms);
     await two.end('SIGKILL');
@@ -249,7 +245,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     assert.deepEqual(await children(one.address), ['kept', 'zookeeper']);
     await two.start(configOfAll);
     const line = linesOf(ensemble)['server.2'];
-    const added = await okapi('member', 'add', `server.2=${line}`, '--server', one.address);
+    const added = await runOkapi(['member', 'add', `server.2=${line}`, '--server', one.address]);
     assert.equal(added.exitCode, 0, added.stdout + added.stderr);
     assert.deepEqual(await children(two.address), ['kept', 'zookeeper']);
   });

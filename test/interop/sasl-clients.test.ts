@@ -9,7 +9,7 @@ import { describe, test } from 'node:test';
 import { connect, ErrorCode, Permission } from '../../client/index.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
-import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
+import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import {
   type Program,
   type ProgramResult,
@@ -17,6 +17,7 @@ import {
   runProgram,
   skipUnless,
 } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import {
   SASL_TARGETS,
   saslProperties,
@@ -114,11 +115,7 @@ describe('clients with SASL', { concurrency: 1 }, () => {
       const acl = [{ perms: Permission.ALL, id: { scheme: 'sasl', id: sasl.username } }];
       await client.create('/анна', Buffer.from('привет'), { acl });
       const run = (command: readonly string[], user: string): Promise<ProgramResult> =>
-        runProgram({
-          command: process.execPath,
-          timeoutMs: 60_000,
-          args: [OKAPI_MAIN, ...command, '--server', servers, '--auth', `sasl:${user}`],
-        });
+        runOkapi([...command, '--server', servers, '--auth', `sasl:${user}`]);
       const get = ['get', '/анна'];
       assert.equal((await run(get, `анна:${USERS.анна}`)).stdout, 'привет');
       assert.match((await run(get, `bob:${USERS.bob}`)).stderr, /not permitted by the ACL/);

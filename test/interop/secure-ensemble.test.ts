@@ -4,13 +4,13 @@ import { spawnSync } from 'node:child_process';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { findApache, QUICK_JVM, skipWithoutApache } from '../support/apache-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 const PYTHON = path.join(REPOSITORY, 'test/interop/python/target/venv/bin/python');
@@ -44,13 +44,6 @@ describe('an ensemble of okapi secure', () => {
     readFile(path.join(temp.path, 'okapi-secure', file), 'utf8');
   const operandOf = ({ secure, peer, election }: Ports): string =>
     `'localhost:${peer}:${election};${secure}'`;
-  const until = async (what: string, isDone: () => Promise<boolean>): Promise<void> => {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    while (!(await isDone())) {
-      assert(!signal.aborted, `still not: ${what}`);
-      await delay(200);
-    }
-  };
   /** Sends `ruok`. Resolves with the reply, and the serial number of the server's certificate. */
   const ask = async (port: number, pem: string | undefined) => {
     const ca = await read('admin/ca.pem');
@@ -96,7 +89,11 @@ describe('an ensemble of okapi secure', () => {
   });
 
   it('needs only client.cfg for status, HTTP and members', async () => {
-    await until('all serve', async () => (await shell(`okapi status ${ADMIN}`)).exitCode === 0);
+    await until(
+      async () => (await shell(`okapi status ${ADMIN}`)).exitCode === 0,
+      'all serve',
+      TIMEOUT_MS,
+    );
     const level = `okapi log-level info --server localhost:${ports[0]!.secure}`;
     assert.equal(await succeed(`${level} ${ADMIN}`), 'info\n');
     assert.equal((await shell(`${level} ${GUEST}`)).exitCode, 1);
@@ -108,7 +105,7 @@ describe('an ensemble of okapi secure', () => {
       /not trusted.*no TLS connection with a peer|no TLS connection with a peer.*not trusted/.test(
         await read('data-1/zookeeper_server.out'),
       );
-    await until('the refusal is logged', isLogged);
+    await until(isLogged, 'the refusal is logged', TIMEOUT_MS);
   });
 
   it('answers curl', { skip: skipWithout('curl', '--version') }, async () => {
@@ -153,15 +150,23 @@ k.start(60); print(k.get('/secret')[0]); k.stop()`;
     // Server 3 does not receive the new list.
     const list = 'okapi-secure/server-3/revoked.pem';
     await succeed(`okapi secure renew; cp ${list} old; okapi secure revoke guest; cp old ${list}`);
-    await until('renewed', async () => (await ask(secure, admin)).serial !== first.serial);
-    await until('revoked', async () => (await ask(secure, guest)).reply === '');
+    await until(
+      async () => (await ask(secure, admin)).serial !== first.serial,
+      'renewed',
+      TIMEOUT_MS,
+    );
+    await until(async () => (await ask(secure, guest)).reply === '', 'revoked', TIMEOUT_MS);
     assert.equal((await ask(secure, await read('client-guest/client.pem'))).reply, '');
     assert.equal((await ask(secure, admin)).reply, 'imok');
     await succeed(`okapi set /secret new ${ADMIN}`);
     const refused = await succeed(`okapi status localhost:${secure} ${GUEST} 2>&1 || true`);
     assert.match(refused, /refuses the certificate of this client as revoked/);
     const difference = /^warning: ssl\.crl\.location is a file that revokes .* on server 3/m;
-    await until('reported', async () => difference.test(await succeed(`okapi status ${ADMIN}`)));
+    await until(
+      async () => difference.test(await succeed(`okapi status ${ADMIN}`)),
+      'reported',
+      TIMEOUT_MS,
+    );
   });
 
   it('answers probes without a certificate on the port for metrics', async () => {
@@ -170,6 +175,10 @@ k.start(60); print(k.get('/secret')[0]); k.stop()`;
     const lines = `metricsProvider.httpPort=${port}\nmetricsProvider.httpHost=127.0.0.1\n`;
     await appendFile(path.join(temp.path, file), lines);
     await succeed(`okapi restart ${file}`);
-    await until('ready', async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok);
+    await until(
+      async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok,
+      'ready',
+      TIMEOUT_MS,
+    );
   });
 });

@@ -18,12 +18,12 @@ import {
   skipWithoutCertificates,
 } from '../support/certificates.ts';
 import { withControl } from '../support/controls.ts';
-import { until } from '../support/ensemble.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { metric } from '../support/metric.ts';
 import { runProgram } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { skipWithoutJavaSide } from './java-side.ts';
 import { javaProgram, javaSettings, startSecure } from './secure-servers.ts';
 
@@ -61,11 +61,6 @@ async function openSession(socket: Socket): Promise<Socket> {
   socket.write(CONNECT);
   await once(socket, 'data');
   return socket;
-}
-
-async function exceededCount(port: number): Promise<number> {
-  const metrics = await fourLetterWord(port, 'mntr');
-  return Number(/^zk_tls_handshake_exceeded\t(\d+)$/m.exec(metrics)?.[1]);
 }
 
 // Each test starts a server. All at once would starve each other on two cores.
@@ -165,7 +160,7 @@ describe('ports with TLS', { concurrency: 3, skip: skipWithoutCertificates() }, 
         async () => (await reply()) === 'imok',
         () => 'the server has not noticed that the clients have left',
       );
-      assert.ok((await exceededCount(server.port)) > 0);
+      assert.ok((await metric(server.port, 'zk_tls_handshake_exceeded')) > 0);
     });
 
     test(`${kind.name} uses new certificates`, { skip: kind.skip }, async (t) => {

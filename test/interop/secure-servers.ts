@@ -5,11 +5,11 @@ import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { type Certificates, STORE_PASSWORD, type StoreFiles } from '../support/certificates.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import type { Program } from '../support/program.ts';
 import type { ServerKind } from '../support/servers.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 import { javaClasspath, SMALL_JVM } from './java-side.ts';
 
 const run = promisify(execFile);

@@ -12,11 +12,11 @@ import {
   skipWithoutCertificates,
 } from '../support/certificates.ts';
 import { withControl } from '../support/controls.ts';
-import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { runChecks, runProgram, skipUnless } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import { skipWithoutJavaSide } from './java-side.ts';
 import { issueTo, javaProgram, javaSettings, startSecure } from './secure-servers.ts';
 

@@ -9,12 +9,12 @@ import { type TestContext, test } from 'node:test';
 import { isRunning, lookUpProcess } from '../../cli/run/control/io/process-lookup.ts';
 import { connect } from '../../client/io/connect.ts';
 import { findDebianApache } from '../support/apache-server.ts';
-import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { type ProgramResult, runProgram, skipUnless } from '../support/program.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const ZK_SERVER = '/usr/share/zookeeper/bin/zkServer.sh';
 const WITHOUT_SCRIPT = skipUnless(
@@ -59,8 +59,7 @@ class Site {
   }
 
   okapi(command: string, env: Readonly<Record<string, string>> = {}): Promise<ProgramResult> {
-    const args = [OKAPI_MAIN, ...command.split(' '), this.configFile];
-    return runProgram({ command: process.execPath, args, env, timeoutMs: 120_000 });
+    return runOkapi([...command.split(' '), this.configFile], { env });
   }
 
   /** Runs Debian's script with directories of this site. */
@@ -188,8 +187,7 @@ test('the variables of zookeeper-env.sh and java.env count, or are named', async
   const site = await Site.make(t);
   const folder = path.dirname(site.configFile);
   const run = (command: string, directory = folder): Promise<ProgramResult> => {
-    const args = [OKAPI_MAIN, '--config', directory, command];
-    return runProgram({ command: process.execPath, args, cwd: folder, timeoutMs: 120_000 });
+    return runOkapi(['--config', directory, command], { cwd: folder });
   };
   // The scripts are written while a server runs.
   await site.okapi('start');

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
-import { fourLetterWord } from '../support/four-letter-word.ts';
+import { metric } from '../support/metric.ts';
 import { Random } from '../support/random.ts';
 import { SERVERS } from '../support/servers.ts';
 import { CheckedClient } from './checked-client.ts';
@@ -39,10 +39,7 @@ for (const kind of SERVERS) {
       t.after(() => server.stop());
       const zk = await connect(`127.0.0.1:${server.port}`);
       await zk.create('/counted');
-      const countOf = async (): Promise<number> => {
-        const lines = await fourLetterWord(server.port, 'mntr', 5000);
-        return Number(/^zk_cnt_readlatency\s(\d+)/m.exec(lines)?.[1]);
-      };
+      const countOf = (): Promise<number> => metric(server.port, 'zk_cnt_readlatency');
       const before = await countOf();
       for (let i = 0; i < READ_COUNT; i++) await zk.getData('/counted');
       const found = (await countOf()) - before;

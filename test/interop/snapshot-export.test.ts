@@ -9,11 +9,11 @@ import {
   skipWithout,
   startApache,
 } from '../support/apache-server.ts';
-import { until } from '../support/ensemble.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { runOkapiTool } from '../support/tool-run.ts';
+import { until } from '../support/until.ts';
 import { populate, walk } from './tree-view.ts';
 
 const TARGETS = [

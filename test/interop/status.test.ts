@@ -4,24 +4,16 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, type MemberKind, until } from '../support/ensemble.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
-import { type ProgramResult, runProgram } from '../support/program.ts';
+import { Ensemble, type MemberKind } from '../support/ensemble.ts';
+import { runOkapi } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const VERSIONS: Readonly<Record<MemberKind, string>> = {
   okapi: 'okapi \\d+\\.\\d+\\.\\d+',
   apache: '3\\.9\\.\\d+',
   'apache 3.8': '3\\.8\\.\\d+',
 };
-
-function runStatus(...args: readonly string[]): Promise<ProgramResult> {
-  return runProgram({
-    command: process.execPath,
-    args: [OKAPI_MAIN, 'status', ...args],
-    timeoutMs: 30_000,
-  });
-}
 
 for (const kind of ['okapi', 'apache'] as const) {
   const skip = kind === 'okapi' ? false : skipWithoutApache();
@@ -42,19 +34,19 @@ for (const kind of ['okapi', 'apache'] as const) {
       await ensemble.start(1);
       const row = (address: string, role: string): RegExp =>
         new RegExp(`^${address} +${role} +0 +0 +[\\d.]+ ms +${VERSIONS[kind]}$`, 'm');
-      const all = await runStatus(file);
+      const all = await runOkapi(['status', file]);
       assert.equal(all.exitCode, 0, all.stdout + all.stderr);
       assert.match(all.stdout, row(one, 'follower'));
       assert.match(all.stdout, row(two, 'follower'));
       assert.match(all.stdout, row(three, 'leader'));
       assert.match(all.stdout, /^The ensemble tolerates 1 more failure; no member is missing\.$/m);
-      const some = await runStatus(`${two},${three}`);
+      const some = await runOkapi(['status', `${two},${three}`]);
       assert.match(some.stdout, /^The ensemble tolerates 1 more failure; no member is missing\.$/m);
       // The server lines name no client ports, which only Okapi's members tell each other.
       assert.match(some.stdout, kind === 'okapi' ? row(one, 'follower') : /^server\.1 +follower /m);
 
       await ensemble.member(1).end('SIGTERM');
-      const withoutOne = await runStatus(ensemble.connectString);
+      const withoutOne = await runOkapi(['status', ensemble.connectString]);
       assert.equal(withoutOne.exitCode, 3, withoutOne.stdout);
       assert.match(withoutOne.stdout, new RegExp(`^${one} .* nothing listens on this port$`, 'm'));
       assert.match(
@@ -63,10 +55,10 @@ for (const kind of ['okapi', 'apache'] as const) {
       );
 
       await ensemble.member(2).end('SIGTERM');
-      let alone = await runStatus(file);
+      let alone = await runOkapi(['status', file]);
       await until(
         async () => {
-          alone = await runStatus(file);
+          alone = await runOkapi(['status', file]);
           return alone.exitCode === 4;
         },
         () => `server 3 still serves: ${alone.stdout}`,

@@ -7,11 +7,12 @@ import { type TestContext, test } from 'node:test';
 import { keepalivedDropIn, vipUnit } from '../../cli/run/service/vip-unit.ts';
 import { ServiceNotifier } from '../../server/io/service-notifier.ts';
 import { ChildHandle } from '../support/child-handle.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { runProgram, skipUnless } from '../support/program.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const hasProgram = (name: string): boolean => spawnSync(name, ['--version']).error === undefined;
 const skip = skipUnless(
@@ -97,17 +98,6 @@ test('ServiceNotifier warns once when it cannot send', async () => {
   assert.match(warnings[0]!, /install systemd-notify, or set Type=exec/);
 });
 
-/** Runs a command of Okapi that must succeed, and returns its output. */
-async function okapi(...args: readonly string[]): Promise<string> {
-  const ended = await runProgram({
-    command: process.execPath,
-    args: [OKAPI_MAIN, ...args],
-    timeoutMs: 60_000,
-  });
-  assert.equal(ended.exitCode, 0, ended.stderr);
-  return ended.stdout;
-}
-
 /** Lets systemd check units, by their names. */
 async function verify(t: TestContext, units: Readonly<Record<string, string>>): Promise<void> {
   const temp = await makeTempDir('unit');
@@ -129,14 +119,14 @@ test('systemd accepts the unit of a server whose paths need quotes', { skip }, a
   await mkdir(path.join(folder, 'data'), { recursive: true });
   const file = path.join(folder, 'zoo.cfg');
   await writeFile(file, `dataDir=${folder}/data\nclientPort=${await freePort()}\n`);
-  await verify(t, { 'okapi.service': await okapi('service', 'install', file, '--print') });
+  await verify(t, { 'okapi.service': await okapiOutput(['service', 'install', file, '--print']) });
 });
 
 test('systemd accepts the unit of okapi vip, and those that okapi vip witness prints', {
   skip,
 }, async (t) => {
-  await verify(t, { 'okapi-vip.service': await okapi('vip', 'install', '--print') });
-  const commands = await okapi('vip', 'witness', 'ka1', 'ka2', 'w1', '--for', 'ka1');
+  await verify(t, { 'okapi-vip.service': await okapiOutput(['vip', 'install', '--print']) });
+  const commands = await okapiOutput(['vip', 'witness', 'ka1', 'ka2', 'w1', '--for', 'ka1']);
   const files = [...commands.matchAll(/^cat > \S+\/(\S+) <<'END'\n([\s\S]*?)^END$/gm)].map(
     ([, name = '', text = '']) => [name, text] as const,
   );

@@ -8,10 +8,10 @@ import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { Random } from '../support/random.ts';
+import { until } from '../support/until.ts';
 import { Churn } from './takeover/churn.ts';
 import { fillServer } from './takeover/fill-server.ts';
 import {

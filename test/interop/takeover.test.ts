@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { until } from '../support/ensemble.ts';
 import { Random } from '../support/random.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 import { Churn } from './takeover/churn.ts';
 import { type FillOptions, fillServer } from './takeover/fill-server.ts';
 import {

@@ -7,7 +7,6 @@ import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect, getCiphers } from 'node:tls';
 import { withControl } from '../support/controls.ts';
-import { until } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import {
   extensions,
@@ -21,6 +20,7 @@ import {
 } from '../support/pki.ts';
 import { SERVERS, type ServerKind } from '../support/servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 /** Who accepts a client. `apache` is a difference that docs/compatibility.md lists. */
 type Outcome = 'both' | 'none' | 'apache';

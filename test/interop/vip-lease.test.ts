@@ -19,11 +19,12 @@ import type { Fence, WriteResult } from '../../failover/lease/ports.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
 import { ChildHandle } from '../support/child-handle.ts';
-import { Ensemble, type MemberKind, until } from '../support/ensemble.ts';
+import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 
 const PATHS = [leasePath('test', '10.0.0.5'), leasePath('test', 'fd00::5')];
 

@@ -5,7 +5,8 @@ import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { Ensemble, until } from '../support/ensemble.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import { until } from '../support/until.ts';
 
 test('a witness ignores Apache leaders, and votes when Okapi has replaced them', {
   skip: skipWithoutApache(),

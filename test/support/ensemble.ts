@@ -9,9 +9,9 @@ import { findApache, findDebianApache, startApache } from './apache-server.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { freePort } from './free-port.ts';
 import { OKAPI_MAIN, type OkapiOptions, startOkapi } from './okapi-server.ts';
-import { pauseBetweenProbes } from './probe-pause.ts';
 import { makeTempDir, type TempDir } from './temp-dir.ts';
 import type { ServerOptions, TestServer } from './test-server.ts';
+import { until } from './until.ts';
 
 /** `apache` is the newest installed version. */
 export type MemberKind = 'okapi' | 'apache' | 'apache 3.8';
@@ -297,17 +297,4 @@ export async function epochsOf(member: EnsembleMember): Promise<readonly string[
   const files = names.map((name) => path.join(member.dataDir, 'version-2', name));
   const texts = await Promise.all(files.map((file) => readFile(file, 'utf8')));
   return texts.map((text) => text.trim());
-}
-
-/** Repeats a check until it succeeds. */
-export async function until(
-  isSo: () => boolean | Promise<boolean>,
-  why: () => string,
-  limitMs: number = PATIENCE_MS,
-): Promise<void> {
-  const startMs = performance.now();
-  while (!(await isSo())) {
-    if (performance.now() - startMs > limitMs) throw new Error(why());
-    await pauseBetweenProbes(startMs);
-  }
 }

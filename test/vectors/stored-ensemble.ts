@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { ChildHandle } from '../support/child-handle.ts';
-import { until } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { SUPER_DIGEST } from '../support/targets.ts';
+import { until } from '../support/until.ts';
 import type { ReleaseState } from './release-directories.ts';
 
 /** Content of `ensemble.json`. */

@@ -1,7 +1,7 @@
 /** Leaves the znodes of each recipe on a server, and continues with them, in any release. */
 import type { OkapiClient } from '../../client/index.ts';
 import type { Contender } from '../../client/recipes/index.ts';
-import { until } from '../support/ensemble.ts';
+import { until } from '../support/until.ts';
 import { loadFrom } from './public-interface.ts';
 
 const FORMATS = ['text', 'int32', 'int64'] as const;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { until } from '../../support/ensemble.ts';
+import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
 import { VipPrograms } from './vip-programs.ts';
 

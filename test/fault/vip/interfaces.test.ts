@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
+import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
 import { Answers } from './answers.ts';
-import { eventually, instanceText, LoggedProgram } from './logged-program.ts';
+import { instanceText, LoggedProgram } from './logged-program.ts';
 import { VIP, VIP6, VipPrograms } from './vip-programs.ts';
 
 /** Commands of `ip` that make `lan0` on top of `port0`. */
@@ -61,7 +62,7 @@ describe('interfaces', { concurrency: 3 }, () => {
       await answers.untilFrom('b', 'a');
       const b = network.hardwareAddressOf('b');
       for (const ip of [VIP, VIP6]) {
-        await eventually(() => network.run('client', 'ip', 'neigh', 'show', ip).includes(b));
+        await until(() => network.run('client', 'ip', 'neigh', 'show', ip).includes(b));
       }
       a.child.kill('SIGCONT');
       await answers.untilFrom('a', 'b');
@@ -106,15 +107,15 @@ describe('interfaces', { concurrency: 3 }, () => {
       const [, own] = /ether (\S+)/.exec(ip(machine, `link show ${device}`))!;
       return ip('client', `neigh show fe80::1 dev ${device}`).includes(own!);
     };
-    await eventually(() => isReached(network, 'fe80::1%lan0') && isWith('a', 'lan0'));
-    await eventually(() => isReached(network, 'fe80::1%lan1') && isWith('b', 'lan1'));
+    await until(() => isReached(network, 'fe80::1%lan0') && isWith('a', 'lan0'));
+    await until(() => isReached(network, 'fe80::1%lan1') && isWith('b', 'lan1'));
 
     await b.stop();
-    await eventually(() => isWith('a', 'lan1'));
+    await until(() => isWith('a', 'lan1'));
     // The fence closes for a link-local address, too, also if that stays on the interface.
     a.child.kill('SIGSTOP');
     ip('a', 'address replace fe80::1/64 dev lan0 nodad');
-    await eventually(() => !isReached(network, 'fe80::1%lan0'));
+    await until(() => !isReached(network, 'fe80::1%lan0'));
   });
 
   test('addresses are no source of connections, and do not vanish with one another', async (t) => {
@@ -147,9 +148,7 @@ describe('interfaces', { concurrency: 3 }, () => {
         instanceText('PREFERRED', ['2001:db8::3/64 preferred_lft forever'], 'virtual_router_id 53'),
     );
     const agent = new LoggedProgram(t, network.commandOn('a', ...programs.vipCommand('a', file)));
-    await eventually(
-      () => ip('address').match(/198\.51\.100\.|::100|::3\/|\.100\/25/g)?.length === 5,
-    );
+    await until(() => ip('address').match(/198\.51\.100\.|::100|::3\/|\.100\/25/g)?.length === 5);
     assert.match(ip(`route get ${network.addressOf('client')}`), / src 192\.0\.2\.2 /);
     assert.doesNotMatch(ip('route get 2001:db8::101'), / src 2001:db8::100 /);
 
@@ -179,7 +178,7 @@ describe('interfaces', { concurrency: 3 }, () => {
     // Another spelling of the server opens new sessions.
     writeFileSync(file, readFileSync(file, 'utf8').replace('[2001:db8::', '[2001:db8:0::'));
     agent.child.kill('SIGHUP');
-    await eventually(() => ownConnections().some((it) => !before.includes(it)));
+    await until(() => ownConnections().some((it) => !before.includes(it)));
     await agent.stop();
   });
 });

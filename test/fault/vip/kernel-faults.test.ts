@@ -4,9 +4,9 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
 import { Answers } from './answers.ts';
-import { eventually } from './logged-program.ts';
 import { OKAPI, VIP, VIP6, VipPrograms } from './vip-programs.ts';
 
 /** Resolves when an agent has logged `sign`, from now on. */
@@ -59,7 +59,7 @@ test('a machine that cannot serve is in FAULT, and returns by itself', async (t)
 
   await t.test('lint, status and metrics name rules that nft refuses', async () => {
     assert.match(vip('lint', file), /nft refuses the rules.*nftables 0\.9\.8 or later.*exit 1/s);
-    await eventually(() => /a +fault .*nft refuses the rules/s.test(vip('status', '-f', file)));
+    await until(() => /a +fault .*nft refuses the rules/s.test(vip('status', '-f', file)));
     const read = 'fetch("http://127.0.0.1:9165/metrics").then((r) => r.text()).then(console.log)';
     const metrics = network.run('a', process.execPath, '-e', read);
     assert.match(metrics, /^okapi_vip_kernel_fault\{name="VI_1",cause="fence"\} 1/m);
@@ -125,7 +125,7 @@ test('the fence survives the reloads of a firewall', async (t) => {
       network.run('b', 'nft', ...change);
       await repaired;
       // The table for packet sockets is repaired a moment later.
-      await eventually(() => rules().join() === intact.join());
+      await until(() => rules().join() === intact.join());
     }
     await new Answers(t, network, VIP).untilFrom('a', null);
   });
@@ -161,7 +161,7 @@ test('the fence survives the reloads of a firewall', async (t) => {
     'okapi vip clean refuses while the agent runs, and then leaves nothing',
     async () => {
       assert.match(vip('clean'), new RegExp(`runs as process ${a.pid}.*exit 1`, 's'));
-      await eventually(() => network.run('a', 'nft', 'list', 'tables').includes('arp'));
+      await until(() => network.run('a', 'nft', 'list', 'tables').includes('arp'));
       a.kill('SIGKILL');
       await once(a, 'exit');
       // As after a long lease.

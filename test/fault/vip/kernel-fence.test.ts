@@ -6,8 +6,8 @@ import { FenceCommands, type FencedAddress } from '../../../failover/kernel/fenc
 import { CommandChild, IP, NFT } from '../../../failover/kernel/io/command-child.ts';
 import { KernelFence } from '../../../failover/kernel/kernel-fence.ts';
 import { SimClock } from '../../sim/clock.ts';
+import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
-import { eventually } from './logged-program.ts';
 import { virtualAddress } from './virtual-address.ts';
 
 const VIP = '192.0.2.100';
@@ -120,7 +120,7 @@ test('the kernel silences an address when its timeout ends', async (t) => {
 
   await t.test('an agent that was stopped after the permit cannot open it', async () => {
     assert.equal(await permit(2), true);
-    await eventually(() => !network.run('a', 'nft', 'list', 'ruleset').includes('0x00000002'));
+    await until(() => !network.run('a', 'nft', 'list', 'ruleset').includes('0x00000002'));
     assert.equal(await refresh(2, TIMEOUT_MS), false);
     assert.equal(isReached(network, VIP), false);
   });

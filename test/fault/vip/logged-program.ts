@@ -1,7 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { until } from '../../support/ensemble.ts';
 import type { Surroundings } from './address-network.ts';
 
 /** A program whose output is kept, so that a test can also tell what it has not printed. */
@@ -47,11 +46,6 @@ export class LoggedProgram {
     this.child.kill('SIGTERM');
     while (!this.#hasEnded) await once(this.#events, 'change');
   }
-}
-
-/** Polls for a state of the kernel, which has no event that a test could wait for. */
-export function eventually(isTrue: () => boolean): Promise<void> {
-  return until(isTrue, () => `this has not become true: ${isTrue}`);
 }
 
 /** Returns a `vrrp_instance`; by default on `lan0`, with the router id 51. */

@@ -5,9 +5,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
 import { Answers } from './answers.ts';
-import { eventually } from './logged-program.ts';
 import { OKAPI, VIP, VIP6, VipPrograms } from './vip-programs.ts';
 
 /** For tests in which no lease may end: one of 6 s outlasts a pause of the machine of 4 s. */
@@ -118,7 +118,7 @@ test('okapi vip moves an address only when it must', async (t) => {
 
 /** Resolves when the client sends packets for an address to `owner`. */
 async function untilLearned(network: AddressNetwork, ip: string, owner: string): Promise<void> {
-  await eventually(() => network.run('client', 'ip', 'neigh', 'show', ip).includes(owner));
+  await until(() => network.run('client', 'ip', 'neigh', 'show', ip).includes(owner));
 }
 
 const WITHOUT_NFT = 'mount --bind /dev/null $(command -v nft)';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
+import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
-import { eventually } from './logged-program.ts';
 import { VIP, VipPrograms } from './vip-programs.ts';
 
 const LINES = `virtual_routes {
@@ -67,7 +67,7 @@ test('the routes and rules of okapi vip follow its lease', async (t) => {
   const start = async (): Promise<ChildProcess> => {
     const started = await programs.startAgent('a', { ...facts, sign });
     // The lease does not wait for the static entries, of which the rule is the last.
-    await eventually(() => own().some((line) => line.includes('from 198.51.100.1 ')));
+    await until(() => own().some((line) => line.includes('from 198.51.100.1 ')));
     return started;
   };
   let agent = await start();
@@ -78,7 +78,7 @@ test('the routes and rules of okapi vip follow its lease', async (t) => {
     ip('route del 10.1.0.0/24');
     ip('-6 rule del fwmark 2');
     ip('address del 198.51.100.1/24 dev lan0');
-    await eventually(() => own().length === all.length);
+    await until(() => own().length === all.length);
     assert.deepEqual(own(), all);
   });
 
@@ -87,7 +87,7 @@ test('the routes and rules of okapi vip follow its lease', async (t) => {
     const lines = `virtual_routes {\n${routes.join('\n')}\n10.32.0.0/24 dev lan0\n}`;
     programs.agentCommand('a', { priority: 100, lines });
     agent.kill('SIGHUP');
-    await eventually(() => own().length === 1 && own()[0]!.startsWith('10.32.0.0/24'));
+    await until(() => own().length === 1 && own()[0]!.startsWith('10.32.0.0/24'));
     assert.ok(ip('address').includes(VIP));
     assert.ok(!ip('address').includes('198.51.100.1'));
   });
@@ -115,7 +115,7 @@ test('the routes and rules of okapi vip follow its lease', async (t) => {
       keepalived.kill('SIGTERM');
       await once(keepalived, 'exit');
     });
-    await eventually(() => own().some((line) => line.includes('fwmark 0x2')));
+    await until(() => own().some((line) => line.includes('fwmark 0x2')));
     assert.deepEqual(own(), all);
   });
 });

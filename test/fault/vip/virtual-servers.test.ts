@@ -4,9 +4,8 @@ import type { ChildProcess } from 'node:child_process';
 import { on, once } from 'node:events';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { until } from '../../support/ensemble.ts';
+import { until } from '../../support/until.ts';
 import { AddressNetwork } from './address-network.ts';
-import { eventually } from './logged-program.ts';
 import { RealServers } from './real-servers.ts';
 import { VIP, VipPrograms } from './vip-programs.ts';
 
@@ -91,7 +90,7 @@ test('okapi vip divides the connections of virtual servers', async (t) => {
   };
   /** Waits until the kernel has a rule. */
   const untilListed = (rule: string): Promise<void> =>
-    eventually(() => network.run('a', 'nft', '-t', 'list', 'ruleset').includes(rule));
+    until(() => network.run('a', 'nft', '-t', 'list', 'ruleset').includes(rule));
   const name = (ip: string | undefined): string => `\\[${ip}\\]:tcp:80`;
 
   await t.test('a server that is killed gets no connections until it is back', async () => {
@@ -186,7 +185,7 @@ test('two machines divide connections between themselves', async (t) => {
   const client = network.addressOf('client');
   const expected = ['a', 'a', 'b', 'b'].map((machine) => `${machine} ${client}`);
   const untilDivided = (machine: string): Promise<void> =>
-    eventually(() => network.run(machine, 'nft', '-t', 'list', 'ruleset').includes('inc mod 2'));
+    until(() => network.run(machine, 'nft', '-t', 'list', 'ruleset').includes('inc mod 2'));
   await untilDivided('a');
   assert.deepEqual(servers.ask(VIP, 80, 4), expected);
   const master = untilLine(other, /MASTER STATE/);
@@ -196,7 +195,7 @@ test('two machines divide connections between themselves', async (t) => {
   // Until the gratuitous ARP of the new holder arrives, the client sends to the previous one.
   const isAnnounced = (): boolean =>
     network.run('client', 'ip', 'neighbour', 'show', VIP).includes(network.hardwareAddressOf('b'));
-  await eventually(isAnnounced);
+  await until(isAnnounced);
   assert.deepEqual(servers.ask(VIP, 80, 4), expected);
 });
 

@@ -1,7 +1,8 @@
 /** Clients that write through several members at once, with always new ACLs. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Ensemble, until } from '../../support/ensemble.ts';
+import type { Ensemble } from '../../support/ensemble.ts';
 import { Random } from '../../support/random.ts';
+import { until } from '../../support/until.ts';
 import { Churn } from '../takeover/churn.ts';
 import { addressOf } from './members-agree.ts';
 

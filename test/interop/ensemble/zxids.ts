@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { int64FromHex } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import { type EnsembleMember, until } from '../../support/ensemble.ts';
+import type { EnsembleMember } from '../../support/ensemble.ts';
 import { fourLetterWord } from '../../support/four-letter-word.ts';
+import { until } from '../../support/until.ts';
 
 /** Returns the last zxid that a member has applied. */
 export async function lastZxidOf(member: EnsembleMember): Promise<Zxid> {

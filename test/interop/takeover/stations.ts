@@ -4,8 +4,8 @@ import { cp, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { type ApacheOptions, startApache } from '../../support/apache-server.ts';
-import { OKAPI_MAIN, startOkapi } from '../../support/okapi-server.ts';
-import { runProgram } from '../../support/program.ts';
+import { startOkapi } from '../../support/okapi-server.ts';
+import { runOkapi } from '../../support/run-okapi.ts';
 import { SUPER_DIGEST } from '../../support/targets.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
 import type { TestServer } from '../../support/test-server.ts';
@@ -121,10 +121,6 @@ export async function exportSnapshot(from: Site, to: Site): Promise<void> {
   const configFile = path.join(path.dirname(from.dataDir), 'export.cfg');
   const lines = Object.entries({ dataDir: from.dataDir, clientPort: '2181', ...config(from) });
   await writeFile(configFile, lines.map(([key, value]) => `${key}=${value}\n`).join(''));
-  const result = await runProgram({
-    command: process.execPath,
-    args: [OKAPI_MAIN, 'snapshot', 'export', configFile, to.dataDir],
-    timeoutMs: START_TIMEOUT_MS,
-  });
+  const result = await runOkapi(['snapshot', 'export', configFile, to.dataDir]);
   assert.equal(result.exitCode, 0, `${result.stdout}${result.stderr}`);
 }

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { until } from '../../support/ensemble.ts';
+import { until } from '../../support/until.ts';
 import { createCgroup, nestedCgroup, removeCgroup } from '../host/cgroups.ts';
 import { TOOLS } from '../host/folders.ts';
 import { sh } from '../host/run-program.ts';

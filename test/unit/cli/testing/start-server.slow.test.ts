@@ -14,8 +14,8 @@ import {
   type OkapiClient,
   type SessionState,
 } from '../../../../client/index.ts';
-import { until } from '../../../support/ensemble.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
+import { until } from '../../../support/until.ts';
 
 const ENTRY = new URL('../../../../cli/testing/index.js', import.meta.url).href;
 

@@ -1,13 +1,13 @@
 /** Clients that continue when single servers fail, and check the data at the end. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect } from '../../../client/io/connect.ts';
-import type { OkapiClient } from '../../../client/okapi-client.ts';
-import { isZkError } from '../../../client/zk-error.ts';
-import { CreateMode } from '../../../protocol/create-mode.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { int64ToHex } from '../../../protocol/int64.ts';
-import { until } from '../../support/ensemble.ts';
+import { connect } from '../../client/io/connect.ts';
+import type { OkapiClient } from '../../client/okapi-client.ts';
+import { isZkError } from '../../client/zk-error.ts';
+import { CreateMode } from '../../protocol/create-mode.ts';
+import { ErrorCode } from '../../protocol/error-code.ts';
+import { int64ToHex } from '../../protocol/int64.ts';
+import { until } from './until.ts';
 
 const SESSION_TIMEOUT_MS = 40_000;
 /** Pause of a writer after each node, which leaves CPU time for servers that start. */

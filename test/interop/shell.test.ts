@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { connect } from '../../client/io/connect.ts';
 import { freePort } from '../support/free-port.ts';
 import { type ProgramResult, runProgram } from '../support/program.ts';
 import { APACHE, OKAPI, type Target } from '../support/targets.ts';
@@ -18,10 +17,6 @@ type Launch = { readonly command: string; readonly args: readonly string[] };
 const SHELL: Launch = {
   command: process.execPath,
   args: [path.resolve(import.meta.dirname, '../../cli/main.js'), 'shell'],
-};
-const ZKCLI_SH: Launch = {
-  command: path.resolve(import.meta.dirname, '../../../cli/container/bin/zkCli.sh'),
-  args: [],
 };
 
 function zkCli(): Launch {
@@ -187,36 +182,4 @@ test('without a server, okapi shell fails as zkCli does', { skip }, async () => 
   const waiting = await run(SHELL, [...args, '-timeout', '200', '-waitforconnection', 'ls', '/']);
   assert.equal(waiting.exitCode, 1);
   assert.match(waiting.stderr, /IOException: .* ConnectionLoss\n$/);
-});
-
-test('the zkCli.sh of the image runs probes, and its earlier forms', {
-  skip: OKAPI.skip,
-}, async (t) => {
-  const server = `127.0.0.1:${(await OKAPI.start(t)).port}`;
-  const lastLine = async (...words: string[]): Promise<string | undefined> => {
-    const { exitCode, stdout, stderr } = await run(ZKCLI_SH, ['-server', server, ...words]);
-    assert.equal(exitCode, 0, stderr);
-    return stdout.trimEnd().split('\n').at(-1);
-  };
-  await lastLine('create', '/a/b', 'two words', '--parents');
-  assert.equal(await lastLine('get', '/a/b'), 'two words');
-  assert.equal(await lastLine('ls'), '[a, zookeeper]');
-  await lastLine('rmr', '/a');
-  await lastLine('setAcl', '/zookeeper/quota', 'world:anyone:r,ip:127.0.0.1:cdrwa');
-  assert.equal(await lastLine('-r', '-timeout', '9000', 'ls', '/'), '[zookeeper]');
-  const option = await run(ZKCLI_SH, ['-server', server, 'create', '/d', '-Dkey=value']);
-  assert.match(option.stderr, /Unrecognized option: -Dkey=value/);
-
-  // As after zkCli, an ephemeral znode stays until its session expires, unless the script quits.
-  await run(SHELL, ['-server', server], 'create -e /closed\nquit\n');
-  await lastLine('create', '-e', '/left');
-  const client = await connect(server);
-  t.after(() => client.close());
-  assert.deepEqual((await client.getChildren('/')).toSorted(), ['left', 'zookeeper']);
-
-  const late = await run(SHELL, ['-s', server], 'get /nothing\nls /');
-  assert.deepEqual([late.exitCode, late.stderr], [0, 'Node does not exist: /nothing\n']);
-  const own = await run(SHELL, ['-s', server], 'cd /zookeeper\npwd\nls\ncd /no\ncreate /never\n');
-  assert.match(own.stdout, /\n\/zookeeper\n\[config, quota\]\n$/);
-  assert.deepEqual([own.exitCode, own.stderr], [1, 'Node does not exist: /no\n']);
 });

@@ -30,7 +30,6 @@ const WITHOUT_THREADS = {
   console: ['serving'],
   e2e: ['revocation', 'socket-threads', 'tree-api'],
   interop: [
-    'activity',
     'admin-commands',
     'c-client',
     'ensemble-sessions',
@@ -70,7 +69,7 @@ const NEEDS_NO_THREADS =
 
 /** Files that use a third of a core or less, because they wait for sessions and timeouts. */
 const MOSTLY_WAITS =
-  /(e2e|interop)\/(apache-suite|client-sessions|console-members|kazoo|local-console|vip-lease)\.test/;
+  /(e2e|interop)\/(apache-suite|client-sessions|console-members|kazoo|vip-lease)\.test/;
 
 /** Files of the layer `slow` that start no processes and read no real clock. */
 const ONLY_COMPUTES = [

@@ -6,10 +6,8 @@ import type { TestContext } from 'node:test';
 import type { ApiLogin } from '../../znodes/api/api-types.ts';
 import { OKAPI_MAIN } from './okapi-server.ts';
 
-export class LocalConsole {
-  readonly child: ChildProcessWithoutNullStreams;
-  /** Resolves with the exit code when the output is complete. */
-  readonly ended: Promise<number | null>;
+/** What a run in this process and a run in its own process have in common. */
+export abstract class ConsoleRun {
   /** Standard output and standard error so far. */
   text = '';
   /** As in `http://127.0.0.1:40000`; set by `logIn`, as `ticket` is. */
@@ -18,22 +16,7 @@ export class LocalConsole {
   #isEnded = false;
   #wake: () => void = () => {};
 
-  /** Starts the command, which opens a browser only if `env` names one. */
-  constructor(t: TestContext, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-    this.child = spawn(process.execPath, [OKAPI_MAIN, 'console', ...args], {
-      env: { ...process.env, BROWSER: 'none', ...env },
-    });
-    for (const stream of [this.child.stdout, this.child.stderr]) {
-      stream.on('data', (chunk) => {
-        this.text += chunk;
-        this.#wake();
-      });
-    }
-    this.ended = once(this.child, 'close').then(([code]) => {
-      this.#isEnded = true;
-      this.#wake();
-      return code;
-    });
+  constructor(t: TestContext) {
     t.after(async () => {
       await this.stop();
       assert.doesNotMatch(this.text, /please report/);
@@ -92,8 +75,40 @@ export class LocalConsole {
     return `${reply.status} ${await reply.text()}`;
   }
 
-  /** Ends the command as Ctrl-C does. */
-  stop(): Promise<number | null> {
+  /** Ends the command as Ctrl-C does, and resolves with its exit code. */
+  abstract stop(): Promise<number | null>;
+
+  protected onOutput(text: string): void {
+    this.text += text;
+    this.#wake();
+  }
+
+  protected onEnd<T>(exitCode: T): T {
+    this.#isEnded = true;
+    this.#wake();
+    return exitCode;
+  }
+}
+
+/** The command as a process. */
+export class LocalConsole extends ConsoleRun {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** Resolves with the exit code when the output is complete. */
+  readonly ended: Promise<number | null>;
+
+  /** Starts the command, which opens a browser only if `env` names one. */
+  constructor(t: TestContext, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
+    super(t);
+    this.child = spawn(process.execPath, [OKAPI_MAIN, 'console', ...args], {
+      env: { ...process.env, BROWSER: 'none', ...env },
+    });
+    for (const stream of [this.child.stdout, this.child.stderr]) {
+      stream.on('data', (chunk) => this.onOutput(String(chunk)));
+    }
+    this.ended = once(this.child, 'close').then(([code]) => this.onEnd(code));
+  }
+
+  override stop(): Promise<number | null> {
     this.child.kill('SIGINT');
     return this.ended;
   }

@@ -1,0 +1,100 @@
+/** `okapi history` and `okapi undo` with real servers, their files and their backups. */
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { hexText } from '../../cli/output/value-text.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import { type CliResult, runInProcess, withServer } from '../support/in-process-cli.ts';
+import { startOkapi } from '../support/okapi-server.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import {
+  assertRun,
+  BOB,
+  createApp,
+  session,
+  treeOf,
+} from '../unit/cli/data/timeline/history-fixtures.ts';
+
+test('after a restart of three members, history names the author, and undo restores', async (t) => {
+  const temp = await makeTempDir('history');
+  const token = path.join(temp.path, 'token');
+  await writeFile(token, 'token-of-this-test\n', { mode: 0o600 });
+  const plan = { kind: 'okapi' } as const;
+  const config = { 'http.tokenFile': token };
+  const ensemble = await Ensemble.make({ 1: plan, 2: plan, 3: plan }, { config });
+  t.after(() => Promise.all([ensemble.remove(), temp.remove()]));
+  await ensemble.startAll();
+  const leader = await ensemble.leader();
+  const [used, asked] = ensemble.running.filter((member) => member !== leader);
+  const client = await session(t, used!.address, 'bob:pw');
+  await createApp(client, '/app');
+  const then = await treeOf(client, '/app');
+  await client.close();
+  const removal = ['rm', '-r', '/app', '--yes', '-s', used!.address, ...BOB];
+  await okapiOutput(removal);
+  await ensemble.endAll();
+  await ensemble.startAll();
+
+  const options = ['-s', asked!.address, ...BOB];
+  assert.match(
+    await okapiOutput([
+      'history',
+      '/app/config',
+      '--author',
+      'bob',
+      '--token-file',
+      token,
+      ...options,
+    ]),
+    /^\S+ \S+ {2}0x\w+ {2}deleted 5 znodes: \/app and all below {2}by digest:bob \(claimed\) at 127\.0\.0\.1:\d+, session 0x/,
+  );
+  assert.match(await okapiOutput(['undo', '/app/config', '--yes', ...options]), /created 5 znodes/);
+  assert.deepEqual(await treeOf(await session(t, leader.address, 'bob:pw'), '/app'), then);
+});
+
+test('a backup has the past, and an undo reads it', async (t) => {
+  const server = await startOkapi();
+  const servers = `127.0.0.1:${server.port}`;
+  const client = await session(t, servers);
+  t.after(() => server.stop());
+  const run = (line: string) => runInProcess(withServer(line, servers));
+  const temp = await makeTempDir('history');
+  t.after(() => temp.remove());
+  const backup = path.join(temp.path, 'backup');
+  await client.create('/b', 'saved');
+  const zxid = hexText(client.lastZxidSeen);
+  assertRun(await runInProcess(['backup', server.dataDir, backup]), 0, /^/);
+  await client.setData('/b', 'later');
+  assertRun(
+    await runInProcess(['history', '/b', '--from', backup]),
+    0,
+    /created \/b[\s\S]*ends at/,
+  );
+  assertRun(await run(`undo /b --from ${backup} --yes`), 1, /changed later/);
+  assertRun(await run(`undo /b --to ${zxid} --from ${backup} --yes`), 0, /-later\n +\+saved/);
+  assert.equal(String((await client.getData('/b')).data), 'saved');
+});
+
+test('beyond history.retainHours, the past and its counters need the token', async (t) => {
+  const temp = await makeTempDir('history');
+  const [token, backup] = [path.join(temp.path, 'token'), path.join(temp.path, 'backup')];
+  await writeFile(token, 'token-of-this-test\n', { mode: 0o600 });
+  const config = { 'history.retainHours': '0', 'http.tokenFile': token };
+  const server = await startOkapi({ config });
+  const client = await session(t, `127.0.0.1:${server.port}`);
+  t.after(() => Promise.all([server.stop(), temp.remove()]));
+  const run = (line: string): Promise<CliResult> =>
+    runInProcess([...line.split(' '), '--server', `127.0.0.1:${server.port}`]);
+  await client.create('/old', 'SECRET');
+  const zxid = hexText(client.lastZxidSeen);
+  await client.delete('/old');
+  assertRun(await runInProcess(['backup', server.dataDir, backup]), 0, /^/);
+  assertRun(await run(`get /old --at ${zxid}`), 1, /only administrators see .*retainHours/);
+  assertRun(await run(`get /old --at ${zxid} --token-file ${token}`), 0, /SECRET/);
+  const undo = `undo /old --from ${backup} --dry-run`;
+  assertRun(await run(undo), 0, /the history lacks or hides/);
+  const whole = await run(`${undo} --token-file ${token}`);
+  assert.deepEqual([whole.exitCode, /lacks or hides/.test(whole.out)], [0, false]);
+});

@@ -1,0 +1,6 @@
+/** The commands that read znodes. `interop/reading-commands.test.ts` has Apache ZooKeeper. */
+
+import { IN_PROCESS } from '../../../../support/in-process-cli.ts';
+import { readingCases } from './reading-cases.ts';
+
+readingCases(IN_PROCESS);

@@ -1,0 +1,6 @@
+/** The commands that write znodes. `interop/write-commands.test.ts` has Apache ZooKeeper. */
+
+import { IN_PROCESS } from '../../../../support/in-process-cli.ts';
+import { writingCases } from './writing-cases.ts';
+
+writingCases(IN_PROCESS);

@@ -10,6 +10,7 @@ import { after, before, describe, type TestContext, test } from 'node:test';
 import { parseKeytab } from '../../lib/kerberos/keytab.ts';
 import { KERBEROS_MODULE } from '../../lib/kerberos/login-options.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { skipControl, withControl } from '../support/controls.ts';
 import { freePort } from '../support/free-port.ts';
 import { AES_TYPES, Kdc, skipWithoutKdc } from '../support/kdc.ts';
 import { encodeKeytab, keytabEntry } from '../support/kerberos-tickets.ts';
@@ -126,8 +127,10 @@ describe('clients with Kerberos', { skip, concurrency: 1 }, () => {
     return stdout.trim();
   }
 
-  for (const target of SASL_TARGETS) {
-    test(`${target.name} gives Java clients and kazoo their ids (CVE-2026-100252)`, async (t) => {
+  for (const target of withControl(SASL_TARGETS)) {
+    test(`${target.name} gives Java clients and kazoo their ids (CVE-2026-100252)`, {
+      skip: target.skip,
+    }, async (t) => {
       const rules = 'RULE:[1:$1@$0](.*@\\QOTHER.TEST\\E)s/@.*/_other/ DEFAULT';
       const [whole, short] = await Promise.all([
         start(t, target),
@@ -158,7 +161,9 @@ describe('clients with Kerberos', { skip, concurrency: 1 }, () => {
     });
   }
 
-  test("Apache's KerberosName gives the short names of the unit tests", async () => {
+  test("Apache's KerberosName gives the short names of the unit tests", {
+    skip: skipControl(),
+  }, async () => {
     const { stdout, stderr } = await runProgram({
       command: 'java',
       args: [

@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
+import { withControl } from '../support/controls.ts';
 import { type ProgramResult, runProgram } from '../support/program.ts';
 import { TARGETS } from '../support/targets.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
@@ -35,7 +36,7 @@ function listByJava(port: number, properties: readonly string[]): Promise<Progra
   });
 }
 
-for (const target of TARGETS) {
+for (const target of withControl(TARGETS)) {
   test(`${target.name} accepts znodes and lists that Java clients cannot read by default`, {
     skip: target.skip || skipWithoutJavaSide(),
   }, async (t) => {

@@ -16,6 +16,7 @@ import {
 import { OpCode } from '../../protocol/op-code.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { skipControl } from '../support/controls.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { runChecks, skipUnless } from '../support/program.ts';
 import { until } from '../support/until.ts';
@@ -217,7 +218,7 @@ describe('reconfig', { skip: skipWithoutApache() }, () => {
 
   for (const kind of ['okapi', 'apache'] as const) {
     test(`kazoo changes the members of an ensemble of kind ${kind}`, {
-      skip: skipWithoutKazoo,
+      skip: skipWithoutKazoo || (kind === 'apache' && skipControl()),
     }, async (t) => {
       const config = { ...CONFIG, skipACL: 'yes' };
       const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, { config });

@@ -62,10 +62,13 @@ const NEEDS_SEVERAL_THREADS =
 
 /**
  * Files that `all` runs only without socket threads. They start hundreds of servers, to test data
- * directories, the logins of members, alerts, and the differential tester itself.
+ * directories, the chart, logins of members, alerts, and the differential tester itself.
  */
-const NEEDS_NO_THREADS =
-  /\/(member-directories|recover|exchange|backup|sasl-ensemble|kerberos-ensemble|prometheus-alerts|teeth)\.test/;
+const NEEDS_NO_THREADS = [
+  /\/(member-directories|recover|exchange|backup|takeover(-\w+)?|replaced-history)\.test/,
+  /\/(apache-opens-okapi|snapshot-export|helm-changes)\.test/,
+  /\/(sasl-ensemble|kerberos-ensemble|prometheus-alerts|teeth)\.test/,
+];
 
 /** Files that use a third of a core or less, because they wait for sessions and timeouts. */
 const MOSTLY_WAITS =
@@ -175,7 +178,8 @@ function withThreads(layer: keyof typeof WITHOUT_THREADS, filter = ''): TestFile
   const twice = new Set(withoutThreads(layer).map(({ source }) => source));
   return filesOf(layer, filter).map((file) => {
     if (twice.has(file.source) || NEEDS_SEVERAL_THREADS.test(file.source)) return file;
-    return { ...file, socketThreads: NEEDS_NO_THREADS.test(file.source) ? 0 : 1 };
+    const needsNone = NEEDS_NO_THREADS.some((it) => it.test(file.source));
+    return { ...file, socketThreads: needsNone ? 0 : 1 };
   });
 }
 

@@ -41,11 +41,19 @@ const ONLY_WITHOUT_THREADS = [
   'test/differential/exchange.test.ts',
   'test/differential/teeth.test.ts',
   'test/fault/backup.test.ts',
+  'test/interop/apache-opens-okapi.test.ts',
+  'test/interop/helm-changes.test.ts',
   'test/interop/kerberos-ensemble.test.ts',
   'test/interop/member-directories.test.ts',
   'test/interop/prometheus-alerts.test.ts',
   'test/interop/recover.test.ts',
+  'test/interop/replaced-history.test.ts',
   'test/interop/sasl-ensemble.test.ts',
+  'test/interop/snapshot-export.test.ts',
+  'test/interop/takeover-member.test.ts',
+  'test/interop/takeover-names.test.ts',
+  'test/interop/takeover-releases.test.ts',
+  'test/interop/takeover.test.ts',
 ];
 
 for (const layer of ['e2e', 'interop', 'differential', 'fault', 'console'] as const) {

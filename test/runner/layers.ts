@@ -35,7 +35,8 @@ const SERVERS: LayerFacts = { concurrency: 1, timeoutMs: 900_000, socketThreads:
 
 /** A layer is a folder of test/, except for `slow`, whose files are among those of `unit`. */
 export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
-  unit: { concurrency: availableParallelism(), timeoutMs: 1_200_000, socketThreads: 0 },
+  // One more than the cores, because some tests wait for sockets, threads and files.
+  unit: { concurrency: availableParallelism() + 1, timeoutMs: 1_200_000, socketThreads: 0 },
   slow: { concurrency: availableParallelism(), timeoutMs: 600_000, socketThreads: 0 },
   e2e: SERVERS,
   interop: SERVERS,

@@ -78,8 +78,9 @@ const MOSTLY_WAITS =
 const ONLY_COMPUTES = [
   /unit\/(lib\/(der|kerberos|sasl)|protocol|znodes\/past)\b/,
   /unit\/cli\/(files\/backup|run\/container\/variable-table)\b/,
-  /unit\/server\/(blame|config|role|session|request\/large-sessions)\b/,
-  /unit\/storage\/(log|snapshot|timeline|recovery\/(load|replace|truncate)|tree\/data-tree)\b/,
+  /unit\/server\/(blame|config|role|session|quorum-peer)\b/,
+  /unit\/server\/request\/(keeper-model|large-sessions|write\/pending-changes)\b/,
+  /unit\/storage\/(log|snapshot|timeline|recovery\/(load|replace|truncate)|tree\/(data-tree|tree-cut|tree-moment))\b/,
   /unit\/storage\/checkpoint\/checkpoint(-crash)?\./,
 ];
 

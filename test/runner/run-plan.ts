@@ -12,7 +12,12 @@ import { type FileTime, failureOf, slowestOf, summaryOf, withoutSummary } from '
 type Job = readonly [TestFile, ...TestFile[]];
 
 /** Each process loads the modules again, and V8 compiles them again. */
-const UNIT_FILES_PER_PROCESS = 125;
+const UNIT_FILES_PER_PROCESS = 250;
+/**
+ * Each simulated server allocates buffers of 1 MiB, and uses little of them. With this limit, glibc
+ * maps new pages for them in place of clearing old ones: a quarter of a simulation of storage.
+ */
+const FRESH_PAGES = { MALLOC_MMAP_THRESHOLD_: String(512 << 10) };
 const GRACE_MS = 20_000;
 const LOWER_PRIORITY = 5;
 const LOWEST_PRIORITY = 19;
@@ -105,12 +110,13 @@ class Run {
     const isBackground = this.#background.includes(job[0]);
     const usual = this.#beside.includes(job[0]) ? LOWER_PRIORITY : 0;
     const niceness = isBackground ? LOWEST_PRIORITY : usual;
+    const onlyComputes = isBackground || layer === 'sim';
     const files = job.map(({ source }) => compiledPathOf(source));
     return runProcess(files, {
-      env: variablesOf(job[0]),
+      env: { ...variablesOf(job[0]), ...((onlyComputes || layer === 'unit') && FRESH_PAGES) },
       niceness: this.#background.length === 0 ? null : niceness,
       timeoutMs: LAYERS[niceness > 0 ? 'sim' : layer].timeoutMs,
-      hasLargeHeap: isBackground || layer === 'sim',
+      hasLargeHeap: onlyComputes,
       graceMs: GRACE_MS,
       onLine: (line) => this.#show(line),
     });

@@ -8,6 +8,7 @@ import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { InProcessServer } from '../../sim/in-process-server.ts';
 import type { HandshakeOptions, NetworkClient } from '../../sim/network-client.ts';
 import { Random } from '../../support/random.ts';
+import { seedCount } from '../../support/seed-count.ts';
 import {
   addWatch,
   auth,
@@ -231,7 +232,7 @@ test('a server rejects writes above a quota and counts them by namespace', async
 type Claim = { readonly path: string; readonly data: string; readonly acknowledged: boolean };
 
 test('a server restores every acknowledged write and no partial one when the power fails at any step', async () => {
-  for (let seed = 1; seed <= 25; seed += 1) {
+  for (let seed = 1; seed <= seedCount(5, 25); seed += 1) {
     const random = new Random(seed);
     let server = await InProcessServer.start({ seed });
     const claims: Claim[] = [];
@@ -281,7 +282,7 @@ test('a server restores every acknowledged write and no partial one when the pow
 });
 
 test('a server restores the same tree and digest when it crashes after random writes', async () => {
-  for (let seed = 1; seed <= 8; seed += 1) {
+  for (let seed = 1; seed <= seedCount(2, 8); seed += 1) {
     const random = new Random(seed);
     const config = { extendedTypesEnabled: true, closeSessionTxnEnabled: random.chance(70) };
     let server = await InProcessServer.start({ seed, config });

@@ -9,6 +9,7 @@ import type { CutKind, CutSink, TreeCut } from '../../../../storage/tree/tree-cu
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
+import { seedCount } from '../../../support/seed-count.ts';
 import { randomTxn, SESSIONS } from '../random-txns.ts';
 import * as make from '../tree-txns.ts';
 
@@ -196,7 +197,7 @@ class History {
 }
 
 describe('A cut', () => {
-  for (let seed = 1; seed <= 6; seed++) {
+  for (let seed = 1; seed <= seedCount(1, 6); seed++) {
     it(`equals the tree at its zxid when the tree changes meanwhile (4000 steps, seed ${seed})`, () => {
       const history = new History(seed);
       try {

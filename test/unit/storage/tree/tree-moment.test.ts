@@ -6,6 +6,7 @@ import { MAX_MOMENT_BYTES } from '../../../../storage/tree/earlier-nodes.ts';
 import type { TreeMoment } from '../../../../storage/tree/tree-moment.ts';
 import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
+import { seedCount } from '../../../support/seed-count.ts';
 import { randomTxn } from '../random-txns.ts';
 import * as make from '../tree-txns.ts';
 
@@ -40,7 +41,7 @@ function contentOf(moment: TreeMoment, node = find(moment, '/')): unknown {
 }
 
 test('moments stay as they were, whatever transactions follow', () => {
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= seedCount(6, 30); seed++) {
     const random = new Random(seed);
     const tree = make.newTree();
     const kept = [];

@@ -10,6 +10,7 @@ import { DataTree } from '../../../../../storage/tree/data-tree.ts';
 import { TxnScanner } from '../../../../../storage/txn/txn-scanner.ts';
 import { bytesOfTxn } from '../../../../support/encode-txn.ts';
 import { Random } from '../../../../support/random.ts';
+import { seedCount } from '../../../../support/seed-count.ts';
 import { halvesOf } from '../../../../support/stat-halves.ts';
 import { usedHeapBytes } from '../../../../support/used-heap.ts';
 import { create, multi, type Operation, onPath } from '../../../../vectors/requests.ts';
@@ -194,7 +195,7 @@ function underWay(pending: PendingChanges, path: string): object | undefined {
 }
 
 test('PendingChanges equals a tree to which random writes are applied immediately, including the digest', () => {
-  for (let seed = 0; seed < 60; seed += 1) {
+  for (let seed = 0; seed < seedCount(12, 60); seed += 1) {
     const random = new Random(seed);
     const fixture = new PrepareFixture({ enforceQuota: false });
     const { pending, tree } = fixture;

@@ -12,7 +12,6 @@ import {
 } from '../../../../znodes/past/history-rows.ts';
 import type { Past } from '../../../../znodes/past/past.ts';
 import { Random } from '../../../support/random.ts';
-import { seedCount } from '../../../support/seed-count.ts';
 import { collect } from '../../storage/timeline/past-model.ts';
 import { WrittenLog } from './written-log.ts';
 
@@ -243,7 +242,7 @@ const ACTIONS: Readonly<Record<string, readonly string[]>> = {
 
 for (const [name, lines] of Object.entries(ACTIONS)) {
   test(`${name} is one row, whatever happens between its transactions`, async () => {
-    for (let seed = 1; seed <= seedCount(2, 3); seed++) {
+    for (let seed = 1; seed <= 3; seed++) {
       const random = new Random(seed);
       const log = new WrittenLog();
       log.write(`1 session, 2 +/app ${TREE.map((it) => `+${it}`).join(' ')}, pause`);

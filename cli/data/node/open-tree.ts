@@ -6,7 +6,6 @@ import { MOMENT_FORM } from '../../command/moment.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
 import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../past/past-options.ts';
-import type {} from './read-tree.ts';
 
 /** Options of every command that calls {@link openTree}. */
 export const TREE_OPTIONS: readonly CommandOption[] = [

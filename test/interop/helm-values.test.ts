@@ -105,6 +105,13 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
       ['tls.certManager.enabled=true,tls.certManager.issuerRef.kind=Issuer', /issuerRef.*name/],
       ['tls.certManager.dnsNames={zk}', /dnsNames has no effect/],
       [`jaas.secret=users,${variable}.name=flags`, /jaas.secret has no effect/],
+      ['backup.enabled=true,config.admin\\.serverPort=8080', /only if config.admin.enableServer/],
+      ['backup.enabled=true,config.admin\\.needClientAuth=true', /client port sends no snapshots/],
+      [
+        'backup.enabled=true,config.admin\\.enableServer=true,config.admin\\.forceHttps=true',
+        /only over TLS/,
+      ],
+      ['backup.enabled=true,config.admin\\.enableServer=true,config.admin\\.serverPort=8080', /^$/],
     ] as const) {
       assert.match((await helm(values)).stderr, refusal);
     }

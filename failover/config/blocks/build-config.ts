@@ -67,6 +67,15 @@ export function buildConfig(
       remedy: 'remove @okapi fence none, or drop the packets in the firewall',
     });
   }
+  for (const { place, unicastSourceIp, unicastPeers, password } of instances) {
+    const isComplete = unicastSourceIp !== null && unicastPeers.length > 0 && password !== null;
+    if (okapi.onEnsembleLoss !== 'ask_peers' || isComplete) continue;
+    remarks.warn(place, {
+      what: 'ask_peers needs unicast_src_ip, unicast_peer and auth_pass',
+      instead: 'this instance releases its addresses when the ensemble is lost',
+      remedy: 'add these settings to the instance',
+    });
+  }
   return {
     okapi,
     global: defaults.settings,

@@ -89,6 +89,16 @@ test('loadConfig reads the lines of @okapi, wherever they stand', async () => {
   );
 });
 
+test('loadConfig warns of an instance that cannot ask its peers', async () => {
+  const warnings = async (lines: string) =>
+    (await loadText(withInstance(`@okapi on_ensemble_loss ask_peers\n${lines}`))).remarks.filter(
+      ({ what }) => what.startsWith('ask_peers'),
+    ).length;
+  const peers = 'unicast_src_ip 10.0.0.1\n unicast_peer {\n 10.0.0.2\n }\n';
+  assert.equal(await warnings(peers), 1);
+  assert.equal(await warnings(`${peers}authentication {\n auth_type PASS\n auth_pass a\n }`), 0);
+});
+
 test('loadConfig refuses a missing }, and names the block and the line that follows it', async () => {
   const cases: readonly (readonly [text: string, error: string])[] = [
     [

@@ -51,5 +51,6 @@ function nameOf({ method, name, word }: Route): string {
 
 function cell(need: Need): string {
   if (need === 'absent') return '–';
-  return need === 'nothing' ? 'everybody' : need;
+  if (need === 'nothing') return 'everybody';
+  return need.replace('word', 'whitelisted command').replace('proof', 'admin credentials');
 }

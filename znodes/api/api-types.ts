@@ -418,7 +418,7 @@ export type ApiErrorCode =
   | 'NOT_SUPPORTED'
   /** 502: a change was sent, and its reply is lost. */
   | 'OUTCOME_UNKNOWN'
-  /** 403: an ACL of then or of today denies reading. */
+  /** 403: the old or the current ACL denies reading. */
   | 'NO_AUTH'
   /** 403 */
   | 'NOT_ADMINISTRATOR'

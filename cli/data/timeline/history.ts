@@ -32,7 +32,7 @@ export const history: Command = {
       'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
       'recursive delete or change of ACLs is one row. On a terminal, repeated changes of a znode by ' +
       'one session are folded. The last line says how far back the logs reach.\n\n' +
-      'An old value needs the permission to read, by the ACL of then and by the later ones. ' +
+      'An old value needs READ permission in its own ACL and in all later ones. ' +
       'Authors, and more than history.retainHours, need an administrator, or --from. A digest user is only what the client has claimed.',
     operands: [PATH_OPERAND],
     options: [

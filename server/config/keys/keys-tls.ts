@@ -16,7 +16,7 @@ function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
     used(
       `${prefix}keyStore.type`,
       choice(null, STORE_TYPES),
-      'its format; default: by the file extension; BCFKS prevents the start',
+      'its format; default: recognized by the content; BCFKS prevents the start',
       { protects: false },
     ),
     used(
@@ -29,7 +29,7 @@ function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
     used(
       `${prefix}trustStore.type`,
       choice(null, STORE_TYPES),
-      'its format; default: by the file extension; BCFKS prevents the start',
+      'its format; default: recognized by the content; BCFKS prevents the start',
       { protects: false },
     ),
     used(

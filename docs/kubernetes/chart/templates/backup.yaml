@@ -4,6 +4,18 @@
 {{- $secrets := pick $v "tls" "token" }}
 {{- range $key, $value := $v.config }}
 {{- $isOff := and (eq (toString $value) "false") (regexMatch "^(http.enabled|admin.enableServer|(admin.snapshot|serializeLastProcessedZxid).enabled)$" $key) }}
+{{- /* The jobs ask the client port. These keys take the AdminServer's commands away from it. */}}
+{{- $text := toString $value }}
+{{- $isLimited := or (and (eq $key "admin.needClientAuth") (eq $text "true")) (and (eq $key "admin.serverAddress") (not (has $text (list "0.0.0.0" "::" "[::]")))) }}
+{{- if $isLimited }}
+{{- fail (printf "cannot make backups: with config.%s=%s the client port sends no snapshots; remove that key, or backup.enabled" $key $text) }}
+{{- end }}
+{{- if and (regexMatch "^admin.(server|force|port|need)" $key) (ne (toString (get $v.config "admin.enableServer")) "true") }}
+{{- fail (printf "cannot make backups: with config.%s the members send snapshots only if config.admin.enableServer=true; set that too, or remove backup.enabled" $key) }}
+{{- end }}
+{{- if and (eq $key "admin.forceHttps") (eq $text "true") (not $v.tls.secret) }}
+{{- fail "cannot make backups: with config.admin.forceHttps=true the members send snapshots only over TLS; set tls.secret, or remove that key" }}
+{{- end }}
 {{- if $isOff }}
 {{- fail (printf "cannot make backups: with config.%s=false the members send no snapshots; remove that key, or backup.enabled" $key) }}
 {{- end }}

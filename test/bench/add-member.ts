@@ -5,15 +5,14 @@
  *   npm run bench:members -- --nodes 1000000 --rounds 3 --heap 2000 --dir /tmp
  */
 import { mkdtempSync, rmSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { connect } from '../../client/io/connect.ts';
-import { freePort } from '../support/free-port.ts';
 import { fillTree } from './at-size/fill.ts';
+import { newPlace, type Place, startAt } from './at-size/joining.ts';
 import { table } from './at-size/report.ts';
-import { apache, BenchServer, lastNodeOf, OKAPI, type ServerKind } from './at-size/servers.ts';
+import { apache, type BenchServer, lastNodeOf, OKAPI, type ServerKind } from './at-size/servers.ts';
 
 const { values } = parseArgs({
   options: {
@@ -25,17 +24,6 @@ const { values } = parseArgs({
   },
 });
 const nodes = Number(values.nodes);
-
-const CONFIG = {
-  tickTime: '2000',
-  initLimit: '30',
-  syncLimit: '5',
-  reconfigEnabled: 'true',
-  standaloneEnabled: 'false',
-  skipACL: 'yes',
-} as const;
-
-type Place = { readonly id: number; readonly clientPort: string; readonly line: string };
 
 /** An ensemble of one server, to which another one is added. */
 class GrowingEnsemble {
@@ -78,30 +66,6 @@ class GrowingEnsemble {
   stop(): Promise<void> {
     return this.#first.stop();
   }
-}
-
-async function newPlace(id: number): Promise<Place> {
-  const [quorum, election, client] = [await freePort(), await freePort(), await freePort()];
-  const line = `127.0.0.1:${quorum}:${election}:participant;127.0.0.1:${client}`;
-  return { id, clientPort: `${client}`, line };
-}
-
-async function startAt(
-  kind: ServerKind,
-  facts: {
-    readonly home: string;
-    readonly place: Place;
-    readonly others: readonly Place[];
-    readonly probe: string;
-  },
-): Promise<BenchServer> {
-  const { place, others, probe } = facts;
-  const directory = path.join(facts.home, `${place.id}`);
-  await mkdir(path.join(directory, 'data'), { recursive: true });
-  await writeFile(path.join(directory, 'data', 'myid'), `${place.id}\n`);
-  const lines = [...others, place].map(({ id, line }) => [`server.${id}`, line] as const);
-  const config = { ...CONFIG, clientPort: place.clientPort, ...Object.fromEntries(lines) };
-  return BenchServer.start(kind, directory, config, probe);
 }
 
 function say(text: string): void {

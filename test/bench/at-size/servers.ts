@@ -73,14 +73,21 @@ export function apache(
   };
 }
 
+/** A heap in which Apache's server holds `nodes` znodes of the bench; at least its default. */
+export function apacheHeapMb(nodes: number): number {
+  return Math.max(1000, Math.ceil((800 * nodes) / 1e6));
+}
+
 const LOG_LIMIT_CHARS = 4 << 20;
-const START_TIMEOUT_MS = 300_000;
-const STOP_TIMEOUT_MS = 120_000;
+const START_TIMEOUT_MS = 600_000;
+const STOP_TIMEOUT_MS = 300_000;
 /**
  * Between two attempts to read from a server that starts: what the time to the first read is
  * rounded up to.
  */
 const PROBE_PAUSE_MS = 2;
+/** In a long start, the pause is this share of the time so far, so that attempts cost little. */
+const PROBE_PAUSE_SHARE = 0.01;
 const PROBE_TIMEOUT_MS = 1000;
 
 /** A server of the bench, on a directory of its own that stays from start to start. */
@@ -140,7 +147,7 @@ export class BenchServer {
     while (!(await isRead(port, probe))) {
       const waitedMs = performance.now() - startMs;
       if (child.exitCode === null && child.signalCode === null && waitedMs < START_TIMEOUT_MS) {
-        await delay(PROBE_PAUSE_MS);
+        await delay(Math.max(PROBE_PAUSE_MS, PROBE_PAUSE_SHARE * waitedMs));
         continue;
       }
       child.kill('SIGKILL');

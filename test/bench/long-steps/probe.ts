@@ -1,17 +1,20 @@
 /**
- * A client that reads a small node again and again, in a thread of its own, and reports its longest
- * wait.
+ * A client that reads or writes a small node again and again, in a thread of its own, and reports
+ * its longest wait.
  */
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { RawConnection } from '../at-size/raw-connection.ts';
-import { RequestEncoder } from '../at-size/tree.ts';
+import { dataOf, RequestEncoder } from '../at-size/tree.ts';
 
 /** Pause between a reply and the next request. */
 const PAUSE_MS = 2;
 const SMALL_NODE = '/zookeeper';
+
+/** `written` is the path of a node that the probe changes; with null, it reads. */
+type ProbeTask = { readonly port: number; readonly written: string | null };
 
 export class Probe {
   readonly #worker: Worker;
@@ -20,8 +23,9 @@ export class Probe {
     this.#worker = worker;
   }
 
-  static async start(port: number): Promise<Probe> {
-    const worker = new Worker(fileURLToPath(import.meta.url), { workerData: port });
+  static async start(port: number, written: string | null = null): Promise<Probe> {
+    const task: ProbeTask = { port, written };
+    const worker = new Worker(fileURLToPath(import.meta.url), { workerData: task });
     await once(worker, 'message');
     return new Probe(worker);
   }
@@ -41,9 +45,14 @@ export class Probe {
   }
 }
 
-async function probe(port: number, report: (longestMs: number) => void): Promise<void> {
+async function probe(
+  { port, written }: ProbeTask,
+  report: (longestMs: number) => void,
+): Promise<void> {
   const connection = await RawConnection.open(port);
-  const frame = new RequestEncoder().getData(1, SMALL_NODE);
+  const encoder = new RequestEncoder();
+  const frame =
+    written === null ? encoder.getData(1, SMALL_NODE) : encoder.setData(1, written, dataOf(0, 0));
   let isReporting = false;
   parentPort?.on('message', () => {
     isReporting = true;
@@ -51,7 +60,8 @@ async function probe(port: number, report: (longestMs: number) => void): Promise
   report(0);
   for (let longestMs = 0; ; ) {
     const sentMs = performance.now();
-    await connection.request(frame);
+    const err = await connection.request(frame);
+    if (err !== 0) throw new Error(`a request of the probe was answered with error ${err}`);
     longestMs = Math.max(longestMs, performance.now() - sentMs);
     if (isReporting) {
       isReporting = false;
@@ -63,5 +73,5 @@ async function probe(port: number, report: (longestMs: number) => void): Promise
 }
 
 if (!isMainThread) {
-  await probe(workerData as number, (longestMs) => parentPort?.postMessage(longestMs));
+  await probe(workerData as ProbeTask, (longestMs) => parentPort?.postMessage(longestMs));
 }

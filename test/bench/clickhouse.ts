@@ -19,12 +19,11 @@ import { create, multi } from '../vectors/requests.ts';
 import { RawConnection } from './at-size/raw-connection.ts';
 import { table } from './at-size/report.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
+import { record } from './samples.ts';
 
 const HEAP_MB = 1000;
 const INSERTED_ROWS = 12_000;
 const DROPPED_ROWS = 10_000;
-/** Rounds that are not counted, in which both runtimes compile their code. */
-const WARM_UP_ROUNDS = 3;
 /** Five times as fast as Apache's server. */
 const TARGET = 0.2;
 
@@ -47,9 +46,12 @@ type Contestant = {
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '7' },
+    // Rounds that are not counted, in which both runtimes compile their code.
+    'warm-up': { type: 'string', default: '3' },
     dir: { type: 'string', default: tmpdir() },
   },
 });
+const warmUpRounds = Number(values['warm-up']);
 const other = apache(HEAP_MB);
 if ('missing' in other) throw new Error(other.missing);
 const missing = skipWithoutChdb() || enterLoopbackOnly();
@@ -61,13 +63,16 @@ try {
   const withKey = await start('Okapi with the key', OKAPI, { 'clickhouse.enabled': 'true' });
   const others = [await start('Okapi without it', OKAPI), await start(other.name, other)];
   const all = [withKey, ...others];
-  for (let round = 0; round < WARM_UP_ROUNDS + Number(values.rounds); round++) {
+  for (let round = 0; round < warmUpRounds + Number(values.rounds); round++) {
     for (let turn = 0; turn < all.length; turn++) {
       const { name, port, chdb, rounds } = all[(round + turn) % all.length]!;
       const times = await measure(chdb, port, `map${round}`);
-      if (round >= WARM_UP_ROUNDS) rounds.push(times);
+      if (round >= warmUpRounds) {
+        rounds.push(times);
+        for (const [what, ms] of Object.entries(times)) record([name, what], ms);
+      }
       const figures = Object.entries(times).map(([what, ms]) => `${what} ${Math.round(ms)} ms`);
-      say(`${name}, ${round < WARM_UP_ROUNDS ? 'warm-up' : 'round'}: ${figures.join(', ')}`);
+      say(`${name}, ${round < warmUpRounds ? 'warm-up' : 'round'}: ${figures.join(', ')}`);
     }
   }
   for (const { name, rounds } of others) {

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Row, table } from './at-size/report.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
+import { record } from './samples.ts';
 
 const HEAP_MB = 1000;
 
@@ -35,6 +36,7 @@ export async function compareServers(
     for (const kind of kinds) {
       const figure = await measureNew(kind, values.dir, measure);
       found[kind.name].push(figure);
+      record([kind.name], figure);
       say(`${kind.name}, round ${round}: ${Math.round(figure)} ${row.unit}`);
     }
   }

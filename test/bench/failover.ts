@@ -18,6 +18,7 @@ import { type Row, table } from './at-size/report.ts';
 import { apache, lastNodeOf, OKAPI, type ServerKind } from './at-size/servers.ts';
 import { BenchEnsemble, type LeaderFault } from './failover/bench-ensemble.ts';
 import { firstWrite } from './failover/first-write.ts';
+import { record } from './samples.ts';
 
 /** Okapi's median by Apache's. */
 const TARGETS: Readonly<Record<LeaderFault, number>> = { kill: 0.1, freeze: 0.2 };
@@ -57,6 +58,7 @@ async function measure(nodes: number, rounds: number): Promise<Row> {
       const { survivors, restart, lostMs } = await ensemble.loseLeader(fault);
       const ms = (await firstWrite(survivors, lastNodeOf(nodes))) - lostMs;
       times[ensemble.kind.name].push(ms);
+      record([ensemble.kind.name], ms);
       say(`${ensemble.kind.name}, round ${round}: ${Math.round(ms)} ms`);
       await restart();
     }

@@ -16,6 +16,7 @@ import { type Row, table } from './at-size/report.ts';
 import { apache, OKAPI, type ServerKind } from './at-size/servers.ts';
 import { BenchEnsemble } from './failover/bench-ensemble.ts';
 import { type Interruption, SteadyWriters } from './failover/steady-writers.ts';
+import { record } from './samples.ts';
 
 const { values } = parseArgs({
   options: {
@@ -108,6 +109,7 @@ for (let round = 1; round <= Number(values.rounds); round++) {
       const { name } = ensemble.kind;
       const interruption = await measure(ensemble, by(ensemble.kind));
       const { ensembleMs, clientMs, failedCount } = interruption;
+      record([name, what], ensembleMs);
       const key = `${name} ${what}`;
       found.set(key, [...(found.get(key) ?? []), interruption]);
       say(

@@ -6,8 +6,8 @@
  *
  *   npm run bench:steps -- --only multi --rounds 3 --dir /tmp
  *
- * `--profile DIR` stores CPU profiles of the servers; OKAPI_MAIN selects the main file of another
- * version.
+ * `--brief` measures only the cases of docs/performance.md. `--profile DIR` stores CPU profiles of
+ * the servers; OKAPI_MAIN selects the main file of another version.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,6 +17,8 @@ import { parseArgs } from 'node:util';
 import { BenchServer, type ServerKind, WATCHED_OKAPI } from './at-size/servers.ts';
 import { CASES, type Case, SESSION_TIMEOUT_MS } from './long-steps/cases.ts';
 import { Probe } from './long-steps/probe.ts';
+import { PUBLISHED_STEPS } from './long-steps/published.ts';
+import { record } from './samples.ts';
 
 const CONFIG = {
   // For multis with 50,000 operations.
@@ -29,6 +31,7 @@ const { values } = parseArgs({
     only: { type: 'string', default: '' },
     rounds: { type: 'string', default: '3' },
     dir: { type: 'string', default: tmpdir() },
+    brief: { type: 'boolean', default: false },
     profile: { type: 'string' },
   },
 });
@@ -64,6 +67,7 @@ async function measure({ name, config, prepare }: Case, rounds: number): Promise
     const waitMs = await probe.longestMs();
     await delay(SPAN_MS);
     const busyMs = longestBusyMs(server.log, fromMs);
+    record([name], waitMs);
     found.push(`${Math.round(waitMs)} (${Math.round(busyMs)})`);
   }
   await probe.stop();
@@ -76,5 +80,6 @@ const directory = mkdtempSync(path.join(values.dir, 'okapi-steps-'));
 process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1));
 for (const measured of CASES.filter(({ name }) => name.includes(values.only))) {
+  if (values.brief && !(measured.name in PUBLISHED_STEPS)) continue;
   await measure(measured, Number(values.rounds));
 }

@@ -21,6 +21,7 @@ import { fourLetterWord } from '../support/four-letter-word.ts';
 import { cpuMs, processMemory } from './at-size/process-facts.ts';
 import { table } from './at-size/report.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
+import { record } from './samples.ts';
 
 const HEAP_MB = 1000;
 const CHILD_COUNT = 1000;
@@ -81,7 +82,7 @@ async function compareLocks(): Promise<void> {
     for (let round = 0; round < roundCount; round++) {
       for (const client of clients) found.get(client.name)?.push(await handOver(client, ms));
     }
-    report(`A lock with ${count} contenders, for each hand-over`, found);
+    report(`A lock with ${count} contenders, for each hand-over`, `${count}`, found);
   }
   for (const client of clients) {
     await client.call('open', { count: 0 });
@@ -123,7 +124,7 @@ async function compareCaches(): Promise<void> {
       await client.stop();
     }
   }
-  report(`Filling a cache of ${nodeCount} znodes of ${DATA_BYTES} B`, found);
+  report(`Filling a cache of ${nodeCount} znodes of ${DATA_BYTES} B`, 'cache', found);
 }
 
 /** Creates `nodeCount` znodes, including `root`, in two levels below it. */
@@ -199,7 +200,11 @@ async function serverCounts(): Promise<Pick<Cost, 'syncCount' | 'requestCount' |
 }
 
 /** Prints a table of Okapi's figures beside those of each other client. */
-function report(title: string, found: ReadonlyMap<string, readonly Figures[]>): void {
+function report(title: string, key: string, found: ReadonlyMap<string, readonly Figures[]>): void {
+  for (const [name, rounds] of found) {
+    for (const [label, value] of rounds.flatMap((it) => Object.entries(it)))
+      record([name, key, label], value);
+  }
   const labels = Object.keys([...found.values()][0]?.[0] ?? {});
   const column = (name: string, label: string): number[] =>
     (found.get(name) ?? []).map((figures) => figures[label] ?? Number.NaN);

@@ -27,14 +27,21 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { selectCases } from '../../cli/bench/cases.ts';
+import { FIGURE_NAMES, type Figures } from '../../cli/bench/figures.ts';
 import { findServerProcess } from '../../cli/bench/io/server-process.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { until } from '../support/until.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
 import { BenchEnsemble } from './failover/bench-ensemble.ts';
+import { isRecording, record } from './samples.ts';
 import { DIGEST_LOGIN, prepareTls } from './throughput/security.ts';
-import { type CaseRounds, type ServerRound, serialTables } from './throughput/serial-threads.ts';
+import {
+  type CaseRounds,
+  recordSerial,
+  type ServerRound,
+  serialTables,
+} from './throughput/serial-threads.ts';
 
 type Config = Readonly<Record<string, string>>;
 /** A standalone server, or the leader of an ensemble. */
@@ -87,8 +94,24 @@ async function compareTwo(): Promise<void> {
     await start(other, 'second', otherConfig),
   ];
   await warmUp(targets, WARM_UP_CASES, '2');
-  await bench(targets, positionals, 'inherit');
+  if (isRecording()) recordRows(await bench(targets, [...positionals, '--json'], 'pipe'));
+  else await bench(targets, positionals, 'inherit');
   await Promise.all(targets.map((target) => target.stop()));
+}
+
+/** Records the rounds in the output of `okapi bench --json`. */
+function recordRows(out: string): void {
+  // The first line is the plan.
+  for (const line of out.trim().split('\n').slice(1)) {
+    const row: { case: string; servers: { rounds: Figures[] }[] } = JSON.parse(line);
+    for (const [i, { rounds }] of row.servers.entries()) {
+      for (const [figure, value] of rounds.flatMap((it) =>
+        FIGURE_NAMES.map((name) => [name, it[name]] as const),
+      )) {
+        if (value !== null) record([[OKAPI, other][i]!.name, row.case, figure], value);
+      }
+    }
+  }
 }
 
 async function compareSerialThreads(): Promise<void> {
@@ -118,6 +141,7 @@ async function compareSerialThreads(): Promise<void> {
     results.push({ name, servers });
   }
   const titles = [other.name, ...['0', socketThreads].map((it) => `Okapi, socketThreads=${it}`)];
+  recordSerial(titles, results);
   process.stdout.write(serialTables(titles, results));
   await Promise.all(targets.map((target) => target.stop()));
 }

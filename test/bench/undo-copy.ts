@@ -2,10 +2,10 @@
  * Copies, deletes and restores a large subtree on the busy ensemble: time, peak memory of the
  * command, and the longest wait of other clients, which read and write on each member.
  *
- *   npm run bench:undo -- [znodes ...] [--fan 1000] [--load 0.02]      default: 100000 1000000
+ *   npm run bench:undo -- --nodes 100000,1000000 --fan 1000 --load 0.02 --quiet-seconds 20
  *
  * A znode has a name of 40 characters and 100 B of data. Every tenth has a version, and each parent
- * a counter beyond its children.
+ * a counter beyond its children. Each of `--rounds` has a new ensemble.
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -14,13 +14,19 @@ import { parseArgs, promisify } from 'node:util';
 import { connect, type MultiOp, type OkapiClient } from '../../client/index.ts';
 import { BusyEnsemble } from '../soak/busy-ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
+import { record } from './samples.ts';
 
 const REPORT = `data:text/javascript,process.on('exit',()=>console.error(JSON.stringify(process.resourceUsage())))`;
 const PROBE_PAUSE_MS = 10;
 
-const { values, positionals } = parseArgs({
-  options: { fan: { type: 'string', default: '1000' }, load: { type: 'string', default: '0.02' } },
-  allowPositionals: true,
+const { values } = parseArgs({
+  options: {
+    nodes: { type: 'string', default: '100000,1000000' },
+    fan: { type: 'string', default: '1000' },
+    load: { type: 'string', default: '0.02' },
+    rounds: { type: 'string', default: '1' },
+    'quiet-seconds': { type: 'string', default: '20' },
+  },
 });
 const fan = Number(values.fan);
 
@@ -76,6 +82,9 @@ async function measure(busy: BusyEnsemble, probes: OkapiClient[], count: number)
     const { stdout, stderr } = await run;
     const { maxRSS, userCPUTime, systemCPUTime } = JSON.parse(stderr.trim().split('\n').at(-1)!);
     const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+    record([name, 'time'], (performance.now() - startMs) / 1000);
+    record([name, 'memory'], maxRSS * 1.024e-3);
+    record([name, 'wait'], waitMs);
     const cpu = ((userCPUTime + systemCPUTime) / 1e6).toFixed(1);
     process.stdout.write(
       `  ${name.padEnd(12)} ${seconds} s, ${cpu} s CPU, peak ${Math.round(maxRSS * 1.024e-3)} MB, longest wait ${waitMs} ms\n`,
@@ -84,8 +93,11 @@ async function measure(busy: BusyEnsemble, probes: OkapiClient[], count: number)
   };
   await probes[0]!.create('/probe');
   await fill(probes[0]!, count);
+  const quietSeconds = Number(values['quiet-seconds']);
+  const quietMs = await longestWait(probes, delay(1000 * quietSeconds));
+  record(['none', 'wait'], quietMs);
   process.stdout.write(
-    `${count} znodes; longest wait in 20 s without a command: ${await longestWait(probes, delay(20_000))} ms\n`,
+    `${count} znodes; longest wait in ${quietSeconds} s without a command: ${quietMs} ms\n`,
   );
   await okapi('cp -r', 'cp -r /app /copy');
   const [, hint] = /to undo: okapi (.*)/.exec(await okapi('rm -r', 'rm -r /app'))!;
@@ -95,7 +107,8 @@ async function measure(busy: BusyEnsemble, probes: OkapiClient[], count: number)
   assert.equal(await okapi('diff', 'diff --counters /app /copy'), '');
 }
 
-for (const count of positionals.length > 0 ? positionals.map(Number) : [1e5, 1e6]) {
+const counts = values.nodes.split(',').map(Number);
+for (const count of counts.flatMap((it) => new Array<number>(Number(values.rounds)).fill(it))) {
   // The soak keeps only short logs.
   const config = { 'history.retainSizeInKb': '4194304' };
   const busy = await BusyEnsemble.start({ load: Number(values.load), incidents: [], config });

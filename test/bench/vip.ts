@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util';
 import { median } from '../../cli/bench/figures.ts';
 import { textTable } from '../../cli/output/text-table.ts';
 import type { Surroundings } from '../fault/vip/address-network.ts';
+import { record } from './samples.ts';
 import { Contestant } from './vip/contestant.ts';
 import type { Change } from './vip/holder-log.ts';
 
@@ -102,7 +103,7 @@ function shown(changes: readonly Change[], time: Fault['time']): string {
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
-    // A part of a fault's name.
+    // Parts of the names of faults, with commas between them.
     fault: { type: 'string', default: '' },
   },
 });
@@ -121,7 +122,9 @@ async function main(): Promise<void> {
   const okapi = await Contestant.start('okapi vip', surroundings);
   const keepalived = await Contestant.start('keepalived', surroundings);
   if (okapi === null || keepalived === null) return;
-  const faults = FAULTS.filter((fault) => fault.name.includes(values.fault));
+  const faults = FAULTS.filter((fault) =>
+    values.fault.split(',').some((it) => fault.name.includes(it)),
+  );
   const rows: string[][] = [['the holder is', 'okapi vip', 'keepalived', 'goal']];
   for (const { name, time, atMostMs, happen, mend, prepare } of faults) {
     const changes = new Map<Contestant, Change[]>([
@@ -133,6 +136,9 @@ async function main(): Promise<void> {
         prepare?.(it);
         const change = await it.log.measure('a', 'b', () => happen(it));
         all.push(change);
+        record([it.name, name, 'silent'], change.silentMs);
+        record([it.name, name, 'both answer'], Number(change.bothMs > OVERLAP_MS));
+        record([it.name, name, 'moves'], Number(change.takenMs !== null));
         say(`${it.name}, ${name}, round ${round}: ${JSON.stringify(change)}`);
         await mend(it);
         await it.log.untilSettled('a');

@@ -1,5 +1,6 @@
 import { median } from '../../../cli/bench/figures.ts';
 import type { ThreadFigures } from '../../../cli/bench/thread-figures.ts';
+import { record } from '../samples.ts';
 
 /** What `okapi bench --json` prints of a server in a case. */
 export type ServerRound = {
@@ -22,7 +23,7 @@ export type CaseRounds = {
 const APACHE_SERIAL =
   /^(SyncThread|ProcessThread|RequestThrottle|CommitProcessor|QuorumPeer|LearnerHandler|Sender-)/;
 
-/** Returns tables in Markdown: the serial threads, and what an estimate for more cores needs. */
+/** Returns tables in Markdown: the serial threads, the other threads, and the throughput. */
 export function serialTables(titles: readonly string[], cases: readonly CaseRounds[]): string {
   const table = (heading: string, cell: (rounds: readonly ServerRound[]) => string): string =>
     [
@@ -42,18 +43,42 @@ export function serialTables(titles: readonly string[], cases: readonly CaseRoun
   ].join('\n');
 }
 
+/** Records the CPU time of the busiest serial thread, the busiest other one, and all threads. */
+export function recordSerial(titles: readonly string[], cases: readonly CaseRounds[]): void {
+  for (const { name, servers } of cases) {
+    for (const [i, rounds] of servers.entries()) {
+      const figures = {
+        serial: busiest(rounds, isSerial)?.values ?? [],
+        other: busiest(rounds, (it) => !isSerial(it))?.values ?? [],
+        all: rounds.flatMap((it) => it.cpuMicrosPerOp ?? []),
+      };
+      for (const [figure, values] of Object.entries(figures)) {
+        for (const value of values) record([titles[i]!, name, figure], value);
+      }
+    }
+  }
+}
+
 function isSerial({ isMain, name }: ThreadFigures): boolean {
   return isMain || APACHE_SERIAL.test(name);
 }
 
-/** Formats the thread with the highest median among those that `isWanted` selects. */
 function busiestText(
   rounds: readonly ServerRound[],
   isWanted: (thread: ThreadFigures) => boolean,
 ): string {
+  const thread = busiest(rounds, isWanted);
+  return thread === undefined ? '–' : `${rangeText(thread.values)}, ${thread.name}`;
+}
+
+/** Returns the thread with the highest median among those that `isWanted` selects. */
+function busiest(
+  rounds: readonly ServerRound[],
+  isWanted: (thread: ThreadFigures) => boolean,
+): { readonly name: string; readonly values: readonly number[] } | undefined {
   const measured = rounds.filter(({ threadsUnavailable }) => threadsUnavailable === null);
   const wanted = measured.flatMap(({ threads }) => threads).filter(isWanted);
-  const [busiest] = wanted
+  return wanted
     .map(({ id, name }) => ({
       name,
       // A round lists no thread that was idle in it.
@@ -61,8 +86,7 @@ function busiestText(
         ({ threads }) => threads.find((it) => it.id === id)?.cpuMicrosPerOp ?? 0,
       ),
     }))
-    .sort((a, b) => median(b.values) - median(a.values));
-  return busiest === undefined ? '–' : `${rangeText(busiest.values)}, ${busiest.name}`;
+    .sort((a, b) => median(b.values) - median(a.values))[0];
 }
 
 /** Formats the median with the lowest and the highest value. */

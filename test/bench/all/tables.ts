@@ -1,0 +1,335 @@
+import { median } from '../../../cli/bench/figures.ts';
+import { apacheHeapMb } from '../at-size/servers.ts';
+import { PUBLISHED_STEPS } from '../long-steps/published.ts';
+import { spread } from './markdown.ts';
+import type { Results } from './results.ts';
+import { GROWTH_NODES, type SectionName } from './sections.ts';
+
+/** Returns the values of the rounds, by the parts of the name that was given to `record`. */
+export type Lookup = (section: SectionName, ...name: readonly string[]) => readonly number[];
+type Rows = readonly (readonly string[])[];
+
+/** A table between two markers of a page. */
+export type Block = {
+  /** The sections whose commands stand above it. */
+  readonly sections: readonly SectionName[];
+  /** Returns the rows, the head first. A cell whose section is missing says so. */
+  readonly rows: (of: Lookup, results: Results) => Rows;
+};
+
+const OKAPI = 'Okapi';
+const APACHE = 'Apache ZooKeeper';
+const SERVERS = [OKAPI, APACHE] as const;
+const NOT_MEASURED = 'not measured';
+
+function cell(values: readonly number[], unit = '', factor = 1): string {
+  if (values.length === 0) return NOT_MEASURED;
+  return spread(
+    values.map((value) => value * factor),
+    unit,
+  );
+}
+
+/** Returns the cells of Okapi and of Apache ZooKeeper. */
+function both(
+  of: Lookup,
+  section: SectionName,
+  name: readonly string[],
+  unit = '',
+  factor = 1,
+): string[] {
+  return SERVERS.map((server) => cell(of(section, server, ...name), unit, factor));
+}
+
+const CASE_LABELS: Readonly<Record<string, string>> = {
+  'mixed-64x1': '90 % get, 64×1',
+  bulk: 'create 50,000 by multis of 50',
+  watches: 'events to 1,000 watchers of a znode',
+  sessions: 'sessions opened and closed, 32 at a time',
+  children: 'list 10,000 children, 16×1',
+  greedy: 'one client with 1,000 setData in flight',
+  'greedy: get': 'get 1×1 beside that client',
+  'greedy: set': 'set 1×1 beside that client',
+};
+
+function caseLabel(name: string): string {
+  return CASE_LABELS[name] ?? name.replace(/-(\d+)x/, ' $1×');
+}
+
+function throughput(section: SectionName, cases: readonly string[]): Block {
+  const rows = (of: Lookup): Rows => {
+    // What disturbs a round usually disturbs both servers.
+    const ratio = (...name: readonly string[]): string => {
+      const [own, other] = [of(section, OKAPI, ...name), of(section, APACHE, ...name)];
+      return cell(own.map((value, round) => value / other[round]!));
+    };
+    return [
+      [
+        'Case',
+        'Okapi, op/s',
+        'Apache, op/s',
+        'Ratio',
+        'Okapi, p99 in ms',
+        'Apache, p99 in ms',
+        'CPU for each operation, ratio',
+      ],
+      ...cases.map((name) => [
+        caseLabel(name),
+        ...both(of, section, [name, 'opsPerSecond']),
+        ratio(name, 'opsPerSecond'),
+        ...both(of, section, [name, 'p99Ms']),
+        // The server's CPU time is attributed to the first row of a case.
+        name.includes(':') ? '–' : ratio(name, 'cpuMicrosPerOp'),
+      ]),
+    ];
+  };
+  return { sections: [section], rows };
+}
+
+/** Rows of a table of growth: label, name of the samples, unit. */
+function growth(figures: readonly (readonly [string, string, string])[]): Block {
+  const sizes = GROWTH_NODES.map((nodes) => `${nodes / 1e6} million`);
+  const rows = (of: Lookup): Rows => [
+    [
+      '',
+      ...['Okapi', 'Apache'].flatMap((server) => [
+        ...sizes.map((it) => `${server}, ${it}`),
+        'Factor',
+      ]),
+    ],
+    ...figures.map(([label, name, unit]) => [
+      label,
+      ...SERVERS.flatMap((server) => {
+        const [small, large] = [
+          of('growth-small', server, name),
+          of(server === OKAPI ? 'growth-okapi' : 'growth-apache', server, name),
+        ];
+        const factor = median(large) / median(small);
+        return [
+          cell(small, unit),
+          cell(large, unit),
+          Number.isNaN(factor) ? '–' : factor.toFixed(1),
+        ];
+      }),
+    ]),
+  ];
+  return { sections: ['growth-small', 'growth-okapi', 'growth-apache'], rows };
+}
+
+function vipCell(of: Lookup, program: string, fault: string): string {
+  const roundsWith = (what: string): number =>
+    of('vip', program, fault, what).filter((it) => it === 1).length;
+  const silent = of('vip', program, fault, 'silent');
+  const [stuck, doubled] = [silent.length - roundsWith('moves'), roundsWith('both answer')];
+  if (stuck > 0) return `the address did not move in ${stuck} of ${silent.length} rounds`;
+  const after =
+    doubled > 0 ? `; then both machines answer, in ${doubled} of ${silent.length} rounds` : '';
+  return cell(silent, 'ms') + after;
+}
+
+const LOCK_CLIENTS = ['Okapi', 'Curator', 'kazoo'];
+
+/** The tables of docs/performance.md, by the names of their markers. */
+export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
+  setting: {
+    sections: [],
+    rows: (_, { setting }) => [
+      ['Commit', `\`${setting.commit.slice(0, 8)}\``],
+      ['Node.js', setting.node],
+      ['Apache ZooKeeper', setting.apache],
+      ['Java', setting.java],
+      [
+        'Heap of Java',
+        `\`-Xmx${apacheHeapMb(0)}m\`; with ${GROWTH_NODES[1] / 1e6} million znodes \`-Xmx${apacheHeapMb(GROWTH_NODES[1])}m\``,
+      ],
+      ['Machine', setting.processor],
+      ['File system', setting.fileSystem],
+    ],
+  },
+  throughput: throughput('throughput', [
+    ...['get-1x1', 'get-64x1', 'get-16x32', 'set-1x1', 'set-64x1', 'set-16x32'],
+    'create-64x1',
+    ...Object.keys(CASE_LABELS),
+  ]),
+  'long-data': throughput('long-data', ['get-64x1', 'set-64x1']),
+  tls: throughput('tls', ['get-64x1', 'get-16x32', 'set-64x1']),
+  ensemble: throughput('ensemble', ['get-64x1', 'set-64x1', 'set-16x32']),
+  serial: {
+    sections: ['serial'],
+    rows: (of) => {
+      const cases = ['get-64x1', 'set-64x1'];
+      const row = (label: string, server: string, figure: string): string[] => [
+        label,
+        ...cases.map((name) => cell(of('serial', server, name, figure))),
+      ];
+      return [
+        ['CPU time for each operation, µs', ...cases.map(caseLabel)],
+        row("Apache's busiest serial thread", APACHE, 'serial'),
+        row("Okapi's main thread, `socketThreads=0`", 'Okapi, socketThreads=0', 'serial'),
+        row("Okapi's main thread, `socketThreads=1`", 'Okapi, socketThreads=1', 'serial'),
+        row('That socket thread', 'Okapi, socketThreads=1', 'other'),
+        row('All threads of Apache', APACHE, 'all'),
+        row('All threads of Okapi, `socketThreads=1`', 'Okapi, socketThreads=1', 'all'),
+      ];
+    },
+  },
+  start: {
+    sections: ['start', 'idle'],
+    rows: (of) => [
+      ['', 'Okapi', 'Apache'],
+      ['Process start to first read, without data', ...both(of, 'start', [], 's', 1e-3)],
+      [
+        'Memory for each of 10,000 idle sessions, with uncollected garbage',
+        ...both(of, 'idle', [], 'kB', 1e-3),
+      ],
+    ],
+  },
+  growth: growth([
+    ['Process start to first read', 'start', 's'],
+    ['Memory after that start', 'memory', 'MB'],
+    ['Catch-up of an empty member', 'catch-up', 's'],
+    ['Longest read while the tree is filled', 'fill, longest read', 'ms'],
+    ['Longest write while the tree is filled', 'fill, longest write', 'ms'],
+    ['Longest read while the tree is saved', 'save, longest read', 'ms'],
+    ['Longest write while the tree is saved', 'save, longest write', 'ms'],
+    ['Longest read during the catch-up', 'catch-up, longest read', 'ms'],
+    ['Longest write during the catch-up', 'catch-up, longest write', 'ms'],
+  ]),
+  leader: {
+    sections: ['kill', 'freeze', 'handover'],
+    rows: (of) => [
+      ['', 'Okapi', 'Apache'],
+      ['SIGKILL of the leader', ...both(of, 'kill', [], 'ms')],
+      ['SIGSTOP of the leader', ...both(of, 'freeze', [], 's', 1e-3)],
+      [
+        "`okapi handover`; Apache's leader must be restarted",
+        ...both(of, 'handover', ['another leader'], 'ms'),
+      ],
+      ['Restart of the leader', ...both(of, 'handover', ['restart of the leader'], 'ms')],
+      [
+        'Restart of all servers, one at a time',
+        ...both(of, 'handover', ['restart of all three'], 'ms'),
+      ],
+    ],
+  },
+  steps: {
+    sections: ['steps'],
+    rows: (of) => [
+      ['Work', 'Longest read of another client'],
+      ...Object.entries(PUBLISHED_STEPS).map(([name, label]) => [
+        label,
+        cell(of('steps', name), 'ms'),
+      ]),
+    ],
+  },
+  clickhouse: {
+    sections: ['clickhouse'],
+    rows: (of) => {
+      const servers = ['Okapi with the key', 'Okapi without it', APACHE];
+      const row = (label: string, query: string): string[] => [
+        label,
+        ...servers.map((server) => cell(of('clickhouse', server, query), 'ms')),
+      ];
+      return [
+        ['Query', ...servers],
+        row('insert 12,000 rows into a KeeperMap', 'insert'),
+        row('scan them', 'scan'),
+        row('drop a KeeperMap of 10,000 rows', 'drop'),
+        row('drop a replicated table with 10,000 znodes', 'dropReplicated'),
+      ];
+    },
+  },
+  undo: {
+    sections: ['undo'],
+    rows: (of) => {
+      const row = (label: string, name: string): string[] => [
+        label,
+        cell(of('undo', name, 'time'), 's'),
+        cell(of('undo', name, 'memory'), 'MB'),
+        cell(of('undo', name, 'wait'), 'ms'),
+      ];
+      return [
+        ['Command', 'Time', 'Peak memory of the command', 'Longest wait of another client'],
+        ['none', '', '', cell(of('undo', 'none', 'wait'), 'ms')],
+        row('`cp -r`', 'cp -r'),
+        row('`rm -r`', 'rm -r'),
+        row('the `undo` that `rm -r` prints', 'printed undo'),
+        row('a plain `undo`, which first finds the row', 'plain undo'),
+      ];
+    },
+  },
+  lock: {
+    sections: ['lock'],
+    rows: (of) => {
+      const rows = (label: string, name: string, unit = '', factor = 1): Rows =>
+        ['2', '100'].map((count) => [
+          `${label}, ${count} contenders`,
+          ...LOCK_CLIENTS.map((client) => cell(of('lock', client, count, name), unit, factor)),
+        ]);
+      return [
+        ['Hand-overs of a lock', "Okapi's client", 'Curator', 'kazoo'],
+        ...rows('In a second', 'hand-overs (1/s)'),
+        ...rows('CPU time of the client for each', 'CPU time of the client (µs)', 'µs'),
+        ...rows('Traffic for each', 'requests and replies (B)', 'kB', 1e-3),
+      ];
+    },
+  },
+  cache: {
+    sections: ['cache'],
+    rows: (of) => {
+      const row = (label: string, name: string, unit: string): string[] => [
+        label,
+        ...['Okapi', 'Curator'].map((client) => cell(of('cache', client, 'cache', name), unit)),
+      ];
+      return [
+        ['A cache of 100,000 znodes of 100 B', '`TreeCache`', '`CuratorCache`'],
+        row('Time to fill it', 'time (ms)', 'ms'),
+        row('Heap after a collection', 'growth of the heap after a collection (MB)', 'MB'),
+        row('Growth of RSS', 'growth of RSS (MB)', 'MB'),
+      ];
+    },
+  },
+  vip: {
+    sections: ['vip'],
+    rows: (of) => {
+      const row = (label: string, fault: string): string[] => [
+        label,
+        ...['okapi vip', 'keepalived'].map((it) => vipCell(of, it, `${fault}: nobody answers`)),
+      ];
+      return [
+        ['What happens to the holder', '`okapi vip`', 'keepalived'],
+        row('stopped in order', 'stopped in order'),
+        row('cable disconnected', 'cable disconnected'),
+        row('SIGKILL of the process', 'SIGKILL'),
+      ];
+    },
+  },
+};
+
+/** The table of README.md. */
+export const README_BLOCKS: Readonly<Record<string, Block>> = {
+  figures: {
+    sections: [],
+    rows: (of) => [
+      ['Median (lowest–highest)', ...SERVERS],
+      [
+        'Reads a second: one server, 64 clients with one request each',
+        ...both(of, 'throughput', ['get-64x1', 'opsPerSecond']),
+      ],
+      ['Writes a second: the same', ...both(of, 'throughput', ['set-64x1', 'opsPerSecond'])],
+      [
+        'Writes a second: three servers on one machine',
+        ...both(of, 'ensemble', ['set-64x1', 'opsPerSecond']),
+      ],
+      ['Start without data', ...both(of, 'start', [], 's', 1e-3)],
+      ['Start with 1,000,000 znodes', ...both(of, 'growth-small', ['start'], 's')],
+      ['Memory with 1,000,000 znodes', ...both(of, 'growth-small', ['memory'], 'MB')],
+      ['Killed leader to next acknowledged write', ...both(of, 'kill', [], 'ms')],
+      [
+        'Idle clients of the other servers when the leader is killed',
+        'stay connected',
+        'are disconnected',
+      ],
+    ],
+  },
+};

@@ -1,5 +1,6 @@
 import { Fragment, type VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { childPath } from '../../lib/text/znode-path.ts';
 import type { ApiReach } from '../../znodes/api/api-types.ts';
 import type { ApiRows, UndoTarget } from '../../znodes/api/undo-types.ts';
 import { get } from '../api/client.ts';
@@ -321,7 +322,7 @@ function NoRows({ filter }: { readonly filter: Filter }): VNode {
           No changes {recursive ? 'in' : 'of'} <Name text={path} />
         </>
       }
-      {...(!isNarrowed && { command: ['create', `${path === '/' ? '' : path}/hello`, 'world'] })}
+      {...(!isNarrowed && { command: ['create', childPath(path, 'hello'), 'world'] })}
     >
       {isNarrowed ? (
         <button type="button" class="button" onClick={widen}>

@@ -23,21 +23,20 @@ export function sendHttp(options: HttpRequestOptions): Promise<IncomingMessage> 
   const { connect, method, path, body, silenceMs, signal } = options;
   const headers = { host: 'localhost', ...options.headers };
   return new Promise((resolve, reject) => {
-    const socket = connect();
     let reply: IncomingMessage | undefined;
-    const sent = request(
-      { method, path, headers, signal, createConnection: () => socket },
-      (message) => {
-        reply = message;
-        resolve(message);
-      },
-    );
-    // Without an agent, Node.js ignores the option `timeout` of a request.
-    if (silenceMs !== undefined) {
-      socket.setTimeout(silenceMs, () =>
+    // It is called after the headers were found valid. Otherwise, the socket would have no owner.
+    const createConnection = (): Socket => {
+      const socket = connect();
+      // Without an agent, Node.js ignores the option `timeout` of a request.
+      if (silenceMs === undefined) return socket;
+      return socket.setTimeout(silenceMs, () =>
         (reply ?? sent).destroy(new Error(`no reply within ${silenceMs / 1000} s`)),
       );
-    }
+    };
+    const sent = request({ method, path, headers, signal, createConnection }, (message) => {
+      reply = message;
+      resolve(message);
+    });
     sent.on('error', reject).end(body ?? undefined);
   });
 }

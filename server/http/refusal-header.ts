@@ -11,11 +11,17 @@ export function toRefusalHeader(code: RefusalCode, reason: string): Record<strin
   return { [HEADER]: String(new URLSearchParams({ code, reason })) };
 }
 
-/** Both parts are null in the replies of 0.2.0 and earlier. */
-export function readRefusalHeader(headers: Readonly<Record<string, unknown>> = {}): {
-  readonly code: string | null;
-  readonly reason: string | null;
-} {
-  const parts = new URLSearchParams(String(headers[HEADER] ?? ''));
-  return { code: parts.get('code'), reason: parts.get('reason') };
+/** Returns the parts of a refusal. Servers up to 0.2.0 have them only in the text. */
+export function readRefusal(reply: {
+  readonly headers?: Readonly<Record<string, unknown>>;
+  readonly text: string;
+}): { readonly code: RefusalCode; readonly reason: string } {
+  const parts = new URLSearchParams(String(reply.headers?.[HEADER] ?? ''));
+  const code = (parts.get('code') as RefusalCode | null) ?? codeOfEarlierRelease(reply.text);
+  return { code, reason: parts.get('reason') ?? reply.text.trim().split(/[;,]/)[0]! };
+}
+
+function codeOfEarlierRelease(text: string): RefusalCode {
+  if (text.includes('has no token and no super user')) return 'NO_ADMINISTRATOR';
+  return text.includes('needs authorization') ? 'NO_CREDENTIALS' : 'REFUSED';
 }

@@ -1,6 +1,7 @@
+import { childPath } from '../../lib/text/znode-path.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
-import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { parentPath } from '../../protocol/path.ts';
 import { encodePath, isSameBytes } from '../../protocol/path-bytes.ts';
 import { changeOpOf, type LoggedOp } from './block-reader.ts';
 import type { LogBlock } from './log-index.ts';
@@ -34,7 +35,7 @@ export function* aclParts(
     const inSameTxn = ops.findLast((it, at) => at < index && it.path === path);
     if (inSameTxn !== undefined) return inSameTxn.acl;
     // For the create of a child, only the ACL is searched for, and is remembered.
-    const child = { ...op, op: 'create', path: `${path === ROOT_PATH ? '' : path}/x` } as const;
+    const child = { ...op, op: 'create', path: childPath(path, 'x') } as const;
     return (await oldValues.before([child], []))?.get(path)?.value.acl ?? 'unknown';
   };
 

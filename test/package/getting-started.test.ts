@@ -13,15 +13,16 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { REPOSITORY, run } from './installation.ts';
 
 const PAGE_SERVERS = '127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183';
-/** Only turns a hang into a message. The installation builds Okapi, beside other tests. */
-const STEP_MS = 600_000;
+/** These only turn a hang into a message. The installation builds Okapi, beside other tests. */
+const COMMAND_MS = 800_000;
+const OUTPUT_MS = 120_000;
 
 /** What both terminals have printed. */
 class Screen extends EventEmitter {
   text = '';
 
-  async shows(pattern: RegExp, from = 0): Promise<RegExpExecArray> {
-    const signal = AbortSignal.timeout(STEP_MS);
+  async shows(pattern: RegExp, from = 0, limitMs = OUTPUT_MS): Promise<RegExpExecArray> {
+    const signal = AbortSignal.timeout(limitMs);
     for (;;) {
       const match = pattern.exec(this.text.slice(from));
       if (match !== null) return match;
@@ -104,7 +105,7 @@ test('each step of docs/getting-started.md prints what the page shows', async (t
             .replace('PID', found(/leader +process (\d+)/))
             .replace(PAGE_SERVERS, found(/serves clients at (\S+)/));
     second.stdin.write(`{\n${typed}} </dev/null; echo "step ${index}: $?"\n`);
-    const [, code] = await screen.shows(new RegExp(`step ${index}: (\\d+)\\n`), from);
+    const [, code] = await screen.shows(new RegExp(`step ${index}: (\\d+)\\n`), from, COMMAND_MS);
     // `okapi status` exits with 3 while a member is missing.
     const expected = found(/(SIGKILL)/) && block.endsWith('okapi status\n') ? '3' : '0';
     assert.equal(code, expected, screen.text);

@@ -1,3 +1,8 @@
+/**
+ * The file of `okapi export`: lines of JSON in UTF-8. A header, a line for each znode with parents
+ * first, and a last line whose absence shows that the file is cut off. Readers ignore unknown
+ * fields.
+ */
 import type { Counters } from '../tree/counters.ts';
 
 export const EXPORT_FORMAT = 'okapi-export';

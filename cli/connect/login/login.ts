@@ -78,7 +78,7 @@ export async function resolveLogin(sources: LoginSources, ports: LoginPorts): Pr
     authorization: async () => {
       for (const level of levels) {
         if (level.token !== null) return `Bearer ${await readToken(level.token, ports)}`;
-        if (level.auth === source && identity !== null) return `${identity.scheme} ${identity.id}`;
+        if (level.auth === source && identity !== null) return headerOf(identity);
       }
       // The server could not use the password, which SASL never sends.
       if (isSasl && sources.option('auth') !== null) {
@@ -229,4 +229,10 @@ function readFile(
       `cannot read ${file} (${origin}): ${error.message}; check its path and its permissions`,
     );
   });
+}
+
+/** A header has only Latin-1, so any other password is encoded. */
+function headerOf({ scheme, id }: Identity): string {
+  const isEncoded = scheme === 'digest' && /[\u0100-\uffff]/.test(id);
+  return isEncoded ? `Basic ${Buffer.from(id).toString('base64')}` : `${scheme} ${id}`;
 }

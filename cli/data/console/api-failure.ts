@@ -13,12 +13,13 @@ const GIVE_LOGIN = 'start okapi console with --auth, --keytab or --client-config
 /** The page of `okapi console` has no login, so these replace the remedies of a server. */
 const REMEDIES: Partial<Record<ApiErrorCode, string>> = {
   NO_AUTH: GIVE_LOGIN,
-  UNAUTHENTICATED: GIVE_LOGIN,
   LOGIN_REQUIRED: GIVE_LOGIN,
-  NOT_ADMINISTRATOR: GIVE_PROOF,
 };
 
-/** Replaces the remedy of an `ApiHidden` likewise. Servers of all releases send only its text. */
+/**
+ * Replaces other remedies likewise. Whether a login would help depends on the configuration of the
+ * server, which may be of an earlier release, and tells that only in this text.
+ */
 export function commandRemedy(remedy: string): string {
   if (!/^log in\b/i.test(remedy)) return remedy;
   return /token|super/.test(remedy) ? GIVE_PROOF : GIVE_LOGIN;
@@ -44,8 +45,9 @@ export async function* explainedLines<T>(lines: AsyncIterable<T>): AsyncGenerato
 
 function toApiError(error: unknown): unknown {
   if (error instanceof ApiError) {
-    const remedy = REMEDIES[error.problem.code];
-    return remedy === undefined ? error : ApiError.of({ ...error.problem, remedy });
+    const { code, remedy } = error.problem;
+    if (remedy === null) return error;
+    return ApiError.of({ ...error.problem, remedy: REMEDIES[code] ?? commandRemedy(remedy) });
   }
   if (error instanceof CommandError || error instanceof InvocationError) {
     return new ApiError('UNAVAILABLE', error.message);

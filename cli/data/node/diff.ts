@@ -110,8 +110,8 @@ async function run(args: Arguments, outer: Context): Promise<Exit> {
     if ((isOwn && (left === null || right === null)) || (hasKeeper && isSystemPath(entry.path)))
       continue;
     const behind = left && right ? behindParts(left, right) : [];
-    if (behind.length > 0) behindCount++;
     const change = changeOf(left, right, side, withCounters ? behind : []);
+    if (change === null && behind.length > 0) behindCount++;
     if (change === null) continue;
     differs = true;
     if (args.flag('json')) context.out.json(changeJson(change, side));

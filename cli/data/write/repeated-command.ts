@@ -1,6 +1,6 @@
 import { endpointToString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
-import { shellWord } from '../../../lib/text/shell-word.ts';
+import { pastedWord } from '../../../lib/text/shell-word.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Target } from '../../command/context.ts';
 
@@ -18,11 +18,6 @@ export function repeatedCommand(words: readonly string[], args: Arguments): stri
     return user === undefined ? [] : ['--auth', user];
   });
   return ['okapi', ...words, ...options].map(pastedWord).join(' ');
-}
-
-/** Returns a word of a shell command, with quotes only if it needs them. */
-export function pastedWord(word: string): string {
-  return /^[\w/.,:@=+-]+$/.test(word) ? word : shellWord(word);
 }
 
 /** Returns whether the server of the session has the API of `okapi undo`. */

@@ -6,7 +6,7 @@ import {
   type NoReport,
 } from '../../../server/ensemble/activity/member-survey.ts';
 import type { EnsembleHints } from '../../../server/ensemble/learned-ensemble.ts';
-import { readRefusalHeader } from '../../../server/http/refusal-header.ts';
+import { readRefusal } from '../../../server/http/refusal-header.ts';
 import type { HttpAnswer } from '../../command/context.ts';
 import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
@@ -68,8 +68,8 @@ async function askReport(
 }
 
 /** Turns the refusal of a server, which is written for any HTTP client, into options. */
-function remedyOf({ headers, text }: HttpAnswer): string {
-  const { code, reason } = readRefusalHeader(headers);
+function remedyOf(answer: HttpAnswer): string {
+  const { code, reason } = readRefusal(answer);
   if (code === 'NO_ADMINISTRATOR') return 'set http.tokenFile in zoo.cfg, and pass --token-file';
-  return code === 'NO_CREDENTIALS' ? GIVE_PROOF : `${reason ?? text.trim()}; ${GIVE_PROOF}`;
+  return code === 'NO_CREDENTIALS' ? GIVE_PROOF : `${reason}; ${GIVE_PROOF}`;
 }

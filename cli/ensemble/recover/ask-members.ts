@@ -46,6 +46,9 @@ export type Question = {
   readonly lost: ReadonlySet<ServerId>;
 };
 
+/** The absence of a server that may still serve elsewhere. */
+export const NO_ANSWER = 'does not answer';
+
 const UNTOLD = { position: null, isExact: false, vote: null, origin: null, members: null } as const;
 const NEEDS_NO_RECOVERY =
   'the ensemble has a quorum, and needs no recovery; start the other servers, or use okapi member replace';
@@ -107,7 +110,7 @@ async function askMember(
   }
   const told = result.kind === 'answered' ? answerIn(result.notification, id, place) : null;
   if (told?.isExact === true || client === null) {
-    return told ?? { ...UNTOLD, id, place, absence: 'does not answer' };
+    return told ?? { ...UNTOLD, id, place, absence: NO_ANSWER };
   }
   const other = await askClientPort({ ...client, tls: null }, ports);
   if (told === null) return { ...other, id, isExact: false };
@@ -173,7 +176,7 @@ export async function askClientPort(
     throw new CommandError(`${place} loads its data; run the command again when it has finished`);
   }
   const runs = answer.kind === 'notServing' || (answer.kind === 'serving' && answer.readOnly);
-  if (!runs) return { ...UNTOLD, id: null, place, absence: 'does not answer' };
+  if (!runs) return { ...UNTOLD, id: null, place, absence: NO_ANSWER };
   const text = (await machine.askWord(address, POSITION)) ?? '';
   const [, epoch, hex = ''] = /^epoch=(\d+)\nzxid=0x([0-9a-f]+)$/m.exec(text) ?? [];
   const zxid = int64FromHex(hex);

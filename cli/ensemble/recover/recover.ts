@@ -17,7 +17,7 @@ import { type DataSource, findDataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
 import { textTable, toCountText } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import { askMembers, type Question } from './ask-members.ts';
+import { askMembers, NO_ANSWER, type Question } from './ask-members.ts';
 import { type Loss, lossOf, serversText } from './loss.ts';
 import {
   CHANGEABLE,
@@ -215,7 +215,7 @@ function textOf(
   const why = hasLaterHistory
     ? 'a later history than theirs is known to have existed'
     : `${servers} could acknowledge writes without these survivors`;
-  const isUnasked = missing.some(({ why }) => why === 'does not answer');
+  const isUnasked = missing.some(({ why }) => why === NO_ANSWER);
   return [
     ...textTable([heading, ...rows], { right: [0, 2] }),
     ...missing.map(

@@ -1,4 +1,4 @@
-import { shellWord } from '../../../lib/text/shell-word.ts';
+import { pastedWord, shellWord } from '../../../lib/text/shell-word.ts';
 import type { TemporaryLayout, TemporaryServer } from './temporary-layout.ts';
 
 /** What the text says besides the layout. */
@@ -48,7 +48,7 @@ export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): re
     '',
     'Paste this into another terminal, to be the super user of these servers:',
     '',
-    `  export OKAPI_CLIENT_CONFIGURATION=${pasted(clientConfiguration)}`,
+    `  export OKAPI_CLIENT_CONFIGURATION=${pastedWord(clientConfiguration)}`,
     ...(overriding.length === 0 ? [] : [`  unset ${overriding.join(' ')}`]),
     ...(program === 'okapi' ? [] : [`  okapi() { ${program} "$@"; }`]),
     '',
@@ -70,10 +70,5 @@ export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): re
 
 /** Returns the command that starts a server of a temporary ensemble in the background. */
 export function startCommand({ configFile }: TemporaryServer): string {
-  return `okapi start ${pasted(configFile)}`;
-}
-
-/** Returns a text as a word of a shell, quoted only if it has to be. */
-export function pasted(text: string): string {
-  return /^[\w./@+-]+$/.test(text) ? text : shellWord(text);
+  return `okapi start ${pastedWord(configFile)}`;
 }

@@ -1,3 +1,4 @@
+import { childPath } from '../../../lib/text/znode-path.ts';
 import { equalInt64, INT64_ZERO, int64ToNumber } from '../../../protocol/int64.ts';
 import { parentPath } from '../../../protocol/path.ts';
 import { toHex } from '../../../znodes/api/api-json.ts';
@@ -85,7 +86,7 @@ async function readChildren(
   const contenders = contendersOf(names, list.stat?.cversion);
   const sequential = new Set(contenders.map(({ name }) => name));
   const others = names.filter((name) => !sequential.has(name)).sort();
-  const pathOf = (name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
+  const pathOf = (name: string): string => childPath(parent, name);
   const examined = [...sequential, ...others].slice(0, MAX_CHILDREN);
   const read = await readOwnerships(tree, examined.map(pathOf));
   const stats = new Map(examined.map((name, at) => [name, read[at]!]));

@@ -8,7 +8,7 @@ import type { ServerAccess } from '../../tls/io/server-access.ts';
 
 const QUESTION_TIMEOUT_MS = 30_000;
 /** A hand-over can wait for an election, and the end of a session for its lease. */
-const ACTION_TIMEOUT_MS = 120_000;
+const ACTION_TIMEOUT_MS = 600_000;
 
 type HttpQuestion = {
   readonly method: string;

@@ -8,6 +8,7 @@ import type { NodeStat } from '../../../../client/node-stat.ts';
 import { isFinal, type OkapiClient } from '../../../../client/okapi-client.ts';
 import { isZkError } from '../../../../client/zk-error.ts';
 import { isGzip, openGzip } from '../../../../lib/gzip-value.ts';
+import { pastedWord } from '../../../../lib/text/shell-word.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { equalInt64 } from '../../../../protocol/int64.ts';
 import { nameOf } from '../../../../protocol/path.ts';
@@ -21,7 +22,7 @@ import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
 import { lineText } from '../../../output/value-text.ts';
 import { statJson } from '../../node/stat-text.ts';
 import { editedData } from '../edited-data.ts';
-import { pastedWord, repeatedCommand } from '../repeated-command.ts';
+import { repeatedCommand } from '../repeated-command.ts';
 import { BROKEN_JSON, breaksJson } from '../warnings.ts';
 
 export const edit: Command = {

@@ -1,9 +1,10 @@
 import path from 'node:path';
+import { pastedWord } from '../../../../lib/text/shell-word.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Environment } from '../../../command/environment.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
 import { MAX_MEMBERS } from '../temporary-layout.ts';
-import { pasted, startCommand, welcomeLines } from '../temporary-text.ts';
+import { startCommand, welcomeLines } from '../temporary-text.ts';
 import { type MemberState, TemporaryEnsemble } from './temporary-ensemble.ts';
 
 const DEFAULT_PORT = 2181;
@@ -61,7 +62,7 @@ export async function runTemporary(args: Arguments, environment: Environment): P
   const program =
     path.basename(main) === 'okapi' && !main.includes('/node_modules/.bin/')
       ? 'okapi'
-      : [process.execPath, main].map(pasted).join(' ');
+      : [process.execPath, main].map(pastedWord).join(' ');
   const overriding = OVERRIDING_VARIABLES.filter((name) => environment.environmentVariable(name));
   const hasConsole = ![...args.systemProperties].some(([key, value]) =>
     /^(zookeeper\.)?http\.(console|enabled)=false$/i.test(`${key}=${value}`),

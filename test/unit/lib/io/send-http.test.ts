@@ -23,3 +23,9 @@ for (const [when, sent] of [
     await assert.rejects(reply.then(text), /no reply within 0.05 s/);
   });
 }
+
+test('a header that cannot be sent opens no connection', async () => {
+  const headers = { authorization: '€' };
+  const reply = sendHttp({ connect: () => assert.fail('connected'), path: '/', headers });
+  await assert.rejects(reply, { code: 'ERR_INVALID_CHAR' });
+});

@@ -64,6 +64,7 @@ test('options have precedence over variables, and variables over the file', asyn
     [{ options: { auth: 'digest:bob:' }, typed: 'x' }, 'bob:', 'digest bob:'],
     [{ options: { auth: 'digest:bob' } }, 'bob', 'digest bob'],
     [{ options: { auth: 'ip:any' }, typed: 'x' }, 'any', 'ip any'],
+    [{ options: { auth: 'digest:a:€' } }, 'a:€', 'Basic YTrigqw='],
   ];
   for (const [given, id, header] of table) {
     const found = await login(given);

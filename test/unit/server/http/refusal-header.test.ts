@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readRefusal, toRefusalHeader } from '../../../../server/http/refusal-header.ts';
+
+test('a refusal is read from its header, whatever its text says', () => {
+  const headers = toRefusalHeader('REFUSED', 'the scheme ü; is not enabled');
+  assert.deepEqual(readRefusal({ headers, text: 'this request needs authorization' }), {
+    code: 'REFUSED',
+    reason: 'the scheme ü; is not enabled',
+  });
+});
+
+test('the refusals of 0.2.0 are read from their text', () => {
+  for (const [code, reason, remedy] of [
+    ['NO_CREDENTIALS', 'this request needs authorization', 'authorize with the token'],
+    ['NO_ADMINISTRATOR', 'the token is invalid', 'the server has no token and no super user: set'],
+    ['REFUSED', 'the token is invalid', 'authorize with the token'],
+  ]) {
+    assert.deepEqual(readRefusal({ text: `${reason}; ${remedy}\n` }), { code, reason });
+  }
+});

@@ -19,9 +19,9 @@ export const vipMove: Command = {
     name: 'vip move',
     description:
       'Moves the addresses of an instance or a sync group to another machine, and waits until it ' +
-      'holds them. Nobody answers for about a tenth of a second. They stay there until that machine ' +
-      'stops, fails or loses points by a check. A machine that is down or in state fault gets ' +
-      'nothing: then the holder keeps them, and the exit code is 1.',
+      'holds them. They stay there until that machine stops, fails or loses points by a check. ' +
+      'During the move, nobody answers for about a tenth of a second. If that machine is down ' +
+      'or in state fault, the holder keeps the addresses, and the exit code is 1.',
     operands: [{ name: 'name', describe: 'an instance, a sync group, or one of their addresses' }],
     options: [
       {

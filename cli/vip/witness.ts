@@ -48,8 +48,10 @@ export const vipWitness: Command = {
       `A firewall must admit TCP ${QUORUM_PORT} and ${ELECTION_PORT} among the three, and TCP ${CLIENT_PORT} (with TLS: ` +
       `${SECURE_CLIENT_PORT}) from the two machines to all three. on_ensemble_loss ask_peers needs UDP ` +
       `${PEER_PORT} between the two.\n\n` +
-      'The witness has the highest number and so becomes the leader. The loss of one of the other ' +
-      'two then needs no election. Okapi must be installed in the same place on all three.\n\n' +
+      'This witness is a full server with data, unlike one that the key witness of zoo.cfg ' +
+      'names. It has the highest id, so it wins an election among servers with equal data. ' +
+      'While it leads, the loss of one of the other two needs no election. Okapi must be ' +
+      'installed in the same place on all three.\n\n' +
       'With --client-configuration, all connections use TLS, also those between the servers. Each ' +
       'machine needs that file, its own key store with a certificate for its host, and the trust ' +
       'store, all in the same places. The user okapi must be able to read the stores.',

@@ -18,17 +18,18 @@ others, and \`okapi <command> --help\` describes one. In a clone without \`npm l
 | 2 | the command line or the configuration is invalid |
 
 Commands that read files accept those of Apache ZooKeeper 3.4 to 3.9 and those of Okapi, also while
-a server runs. Commands on znodes work with any ZooKeeper server, and wait for up to 10 s while the
-ensemble elects a leader. With \`--json\` a command prints one JSON object a line. An argument that
-begins with a dash stands after \`--\`.
+a server runs. Commands on znodes work with any ZooKeeper server, but \`watch\` needs 3.6 or later.
+They wait for up to 10 s while the ensemble elects a leader. With \`--json\` a command prints one JSON
+object a line. An argument that begins with a dash stands after \`--\`.
 
 \`okapi server\` has [further exit codes](operations.md#signals-and-exit-codes).
 
 ## The same in all commands
 
 - **Servers** are named by \`-s\` (\`--server\`), else by \`OKAPI_SERVER\`, else by the client
-  configuration; the default is \`localhost:2181\`. \`cp\` and \`diff\` take a path on another ensemble
-  as \`zk2:2181/app\` or \`zk://zk2/app\`, and log in there in the same way.
+  configuration; the default is \`localhost:2181\`. \`cp\`, \`mv\` and \`diff\` take a path on another
+  ensemble as \`zk2:2181/app\` or \`zk://zk2/app\`. They send your login there only with
+  \`--same-login\`; \`--to-auth\` gives another one.
 - **Times** are an age (\`90s\`, \`1h30m\`, \`2d\`), a local time (\`14:05\`, \`"yesterday 14:05"\`), ISO 8601
   (local unless it has a zone), milliseconds since 1970, or a zxid with \`0x\`.
 - **Short options** can be grouped, as in \`ls -lR\`.
@@ -36,7 +37,8 @@ begins with a dash stands after \`--\`.
   characters and marks that reorder text are escaped, as in \`\\u001b\`. **A pipe** gets plain lines,
   times in UTC, and from \`get\` the exact bytes.
 - **Walks** over a subtree keep up to 500 requests in flight. They skip znodes that are deleted
-  meanwhile. If a znode may not be read, they name it, continue, and end with exit code 1.
+  meanwhile. If a znode may not be read, \`find\`, \`du\` and the other reading commands name it,
+  continue, and end with exit code 1.
 - \`okapi completion\` lets bash, zsh and fish complete commands, options and paths.
 
 ## Logging in

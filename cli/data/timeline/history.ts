@@ -30,10 +30,12 @@ export const history: Command = {
     name: 'history',
     description:
       'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
-      'recursive delete or change of ACLs is one row. On a terminal, repeated changes of a znode by ' +
-      'one session are folded. The last line says how far back the logs reach.\n\n' +
-      'An old value needs READ permission in its own ACL and in all later ones. ' +
-      'Authors, and more than history.retainHours, need an administrator, or --from. A digest user is only what the client has claimed.',
+      'recursive delete or change of ACLs is one row. On a terminal, repeated changes of a ' +
+      'znode by one session are folded. The last line says how far back the logs reach.\n\n' +
+      'To see an old value, you need READ permission in both the ACL of that time and the ' +
+      'current ACL. An ACL in between can hide the value, too. Authors, and changes older ' +
+      'than history.retainHours, are shown only to an administrator, or with --from. A digest ' +
+      'user is only the name that the client has claimed.',
     operands: [PATH_OPERAND],
     options: [
       { name: 'recursive', short: 'rR', value: null, describe: 'with all znodes below it' },

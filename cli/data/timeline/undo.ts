@@ -47,12 +47,15 @@ export const undo: Command = {
   text: {
     name: 'undo',
     description:
-      'Takes back the last row of okapi history, with data, ACLs and counters. With --to it returns the ' +
-      'znode and all below it to a moment. It shows its plan and what cannot return, and asks.\n\n' +
-      'An undo is a new write with your own rights: one multi if possible. It restores around ' +
-      'what clients have made again, overwrites nothing that has changed since the plan, ' +
-      'and can be repeated after an interruption. With --from it also ' +
-      'works on Apache ZooKeeper.',
+      'Takes back the last row of okapi history, with data, ACLs and counters. With --to it ' +
+      'returns the znode and its descendants to their state at that time. It first shows its ' +
+      'plan and what it cannot restore, and asks for confirmation.\n\n' +
+      'An undo is a new write with your own permissions, in one multi if possible. The undo ' +
+      'of a delete keeps the new value of a znode that a client has created again, unless ' +
+      '--overwrite is given. Undo stops before it would overwrite a change made after the ' +
+      'plan. With --to or --overwrite there is one exception: a znode that a client keeps ' +
+      'writing, which the plan names. An interrupted undo can be repeated. With --from it ' +
+      'also works on Apache ZooKeeper.',
     operands: [PATH_OPERAND],
     options: [
       {

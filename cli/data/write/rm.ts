@@ -22,9 +22,9 @@ export const rm: Command = {
   text: {
     name: 'rm',
     description:
-      'Deletes znodes. With -r it counts their descendants, asks if it runs on a terminal, and ' +
-      'deletes what it has counted. If the server keeps a history, it then prints the command ' +
-      'that brings the znodes back.\n\n' +
+      'Deletes znodes. With -r it first counts their descendants, and on a terminal asks for ' +
+      'confirmation. It deletes only the znodes that it has counted. If the server keeps a ' +
+      'history, rm -r then prints the command that brings them back.\n\n' +
       'rm -r / spares /zookeeper, and needs --yes without a terminal.',
     operands: [{ ...PATH_OPERAND, isRepeated: true }],
     options: [

@@ -9,9 +9,12 @@ export const handover: Command = {
   text: {
     name: 'handover',
     description:
-      'Makes another member of an ensemble the leader. Clients stay connected, and their requests ' +
-      'wait for less than 100 ms. If an Apache server votes, an election decides who leads instead, ' +
-      `and clients connect again.\n\n${NEEDS_AUTHORIZATION}\n\nA leader that is stopped hands over by itself.`,
+      'Makes another member of an ensemble the leader. Clients stay connected, and their ' +
+      'requests wait during the change, usually for less than 100 ms. Clients of observers ' +
+      'behind observerMasterPort connect again. If an Apache server votes, an election ' +
+      'decides who leads instead, all clients connect again, and --to is refused.\n\n' +
+      `${NEEDS_AUTHORIZATION}\n\n` +
+      'A leader that is stopped hands over by itself, if all voters are Okapi servers.',
     operands: [],
     options: [
       ...SERVER_OPTIONS,

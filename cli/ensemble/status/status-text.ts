@@ -4,16 +4,17 @@ import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-opt
 export const statusText: CommandText = {
   name: 'status',
   description:
-    'Shows whether servers serve clients, of Okapi and of Apache ZooKeeper. For one server it ' +
+    'Shows whether servers of Okapi or Apache ZooKeeper serve clients. For one server it ' +
     'prints the mode, like zkServer.sh status. For several, for a zoo.cfg, and with --all, it ' +
-    'prints a table of all members of their ensemble, the settings in which they differ, and how ' +
-    'many more failures the ensemble tolerates. An answer counts only for the server id and the ' +
-    'ensemble that it proves; a member about which nothing is proven is shown as unknown.\n\n' +
-    'The column lag is the number of transactions that a server is behind its leader; latency is ' +
-    'the average since its start.\n\n' +
-    'The exit code is 0 if all servers serve clients, 1 if the only one does not, 3 if some of ' +
-    'several do not or are unknown, and 4 if none does, as without a quorum. It is also 3 for ' +
-    'the zoo.cfg of a server that was removed or replaced.',
+    'prints a table of all members of their ensemble. It adds the settings in which they ' +
+    'differ, and how many more failures the ensemble tolerates. An answer counts for a member ' +
+    'only if it proves that member’s id and ensemble. Without such an answer, the member is ' +
+    'shown as unknown.\n\n' +
+    'The column lag is the number of transactions that a server is behind its leader; latency ' +
+    'is the average since its start.\n\n' +
+    'The exit code is 0 if all servers serve clients, and 1 if the only one does not. With ' +
+    'several servers, it is 3 if some do not serve or are unknown, and 4 if none serves, as ' +
+    'without a quorum. It is also 3 for the zoo.cfg of a server that was removed or replaced.',
   operands: [
     {
       name: 'servers',

@@ -72,7 +72,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   own(
     'history.retainHours',
     integer(24, { min: 0 }),
-    'hours that clients see back with okapi history; administrators see all that the files have. Purging keeps the files for this time, but if an autopurge key is set, only if this key is set too',
+    'hours of history that clients can read, as with okapi history; administrators see all that the files have. Purging keeps the files of these hours. If you set an autopurge key, it does so only if you set this key, too',
   ),
   own(
     'history.retainSizeInKb',
@@ -131,7 +131,11 @@ export const CORE_KEYS: readonly ConfigKey[] = [
     'number of pending requests above which the server stops reading from clients',
   ),
   used('skipACL', yesNo(false), 'yes: check no ACLs'),
-  used('enforceQuota', boolean(false), 'reject writes that exceed a hard quota'),
+  used(
+    'enforceQuota',
+    boolean(false),
+    'reject writes that exceed a hard quota, and log those that exceed a soft one',
+  ),
   used(
     'extendedTypesEnabled',
     boolean(false),
@@ -151,7 +155,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   used(
     '4lw.commands.whitelist',
     text(),
-    'allowed four-letter words, separated by commas; *: all; srvr always is. Default: ruok, srvr, mntr, conf, isro, wchs, dirs, and unless clients must authenticate, cons and stat',
+    'allowed four-letter words, separated by commas; *: all. srvr is always allowed, and so is isro with readonlymode.enabled. Default: ruok, srvr, mntr, conf, isro, wchs and dirs; also cons and stat, unless clients must authenticate',
   ),
   used('standaloneEnabled', boolean(true), 'false: a single server is an ensemble of one'),
   used(

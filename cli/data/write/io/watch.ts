@@ -25,9 +25,11 @@ export const watch: Command = {
     name: 'watch',
     description:
       'Prints a line for each change of a znode until Ctrl-C: created, changed, deleted, or ' +
-      'children if one was created or deleted. The znode need not exist. Servers report neither ' +
-      'changes of ACLs nor znodes that may not be read, nor what happens while the connection is ' +
-      'lost: a line "gap" gives the time in which events may be missing.',
+      'children if a child was created or deleted. The znode need not exist. The server must ' +
+      'be Okapi, or Apache ZooKeeper 3.6 or later.\n\n' +
+      'Servers do not report changes of ACLs, or changes of znodes that you may not read. ' +
+      'Events are also lost while the connection is down. A line "gap" then gives the time in ' +
+      'which events may be missing.',
     operands: [PATH_OPERAND],
     options: [
       { name: 'recursive', short: 'rR', value: null, describe: 'watch all descendants, too' },

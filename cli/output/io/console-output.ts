@@ -24,7 +24,6 @@ export class ConsoleOutput implements Output {
   readonly #ports: ConsoleOutputPorts;
   #gathered = '';
   #hasWritten = false;
-  #isFull = false;
   #isClosed = false;
   #failure: Error | null = null;
 
@@ -71,7 +70,7 @@ export class ConsoleOutput implements Output {
   }
 
   async drained(): Promise<void> {
-    if (this.#isFull && !this.#isClosed) await this.#drain();
+    if (this.#ports.stdout.writableNeedDrain && !this.#isClosed) await this.#drain();
     if (this.#isClosed) throw new OutputClosedError('the reader has closed the output');
   }
 
@@ -89,7 +88,7 @@ export class ConsoleOutput implements Output {
     if (this.#isClosed) return;
     this.#ports.beforePrint();
     this.#hasWritten = true;
-    this.#isFull = !this.#ports.stdout.write(data);
+    this.#ports.stdout.write(data);
   }
 
   async #drain(): Promise<void> {
@@ -105,7 +104,6 @@ export class ConsoleOutput implements Output {
       stdout.on('close', onDrain);
       stdout.on('error', onDrain);
     });
-    this.#isFull = false;
   }
 
   #close(error: NodeJS.ErrnoException): void {

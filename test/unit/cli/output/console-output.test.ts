@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
 import { ConsoleOutput } from '../../../../cli/output/io/console-output.ts';
@@ -47,4 +48,16 @@ test('ConsoleOutput has a failure when only the last bytes are lost', async () =
   whole.line('all of it');
   await whole.end();
   assert.deepEqual([chunks.join(''), whole.failure], ['all of it\n', null]);
+});
+
+test('ConsoleOutput does not wait for a reader that has caught up already', async () => {
+  const stdout = new Writable({
+    highWaterMark: 1,
+    write: (_chunk, _encoding, done) => setImmediate(done),
+  });
+  const out = outputTo(stdout);
+  out.bytes(Buffer.from('more than fits'));
+  await once(stdout, 'drain');
+  await out.drained();
+  assert.equal(stdout.listenerCount('drain'), 0);
 });

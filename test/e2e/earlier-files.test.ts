@@ -1,12 +1,12 @@
 /** Commands and recipes continue with what those of earlier versions have stored. */
+
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { cp, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { promisify } from 'node:util';
-import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
+import { startOkapi } from '../support/okapi-server.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
 import { SUPER_DIGEST } from '../support/targets.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { authorsIn, historyOf, versionsWith } from '../vectors/okapi-vectors.ts';
@@ -16,10 +16,6 @@ const temp = await makeTempDir('earlier');
 after(() => temp.remove());
 
 const readJson = async (file: string) => JSON.parse(await readFile(file, 'utf8'));
-
-async function okapi(...args: string[]): Promise<string> {
-  return (await promisify(execFile)(process.execPath, [OKAPI_MAIN, ...args])).stdout;
-}
 
 for (const { version, file } of versionsWith('recipes.json')) {
   test(`recipes and import continue with the znodes and the export of version ${version}`, async (t) => {
@@ -45,8 +41,8 @@ for (const { version, file } of versionsWith('recipes.json')) {
           .map(({ path, value, acl }) => ({ path, value, acl }));
       const expected = nodesIn(await readFile(exported, 'utf8'));
       assert(expected.length > 10);
-      await okapi('import', exported, ...login);
-      assert.deepEqual(nodesIn(await okapi('export', '/a', ...login)), expected);
+      await okapiOutput(['import', exported, ...login]);
+      assert.deepEqual(nodesIn(await okapiOutput(['export', '/a', ...login])), expected);
     });
   });
 }
@@ -57,7 +53,7 @@ for (const { version, file } of versionsWith('authors.json')) {
       const copy = path.join(temp.path, version, name);
       await cp(path.join(file, '..', name), copy, { recursive: true });
       assert.match(JSON.stringify(authors), /"name":"super"/);
-      assert.deepEqual(authorsIn(await okapi(...historyOf(copy))), authors);
+      assert.deepEqual(authorsIn(await okapiOutput([...historyOf(copy]))), authors);
     }
   });
 }
@@ -66,8 +62,8 @@ for (const { version, file: earlier } of versionsWith('secure')) {
   test(`okapi secure continues with the authority of version ${version}`, async () => {
     const dir = path.join(temp.path, version, 'secure');
     await cp(earlier, dir, { recursive: true });
-    await okapi('secure', 'renew', '--dir', dir);
-    await okapi('secure', 'revoke', 'app', '--dir', dir);
+    await okapiOutput(['secure', 'renew', '--dir', dir]);
+    await okapiOutput(['secure', 'revoke', 'app', '--dir', dir]);
 
     const certificate = async (root: string, file: string) =>
       new X509Certificate(await readFile(path.join(root, file)));

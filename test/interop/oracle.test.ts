@@ -49,12 +49,17 @@ for (const kind of ['okapi', 'apache'] as const) {
       await create(other, '/alone');
 
       await start(first);
-      await untilMode(first, 'follower');
+      // If a check of the quorum falls into the synchronization, an election follows.
+      await until(
+        async () => /^(follower|leader)$/.test((await first.figure('zk_server_state')) ?? ''),
+        () => `server ${first.sid} does not serve again`,
+      );
       const reader = await connect(first.address);
       assert.notEqual(await reader.exists('/alone'), null);
       await reader.close();
 
       await first.end('SIGKILL');
+      await untilMode(other, 'leader');
       await create(other, '/alone-again');
       assert.equal(await other.figure('zk_server_state'), 'leader');
       await say(other, '0');

@@ -53,7 +53,7 @@ for (const { version, file } of versionsWith('authors.json')) {
       const copy = path.join(temp.path, version, name);
       await cp(path.join(file, '..', name), copy, { recursive: true });
       assert.match(JSON.stringify(authors), /"name":"super"/);
-      assert.deepEqual(authorsIn(await okapiOutput([...historyOf(copy]))), authors);
+      assert.deepEqual(authorsIn(await okapiOutput(historyOf(copy))), authors);
     }
   });
 }

@@ -149,7 +149,7 @@ export function planOfAll(): Plan {
       },
       // These have a light load, and mostly wait. The full load needs both cores.
       { files: [...filesOf('soak', '!soak.test'), ...CLICKHOUSE], concurrency: 3 },
-      { files: [fileOf('soak', 'soak')], concurrency: 1 },
+      { files: [SHORT_SOAK], concurrency: 1 },
     ],
     // One of these writes the client again, which another one packs.
     beside: filesOf('package'),

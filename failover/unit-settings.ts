@@ -1,4 +1,5 @@
 import type { VipConfig } from './config/model.ts';
+import { canAskPeers } from './config/okapi-settings.ts';
 import { leasePath } from './lease/lease-paths.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
 import { type LeaseUnit, leaseNodesOf } from './lease-unit.ts';
@@ -18,17 +19,9 @@ export function unitSettings(
     startsAsMaster: instances.some(({ startsAsMaster }) => startsAsMaster),
     nopreempt: instances.some(({ nopreempt }) => nopreempt),
     preemptDelayMs: Math.max(...instances.map(({ preemptDelayMs }) => preemptDelayMs)),
-    onEnsembleLoss: canAskPeers(first!, okapi.onEnsembleLoss) ? 'askPeers' : 'release',
+    onEnsembleLoss:
+      okapi.onEnsembleLoss === 'ask_peers' && canAskPeers(first!) ? 'askPeers' : 'release',
     self: first!.unicastSourceIp ?? '',
     peers: first!.unicastPeers,
   };
-}
-
-/** `ask_peers` needs an address of this machine, the addresses of its peers, and a password. */
-function canAskPeers(
-  { unicastSourceIp, unicastPeers, password }: LeaseUnit['instances'][number],
-  onEnsembleLoss: VipConfig['okapi']['onEnsembleLoss'],
-): boolean {
-  const isComplete = unicastSourceIp !== null && unicastPeers.length > 0 && password !== null;
-  return onEnsembleLoss === 'ask_peers' && isComplete;
 }

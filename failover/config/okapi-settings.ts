@@ -1,5 +1,5 @@
 import { nearestName } from '../../lib/nearest-name.ts';
-import type { OkapiSettings } from './model.ts';
+import type { OkapiSettings, VrrpInstance } from './model.ts';
 import type { Remarks } from './remarks.ts';
 import type { SourceLine } from './source-lines.ts';
 import { type Statement, toStatement } from './statement.ts';
@@ -47,6 +47,11 @@ export function readOkapiSettings(
     conflictWaitMs: waitTime(values.get('conflict_wait') ?? ''),
     metrics: metricsAddress(values.get('metrics') ?? ''),
   };
+}
+
+/** `ask_peers` needs an address of this machine, the addresses of its peers, and a password. */
+export function canAskPeers({ unicastSourceIp, unicastPeers, password }: VrrpInstance): boolean {
+  return unicastSourceIp !== null && unicastPeers.length > 0 && password !== null;
 }
 
 /**

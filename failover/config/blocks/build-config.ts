@@ -1,5 +1,5 @@
 import type { SyncGroup, VipConfig, VirtualServer, VrrpInstance } from '../model.ts';
-import { readOkapiSettings } from '../okapi-settings.ts';
+import { canAskPeers, readOkapiSettings } from '../okapi-settings.ts';
 import { type Place, placeText } from '../place.ts';
 import type { Remarks } from '../remarks.ts';
 import { Section } from '../section.ts';
@@ -67,10 +67,9 @@ export function buildConfig(
       remedy: 'remove @okapi fence none, or drop the packets in the firewall',
     });
   }
-  for (const { place, unicastSourceIp, unicastPeers, password } of instances) {
-    const isComplete = unicastSourceIp !== null && unicastPeers.length > 0 && password !== null;
-    if (okapi.onEnsembleLoss !== 'ask_peers' || isComplete) continue;
-    remarks.warn(place, {
+  for (const instance of instances) {
+    if (okapi.onEnsembleLoss !== 'ask_peers' || canAskPeers(instance)) continue;
+    remarks.warn(instance.place, {
       what: 'ask_peers needs unicast_src_ip, unicast_peer and auth_pass',
       instead: 'this instance releases its addresses when the ensemble is lost',
       remedy: 'add these settings to the instance',

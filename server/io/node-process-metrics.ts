@@ -111,15 +111,17 @@ export class NodeProcessMetrics implements ProcessMetrics {
 /** Heap of V8, and the memory of buffers and the tree, which is outside of it. */
 function memoryFamilies(): readonly MetricFamily[] {
   const heap = getHeapStatistics();
-  const { external, arrayBuffers } = process.memoryUsage();
+  const usage = memoryUsage();
   // Only the second one has the shared memory of the tree.
-  const outsideBytes = Math.max(external, arrayBuffers);
+  const outsideBytes = usage === null ? null : Math.max(usage.external, usage.arrayBuffers);
   const spaces = getHeapSpaceStatistics();
   const pools = (read: (space: (typeof spaces)[number]) => number): Values =>
     spaces.map((space) => [{ pool: space.space_name }, read(space)]);
-  const areas = (heapBytes: number, otherBytes: number): Values => [
+  const ifKnown = (labels: Labels, bytes: number | null): Values =>
+    bytes === null ? [] : [[labels, bytes]];
+  const areas = (heapBytes: number, otherBytes: number | null): Values => [
     [{ area: 'heap' }, heapBytes],
-    [{ area: 'nonheap' }, otherBytes],
+    ...ifKnown({ area: 'nonheap' }, otherBytes),
   ];
   return [
     labelledGauge(
@@ -147,10 +149,21 @@ function memoryFamilies(): readonly MetricFamily[] {
       'The same, as it was requested from the system.',
       pools((space) => space.space_size),
     ),
-    labelledGauge('jvm_buffer_pool_used_bytes', 'Memory of buffers.', [
-      [{ pool: 'direct' }, arrayBuffers],
-    ]),
+    labelledGauge(
+      'jvm_buffer_pool_used_bytes',
+      'Memory of buffers.',
+      ifKnown({ pool: 'direct' }, usage?.arrayBuffers ?? null),
+    ),
   ];
+}
+
+/** Returns null if Node.js cannot open `/proc/self/stat`, as when no descriptor is free. */
+function memoryUsage(): NodeJS.MemoryUsage | null {
+  try {
+    return process.memoryUsage();
+  } catch {
+    return null;
+  }
 }
 
 /** Threads as /proc shows them; none on other systems than Linux. */

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import { GarbageCollector } from '../../storage/io/garbage-collector.ts';
 import { memoryBytes } from '../../storage/io/memory-size.ts';
 import { LiveHeap } from '../memory/live-heap.ts';
@@ -25,7 +26,7 @@ const MAX_COLLECTED_BYTES = 64 << 20;
 export class ProcessMemory implements MemorySource {
   readonly #heap: LiveHeap = new LiveHeap();
   readonly #collector: GarbageCollector = new GarbageCollector();
-  #cgroups: Promise<readonly MemoryCgroup[]> | null = null;
+  #cgroups: readonly MemoryCgroup[] | null = null;
 
   readonly totalBytes: number = memoryBytes();
   readonly socketThreadCount: number;
@@ -37,8 +38,8 @@ export class ProcessMemory implements MemorySource {
   async levels(): Promise<readonly MemoryLevel[]> {
     const { heap_size_limit: heapLimit, used_heap_size: heapUsed } = getHeapStatistics();
     const heap = this.#heap.level(heapLimit, heapUsed);
-    this.#cgroups ??= findCgroups();
-    const cgroups = await Promise.all((await this.#cgroups).map(readCgroup));
+    this.#cgroups ??= await findCgroups();
+    const cgroups = await Promise.all(this.#cgroups.map(readCgroup));
     return [heap, await readMachine(), ...cgroups.filter((level) => level !== null)];
   }
 
@@ -81,7 +82,13 @@ async function readMachine(): Promise<MemoryLevel> {
   return { limitedBy: 'machine', limitBytes, availableBytes, lowWaterBytes: null };
 }
 
-/** Returns the content of a file; undefined if it does not exist or cannot be read. */
+/**
+ * Returns the content of a file; undefined if it does not exist or may not be read. Rejects if no
+ * descriptor is free, because a limit that was not read would count as no limit.
+ */
 async function readText(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').catch(() => undefined);
+  return readFile(path, 'utf8').catch((error: Error) => {
+    if (isOutOfFiles(error)) throw error;
+    return undefined;
+  });
 }

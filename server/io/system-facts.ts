@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
 import { freemem, hostname, release, tmpdir, totalmem, type, userInfo } from 'node:os';
 import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
@@ -7,9 +7,14 @@ import { environmentOf } from '../admin/environment.ts';
 import type { Environment, SnapshotStatus } from '../admin/server-status.ts';
 import type { SystemFacts } from '../management/status-reporter.ts';
 
+/** `/proc/self/limits` has about 1,400 bytes. */
+const LIMITS_BYTES = 4096;
+
 /** Provides facts about the process and its machine. */
 export class ProcessFacts implements SystemFacts {
   readonly #version: string;
+  /** Stays open, because the limit matters most when no descriptor is free to read it. */
+  readonly #limitsFile: number | null = openLimits();
   /** Set when clients can connect. */
   port: number = 0;
   securePort: number | null = null;
@@ -53,20 +58,18 @@ export class ProcessFacts implements SystemFacts {
     try {
       // Since Linux 6.2, the size is this number. A list of 10,000 takes 10 ms, and has itself too.
       return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length - 1;
-    } catch {
-      // Not Linux.
-      return -1;
+    } catch (error) {
+      // Either no descriptor is free for the list, or this is not Linux.
+      const isAtLimit = (error as NodeJS.ErrnoException).code === 'EMFILE';
+      return isAtLimit ? this.maxFileDescriptorCount() : -1;
     }
   }
 
   maxFileDescriptorCount(): number {
-    try {
-      const limits = readFileSync('/proc/self/limits', 'utf8');
-      return Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? -1);
-    } catch {
-      // Not Linux.
-      return -1;
-    }
+    if (this.#limitsFile === null) return -1;
+    const bytes = Buffer.allocUnsafe(LIMITS_BYTES);
+    const length = readSync(this.#limitsFile, bytes, { position: 0 });
+    return Number(/^Max open files\s+(\d+)/m.exec(bytes.toString('latin1', 0, length))?.[1] ?? -1);
   }
 
   workingDirectory(): string {
@@ -111,6 +114,15 @@ export function currentUser(): { readonly username: string; readonly homedir: st
     return userInfo();
   } catch {
     return { username: '?', homedir: '?' };
+  }
+}
+
+function openLimits(): number | null {
+  try {
+    return openSync('/proc/self/limits', 'r');
+  } catch {
+    // Not Linux.
+    return null;
   }
 }
 

@@ -1,4 +1,4 @@
-import { equal, match } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectSocket, type Socket } from 'node:net';
@@ -7,9 +7,11 @@ import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { keepConnection } from '../support/kept-connection.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
+import { MemoryCgroup } from './memory-cgroup.ts';
 import { OkapiRun } from './okapi-run.ts';
 
 const hasPrlimit = spawnSync('prlimit', ['--version']).status === 0;
@@ -103,4 +105,50 @@ test('okapi server reserves open files for itself when clients would use them al
   const { exitCode, output } = await run.end('SIGTERM');
   equal(exitCode, 0, output);
   match(output, /the limit on open files permits no more/);
+});
+
+test('okapi server answers its first scrape without a free descriptor, and shows the limit', {
+  skip,
+}, async (t) => {
+  const { run, port } = await start(t, { config: {} });
+  const read = await keepConnection(t, port);
+  limitFiles(run.pid, 5);
+  const scarce = await read('/metrics');
+  match(scarce, /^process_max_fds 5$/m);
+  ok(Number(/^process_open_fds (\d+)$/m.exec(scarce)?.[1]) >= 5);
+  const outsideHeap = /^jvm_memory_bytes_used\{area="nonheap"\}/m;
+  doesNotMatch(scarce, outsideHeap, 'it is not known');
+  limitFiles(run.pid, 1024);
+  const usual = await read('/metrics');
+  match(usual, /^process_max_fds 1024$/m);
+  match(usual, outsideHeap);
+});
+
+test('a memory limit that cannot be read for lack of descriptors does not count as none', {
+  skip: skip || MemoryCgroup.skip,
+}, (t) => {
+  const module = new URL('../../server/io/process-memory.js', import.meta.url);
+  const script = `
+    import { closeSync, openSync } from 'node:fs';
+    import { ProcessMemory } from '${module}';
+    const memory = new ProcessMemory();
+    const read = () => memory.levels().then(
+      (levels) => levels.some(({ limitBytes }) => limitBytes === 200 << 20),
+      ({ code }) => code,
+    );
+    const files = [];
+    try {
+      for (;;) files.push(openSync('/dev/null'));
+    } catch {}
+    const results = [];
+    while (files.length > 0) {
+      results.push(await read());
+      closeSync(files.pop());
+    }
+    console.log(JSON.stringify([...new Set(results)]));`;
+  const args = ['--nofile=64:64', process.execPath, '--input-type=module', '-e', script];
+  const command = MemoryCgroup.make(t, 'open-files', 200).wrap('prlimit', args);
+  const { stdout, stderr } = spawnSync(...command, { encoding: 'utf8' });
+  equal(stderr, '');
+  deepEqual(JSON.parse(stdout), ['EMFILE', true]);
 });

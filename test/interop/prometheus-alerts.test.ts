@@ -10,6 +10,7 @@ import { PrometheusExposition } from '../../server/metrics/prometheus.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
 import { SmallDisk } from '../fault/small-disk.ts';
 import { Ensemble } from '../support/ensemble.ts';
+import { keepConnection } from '../support/kept-connection.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { issue, keyStoreOf, listOf } from '../support/pki.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -113,7 +114,8 @@ test('alerts report pauses, sizes near the limit, rejected connections and descr
   skip,
 }, async (t) => {
   const server = await start(t, { config: { maxClientCnxns: '1' } });
-  const before = await scrape(server.port);
+  const read = await keepConnection(t, server.port);
+  const before = await read('/metrics');
   const servers = `127.0.0.1:${server.port}`;
   const client = await connect({ servers });
   await client.create('/large', Buffer.alloc(900_000));
@@ -122,12 +124,9 @@ test('alerts report pauses, sizes near the limit, rejected connections and descr
   process.kill(server.pid, 'SIGSTOP');
   await delay(1500);
   process.kill(server.pid, 'SIGCONT');
-  // After the start, fewer files are open.
-  const openCount = metricOf(await scrape(server.port), 'process_open_fds');
-  const limit = openCount + 3;
-  const { status } = spawnSync('prlimit', [`--pid=${server.pid}`, `--nofile=${limit}:${limit}`]);
-  assert.equal(status, 0, 'prlimit');
-  await assertFires(PROVOKED.server, before, await scrape(server.port));
+  // A tighter limit than any number of files that the server may have open just now.
+  assert.equal(spawnSync('prlimit', [`--pid=${server.pid}`, '--nofile=5:']).status, 0, 'prlimit');
+  await assertFires(PROVOKED.server, before, await read('/metrics'));
 });
 
 test('an alert reports the first request above jute.maxbuffer, also before the first scrape', {

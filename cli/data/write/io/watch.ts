@@ -121,9 +121,9 @@ class Watcher {
       // After a reconnect, only a reply shows that the server has the watch again.
       isSet = false;
       if (state !== 'connected' && this.#lostMs === null && !signal.aborted) {
-        // A client notices a silent server only after two thirds of the session timeout.
-        const silentMs = /clos|reset|refus/i.test(reason ?? '') ? 0 : client.sessionTimeoutMs;
-        this.#lostMs = time.nowMs() - silentMs;
+        // However the connection ends, it may have been silent since the last reply.
+        const nowMs = time.nowMs();
+        this.#lostMs = nowMs - Math.ceil(client.clock.monotonicMs() - client.lastContactMs());
         out.error(`the connection is lost (${reason ?? state}); reconnecting`);
       }
       this.#wakeup.ring();

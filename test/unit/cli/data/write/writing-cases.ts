@@ -1,4 +1,5 @@
 /** Cases of the commands that write and watch znodes, for Okapi and Apache ZooKeeper. */
+
 import assert from 'node:assert/strict';
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -27,6 +28,7 @@ import { Random } from '../../../../support/random.ts';
 import { TcpProxy } from '../../../../support/tcp-proxy.ts';
 import { makeTempDir, type TempDir } from '../../../../support/temp-dir.ts';
 import { contextOf, KeptOutput } from '../../../../support/tool-run.ts';
+import { until } from '../../../../support/until.ts';
 
 const BOB = ['--auth', 'digest:bob:pw'];
 const BOB_ID = `digest:${digestId('bob', 'pw')}`;
@@ -639,6 +641,27 @@ export function writingCases(kind: CaseServer): void {
       await client.delete('/t/a');
       assert.match(await out.queue.next(), / deleted +\/t\/a$/);
       await running;
+    });
+
+    test('a gap of watch begins before the events that a silent connection has lost', async () => {
+      const proxy = await TcpProxy.start(server);
+      after(() => proxy.stop());
+      const out = new LiveOutput();
+      const running = succeed(['watch', '/silent', '--json', '-n', '1', '-s', proxy.address], {
+        out,
+      });
+      assert.match(await out.queue.next(), /^watching/);
+      proxy.stall();
+      const silentMs = Date.now();
+      await client.create('/silent');
+      await until(() => Date.now() > silentMs + 1, 'the clock advances');
+      proxy.cut();
+      proxy.resume();
+      assert.match(await out.queue.next(), /the connection is lost/);
+      const { since } = JSON.parse(await out.queue.next());
+      await client.delete('/silent');
+      await running;
+      assert.ok(Date.parse(since) <= silentMs, since);
     });
 
     test('wait ends at its condition, or fails at the timeout', async () => {

@@ -1,7 +1,7 @@
 import { type Address, addressText } from '../../server/ensemble/address.ts';
 import type { EnsemblePorts } from '../../server/ensemble/ensemble-ports.ts';
+import { examineMember } from '../../server/ensemble/member-answer.ts';
 import { namedServers } from '../../server/ensemble/named-servers.ts';
-import { sightServer } from '../../server/ensemble/sighting.ts';
 import { InvocationError } from '../command/exit.ts';
 
 /** Resolves with the first running server of a name, and says so if the name has several. */
@@ -11,11 +11,23 @@ export async function firstServer(
   warn: (text: string) => void,
 ): Promise<Address> {
   const servers = await namedServers([name], ports);
-  if (servers.length === 1) return servers[0]!;
-  const seen = await Promise.all(servers.map((it) => sightServer(it, ports)));
-  const first = seen.find(({ answer }) => answer.kind === 'serves')?.address ?? servers[0]!;
-  warn(`warning: ${addressText(name)} stands for several servers; using ${addressText(first)}`);
+  const first = await firstServing(servers, ports);
+  if (servers.length > 1) {
+    warn(`warning: ${addressText(name)} stands for several servers; using ${addressText(first)}`);
+  }
   return first;
+}
+
+/** Resolves with the first of these servers that serves clients, or else the first of all. */
+export async function firstServing(
+  servers: readonly Address[],
+  ports: EnsemblePorts,
+): Promise<Address> {
+  for (const address of servers.length > 1 ? servers : []) {
+    const { kind } = await examineMember((word) => ports.askWord(address, word));
+    if (kind === 'serves') return address;
+  }
+  return servers[0]!;
 }
 
 /**

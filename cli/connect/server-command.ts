@@ -2,12 +2,11 @@ import { parseConnectString } from '../../client/connect-string.ts';
 import { MEMBERS, notWhitelisted } from '../../server/admin/four-letter-word.ts';
 import { type Address, addressText } from '../../server/ensemble/address.ts';
 import { learnEnsemble } from '../../server/ensemble/learn-ensemble.ts';
-import { examineMember } from '../../server/ensemble/member-answer.ts';
 import { namedServers } from '../../server/ensemble/named-servers.ts';
 import type { HttpAnswer } from '../command/context.ts';
 import { DEFAULT_SERVER, type TargetPorts } from '../command/context.ts';
 import { CommandError } from '../command/exit.ts';
-import { oneServer } from './one-server.ts';
+import { firstServing, oneServer } from './one-server.ts';
 
 /** Reply of a server to a command that it did not execute. */
 class CommandRefusedError extends CommandError {
@@ -64,7 +63,8 @@ export async function runOnLeader(
   ports: Pick<TargetPorts, 'http' | 'servers' | 'connectString'>,
   command: string,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const asked = await firstServing(ports);
+  const named = parseConnectString(ports.connectString ?? DEFAULT_SERVER).endpoints;
+  const asked = await firstServing(await namedServers(named, ports.servers), ports.servers);
   try {
     return await runOnServer(ports, command, addressText(asked));
   } catch (error) {
@@ -81,19 +81,6 @@ export async function runOnLeader(
       `${error.message}; name server ${error.fields['leader_id']}, which does, with --server${other}`,
     );
   }
-}
-
-/** Returns the first server of `--server` that serves clients, or else the first of all. */
-async function firstServing(
-  ports: Pick<TargetPorts, 'servers' | 'connectString'>,
-): Promise<Address> {
-  const named = parseConnectString(ports.connectString ?? DEFAULT_SERVER).endpoints;
-  const endpoints = await namedServers(named, ports.servers);
-  for (const address of endpoints.length > 1 ? endpoints : []) {
-    const { kind } = await examineMember((word) => ports.servers.askWord(address, word));
-    if (kind === 'serves') return address;
-  }
-  return endpoints[0]!;
 }
 
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {

@@ -86,10 +86,7 @@ function chooseKeys(bytes: Uint8Array, password: string, context: TlsContext): O
   const asServer = chooseKey(keys, { ...use, side: 'server' });
   const asClient = chooseKey(keys, { ...use, side: 'client' });
   const problem = whyKeyUnusable(asServer, context);
-  if (problem !== null) {
-    const [reason = '', remedy = ''] = problem.split(/; (?!.*; )/);
-    throw new KeyStoreError('UNUSABLE', reason, remedy);
-  }
+  if (problem !== null) throw new KeyStoreError('UNUSABLE', problem.reason, problem.remedy);
   if (keys.length === 1) return asServer;
   return { ...asServer, keyCount: keys.length, ...(asClient !== asServer && { asClient }) };
 }

@@ -136,7 +136,8 @@ export class RevocationCheck {
       return `is not signed by ${authority.name}, or that lacks the key usage cRLSign; replace it`;
     }
     if (!list.covers(of)) return 'is for other certificates; provide the list for this one';
-    return whyWeakSignature(list.algorithm, this.#options) ?? list.whyOutOfTime(Date.now());
+    const weak = whyWeakSignature(list.algorithm, this.#options);
+    return weak === null ? list.whyOutOfTime(Date.now()) : `${weak.reason}; ${weak.remedy}`;
   }
 
   #pointsOf({ distributionPoints }: Certificate, authority: Certificate): DistributionPoint[] {

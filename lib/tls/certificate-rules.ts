@@ -1,7 +1,7 @@
 import { isoUtcTime } from '../utc-time.ts';
 import { type Certificate, Extension, KeyUsage, readBits } from './certificate.ts';
 import { whyPolicyMissing } from './certificate-policies.ts';
-import { whyWeakSignature } from './signature-algorithm.ts';
+import { type Weakness, whyWeakSignature } from './signature-algorithm.ts';
 
 /** Why a certificate is not trusted. */
 export type Distrust = {
@@ -44,7 +44,7 @@ export function whyPathInvalid(path: readonly Certificate[], use: CertificateUse
   for (const [at, certificate] of path.entries()) {
     const isTrusted = at === path.length - 1;
     const fault =
-      whyWeakKey(certificate) ??
+      whyKeyTooSmall(certificate) ??
       (isTrusted ? null : whyInvalid(certificate, use)) ??
       (at === 0 ? null : whyNoAuthority(certificate, path.slice(1, at), { isTrusted }));
     if (fault !== null) return fault;
@@ -55,15 +55,20 @@ export function whyPathInvalid(path: readonly Certificate[], use: CertificateUse
 }
 
 /** Returns why a key is too short; null if it is not. */
-export function whyWeakKey({ key, name, x509 }: Certificate): Distrust | null {
+export function whyWeakKey({ key, name, x509 }: Certificate): Weakness | null {
   const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
   // The names of curves contain their size, as in prime256v1.
   const curveBits =
     namedCurve && Number(/\d{3}/.exec(namedCurve)?.[0] ?? x509.toLegacyObject().bits);
   const bits = modulusLength ?? (curveBits || Number.POSITIVE_INFINITY);
   if (bits >= (modulusLength === undefined ? MIN_CURVE_BITS : MIN_MODULUS_BITS)) return null;
-  const text = `the key of ${name} has only ${bits} bits; create one with RSA 2048 or P-256`;
-  return { code: 'KEY_TOO_SMALL', text };
+  const reason = `the key of ${name} has only ${bits} bits`;
+  return { reason, remedy: 'create one with RSA 2048 or P-256' };
+}
+
+function whyKeyTooSmall(certificate: Certificate): Distrust | null {
+  const weak = whyWeakKey(certificate);
+  return weak && { code: 'KEY_TOO_SMALL', text: `${weak.reason}; ${weak.remedy}` };
 }
 
 /** Returns why a certificate is not valid at a time; null if it is. */
@@ -103,7 +108,8 @@ export function whyOtherUse(
 function whyInvalid(certificate: Certificate, use: CertificateUse): Distrust | null {
   const { name, signature, extensions } = certificate;
   const weak = whyWeakSignature(signature, use);
-  if (weak !== null) return { code: 'CA_MD_TOO_WEAK', text: `${name} ${weak}` };
+  if (weak !== null)
+    return { code: 'CA_MD_TOO_WEAK', text: `${name} ${weak.reason}; ${weak.remedy}` };
   for (const [oid, { isCritical }] of extensions) {
     if (!isCritical || KNOWN_CRITICAL.includes(oid)) continue;
     const text = `${name} has the unknown critical extension ${oid}; issue it without`;

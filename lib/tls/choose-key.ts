@@ -1,7 +1,7 @@
 import { type Certificate, readCertificate } from './certificate.ts';
 import { type CertificateUse, whyOtherUse, whyOutOfTime, whyWeakKey } from './certificate-rules.ts';
 import { fromPem } from './pem.ts';
-import { whyWeakSignature } from './signature-algorithm.ts';
+import { type Weakness, whyWeakSignature } from './signature-algorithm.ts';
 import type { OwnKey, TlsContext } from './tls-settings.ts';
 
 /**
@@ -36,11 +36,15 @@ export function chooseKey(
 }
 
 /** Returns why OpenSSL would reject a key or its chain, with the remedy; null if it would not. */
-export function whyKeyUnusable(key: OwnKey, use: Pick<CertificateUse, 'allowSha1'>): string | null {
+export function whyKeyUnusable(
+  key: OwnKey,
+  use: Pick<CertificateUse, 'allowSha1'>,
+): Weakness | null {
   for (const certificate of checkedChainOf(key)) {
     const weak = certificate.isSelfIssued ? null : whyWeakSignature(certificate.signature, use);
-    const problem = weak === null ? whyWeakKey(certificate)?.text : `${certificate.name} ${weak}`;
-    if (problem !== undefined) return problem;
+    if (weak !== null) return { ...weak, reason: `${certificate.name} ${weak.reason}` };
+    const weakKey = whyWeakKey(certificate);
+    if (weakKey !== null) return weakKey;
   }
   return null;
 }

@@ -46,12 +46,18 @@ export function readSignatureAlgorithm({ content }: DerElement): SignatureAlgori
 export function whyWeakSignature(
   { digest }: SignatureAlgorithm,
   { allowSha1 }: { readonly allowSha1?: boolean | undefined },
-): string | null {
+): Weakness | null {
   const remedy = 'sign it again with SHA-256';
-  if (digest?.startsWith('md')) return `is signed with ${digest.toUpperCase()}; ${remedy}`;
+  if (digest?.startsWith('md')) return { reason: `is signed with ${digest.toUpperCase()}`, remedy };
   if (digest !== 'sha1' || allowSha1 === true) return null;
-  return `is signed with SHA-1; ${remedy}, or set ssl.allowSha1=true (between servers: ssl.quorum.allowSha1)`;
+  return {
+    reason: 'is signed with SHA-1',
+    remedy: `${remedy}, or set ssl.allowSha1=true (between servers: ssl.quorum.allowSha1)`,
+  };
 }
+
+/** Why a signature or a key is too weak, and what to do. */
+export type Weakness = { readonly reason: string; readonly remedy: string };
 
 /** Returns whether the holder of `key` has signed `data`. False if the algorithm is unknown. */
 export function isSignedBy(

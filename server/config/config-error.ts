@@ -41,7 +41,10 @@ type About<Code> = Place & {
   readonly message: string;
 };
 
-export type ConfigProblem = About<ConfigErrorCode>;
+export type ConfigProblem = About<ConfigErrorCode> & {
+  /** The message without its place. */
+  readonly text: string;
+};
 export type ConfigWarning = About<ConfigWarningCode>;
 
 /** A configuration is invalid; `message` has one line for each error. */
@@ -55,6 +58,13 @@ export class ConfigError extends Error {
   }
 }
 
+/** Returns the error for a file that cannot be read. `text` names the file. */
+export function unreadableConfig(file: string, text: string): ConfigError {
+  return new ConfigError([
+    { code: 'UNREADABLE', key: '', source: file, line: null, text, message: text },
+  ]);
+}
+
 /** Collects errors and warnings, so that an operator sees all of them at once. */
 export class Findings {
   readonly #problems: ConfigProblem[] = [];
@@ -62,7 +72,7 @@ export class Findings {
 
   error(code: ConfigErrorCode, place: Place, key: string, text: string): void {
     const { source, line } = place;
-    this.#problems.push({ code, key, source, line, message: withPlace(place, text) });
+    this.#problems.push({ code, key, source, line, text, message: withPlace(place, text) });
   }
 
   warn(code: ConfigWarningCode, place: Place, key: string, text: string): void {
@@ -99,11 +109,7 @@ export class Findings {
   relax(effect: string): boolean {
     const problems = this.take(() => true);
     for (const problem of problems) {
-      this.#warnings.push({
-        ...problem,
-        code: 'DISABLED',
-        message: `${problem.message}. Until then, ${effect}`,
-      });
+      this.warn('DISABLED', problem, problem.key, `${problem.text}. Until then, ${effect}`);
     }
     return problems.length > 0;
   }

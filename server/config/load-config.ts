@@ -7,7 +7,7 @@ import {
   type ParsedConfig,
   type SystemProperties,
 } from './config.ts';
-import { ConfigError, Findings } from './config-error.ts';
+import { Findings, unreadableConfig } from './config-error.ts';
 import { nextFileOf } from './dynamic-config.ts';
 import type { EnvironmentPorts } from './flags/environment-files.ts';
 import { findJvmFlags, type JvmFlag } from './flags/jvm-flags.ts';
@@ -86,6 +86,6 @@ async function readDynamicFile(
     return await readText(path);
   } catch (cause) {
     const message = `cannot read ${path}: ${(cause as Error).message}; dynamicConfigFile in ${file} must name the file with the server lines`;
-    throw new ConfigError([{ code: 'UNREADABLE', key: '', source: path, line: null, message }]);
+    throw unreadableConfig(path, message);
   }
 }

@@ -36,12 +36,11 @@ export function checkZooCfg(
 }
 
 function describe(
-  { key, line, source, message }: ConfigProblem,
+  { key, line, text, message }: ConfigProblem,
   config: ZooCfg,
   idVariable: string | null,
 ): string {
   const ofLine = line === null ? null : (config.lines[line - 1]?.variable ?? null);
   const variable = key === 'myid' ? idVariable : ofLine;
-  const text = message.replace(`${source}:${line === null ? '' : `${line}:`} `, '');
   return variable === null ? message : `${variable}: ${text}`;
 }

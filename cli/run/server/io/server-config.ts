@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { type DecodedText, decodeText } from '../../../../lib/decode-text.ts';
 import {
-  ConfigError,
   configFromArguments,
   type ParsedConfig,
   parseConfig,
@@ -10,6 +9,7 @@ import {
   warningsOfMember,
   withMyid,
 } from '../../../../server/config/config.ts';
+import { unreadableConfig } from '../../../../server/config/config-error.ts';
 import { loadConfig, protectionsOfEnvironment } from '../../../../server/config/load-config.ts';
 import { withSaslUsers } from '../../../../server/config/sasl/sasl-users.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
@@ -71,6 +71,6 @@ async function readConfigText(path: string): Promise<DecodedText> {
   } catch (cause) {
     const reason = (cause as Error).message;
     const message = `cannot read ${path}: ${reason}; name an existing zoo.cfg, or omit it`;
-    throw new ConfigError([{ code: 'UNREADABLE', key: '', source: path, line: null, message }]);
+    throw unreadableConfig(path, message);
   }
 }

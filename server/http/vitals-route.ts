@@ -17,7 +17,7 @@ export interface VitalsSource {
   readonly loaded: {
     readonly traffic: RecentTraffic;
     /** Returns the size of snapshots and logs. */
-    usedBytes(): number;
+    usedBytes(): number | null;
     resources(): Resources;
   } | null;
 }

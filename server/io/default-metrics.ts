@@ -1,4 +1,4 @@
-import type { Counter, Registry } from 'prom-client';
+import type { Counter, Gauge, Registry } from 'prom-client';
 
 /** Default metrics that cost too much. docs/monitoring.md names their replacements. */
 const OMITTED: readonly string[] = [
@@ -10,6 +10,12 @@ const OMITTED: readonly string[] = [
   ...['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'].map(
     (name) => `nodejs_eventloop_lag_${name}_seconds`,
   ),
+];
+
+/** Gauges that prom-client reads from files. Until a reading succeeds, they would show 0. */
+const FROM_FILES: readonly string[] = [
+  ...['resident_memory', 'virtual_memory', 'heap'].map((name) => `process_${name}_bytes`),
+  ...['heap_size_total', 'heap_size_used', 'external_memory'].map((name) => `nodejs_${name}_bytes`),
 ];
 
 /** prom-client cannot stop that timer, so it gets an interval of a day. */
@@ -25,6 +31,7 @@ export async function loadDefaultMetrics(): Promise<Registry> {
   const { user, system } = process.cpuUsage();
   collectDefaultMetrics({ register, eventLoopMonitoringPrecision: LAG_INTERVAL_MS });
   for (const name of OMITTED) register.removeSingleMetric(name);
+  for (const name of FROM_FILES) (register.getSingleMetric(name) as Gauge | undefined)?.remove({});
   // prom-client counts CPU time from now on; the metrics mean the time since the process started.
   const addCpuTime = (name: string, microseconds: number): void =>
     (register.getSingleMetric(name) as Counter).inc(microseconds / 1e6);

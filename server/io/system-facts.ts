@@ -2,6 +2,7 @@ import { openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs
 import { freemem, hostname, release, tmpdir, totalmem, type, userInfo } from 'node:os';
 import type { Int64 } from 'jute-ts';
 import { compareInt64 } from '../../protocol/int64.ts';
+import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import { parseSnapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import { environmentOf } from '../admin/environment.ts';
 import type { Environment, SnapshotStatus } from '../admin/server-status.ts';
@@ -135,10 +136,12 @@ function currentDirectory(): string {
   }
 }
 
+/** @throws if no descriptor is free, because the directory would look empty */
 function namesIn(dir: string): readonly string[] {
   try {
     return readdirSync(dir);
-  } catch {
+  } catch (error) {
+    if (isOutOfFiles(error as Error)) throw error;
     // A directory that does not exist (yet) contains no files.
     return [];
   }

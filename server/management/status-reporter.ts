@@ -2,6 +2,7 @@ import { isAbsolute, resolve } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { toServerId } from '../../election/server-id.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
+import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import { quotaUsageOf } from '../admin/quota-usage.ts';
 import type {
   ConfStatus,
@@ -95,13 +96,21 @@ export class StatusReporter {
     return this.#statusOf(this.#parts.clients.current);
   }
 
-  /** Returns the size of the snapshots and logs, as it was up to `USED_BYTES_MS` ago. */
-  usedBytes(): number {
+  /**
+   * Returns the size of the snapshots and logs, as it was up to `USED_BYTES_MS` ago; null if they
+   * cannot be listed.
+   */
+  usedBytes(): number | null {
     const { config, system, clock } = this.#parts;
     if (clock.monotonicMs() - this.#used.atMs >= USED_BYTES_MS) {
       const dirs = [...new Set([this.#dataDir, this.#absolute(config.dataLogDir)])];
-      const bytes = dirs.reduce((sum, dir) => sum + system.directoryBytes(`${dir}/version-2`), 0);
-      this.#used = { bytes, atMs: clock.monotonicMs() };
+      try {
+        const bytes = dirs.reduce((sum, dir) => sum + system.directoryBytes(`${dir}/version-2`), 0);
+        this.#used = { bytes, atMs: clock.monotonicMs() };
+      } catch (error) {
+        if (!isOutOfFiles(error as Error)) throw error;
+        return null;
+      }
     }
     return this.#used.bytes;
   }

@@ -149,13 +149,13 @@ export class MemoryGuard implements GrowthLimit {
   /**
    * Reads the memory now, and returns a limit that does not let a second tree grow; null if there
    * is none. That tree may use a part of the low-water mark, because one of the two is released.
+   * Rejects if the memory cannot be read.
    */
   async limitOfSecondTree(): Promise<MemoryLevel | null> {
     if (this.#options.lowWaterBytes === 0) return null;
     const { source } = this.#ports;
     const find = async (): Promise<MemoryLevel | null> => {
-      // The periodic reading reports it if memory cannot be read.
-      const levels = await source.levels().catch(() => []);
+      const levels = await source.levels();
       const marked = levels.map((level) => this.#judgeLevel(level).level);
       return marked.find((at) => at.availableBytes < at.lowWaterBytes * SECOND_TREE_PART) ?? null;
     };

@@ -1,4 +1,4 @@
-import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect as connectSocket, type Socket } from 'node:net';
@@ -116,12 +116,32 @@ test('okapi server answers its first scrape without a free descriptor, and shows
   const scarce = await read('/metrics');
   match(scarce, /^process_max_fds 5$/m);
   ok(Number(/^process_open_fds (\d+)$/m.exec(scarce)?.[1]) >= 5);
-  const outsideHeap = /^jvm_memory_bytes_used\{area="nonheap"\}/m;
-  doesNotMatch(scarce, outsideHeap, 'it is not known');
+  const unknown = [
+    /^jvm_memory_bytes_used\{area="nonheap"\}/m,
+    /^process_resident_memory_bytes/m,
+    /^nodejs_heap_size_used_bytes/m,
+  ];
+  for (const metric of unknown) doesNotMatch(scarce, metric);
   limitFiles(run.pid, 1024);
   const usual = await read('/metrics');
   match(usual, /^process_max_fds 1024$/m);
-  match(usual, outsideHeap);
+  for (const metric of unknown) match(usual, metric);
+});
+
+test('without a free descriptor, okapi server reports no empty directory, and recovers', {
+  skip,
+}, async (t) => {
+  const { run, port } = await start(t, { config: { '4lw.commands.whitelist': '*' } });
+  const read = await keepConnection(t, port);
+  limitFiles(run.pid, 5);
+  await rejects(read('/commands/dirs'), /internal error/);
+  await rejects(read('/commands/last_snapshot'), /internal error/);
+  equal(JSON.parse(await read('/vitals')).usedBytes, null);
+  await rejects(read('/api/v1/search?path=/&name=x'), /UNAVAILABLE/);
+  limitFiles(run.pid, 1024);
+  ok(JSON.parse(await read('/commands/dirs')).datadir_size > 0);
+  ok(JSON.parse(await read('/vitals')).usedBytes > 0);
+  await read('/api/v1/search?path=/&name=x');
 });
 
 test('a memory limit that cannot be read for lack of descriptors does not count as none', {

@@ -15,7 +15,13 @@ export async function keepConnection(
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   t.after(() => agent.destroy());
   const read = async (path: string): Promise<string> => {
-    const request = get({ host: '127.0.0.1', port, path, agent });
+    const request = get({
+      host: '127.0.0.1',
+      port,
+      path,
+      agent,
+      headers: { 'okapi-request': '1' },
+    });
     const [reply] = (await once(request, 'response')) as [IncomingMessage];
     const body = await text(reply);
     assert.equal(reply.statusCode, 200, `${path}: ${body}`);

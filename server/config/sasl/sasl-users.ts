@@ -89,7 +89,11 @@ function throwWithAlternative(findings: Findings): void {
   if (problems.length === 0) return;
   const alternative = `To start without SASL, set ${IGNORE_UNUSABLE}=true`;
   throw new ConfigError(
-    problems.map((it) => ({ ...it, message: `${it.message}. ${alternative}` })),
+    problems.map((it) => ({
+      ...it,
+      text: `${it.text}. ${alternative}`,
+      message: `${it.message}. ${alternative}`,
+    })),
   );
 }
 

@@ -11,11 +11,21 @@ type ServerScript = (
   importFile: (file: string) => Promise<unknown>,
 ) => ServerModule;
 
+/** Node.js 20 remembers a failed import, as for lack of descriptors. A new URL tries it again. */
+function newImporter(): (file: string) => Promise<unknown> {
+  let failureCount = 0;
+  return (file) =>
+    import(`${file}?${failureCount}`).catch((error: Error) => {
+      failureCount++;
+      throw error;
+    });
+}
+
 const script = compileWithCache(join(import.meta.dirname, 'server-script.js'));
 const load = script.runInThisContext() as ServerScript;
 
 export const runServer: ServerModule['runServer'] = load(
   createRequire(import.meta.url),
   import.meta,
-  (file) => import(file),
+  newImporter(),
 ).runServer;

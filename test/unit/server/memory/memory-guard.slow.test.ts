@@ -1,9 +1,10 @@
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { LiveHeap } from '../../../../server/memory/live-heap.ts';
-import { defaultLowWaterBytes } from '../../../../server/memory/memory-guard.ts';
+import { defaultLowWaterBytes, MemoryGuard } from '../../../../server/memory/memory-guard.ts';
 import type { MemoryLevel, MemorySource } from '../../../../server/memory/memory-levels.ts';
+import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { create, read, remove, setData } from '../../../vectors/requests.ts';
 import { ask, fill, WITH_KEY } from '../keeper-fixture.ts';
@@ -114,6 +115,17 @@ test('a server rejects growth while other processes leave too little memory', as
   memory.othersBytes = 0;
   await pass(server, 1000);
   equal(client.request(create('/a')).err, 0);
+});
+
+test('a restore gets no room for its tree from memory that cannot be read', async () => {
+  const source = new Memory(200 * MIB);
+  const { clock, log, peer } = await source.start(null);
+  const tree = () => peer.history.database.tree;
+  const ports = { source, clock, log, metrics: new ServerMetrics(), tree };
+  const guard = new MemoryGuard({ lowWaterBytes: 8 * MIB }, ports);
+  equal(await guard.limitOfSecondTree(), null);
+  source.isUnreadable = true;
+  await rejects(guard.limitOfSecondTree(), /EIO/);
 });
 
 test('with low memory, ClickHouse can remove and read, but neither create nor get a very long list', async () => {

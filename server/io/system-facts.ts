@@ -7,6 +7,7 @@ import { parseSnapshotFileName } from '../../storage/snapshot/snapshot-format.ts
 import { environmentOf } from '../admin/environment.ts';
 import type { Environment, SnapshotStatus } from '../admin/server-status.ts';
 import type { SystemFacts } from '../management/status-reporter.ts';
+import { softLimitIn } from '../startup/process-resources.ts';
 
 /** `/proc/self/limits` has about 1,400 bytes. */
 const LIMITS_BYTES = 4096;
@@ -70,7 +71,7 @@ export class ProcessFacts implements SystemFacts {
     if (this.#limitsFile === null) return -1;
     const bytes = Buffer.allocUnsafe(LIMITS_BYTES);
     const length = readSync(this.#limitsFile, bytes, { position: 0 });
-    return Number(/^Max open files\s+(\d+)/m.exec(bytes.toString('latin1', 0, length))?.[1] ?? -1);
+    return softLimitIn(bytes.toString('latin1', 0, length), 'open files') ?? -1;
   }
 
   workingDirectory(): string {

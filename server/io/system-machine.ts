@@ -14,7 +14,7 @@ import { fromPem } from '../../lib/tls/pem.ts';
 import type { TlsContext, TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { memoryBytes } from '../../storage/io/memory-size.ts';
 import type { TokenFacts } from '../http/token.ts';
-import { type ProcessResources, readResources } from '../startup/process-resources.ts';
+import { type ProcessResources, readResources, softLimitIn } from '../startup/process-resources.ts';
 import type {
   ListenProblem,
   OwnCertificate,
@@ -35,15 +35,8 @@ export class SystemMachine implements StartMachine {
   }
 
   get openFileLimit(): number | null {
-    try {
-      // Node.js raises the soft limit to the hard one.
-      const limits = readFileSync('/proc/self/limits', 'utf8');
-      const count = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
-      return count === undefined ? null : Number(count);
-    } catch {
-      // Not Linux.
-      return null;
-    }
+    // Node.js raises the soft limit to the hard one.
+    return softLimitIn(readKernelFile('/proc/self/limits') ?? '', 'open files');
   }
 
   resources(): ProcessResources {

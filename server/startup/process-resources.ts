@@ -47,8 +47,7 @@ export function readResources(sources: ResourceSources): ProcessResources {
         limitIn(version, (name) => sources.readText(`${directory}/${name}`)),
       ),
     );
-  const softLimit = (name: string): number =>
-    toLimit(new RegExp(`^Max ${name}\\s+(\\d+)`, 'm').exec(limits)?.[1]);
+  const softLimit = (name: string): number => softLimitIn(limits, name) || Infinity;
   const cpuQuota = smallest('cpu', cpuQuotaOf);
   const pidLimit = smallest('pids', (_, read) => toLimit(read('pids.max')));
   const [major = 0, minor = 0] = sources.nodeVersion.split('.').map(Number);
@@ -63,6 +62,12 @@ export function readResources(sources: ResourceSources): ProcessResources {
     canSharePort:
       sources.platform === 'linux' && (major > 23 || minor >= (FIRST_MINORS[major] ?? Infinity)),
   };
+}
+
+/** Returns a soft limit in the text of `/proc/self/limits`; null if there is none. */
+export function softLimitIn(limits: string, name: string): number | null {
+  const count = new RegExp(`^Max ${name}\\s+(\\d+)`, 'm').exec(limits)?.[1];
+  return count === undefined ? null : Number(count);
 }
 
 /** Returns a limit of one cgroup, whose files `read` returns by name. */

@@ -24,7 +24,7 @@ export type Layer =
 type LayerFacts = {
   /** Number of processes that run at once. Tests of servers measure memory and use every core. */
   readonly concurrency: number;
-  /** Time after which a process counts as hung, in ms. */
+  /** Time after which a test counts as hung, in ms. */
   readonly timeoutMs: number;
   /** Socket threads of its servers, on any machine; null if it starts none, or sets them. */
   readonly socketThreads: number | null;
@@ -36,7 +36,7 @@ const SERVERS: LayerFacts = { concurrency: 1, timeoutMs: 900_000, socketThreads:
 /** A layer is a folder of test/, except for `slow`, whose files are among those of `unit`. */
 export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   // One more than the cores, because some tests wait for sockets, threads and files.
-  unit: { concurrency: availableParallelism() + 1, timeoutMs: 1_200_000, socketThreads: 0 },
+  unit: { concurrency: availableParallelism() + 1, timeoutMs: 180_000, socketThreads: 0 },
   slow: { concurrency: availableParallelism(), timeoutMs: 600_000, socketThreads: 0 },
   e2e: SERVERS,
   interop: SERVERS,

@@ -18,7 +18,7 @@ const UNIT_FILES_PER_PROCESS = 250;
  * maps new pages for them in place of clearing old ones: a quarter of a simulation of storage.
  */
 const FRESH_PAGES = { MALLOC_MMAP_THRESHOLD_: String(512 << 10) };
-const GRACE_MS = 20_000;
+const GRACE_MS = 30_000;
 const LOWER_PRIORITY = 5;
 const LOWEST_PRIORITY = 19;
 /** Has a line for each file that has passed. */

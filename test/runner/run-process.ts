@@ -11,9 +11,12 @@ export type ProcessOptions = {
   readonly env: Readonly<Record<string, string>>;
   /** As for `nice`: 0 is the usual priority, 19 the lowest. Needs GNU's `timeout` unless null. */
   readonly niceness: number | null;
-  /** Time after which Node's runner reports the tests as failed and asks them to end, in ms. */
+  /** Time after which a test fails, in ms. */
   readonly timeoutMs: number;
-  /** Further time after which all their processes are killed, in ms. */
+  /**
+   * Further time without a result after which all processes are killed, in ms. They also get this
+   * time to exit after the last test.
+   */
   readonly graceMs: number;
   /** Whether garbage may pile up, because the tests do not measure their memory. */
   readonly hasLargeHeap?: boolean;
@@ -26,12 +29,13 @@ export type ProcessResult = {
   /** Output of Node's runner. */
   readonly report: string;
   readonly durationMs: number;
-  /** Time for each file that has ended, if the files have shared the process; in ms. */
+  /** Time for each file that has ended, in ms. */
   readonly durationsMs: Progress['durationsMs'];
   /** Files whose tests had not begun when the process ended early. */
   readonly notBegun: readonly string[];
 };
 
+const HAS_GROUPS = process.platform !== 'win32';
 const IS_NODE_24 = process.versions.node.startsWith('24.');
 
 /**
@@ -42,8 +46,8 @@ const IS_NODE_24 = process.versions.node.startsWith('24.');
 const RARE_COLLECTIONS = IS_NODE_24 ? ['--external-memory-accounted-in-global-limit'] : [];
 /** Saves a further sixth of the CPU time of a simulation. */
 const LARGE_HEAP = IS_NODE_24 ? ['--initial-old-space-size=512', '--min-semi-space-size=32'] : [];
-/** `--test` starts a second process. Node.js 24 reports and times out alike without it. */
-const RUNNER = IS_NODE_24 ? [] : ['--test'];
+/** A line of the report about a test that has ended. */
+const RESULT_LINE = /^ *[✔✖﹣]/;
 
 const SHARED_PROCESS = path.join(import.meta.dirname, 'shared-process.js');
 
@@ -58,16 +62,21 @@ export function runProcess(
   return inRunFolder(async ({ folder, temporary }) => {
     const startMs = performance.now();
     const progressFile = path.join(folder, 'progress.json');
-    const isShared = files.length > 1;
-    const start: Progress = { current: null, waiting: isShared ? files : [], durationsMs: {} };
+    const { graceMs } = options;
+    const start: Progress = { files, graceMs, current: null, waiting: files, durationsMs: {} };
     await writeFile(progressFile, JSON.stringify(start));
     let report = '';
     const onLine = (line: string): void => {
       report += line;
       options.onLine(line);
     };
-    const env = { ...options.env, TMPDIR: temporary, OKAPI_TEST_PROGRESS: progressFile };
-    const code = await runNode(isShared ? SHARED_PROCESS : files[0]!, { ...options, env, onLine });
+    const env = {
+      ...options.env,
+      TMPDIR: temporary,
+      TEMP: temporary,
+      OKAPI_TEST_PROGRESS: progressFile,
+    };
+    const code = await runNode({ ...options, env, onLine });
     const durationMs = performance.now() - startMs;
     if (code === null) onLine(`✖ killed after ${Math.round(durationMs)} ms\n`);
     const progress = await readFile(progressFile, 'utf8');
@@ -81,27 +90,36 @@ export function runProcess(
 }
 
 /** Runs Node's runner in a process group, kills what is left of it, and returns the exit code. */
-async function runNode(file: string, options: ProcessOptions): Promise<number | null> {
+async function runNode(options: ProcessOptions): Promise<number | null> {
   const { env, niceness, timeoutMs, graceMs, onLine } = options;
   // `timeout` creates a process group. The option `detached` also creates a session, and Linux
   // gives each session an equal share of the CPU time, whatever its priority is.
   const [command = '', ...args] = [
     ...(niceness === null ? [] : ['timeout', '0', 'nice', '-n', String(niceness)]),
-    ...[process.execPath, ...RARE_COLLECTIONS, '--enable-source-maps', ...RUNNER],
+    ...[process.execPath, ...RARE_COLLECTIONS, '--enable-source-maps'],
     ...(options.hasLargeHeap ? LARGE_HEAP : []),
-    ...['--test-reporter=spec', `--test-timeout=${timeoutMs}`, file],
+    ...['--test-reporter=spec', `--test-timeout=${timeoutMs}`, SHARED_PROCESS],
   ];
   const child = spawn(command, args, {
-    detached: niceness === null,
+    detached: niceness === null && HAS_GROUPS,
     stdio: ['ignore', 'pipe', 'pipe'],
-    // With NODE_TEST_CONTEXT, the runner would take itself for a test.
-    env: { ...process.env, ...env, NODE_TEST_CONTEXT: undefined },
+    // With NODE_TEST_CONTEXT, the runner would take itself for a test. Colours would hide its results.
+    env: { ...process.env, ...env, NODE_TEST_CONTEXT: undefined, FORCE_COLOR: undefined },
   });
-  for (const input of [child.stdout, child.stderr]) {
-    createInterface({ input }).on('line', (line) => onLine(`${line}\n`));
+  // On Windows, the children of a Node.js process end with it.
+  const killAll = (): void => (HAS_GROUPS ? killGroup(child.pid) : void child.kill());
+  const outputs = [child.stdout, child.stderr];
+  const timer = setTimeout(() => {
+    killAll();
+    // A process that has left the group can still hold the pipes.
+    for (const output of outputs) output.destroy();
+  }, timeoutMs + graceMs);
+  for (const input of outputs) {
+    createInterface({ input }).on('line', (line) => {
+      if (RESULT_LINE.test(line)) timer.refresh();
+      onLine(`${line}\n`);
+    });
   }
-  const killAll = (): void => killGroup(child.pid);
-  const timer = setTimeout(killAll, timeoutMs + graceMs);
   process.on('exit', killAll);
   child.on('exit', killAll);
   const [code] = await once(child, 'close');

@@ -1,14 +1,17 @@
 /**
- * A test file for Node's runner that runs several test files, which thereby share the start of a
+ * The entry of each test process. It runs one test file or several, which then share the start of a
  * process, modules and compiled code. `$OKAPI_TEST_PROGRESS` names a JSON file with a
  * {@link Progress}, from which this process takes its files, and which it keeps up to date.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { before, describe, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 
 export type Progress = {
+  readonly files: readonly string[];
+  /** Time for which the process may continue after its last test, in ms. */
+  readonly graceMs: number;
   /** File that is being loaded or whose tests are running; null before and after all files. */
   readonly current: string | null;
   /** Other files whose tests have not begun. All paths are absolute. */
@@ -18,9 +21,9 @@ export type Progress = {
 };
 
 const PROGRESS_FILE = process.env['OKAPI_TEST_PROGRESS']!;
-const files = (JSON.parse(readFileSync(PROGRESS_FILE, 'utf8')) as Progress).waiting;
+const { files, graceMs } = JSON.parse(readFileSync(PROGRESS_FILE, 'utf8')) as Progress;
 
-type Position = Omit<Progress, 'durationsMs'>;
+type Position = Pick<Progress, 'current' | 'waiting'>;
 
 const durationsMs: Record<string, number> = {};
 const last = { file: null as string | null, sinceMs: 0 };
@@ -29,7 +32,8 @@ function record(position: Position): void {
   const nowMs = performance.now();
   if (last.file !== null) durationsMs[last.file] = nowMs - last.sinceMs;
   Object.assign(last, { file: position.current, sinceMs: nowMs });
-  writeFileSync(PROGRESS_FILE, JSON.stringify({ ...position, durationsMs } satisfies Progress));
+  const progress: Progress = { files, graceMs, ...position, durationsMs };
+  writeFileSync(PROGRESS_FILE, JSON.stringify(progress));
 }
 
 /** Registers an empty suite, which is a heading in the report and records when it is reached. */
@@ -49,6 +53,16 @@ async function load(): Promise<void> {
     }
   }
   mark('end of the files', { current: null, waiting: [] });
+  after(() => void setTimeout(abandon, graceMs).unref());
+}
+
+/** Fails a process that outlives its tests, as when a failed test has not closed its server. */
+function abandon(): void {
+  const open = [...new Set(process.getActiveResourcesInfo())].join(', ');
+  process.stdout.write(`✖ the tests have ended, but have left something open: ${open}\n`);
+  // Node's runner prints its failures and its summary at this event.
+  process.emit('beforeExit', 1);
+  setImmediate(() => process.stdout.write('', () => process.exit(1)));
 }
 
 // Tests wait until all files are loaded. Otherwise Node.js 24 and later run the `after` hooks of a

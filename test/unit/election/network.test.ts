@@ -7,8 +7,12 @@ import type { Link, ListenEndpoint, Listener } from '../../../election/ports.ts'
 import { SimClock } from '../../sim/clock.ts';
 import { SimPeerNetwork } from '../../sim/peer-network.ts';
 import { freePort } from '../../support/free-port.ts';
+import { skipWithoutAddresses } from '../../support/loopback.ts';
 import { Random } from '../../support/random.ts';
 import { describeNetwork } from './network-conformance.ts';
+
+const WITH_SECOND = { skip: await skipWithoutAddresses('127.0.0.2') };
+const WITH_BOTH = { skip: await skipWithoutAddresses('127.0.0.2', '::1') };
 
 describeNetwork('TCP', () => {
   const network = new TcpNetwork();
@@ -175,30 +179,35 @@ function listening(
   });
 }
 
-test('TcpNetwork listens at every address of a name, and of several names', async (t) => {
-  const port = await freePort();
-  const other = await freePort();
-  const network = networkWith('zk1', '::1', '127.0.0.2');
-  const { listener, heard } = await listening(network, [
-    { host: 'zk1', port },
-    { host: '127.0.0.1', port: other },
-  ]);
-  t.after(() => listener.close());
-  equal(heard, `listening ${port}`);
-  equal(await dialled(network, '::1', port), 'open');
-  equal(await dialled(network, '127.0.0.2', port), 'open');
-  equal(await dialled(network, '127.0.0.1', other), 'open');
-  match(await dialled(network, '127.0.0.1', port), /ECONNREFUSED/);
-  listener.close();
-  match(await dialled(network, '127.0.0.2', port), /ECONNREFUSED/);
-});
+test(
+  'TcpNetwork listens at every address of a name, and of several names',
+  WITH_BOTH,
+  async (t) => {
+    const port = await freePort();
+    const other = await freePort();
+    const network = networkWith('zk1', '::1', '127.0.0.2');
+    const { listener, heard } = await listening(network, [
+      { host: 'zk1', port },
+      { host: '127.0.0.1', port: other },
+    ]);
+    t.after(() => listener.close());
+    equal(heard, `listening ${port}`);
+    equal(await dialled(network, '::1', port), 'open');
+    equal(await dialled(network, '127.0.0.2', port), 'open');
+    equal(await dialled(network, '127.0.0.1', other), 'open');
+    match(await dialled(network, '127.0.0.1', port), /ECONNREFUSED/);
+    listener.close();
+    match(await dialled(network, '127.0.0.2', port), /ECONNREFUSED/);
+  },
+);
 
-test('TcpNetwork reports the address that is in use', async (t) => {
+test('TcpNetwork reports the address that is in use', WITH_SECOND, async (t) => {
   const port = await freePort();
   const taken = await listening(new TcpNetwork(), [{ host: '127.0.0.2', port }]);
   t.after(() => taken.listener.close());
   const network = networkWith('zk1', '127.0.0.1', '127.0.0.2');
-  const { heard } = await listening(network, [{ host: 'zk1', port }]);
+  const { listener, heard } = await listening(network, [{ host: 'zk1', port }]);
+  t.after(() => listener.close());
   match(heard, new RegExp(`EADDRINUSE.* 127\\.0\\.0\\.2:${port}`));
   match(await dialled(network, '127.0.0.1', port), /ECONNREFUSED/);
 });

@@ -1,4 +1,4 @@
-import { deepEqual, equal, match, ok } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -19,7 +19,7 @@ async function runFiles(
   const folder = makeFolder('run-process');
   const files = texts.map((_text, i) => path.join(folder, `${i}.test.cjs`));
   await Promise.all(files.map((file, i) => writeFile(file, texts[i]!)));
-  const usual = { env: { WORD: 'yes' }, niceness: null, timeoutMs: 60_000, graceMs: 500 };
+  const usual = { env: { WORD: 'yes' }, niceness: null, timeoutMs: 60_000, graceMs: 30_000 };
   return runProcess(files, { ...usual, onLine: () => {}, ...options });
 }
 
@@ -61,10 +61,33 @@ for (const [when, text, expected] of [
   });
 }
 
+const IMPATIENT = { graceMs: 500 };
+const LISTEN = `require('node:net').createServer().listen(0, '127.0.0.1');`;
+
+test('a failed test that leaves a port open ends the process, and its error is reported', async () => {
+  const fails = testWith(`${LISTEN} throw Error('the reason');`);
+  const { hasPassed, report } = await runFiles([fails], IMPATIENT);
+  equal(hasPassed, false);
+  match(report, /left something open: .*TCPServerWrap/);
+  match(report, /^ℹ fail 1$.*the reason/ms);
+  doesNotMatch(report, /killed after/);
+});
+
+test('a test that passes but leaves a port open fails the process', async () => {
+  const { hasPassed, report } = await runFiles([testWith(LISTEN)], IMPATIENT);
+  equal(hasPassed, false);
+  match(report, /left something open/);
+});
+
+test('a test that waits forever fails', async () => {
+  const waits = testWith(`${LISTEN} await new Promise(() => {});`);
+  equal((await runFiles([waits], { ...IMPATIENT, timeoutMs: 1000 })).hasPassed, false);
+});
+
 for (const niceness of [null, 0]) {
   describe(`runProcess with niceness ${niceness}`, { skip: niceness !== null && skip }, () => {
-    const run = (body: string, timeoutMs = 60_000): Promise<ProcessResult> =>
-      runFiles([testWith(body)], { niceness, timeoutMs });
+    const run = (body: string, limits = {}): Promise<ProcessResult> =>
+      runFiles([testWith(body)], { niceness, ...limits });
 
     test('reports whether the tests have passed', async () => {
       const passed = await run(`require('node:assert').equal(process.env.WORD, 'yes');`);
@@ -74,7 +97,10 @@ for (const niceness of [null, 0]) {
     });
 
     test('kills a test that ignores SIGTERM', async () => {
-      const result = await run(`process.on('SIGTERM', () => {}); for (;;);`, 1000);
+      const result = await run(`process.on('SIGTERM', () => {}); for (;;);`, {
+        ...IMPATIENT,
+        timeoutMs: 1000,
+      });
       equal(result.hasPassed, false);
     });
 

@@ -587,7 +587,7 @@ for (const [index, each] of CASES.entries()) {
     await make(folder, files);
     const config = configOf(text.replaceAll('%', folder), myid);
     const known = new KnownNetwork(network);
-    for (const [name, value] of Object.entries({ userId: 0, openFileLimit: 4096, ...machine })) {
+    for (const [name, value] of Object.entries({ openFileLimit: 4096, ...machine })) {
       Object.defineProperty(known, name, { value });
     }
     const { dataDir, dataLogDir } = config;

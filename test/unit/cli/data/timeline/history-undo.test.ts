@@ -422,7 +422,7 @@ describe('on a default installation', () => {
       ['undo /typo --yes', 1, /no change of it is logged/],
       ['undo /kept --row 0x1 --yes', 1, /has no row 0x1/],
       ['undo /zookeeper --yes', 2, /belongs to the server/],
-      [`history /kept --from ${import.meta.dirname}/missing`, 1, /does not exist/],
+      ['history /kept --from no-such-folder', 1, /does not exist/],
     ] as const) {
       const result = await run(line);
       assertRun(result, code, cause);

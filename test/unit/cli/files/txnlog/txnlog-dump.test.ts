@@ -150,26 +150,22 @@ test('okapi txnlog dump prints a note when a log ends with an incomplete write',
 });
 
 test('okapi txnlog dump ends with 2 when its arguments are invalid, and with 1 when a file is', async () => {
-  const cases: readonly [args: string, exitCode: number, message: RegExp][] = [
-    [`${log} --from x1`, 2, /--from x1: expected a zxid in hexadecimal/],
-    [`${log} --type makes`, 2, /--type makes is unknown; choose from create, /],
-    [`${log} --path app`, 2, /--path app: a path begins with a slash, as in --path \/app/],
-    [`${log} --session 0xg`, 2, /expected a session id in hexadecimal/],
-    [`${log} ${log}`, 2, /too many arguments/],
-    ['', 2, /okapi txnlog dump <log>: <log> is missing: a log file, a directory/],
-    ['/no/such/place', 1, /\/no\/such\/place does not exist; name zoo\.cfg or/],
-    [VECTORS, 1, /contains no log files \(log\.<zxid>\)/],
-    [`${VECTORS}/apache-3.9.5/data/version-2/snapshot.45`, 1, /is a snapshot, not a txn log/],
-    [`${VECTORS}/snapshots/mixed.raw`, 1, /is not a zoo\.cfg; name zoo\.cfg, or/],
+  const cases: readonly [args: string[], exitCode: number, message: RegExp][] = [
+    [[log, '--from', 'x1'], 2, /--from x1: expected a zxid in hexadecimal/],
+    [[log, '--type', 'makes'], 2, /--type makes is unknown; choose from create, /],
+    [[log, '--path', 'app'], 2, /--path app: a path begins with a slash, as in --path \/app/],
+    [[log, '--session', '0xg'], 2, /expected a session id in hexadecimal/],
+    [[log, log], 2, /too many arguments/],
+    [[], 2, /okapi txnlog dump <log>: <log> is missing: a log file, a directory/],
+    [['/no/such/place'], 1, /\/no\/such\/place does not exist; name zoo\.cfg or/],
+    [[VECTORS], 1, /contains no log files \(log\.<zxid>\)/],
+    [[`${VECTORS}/apache-3.9.5/data/version-2/snapshot.45`], 1, /is a snapshot, not a txn log/],
+    [[`${VECTORS}/snapshots/mixed.raw`], 1, /is not a zoo\.cfg; name zoo\.cfg, or/],
   ];
   for (const [args, exitCode, message] of cases) {
-    const run = await runOkapiTool([
-      'txnlog',
-      'dump',
-      ...args.split(' ').filter((it) => it !== ''),
-    ]);
-    assert.match(run.errors.join('\n'), message, args);
-    assert.equal(run.exitCode, exitCode, args);
+    const run = await runOkapiTool(['txnlog', 'dump', ...args]);
+    assert.match(run.errors.join('\n'), message, args.join(' '));
+    assert.equal(run.exitCode, exitCode, args.join(' '));
     assert.deepEqual(run.out, []);
   }
 });

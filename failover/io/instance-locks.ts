@@ -1,13 +1,13 @@
-import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
-import { connect, createServer, type Server } from 'node:net';
-import { text } from 'node:stream/consumers';
+import { listAbstractLocks } from '../../lib/io/lock/abstract-lock.ts';
+import type { OwnLock } from '../../lib/io/lock/lock-socket.ts';
+import { holderText, takeLock } from '../../lib/io/lock/process-lock.ts';
 import { SERVERS_TABLE } from '../balancer/nft/nft-table.ts';
 import type { VipConfig } from '../config/model.ts';
 import { fenceTable } from '../kernel/fence-commands.ts';
 import type { TableLocks } from '../kernel/left-fences.ts';
 import { leaseUnitsOf } from '../lease-unit.ts';
 
+const PREFIX = 'okapi-vip/';
 const STOP_IT = 'stop it first, for example with systemctl stop okapi-vip';
 
 /**
@@ -15,7 +15,7 @@ const STOP_IT = 'stop it first, for example with systemctl stop okapi-vip';
  * abstract namespace of Linux, which belongs to the network namespace, as addresses do.
  */
 export class InstanceLocks implements TableLocks {
-  readonly #held = new Map<string, Server>();
+  readonly #held = new Map<string, OwnLock>();
 
   /**
    * Takes the locks of all instances and addresses, and keeps them until the process ends. Resolves
@@ -39,16 +39,12 @@ export class InstanceLocks implements TableLocks {
 
   async take(name: string): Promise<string | null> {
     if (this.#held.has(name)) return null;
-    const socket = `\0okapi-vip/${name}`;
-    const server = createServer((other) => other.end(`process ${process.pid}`));
-    server.listen(socket);
-    try {
-      await once(server, 'listening');
-    } catch {
-      return text(connect(socket)).catch(() => 'another process');
-    }
-    server.unref();
-    this.#held.set(name, server);
+    const options = { subject: name, answer: `process ${process.pid}` };
+    const lock = await takeLock(PREFIX + name, options).catch((error: Error) => error);
+    // A lock that cannot be checked counts as held. A failed reload must not end the agent.
+    if (lock instanceof Error) return `an unknown process (${lock.message})`;
+    if (lock.kind === 'holder') return holderText(lock);
+    this.#held.set(name, lock);
     return null;
   }
 
@@ -60,14 +56,12 @@ export class InstanceLocks implements TableLocks {
 
   /** Resolves with the locks of all processes on this machine; with null if they are unknown. */
   async list(): Promise<readonly string[] | null> {
-    const sockets = await readFile('/proc/net/unix', 'utf8').catch(() => null);
-    if (sockets === null) return null;
-    // The kernel shows each zero byte of a name as `@`.
-    return [...sockets.matchAll(/ @okapi-vip\/(.*?)@*$/gm)].map(([, name = '']) => name);
+    const names = await listAbstractLocks(PREFIX).catch(() => null);
+    return names?.map((name) => name.slice(PREFIX.length)) ?? null;
   }
 
   release(name: string): void {
-    this.#held.get(name)?.close();
+    this.#held.get(name)?.release();
     this.#held.delete(name);
   }
 }

@@ -1,137 +1,104 @@
-import { type BigIntStats, close, closeSync, fstat, open, promises } from 'node:fs';
-import { connect, createServer, type Server } from 'node:net';
+import { type BigIntStats, close, closeSync, fstat, open, promises, statSync } from 'node:fs';
 import { promisify } from 'node:util';
+import { hasCode, type LockHolder, type OwnLock } from '../../lib/io/lock/lock-socket.ts';
+import { findLockHolder, holderText, rivalText, takeLock } from '../../lib/io/lock/process-lock.ts';
 import { findJavaWriter } from './java-writer.ts';
 
-/** Maximum time to wait for the holder of a lock to send its pid, in ms. */
-const ANSWER_TIMEOUT_MS = 1000;
 /** Linux's flag for a descriptor that only refers to a file, and needs no permission on it. */
 const O_PATH = 0o1000_0000;
 
-/** The socket of a lock, and a descriptor of its directory. */
-type Held = { readonly server: Server; readonly fd: number };
+/** A lock, and a descriptor of its directory. */
+type Held = { readonly lock: OwnLock; readonly fd: number | null };
 
 /**
- * A lock on a directory that ends with its process, even if that is killed, and leaves no file
- * behind.
+ * A lock on a directory that ends with its process, even if that is killed, and puts no file into
+ * the directory. It has no effect on other machines and in other network namespaces (most
+ * containers).
  *
- * Node.js has no file locks. On Linux, the lock is a listening socket in the abstract namespace,
- * named after the directory's device and inode: only one process can bind the name, and the kernel
- * releases it. The directory stays open, so that no other gets its inode if it is removed. The lock
- * has no effect on other machines and in other network namespaces (most containers). Other systems
- * have no such sockets; there `acquire` always succeeds.
+ * It is named after the directory's device and inode. The directory stays open, so that no other
+ * gets its inode if it is removed. On Windows that would prevent the removal, so the name includes
+ * the path instead.
  */
 export class DirectoryLock {
   #held: Held | null;
 
-  private constructor(held: Held | null) {
+  private constructor(held: Held) {
     this.#held = held;
   }
 
   /**
    * Acquires the lock. Rejects with EBUSY if this or another process has locked the directory, or
-   * if Apache ZooKeeper writes to it; and with the system's error if it does not exist.
+   * if Apache ZooKeeper writes to it; and with the system's error if it does not exist or cannot be
+   * locked. Where a sandbox forbids locks, it succeeds with a warning.
    */
   static async acquire(directory: string): Promise<DirectoryLock> {
-    if (process.platform !== 'linux') {
-      await promises.stat(directory);
-      return new DirectoryLock(null);
-    }
     const writer = await findJavaWriter(directory);
-    if (writer !== null) throw inUse(directory, `${writer} (Apache ZooKeeper)`);
-    const fd = await promisify(open)(directory, O_PATH);
-    let server: Server | null = null;
+    if (writer !== null) throw inUse(directory, `process ${writer} (Apache ZooKeeper)`);
+    const flags = process.platform === 'linux' ? O_PATH : 'r';
+    const fd = process.platform === 'win32' ? null : await promisify(open)(directory, flags);
     try {
-      server = await bind(directory, nameOf(await promisify(fstat)(fd, { bigint: true })));
-      return new DirectoryLock(server === null ? null : { server, fd });
-    } finally {
-      if (server === null) closeSync(fd);
+      const stats = await (fd === null
+        ? promises.stat(directory, { bigint: true })
+        : promisify(fstat)(fd, { bigint: true }));
+      const lock = await takeLock(await nameOf(directory, stats), {
+        subject: directory,
+        isOptional: true,
+        onRival: (rival) => yieldTo(rival, directory, stats),
+      });
+      if (lock.kind === 'holder') throw inUse(directory, holderText(lock));
+      return new DirectoryLock({ lock, fd });
+    } catch (error) {
+      if (fd !== null) closeSync(fd);
+      throw error;
     }
   }
 
   /**
    * Returns the holder of the lock, as in `process 4711`, without acquiring the lock even for a
-   * moment. Null if the directory is not locked or does not exist.
+   * moment. Null if the directory is not locked or does not exist. Rejects if it cannot tell.
    */
   static async holder(directory: string): Promise<string | null> {
-    if (process.platform !== 'linux') return null;
+    let name: string;
     try {
-      const name = nameOf(await promises.stat(directory, { bigint: true }));
-      const { isThere, pid } = await askHolder(name);
-      return isThere ? named(pid) : null;
+      name = await nameOf(directory, await promises.stat(directory, { bigint: true }));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+      if (hasCode(error, 'ENOENT')) return null;
       throw error;
     }
+    const holder = await findLockHolder(name, { subject: directory });
+    return holder === null ? null : holderText(holder);
   }
 
   release(done: () => void): void {
     const held = this.#held;
     this.#held = null;
-    if (held === null) setImmediate(done);
-    else held.server.close(() => close(held.fd, () => done()));
+    held?.lock.release();
+    if (held === null || held.fd === null) setImmediate(done);
+    else close(held.fd, () => done());
   }
 }
 
-/**
- * Returns the socket of a lock. Null if it is forbidden, as in some sandboxes; the server then runs
- * without the lock.
- */
-async function bind(directory: string, name: string): Promise<Server | null> {
-  const server = createServer((socket) => {
-    socket.on('error', () => socket.destroy());
-    socket.end(String(process.pid));
-  });
-  // The lock alone must not keep the process running.
-  server.unref();
-  const code = await listen(server, name);
-  if (code === 'EADDRINUSE') throw inUse(directory, (await askHolder(name)).pid);
-  return code === null ? server : null;
-}
-
-/** Returns null, or the code of the error. */
-function listen(server: Server, name: string): Promise<string | null> {
-  return new Promise((resolve) => {
-    // The listener stays: later errors concern connections that could not be accepted, and do not
-    // affect the lock.
-    server.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? 'UNKNOWN'));
-    server.listen({ path: name, exclusive: true }, () => resolve(null));
-  });
-}
-
-/** Returns the name of a directory's lock. */
-function nameOf({ dev, ino }: BigIntStats): string {
-  return `\0okapi-directory-lock:${dev}:${ino}`;
+/** Returns the name of a directory's lock. Earlier releases use the same on Linux. */
+async function nameOf(directory: string, { dev, ino }: BigIntStats): Promise<string> {
+  const name = `okapi-directory-lock:${dev}:${ino}`;
+  return process.platform === 'win32' ? `${name}:${await promises.realpath(directory)}` : name;
 }
 
 /**
- * Returns whether the lock is held, and the pid that its holder sends; empty if it does not
- * respond.
+ * Ends this process by an uncaught error, because two writers lose acknowledged data, and the other
+ * one does not know of this one. Any user can bind a name, so a process of a stranger only causes a
+ * warning.
  */
-function askHolder(name: string): Promise<{ readonly isThere: boolean; readonly pid: string }> {
-  return new Promise((resolve) => {
-    let pid = '';
-    let isThere = false;
-    const socket = connect({ path: name });
-    socket.setTimeout(ANSWER_TIMEOUT_MS, () => socket.destroy());
-    socket.setEncoding('latin1');
-    socket.on('connect', () => {
-      isThere = true;
-    });
-    socket.on('data', (text: string) => {
-      pid += text;
-    });
-    // The bytes received so far are the result, even after an error.
-    socket.on('error', () => socket.destroy());
-    socket.on('close', () => resolve({ isThere, pid }));
-  });
+function yieldTo(rival: LockHolder, directory: string, { uid }: BigIntStats): void {
+  const text = rivalText(directory, rival);
+  const folder =
+    rival.pid === null ? undefined : statSync(`/proc/${rival.pid}`, { throwIfNoEntry: false });
+  if (folder !== undefined && [Number(uid), process.getuid?.()].includes(folder.uid)) {
+    throw new Error(text);
+  }
+  process.emitWarning(text);
 }
 
-function named(pid: string): string {
-  return pid === '' ? 'another process' : `process ${pid}`;
-}
-
-function inUse(directory: string, pid: string): Error {
-  const error = new Error(`EBUSY: ${directory} is in use by ${named(pid)}`);
-  return Object.assign(error, { code: 'EBUSY' });
+function inUse(directory: string, holder: string): Error {
+  return Object.assign(new Error(`EBUSY: ${directory} is in use by ${holder}`), { code: 'EBUSY' });
 }

@@ -11,7 +11,7 @@ const UNABLE_TO_START = 1;
 const ATTEMPTS = 3;
 
 test('a second server does not start on the same data, and the first one loses nothing', {
-  skip: process.platform === 'linux' ? skipWithoutOkapi() : 'directories are locked on Linux only',
+  skip: skipWithoutOkapi(),
 }, async (t) => {
   const temp = await makeTempDir('two-servers');
   t.after(() => temp.remove());

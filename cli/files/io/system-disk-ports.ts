@@ -31,7 +31,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
     gzip: new NodeGzip(),
     openScratch: () => openScratchFile(),
     checkpoints: (directory, { readOnly, isUnused }) => {
-      // Only on Linux is it known whether a directory is in use.
+      // On other systems, a server of an earlier release takes no lock.
       const isKnown = process.platform === 'linux' && isUnused === true;
       const reading = isKnown ? 'read unshared' : 'read';
       return new LmdbCheckpointStore(directory, readOnly ? reading : 'write');

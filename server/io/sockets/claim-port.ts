@@ -1,11 +1,13 @@
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { openServer } from '../../../lib/io/listening-sockets.ts';
+import type { OwnLock } from '../../../lib/io/lock/lock-socket.ts';
+import { holderText, takeLock } from '../../../lib/io/lock/process-lock.ts';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
 
 /** Another server holds the lock of a port for milliseconds, unless it is suspended. */
 const LOCK_RETRY_MS = 10;
-const LOCK_TRIES = 500;
+const LOCK_WAIT_MS = 5000;
 /** Number of ports that are tried if the system may choose, and another process is faster. */
 const FREE_PORT_TRIES = 10;
 
@@ -31,7 +33,7 @@ export async function claimPort(
     await probe(address, port);
     return await openShared(port);
   } finally {
-    lock?.close();
+    lock.release();
   }
 }
 
@@ -56,23 +58,21 @@ async function probe(address: string | null, port: number): Promise<number> {
   return socket.port;
 }
 
-/**
- * Takes the lock of a port: an abstract Unix socket, which belongs to the network namespace as the
- * port does, and ends with its process. Returns null if this process may not have such sockets.
- */
-async function lockPort(port: number): Promise<OpenSocket | null> {
-  for (let tries = 1; ; tries++) {
-    try {
-      const server = createServer((socket) => socket.destroy());
-      return await openServer(server, { path: `\0okapi-client-port-${port}` });
-    } catch (error) {
-      if (!isInUse(error)) return null;
-      if (tries === LOCK_TRIES) {
-        const message = `cannot listen on port ${port}: another process is opening it; stop that process, or use another port`;
-        throw Object.assign(new Error(message), { code: 'EADDRINUSE' });
-      }
-      await delay(LOCK_RETRY_MS);
+/** Takes the lock of a port, which belongs to the network namespace as the port does. */
+async function lockPort(port: number): Promise<OwnLock> {
+  const deadlineMs = performance.now() + LOCK_WAIT_MS;
+  for (;;) {
+    const isLastTry = performance.now() >= deadlineMs;
+    const lock = await takeLock(`okapi-client-port-${port}`, {
+      subject: `port ${port}`,
+      isOptional: true,
+    });
+    if (lock.kind === 'own') return lock;
+    if (isLastTry) {
+      const message = `cannot listen on port ${port}: ${holderText(lock)} is opening it; stop that process, or use another port`;
+      throw Object.assign(new Error(message), { code: 'EADDRINUSE' });
     }
+    await delay(LOCK_RETRY_MS);
   }
 }
 

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { readFile, readlink, realpath } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { isRunning } from '../../../../lib/io/is-running.ts';
 
 /** A process that may be the server of a pid file. */
 export type FoundProcess =
@@ -41,16 +42,6 @@ export async function lookUpProcess(pid: number, configFile: string): Promise<Fo
     }
   }
   return otherProcess(args, directory);
-}
-
-/** Whether there is a process with this number, of any user. */
-export function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
 }
 
 async function lookUpWithPs(pid: number, configFile: string): Promise<FoundProcess> {

@@ -95,8 +95,7 @@ test('DirectoryLock.holder returns the process that has the lock without taking 
   equal(await DirectoryLock.holder(temp.path), null);
   equal(await DirectoryLock.holder(path.join(temp.path, 'missing')), null);
   await disk.lockDirectory(temp.path);
-  const holder = process.platform === 'linux' ? `process ${process.pid}` : null;
-  equal(await DirectoryLock.holder(temp.path), holder);
+  equal(await DirectoryLock.holder(temp.path), `process ${process.pid}`);
   await new Promise<void>((resolve) => disk.unlockDirectory(temp.path, () => resolve()));
   equal(await DirectoryLock.holder(temp.path), null);
 });

@@ -452,7 +452,7 @@ test('okapi doctor reports a machine with too little memory', async () => {
   );
 });
 
-test('okapi doctor reports a running server', { skip: process.platform !== 'linux' }, async () => {
+test('okapi doctor reports a running server', async () => {
   const data = at('running');
   await apacheData(data);
   const version = path.join(data, 'version-2');

@@ -167,14 +167,12 @@ test('okapi snapshot export holds the files of a running server and prints its z
     disk: reading,
   });
   assert.equal(exitCode, 0);
-  if (process.platform === 'linux') {
-    assert.ok(holdsSeen.length > 0);
-    assert.ok(
-      out.includes(
-        `process ${process.pid} is running on ${data}: the export contains its state at zxid 0x45, and no later changes`,
-      ),
-    );
-  }
+  assert.ok(holdsSeen.length > 0);
+  assert.ok(
+    out.includes(
+      `process ${process.pid} is running on ${data}: the export contains its state at zxid 0x45, and no later changes`,
+    ),
+  );
   assert.deepEqual((await readdir(version)).sort(), ['log.1', 'snapshot.0', 'snapshot.45']);
   await new Promise<void>((resolve) => server.unlockDirectory(version, () => resolve()));
 });

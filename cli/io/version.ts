@@ -11,6 +11,7 @@ export function serverVersion(): string {
 
 /** Returns the version of the package. */
 export function okapiVersion(): string {
-  const packageFile = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
+  const root = import.meta.url.endsWith('.ts') ? '../..' : '../../..';
+  const packageFile = readFileSync(new URL(`${root}/package.json`, import.meta.url), 'utf8');
   return (JSON.parse(packageFile) as { version: string }).version;
 }

@@ -1,5 +1,6 @@
 // The entry `okapi/testing`. The package has it in the bundle, whose folder is as deep as this one.
 import { fileURLToPath } from 'node:url';
+import { siblingModule } from '../../lib/io/sibling-module.ts';
 import { RunningServer } from './io/running-server.ts';
 import type { StartServerOptions, TestServer } from './test-server.ts';
 
@@ -13,5 +14,5 @@ export type { StartServerOptions, TestMember, TestServer } from './test-server.t
  * @throws TypeError for wrong options; an Error with the server's reason if it does not start
  */
 export function startServer(options: StartServerOptions = {}): Promise<TestServer> {
-  return RunningServer.start(fileURLToPath(new URL('../main.js', import.meta.url)), options);
+  return RunningServer.start(fileURLToPath(siblingModule('../main', import.meta.url)), options);
 }

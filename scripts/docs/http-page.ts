@@ -8,9 +8,9 @@ import {
   PATH_ROUTES,
   type Route,
 } from '../../server/http/access-table.ts';
+import { DOCS } from './docs-folder.ts';
 
-/** From dist/scripts/docs to the page. */
-const PAGE = path.resolve(import.meta.dirname, '../../../docs/http.md');
+const PAGE = path.join(DOCS, 'http.md');
 const MARK = '<!-- `npm run docs` writes this table from server/http/access-table.ts. -->\n\n';
 
 /** Returns docs/http.md with the current table of access; the rest is written by hand. */

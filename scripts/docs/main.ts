@@ -2,10 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { writeDeployCopies } from './deploy-copies.ts';
+import { DOCS } from './docs-folder.ts';
 import { GENERATED_PAGES } from './pages.ts';
-
-/** From dist/scripts/docs to the repository. */
-const DOCS = path.resolve(import.meta.dirname, '../../../docs');
 
 for (const [file, render] of GENERATED_PAGES) {
   writeFileSync(path.join(DOCS, file), await render());

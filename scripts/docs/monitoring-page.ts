@@ -2,8 +2,9 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { OWN_DESCRIPTIONS } from '../../server/metrics/descriptions.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
+import { DOCS } from './docs-folder.ts';
 
-const PAGE = path.resolve(import.meta.dirname, '../../../docs/monitoring.md');
+const PAGE = path.join(DOCS, 'monitoring.md');
 const MARK = '<!-- npm run docs writes this table from server/metrics/descriptions.ts. -->\n\n';
 
 /** Returns docs/monitoring.md with a current table of Okapi's own metrics of `mntr`. */

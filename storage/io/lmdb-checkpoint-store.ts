@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { exists } from '../../lib/io/exists.ts';
+import { siblingModule } from '../../lib/io/sibling-module.ts';
 import {
   putBytes,
   REMOVAL_BYTES,
@@ -211,7 +212,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
   }
 
   #start(): Worker {
-    const worker = new Worker(new URL('./lmdb-worker.js', import.meta.url), {
+    const worker = new Worker(siblingModule('./lmdb-worker', import.meta.url), {
       name: 'checkpoint',
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEGABYTES },
       workerData: {

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { siblingModule } from '../../lib/io/sibling-module.ts';
 
 /** Reason why LMDB cannot be used. */
 export type LmdbProblem = {
@@ -11,7 +12,7 @@ export type LmdbProblem = {
   readonly isCrash: boolean;
 };
 
-const PROGRAM = fileURLToPath(new URL('./lmdb-probe-process.js', import.meta.url));
+const PROGRAM = fileURLToPath(siblingModule('./lmdb-probe-process', import.meta.url));
 
 /**
  * Reads and writes the checkpoint of a directory in a separate process, without changing its

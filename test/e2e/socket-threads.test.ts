@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { describe, type TestContext, test } from 'node:test';
-import { ROOT } from '../runner/layers.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { runProgram } from '../support/program.ts';
+import { REPOSITORY } from '../support/repository.ts';
 import {
   CAN_COUNT_THREADS,
   checkSocketThreads,
@@ -75,7 +75,7 @@ describe(`a server has ${RUN_THREADS} socket threads`, { skip }, () => {
       ZOO_ADMINSERVER_ENABLED: 'false',
     };
     const command = ['zkServer.sh', 'start-foreground'];
-    await assertThreadsOfChild(t, new ContainerScripts(ROOT).start(command, variables));
+    await assertThreadsOfChild(t, new ContainerScripts(REPOSITORY).start(command, variables));
   });
 
   test('unless its test sets another number', async (t) => {

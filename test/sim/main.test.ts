@@ -1,11 +1,11 @@
 /** `npm run sim` with a few seeds of each simulation. `npm run gate` runs this file. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { modulePath } from '../support/repository.ts';
 
-const MAIN = path.join(import.meta.dirname, 'main.js');
+const MAIN = modulePath('test/sim/main');
 
 /** Options that select a simulation, and its number of seeds. */
 const RUNS = [

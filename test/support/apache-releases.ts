@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { type ApacheInstallation, findApache, findDebianApache } from './apache-server.ts';
+import { inRepository } from './repository.ts';
 
 export type ApacheRelease = {
   readonly version: string;
@@ -12,7 +13,7 @@ export type ApacheRelease = {
  * Directory of the jars from the Maven project test/interop/java/releases, relative to
  * dist/test/support.
  */
-const JARS = path.resolve(import.meta.dirname, '../../../test/interop/java/releases/target');
+const JARS = inRepository('test/interop/java/releases/target');
 const MAVEN_VERSIONS = ['3.4.14', '3.5.10', '3.6.4', '3.7.2'] as const;
 
 /** Returns one release of each version line before 3.9: four from Maven, and 3.8 from Debian. */

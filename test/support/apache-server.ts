@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { MAVEN_JARS, mavenJars, REFERENCE_VERSION } from './maven-jars.ts';
+import { REPOSITORY } from './repository.ts';
 import { type ServerOptions, startServer, type TestServer } from './test-server.ts';
 
 /** Options of an Apache ZooKeeper server; `javaProperties` become `-Dkey=value`. */
@@ -24,7 +25,6 @@ export type ApacheInstallation =
   | { readonly kind: 'missing'; readonly reason: string };
 
 /** Root of the repository, relative to dist/test/support. */
-const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 const DEBIAN_JARS = '/usr/share/java';
 const LOGBACK_FILE = 'logback.xml';
 /** Without this configuration, logback writes the debug messages of every library. */

@@ -4,11 +4,11 @@ import { symlink } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'rolldown';
+import { REPOSITORY } from './repository.ts';
 
 /** The latest release, from which upgrades are tested. */
 export const LAST_RELEASE = { version: '0.2.0', commit: 'e89c71f3' } as const;
 
-const ROOT = path.resolve(import.meta.dirname, '../../..');
 const SOURCES = 'package.json cli client election failover lib protocol scripts server storage';
 const run = promisify(execFile);
 
@@ -22,11 +22,11 @@ const run = promisify(execFile);
 export async function buildRelease(commit: string, folder: string): Promise<string> {
   const at = (file: string): string => path.join(folder, file);
   const archive = ['archive', '--output', at('sources.tar'), commit, ...SOURCES.split(' ')];
-  await run('git', archive, { cwd: ROOT }).catch((cause: unknown) => {
+  await run('git', archive, { cwd: REPOSITORY }).catch((cause: unknown) => {
     throw new Error(`cannot read commit ${commit}; run git fetch --unshallow`, { cause });
   });
   await run('tar', ['-xf', 'sources.tar'], { cwd: folder });
-  await symlink(path.join(ROOT, 'node_modules'), at('node_modules'));
+  await symlink(path.join(REPOSITORY, 'node_modules'), at('node_modules'));
   await build(
     ['scripts/write-bundle', 'cli/main', 'client/index'].map((file) => ({
       cwd: folder,

@@ -1,14 +1,12 @@
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
+import { inRepository } from './repository.ts';
 
 /** The release of Apache ZooKeeper that the tests compare with, as in test/interop/java/pom.xml. */
 export const REFERENCE_VERSION = '3.9.7';
 
 /** The folder with the libraries of the Maven project test/interop/java. */
-export const MAVEN_JARS: string = path.resolve(
-  import.meta.dirname,
-  '../../../test/interop/java/target/lib',
-);
+export const MAVEN_JARS: string = inRepository('test/interop/java/target/lib');
 
 /**
  * Returns the names of the jars in a folder that Maven fills; none if it has not run. Throws if a

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import path from 'node:path';
+import { inRepository } from './repository.ts';
 import { checkSocketThreads } from './socket-threads.ts';
 import { type ServerOptions, startServer, type TestServer } from './test-server.ts';
 
@@ -16,8 +16,7 @@ export type OkapiOptions = ServerOptions & {
  * Main file of the built server, relative to dist/test/support. The environment variable OKAPI_MAIN
  * selects another version.
  */
-export const OKAPI_MAIN: string =
-  process.env['OKAPI_MAIN'] ?? path.resolve(import.meta.dirname, '../../server/main.js');
+export const OKAPI_MAIN: string = process.env['OKAPI_MAIN'] ?? inRepository('dist/server/main.js');
 
 /**
  * Returns the `skip` option of a test that needs a built Okapi server. With CI=true, it is always

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { REPOSITORY } from '../support/repository.ts';
 
-const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 const read = (file: string): string => readFileSync(path.join(REPOSITORY, file), 'utf8');
 
 const SOURCES = ['lib', 'protocol', 'storage', 'election', 'znodes', 'server', 'cli']

@@ -11,10 +11,9 @@ import {
   importGraph,
   SERVER_ORDER,
 } from '../support/import-order.ts';
+import { REPOSITORY } from '../support/repository.ts';
 import { findImports, scanSource } from '../support/source-scanner.ts';
 
-/** From dist/test/unit to the repository. */
-const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 const PARTS = [
   'lib',
   'protocol',

@@ -3,8 +3,7 @@ import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { DEPLOY_COPIES } from '../../scripts/docs/deploy-copies.ts';
-
-const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
+import { REPOSITORY } from '../support/repository.ts';
 
 /** Returns the text of a file, or the contents of a folder by name. */
 function contentOf(file: string): unknown {

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { GENERATED_PAGES } from '../../scripts/docs/pages.ts';
 import { findKey, KEY_NAMES } from '../../server/config/keys/keys.ts';
+import { REPOSITORY } from '../support/repository.ts';
 
-const REPOSITORY = path.resolve(import.meta.dirname, '../../..');
 /** Text outside of tables, code and links wraps here. */
 const COLUMNS = 100;
 

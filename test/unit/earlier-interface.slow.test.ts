@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { test } from 'node:test';
+import { inRepository } from '../support/repository.ts';
 import { versionsWith } from '../vectors/okapi-vectors.ts';
 import { missingFacts, parseFacts, readInterface } from '../vectors/public-interface.ts';
 
@@ -13,7 +13,7 @@ for (const { version, file } of versionsWith('interface.txt')) {
   test(`the commands, options, keys, routes and exported names of version ${version} exist`, async () => {
     const earlier = parseFacts(await readFile(file, 'utf8'));
     assert(earlier.size > 400);
-    const today = await readInterface(path.resolve(import.meta.dirname, '../..'));
+    const today = await readInterface(inRepository('dist'));
     assert.deepEqual(missingFacts(earlier, today), []);
   });
 }

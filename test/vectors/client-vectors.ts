@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { inRepository } from '../support/repository.ts';
 
 /** What a real server said: see README.md for how it was recorded. */
 export type ClientExchange = {
@@ -29,10 +30,7 @@ export type ClientRecording = {
 };
 
 /** The folder with the recordings, from dist/test/vectors. */
-export const RECORDINGS: string = path.join(
-  import.meta.dirname,
-  '../../../test/vectors/apache-3.9.5',
-);
+export const RECORDINGS: string = inRepository('test/vectors/apache-3.9.5');
 
 /**
  * Reads the recorded frames of the client port: a line of facts, then a line for each exchange, as

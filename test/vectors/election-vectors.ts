@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
+import { inRepository } from '../support/repository.ts';
 
 /** What a real server said on the election port: see README.md for how it was recorded. */
 export type RecordedElectionMessage = {
@@ -13,10 +13,7 @@ export type RecordedElectionMessage = {
 };
 
 /** The file, from dist/test/vectors. */
-export const ELECTION_RECORDING: string = path.join(
-  import.meta.dirname,
-  '../../../test/vectors/election/apache-3.9.5.jsonl',
-);
+export const ELECTION_RECORDING: string = inRepository('test/vectors/election/apache-3.9.5.jsonl');
 
 /** Reads the recorded messages: one a line, as JSON. */
 export function readElectionRecording(): readonly RecordedElectionMessage[] {

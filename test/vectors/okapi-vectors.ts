@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { inRepository } from '../support/repository.ts';
 import type { ReleaseState } from './release-directories.ts';
 
-/** From dist/test/vectors to the folder, which has one of each version. */
-export const OKAPI_VECTORS: string = path.resolve(
-  import.meta.dirname,
-  '../../../test/vectors/okapi',
-);
+export const OKAPI_VECTORS: string = inRepository('test/vectors/okapi');
 
 /** A data directory or a backup that an earlier version wrote, and what its server answered. */
 export type OkapiVector = {

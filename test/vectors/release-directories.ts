@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { inRepository } from '../support/repository.ts';
 
 /**
  * What an older release of Apache ZooKeeper answered, of a server whose data directory is beside
@@ -19,11 +20,7 @@ export type ReleaseState = {
   >;
 };
 
-/** From dist/test/vectors to the folder, which has one of each release. */
-export const RELEASE_DIRECTORIES: string = path.resolve(
-  import.meta.dirname,
-  '../../../test/vectors/data-directories',
-);
+export const RELEASE_DIRECTORIES: string = inRepository('test/vectors/data-directories');
 
 export type ReleaseDirectory = {
   readonly version: string;

@@ -19,8 +19,9 @@ export function consoleFiles(): StaticFiles {
 
 async function readAll(): ReturnType<StaticFiles> {
   const here = import.meta.dirname;
-  // This code is in dist/cli/bundle, or in dist/server/io/http.
-  const folder = join(here, basename(here) === 'bundle' ? '../../ui' : '../../../ui');
+  // This code is in dist/cli/bundle, in dist/server/io/http, or runs from source.
+  const ofModule = import.meta.url.endsWith('.ts') ? '../../../dist/ui' : '../../../ui';
+  const folder = join(here, basename(here) === 'bundle' ? '../../ui' : ofModule);
   const files = new Map<string, Uint8Array>();
   for (const name of await readdir(folder)) files.set(name, await readFile(join(folder, name)));
   return files;

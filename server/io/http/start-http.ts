@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
+import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { Log } from '../../../lib/log.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { memoryBytes } from '../../../storage/io/memory-size.ts';
@@ -126,7 +127,7 @@ function pastThread(config: Config, log: Log, horizon: () => Promise<Horizon>): 
   const options = {
     ...PAST_THREAD_TIMES,
     horizon,
-    entry: new URL('./past-worker.js', import.meta.url),
+    entry: siblingModule('./past-worker', import.meta.url),
     heapMegabytes: Math.min(max, Math.max(min, Math.floor(memoryBytes() / 8 / 2 ** 20))),
     workerData: {
       directories: dataDirectories(config),

@@ -1,6 +1,7 @@
 import assert from 'node:assert';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { OpenSocket } from '../../../lib/listening-set.ts';
 import { claimPort } from '../sockets/claim-port.ts';
 import type { ClientListenerParts, PortAcceptor, SocketOwner } from '../sockets/client-listener.ts';
@@ -165,7 +166,7 @@ class ThreadHandle implements ReaderThread {
     const fromMain = ByteRing.allocate(RING_BYTES);
     const acceptWindow = AcceptWindow.allocate();
     this.#window = new AcceptWindow(acceptWindow);
-    this.#worker = new Worker(new URL('./socket-thread.js', import.meta.url), {
+    this.#worker = new Worker(siblingModule('./socket-thread', import.meta.url), {
       name: 'sockets',
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEGABYTES },
       workerData: { toMain, fromMain, acceptWindow, maxRequestBytes } satisfies SocketThreadData,

@@ -3,9 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, it } from 'node:test';
 import { compile, type SchemaFile } from 'jute-ts/compiler';
+import { inRepository } from '../../support/repository.ts';
 
 /** Path from dist/test/unit/protocol to the repository. */
-const PROTOCOL: string = path.join(import.meta.dirname, '../../../../protocol');
+const PROTOCOL: string = inRepository('protocol');
 const SCHEMA: string = path.join(PROTOCOL, 'schema');
 const GENERATED: string = path.join(PROTOCOL, 'generated');
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { inRepository } from '../../support/repository.ts';
 
-/** From dist/test/unit/scripts to the result of `npm run build`. */
-const FOLDER = new URL('../../../ui/', import.meta.url);
-const read = (name: string): Buffer => readFileSync(new URL(name, FOLDER));
+const FOLDER = inRepository('dist/ui');
+const read = (name: string): Buffer => readFileSync(`${FOLDER}/${name}`);
 const compressedBytes = (names: Iterable<string>): number =>
   [...names].reduce((sum, name) => sum + read(`${name}.gz`).length, 0);
 const allNames = (): string[] => readdirSync(FOLDER).filter((name) => !name.endsWith('.gz'));

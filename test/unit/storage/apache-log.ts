@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
+import { inRepository } from '../../support/repository.ts';
 
 /** See fixtures/README.md. */
-const FIXTURES = path.resolve(import.meta.dirname, '../../../../test/unit/storage/fixtures');
+const FIXTURES = inRepository('test/unit/storage/fixtures');
 
 /** Replies of the server about one node: the bodies in base64. */
 export type RecordedNode = {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import type { Int64 } from 'jute-ts';
 import type { ACL, StatPersisted } from '../../../protocol/generated/data.ts';
 import { int64FromNumber, int64ToHex } from '../../../protocol/int64.ts';
@@ -18,6 +17,7 @@ import { SnapshotWriter } from '../../../storage/snapshot/snapshot-writer.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { dataOf, pathOf, snapshotNode, statOf } from '../../../storage/tree/node-record.ts';
 import type { Random } from '../../support/random.ts';
+import { inRepository } from '../../support/repository.ts';
 import { drawName, drawValueBytes } from '../../support/shapes.ts';
 
 export const TREE_OPTIONS = {
@@ -46,7 +46,7 @@ export type ReadSnapshot = PlainSnapshot & { readonly facts: SnapshotFacts };
 
 /** Reads a recorded file of `test/vectors`. */
 export function vector(name: string): Buffer {
-  return readFileSync(path.join(import.meta.dirname, '../../../../test/vectors', name));
+  return readFileSync(inRepository('test/vectors', name));
 }
 
 export function readSnapshot(

@@ -4,8 +4,9 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { modulePath } from '../../support/repository.ts';
 
-const MODULE = pathToFileURL(path.resolve(import.meta.dirname, '../../support/temp-dir.js')).href;
+const MODULE = pathToFileURL(modulePath('test/support/temp-dir')).href;
 
 test('a directory that a test does not remove is removed at the end of its process', () => {
   const lines = [

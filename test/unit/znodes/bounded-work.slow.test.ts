@@ -7,6 +7,7 @@ import { ExportWriter } from '../../../znodes/transfer/export-writer.ts';
 import { walkTree } from '../../../znodes/tree/tree-walk.ts';
 import { applyEdits } from '../../../znodes/write/apply-edits.ts';
 import { parseEdits } from '../../../znodes/write/edits.ts';
+import { moduleUrl } from '../../support/repository.ts';
 import { modelRequest } from './model-tree.ts';
 
 const PATHS = Array.from({ length: 1000 }, (_, i) => `/a/${i}`);
@@ -42,11 +43,11 @@ test('a long ACL ends a batch as long data does', async () => {
 });
 
 test('a walk does not keep a path for each level', () => {
-  const url = (file: string): string => JSON.stringify(new URL(file, import.meta.url));
+  const url = (file: string): string => JSON.stringify(moduleUrl(file));
   // Each level has an unvisited sibling. Their paths have 200 MB together.
   const script = `
-    import { modelRequest } from ${url('./model-tree.js')};
-    import { walkTree } from ${url('../../../znodes/tree/tree-walk.js')};
+    import { modelRequest } from ${url('test/unit/znodes/model-tree')};
+    import { walkTree } from ${url('znodes/tree/tree-walk')};
     const names = ['a'.repeat(99), 'b'];
     const request = modelRequest((path) => (path.endsWith('a') && path.length < 2e5 ? names : []));
     let count = 0;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
+import { inRepository } from '../../support/repository.ts';
 
 /** Bytes that one side sent before the other one said something. */
 export type RecordedChunk = { readonly from: 'leader' | 'learner'; readonly hex: string };
@@ -7,11 +7,7 @@ export type RecordedChunk = { readonly from: 'leader' | 'learner'; readonly hex:
 /** What a leader and a learner said on one connection of the quorum port. */
 export type Conversation = { readonly name: string; readonly chunks: readonly RecordedChunk[] };
 
-/** From dist/test/vectors/quorum to the recording in the repository. */
-export const CONVERSATIONS_FILE: string = path.resolve(
-  import.meta.dirname,
-  '../../../../test/vectors/quorum/apache-3.9.5.jsonl',
-);
+export const CONVERSATIONS_FILE: string = inRepository('test/vectors/quorum/apache-3.9.5.jsonl');
 
 /** The conversations that were recorded between servers of Apache ZooKeeper 3.9.5. */
 export function readConversations(): readonly Conversation[] {

@@ -1,11 +1,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
+import { inRepository } from '../../support/repository.ts';
 
-/** From dist/test/vectors/tls to the files. */
-export const TLS_VECTORS: string = path.resolve(
-  import.meta.dirname,
-  '../../../../test/vectors/tls',
-);
+export const TLS_VECTORS: string = inRepository('test/vectors/tls');
 
 /** Password of all files whose name does not tell something else. */
 export const PASSWORD = 'okapi-test';

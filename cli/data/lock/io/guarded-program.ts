@@ -5,6 +5,7 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { LOSS_EXPLANATIONS, LockLostError } from '../../../../client/recipes/locks/held.ts';
+import { siblingModule } from '../../../../lib/io/sibling-module.ts';
 import { CommandError } from '../../../command/exit.ts';
 import {
   closeAndName,
@@ -69,7 +70,7 @@ export class GuardedProgram {
 
   /** Starts the guard. `close` must follow. */
   constructor() {
-    const script = fileURLToPath(new URL('./lock-guard-process.js', import.meta.url));
+    const script = fileURLToPath(siblingModule('./lock-guard-process', import.meta.url));
     const { NODE_OPTIONS: _, ...env } = process.env;
     this.#guard = spawn(process.execPath, [script, this.#variable], {
       stdio: ['pipe', 'pipe', 'ignore', 'pipe'],

@@ -16,6 +16,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import timers from 'node:timers';
 import { fileURLToPath } from 'node:url';
+import { siblingModule } from '../../../../lib/io/sibling-module.ts';
 import type { ServerState } from '../../../../server/server-state.ts';
 import { CommandError } from '../../../command/exit.ts';
 import type { StateMessage } from '../../server/io/state-listener.ts';
@@ -80,7 +81,7 @@ export class TemporaryEnsemble {
     this.layout = layout;
     this.#options = options;
     this.#ports = ports;
-    const sweeper = fileURLToPath(new URL('./sweeper-process.js', import.meta.url));
+    const sweeper = fileURLToPath(siblingModule('./sweeper-process', import.meta.url));
     this.#sweeper = spawn(process.execPath, [sweeper, layout.directory], {
       detached: true,
       stdio: ['pipe', 'ignore', 'ignore'],

@@ -5,9 +5,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { inRepository } from '../../../support/repository.ts';
 import { runOkapiTool } from '../../../support/tool-run.ts';
 
-const MAIN = path.join(import.meta.dirname, '../../../../cli/main.js');
+const MAIN = inRepository('dist/cli/main.js');
 
 /** Runs a script of bash in which `okapi` is this build, for a German user of zsh. */
 async function bash(script: string): Promise<string> {

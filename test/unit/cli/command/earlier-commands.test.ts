@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runCommand } from '../../../../cli/command/run-command.ts';
+import { inRepository } from '../../../support/repository.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
 
-const FILE = new URL('../../../../../test/vectors/commands-0.1.0.txt', import.meta.url);
+const FILE = inRepository('test/vectors/commands-0.1.0.txt');
 
 /** Rows of `name | operands | options`. */
 const EARLIER = readFileSync(FILE, 'utf8')

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { entriesOf } from '../../../../cli/command/command.ts';
 import { COMMAND_TABLE } from '../../../../cli/command-table.ts';
+import { inRepository, moduleUrl } from '../../../support/repository.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../../support/tool-run.ts';
 
 const COMMANDS = entriesOf(COMMAND_TABLE);
@@ -29,7 +30,7 @@ test('COMMANDS loads the command of each name', async () => {
 });
 
 test('each command that a file of cli/ exports has a row in the table', async () => {
-  const folder = path.resolve(import.meta.dirname, '../../../../../cli');
+  const folder = inRepository('cli');
   const listed = await Promise.all(COMMANDS.map(({ load }) => load()));
   const unlisted: string[] = [];
   let count = 0;
@@ -37,7 +38,7 @@ test('each command that a file of cli/ exports has a row in the table', async ()
     if (!file.endsWith('.ts')) continue;
     const text = readFileSync(path.join(folder, file), 'utf8');
     for (const [, name = ''] of text.matchAll(/^export const (\w+): Command =/gm)) {
-      const exported = await import(`../../../../cli/${file.replace(/\.ts$/, '.js')}`);
+      const exported = await import(moduleUrl(`cli/${file.replace(/\.ts$/, '')}`).href);
       if (!listed.includes(exported[name])) unlisted.push(`${name} of cli/${file}`);
       count += 1;
     }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { freePort } from '../../../support/free-port.ts';
+import { inRepository } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
-const MAIN = path.resolve(import.meta.dirname, '../../../../cli/main.js');
+const MAIN = inRepository('dist/cli/main.js');
 
 /** Asserts that a command fails, and says why. */
 async function assertFails(args: readonly string[], JVMFLAGS: string, why: RegExp): Promise<void> {

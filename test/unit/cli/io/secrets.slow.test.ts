@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../../../client/io/connect.ts';
 import { FOUR_LETTER_WORDS } from '../../../../server/config/four-letter-words.ts';
@@ -10,9 +9,10 @@ import { KEYS } from '../../../../server/config/keys/keys.ts';
 import { ChildHandle } from '../../../support/child-handle.ts';
 import { fourLetterWord } from '../../../support/four-letter-word.ts';
 import { freePort } from '../../../support/free-port.ts';
+import { inRepository } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
-const MAIN = path.resolve(import.meta.dirname, '../../../../cli/main.js');
+const MAIN = inRepository('dist/cli/main.js');
 const MARK = 'SeCrEt';
 const NAMES = KEYS.filter(({ secret }) => secret === true).map(({ name }) => name);
 const OTHER_NAMES = ['ssl.keyStore.passwrod', 'javax.net.ssl.keyStorePassword'];

@@ -14,10 +14,11 @@ import {
   type OkapiClient,
   type SessionState,
 } from '../../../../client/index.ts';
+import { moduleUrl } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { until } from '../../../support/until.ts';
 
-const ENTRY = new URL('../../../../cli/testing/index.js', import.meta.url).href;
+const ENTRY = moduleUrl('cli/testing/index').href;
 
 async function open(t: TestContext, options: string | ConnectOptions): Promise<OkapiClient> {
   const client = await connect(options);

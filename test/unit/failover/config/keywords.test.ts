@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { test } from 'node:test';
 import { unsupportedWords } from '../../../../failover/config/keywords.ts';
+import { inRepository } from '../../../support/repository.ts';
 
-const MANUAL = path.resolve(import.meta.dirname, '../../../../../docs/vip.md');
+const MANUAL = inRepository('docs/vip.md');
 
 test('the manual lists exactly the words that are not supported', () => {
   const [, section = ''] = readFileSync(MANUAL, 'utf8').split('### Words that are not supported');

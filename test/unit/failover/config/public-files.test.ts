@@ -5,8 +5,9 @@ import { test } from 'node:test';
 import type { LoadedConfig } from '../../../../failover/config/load-config.ts';
 import type { VirtualServer, VrrpInstance } from '../../../../failover/config/model.ts';
 import { loadText } from '../../../support/config-files.ts';
+import { inRepository } from '../../../support/repository.ts';
 
-const VECTORS = path.resolve(import.meta.dirname, '../../../../../test/vectors/keepalived');
+const VECTORS = inRepository('test/vectors/keepalived');
 const read = (name: string): string => readFileSync(path.join(VECTORS, name), 'utf8');
 const NAMES = readdirSync(VECTORS).filter((name) => name.endsWith('.conf'));
 const INCLUDED = 'conf.d/10-second.conf';

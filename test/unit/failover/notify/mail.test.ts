@@ -10,6 +10,7 @@ import { MailQueue } from '../../../../failover/notify/mail-queue.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { EventQueue } from '../../../support/event-queue.ts';
 import { MailServer, type MailServerOptions } from '../../../support/mail-server.ts';
+import { moduleUrl } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const CHANGE = { state: 'master', epoch: 4, previous: 'ka2', why: 'ka2 has failed' } as const;
@@ -214,7 +215,7 @@ test('STARTTLS compares the certificate with the address of the server', async (
   const all = servers.map(({ port }) => ({ ...settings(port), okapi }));
   // Node.js reads further authorities only at its start.
   const program = `
-    import { SmtpMailer } from '${new URL('../../../../failover/io/smtp-mailer.js', import.meta.url)}';
+    import { SmtpMailer } from "${moduleUrl('failover/io/smtp-mailer')}";
     for (const it of ${JSON.stringify(all)}) {
       console.log(await new SmtpMailer(it).send(${JSON.stringify(MAIL)}).then(() => 'sent', String));
     }`;

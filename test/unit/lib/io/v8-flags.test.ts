@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
+import { moduleUrl } from '../../../support/repository.ts';
 
 /** Runs a module in a new process, because the flags belong to the process. Returns its output. */
 function run(source: string): string {
@@ -11,7 +12,7 @@ function run(source: string): string {
 }
 
 function urlOf(file: string): string {
-  return JSON.stringify(new URL(`../../../../${file}.js`, import.meta.url));
+  return JSON.stringify(moduleUrl(file));
 }
 
 test('V8 accepts the flags, and GarbageCollector then collects', () => {

@@ -7,9 +7,10 @@ import { credentialFiles } from '../../../../lib/kerberos/io/credential-files.ts
 import { EMPTY_KRB5_CONF } from '../../../../lib/kerberos/krb5-conf.ts';
 import type { LoginOptions } from '../../../../lib/kerberos/login-options.ts';
 import { encodeKeytab, keytabEntry, principalOf } from '../../../support/kerberos-tickets.ts';
+import { inRepository } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
-const VECTORS = new URL('../../../../../test/vectors/kerberos/ticket-caches.json', import.meta.url);
+const VECTORS = inRepository('test/vectors/kerberos/ticket-caches.json');
 const CACHE = Buffer.from(JSON.parse(readFileSync(VECTORS, 'utf8')).version4, 'base64');
 const OPTIONS: LoginOptions = {
   principal: null,

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { test } from 'node:test';
 import { decryptCts, encryptCts } from '../../../../lib/kerberos/aes-cts.ts';
 import { checksum, decrypt, encrypt, randomKey } from '../../../../lib/kerberos/encryption.ts';
 import { ENCRYPTION_TYPES } from '../../../../lib/kerberos/encryption-types.ts';
 import { nFold } from '../../../../lib/kerberos/n-fold.ts';
 import { Random } from '../../../support/random.ts';
+import { inRepository } from '../../../support/repository.ts';
 
 type Vector = { readonly type: number; readonly usage: number; readonly key: string };
 
@@ -14,12 +14,7 @@ type Vector = { readonly type: number; readonly usage: number; readonly key: str
 const VECTORS: {
   readonly encryption: readonly (Vector & { readonly plain: string; readonly cipher: string })[];
   readonly checksums: readonly (Vector & { readonly data: string; readonly checksum: string })[];
-} = JSON.parse(
-  readFileSync(
-    path.resolve(import.meta.dirname, '../../../../../test/vectors/kerberos/ciphers.json'),
-    'utf8',
-  ),
-);
+} = JSON.parse(readFileSync(inRepository('test/vectors/kerberos/ciphers.json'), 'utf8'));
 
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');
 

@@ -6,9 +6,10 @@ import { formatPrincipal } from '../../../../lib/kerberos/principal.ts';
 import { decodeTicket } from '../../../../lib/kerberos/ticket.ts';
 import { MAX_TICKET_CACHE_BYTES, parseTicketCache } from '../../../../lib/kerberos/ticket-cache.ts';
 import { Random } from '../../../support/random.ts';
+import { inRepository } from '../../../support/repository.ts';
 import { damaged } from '../../../support/scripted-kdc.ts';
 
-const VECTORS = new URL('../../../../../test/vectors/kerberos/ticket-caches.json', import.meta.url);
+const VECTORS = inRepository('test/vectors/kerberos/ticket-caches.json');
 const { version3, version4 } = JSON.parse(readFileSync(VECTORS, 'utf8'));
 const CACHES = [version3, version4].map((text: string) => Buffer.from(text, 'base64'));
 

@@ -24,6 +24,7 @@ import { registerServerGauges } from '../../../../server/metrics/server-gauges.t
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { ServerStats } from '../../../../server/metrics/server-stats.ts';
 import { OWN_METRICS } from '../../../support/own-metrics.ts';
+import { inRepository } from '../../../support/repository.ts';
 import {
   A,
   CONNECTION_A,
@@ -35,10 +36,7 @@ import {
   serving,
 } from './serving-status.ts';
 
-const RECORDINGS = path.resolve(
-  import.meta.dirname,
-  '../../../../../test/vectors/four-letter-words',
-);
+const RECORDINGS = inRepository('test/vectors/four-letter-words');
 
 function recorded(name: string): string {
   return readFileSync(path.join(RECORDINGS, `${name}.txt`), 'utf8');

@@ -1,15 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { test } from 'node:test';
 import { parseConfig } from '../../../../server/config/config.ts';
 import { findKey } from '../../../../server/config/keys/keys.ts';
 import { parseProperties } from '../../../../server/config/properties.ts';
+import { inRepository } from '../../../support/repository.ts';
 
-const EXAMPLE = readFileSync(
-  path.resolve(import.meta.dirname, '../../../../../zoo.cfg.example'),
-  'utf8',
-);
+const EXAMPLE = readFileSync(inRepository('zoo.cfg.example'), 'utf8');
 const NO_PROPERTIES = { file: 'zoo.cfg.example', systemProperties: new Map<string, string>() };
 
 /** Keys that are shown with an example, because they have no default. */

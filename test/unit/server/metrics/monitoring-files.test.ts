@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { inRepository } from '../../../support/repository.ts';
 
-const DEPLOY = path.resolve(import.meta.dirname, '../../../../../deploy');
+const DEPLOY = inRepository('deploy');
 
 test('no rule or panel selects a whole number in le or quantile, which Prometheus 3 rewrites', () => {
   for (const name of ['prometheus/okapi-alerts.yml', 'grafana/okapi-dashboard.json']) {

@@ -7,12 +7,13 @@ import { promisify } from 'node:util';
 import { Ensemble } from '../../../support/ensemble.ts';
 import { metricShapes } from '../../../support/metric-shapes.ts';
 import { startOkapi } from '../../../support/okapi-server.ts';
+import { inRepository, moduleUrl } from '../../../support/repository.ts';
 import { until } from '../../../support/until.ts';
 import { versionsWith } from '../../../vectors/okapi-vectors.ts';
 import { missingFacts, parseFacts } from '../../../vectors/public-interface.ts';
 import { readMetrics, useServer } from '../../../vectors/server-metrics.ts';
 
-const VECTORS = path.resolve(import.meta.dirname, '../../../../../test/vectors');
+const VECTORS = inRepository('test/vectors');
 /** Some metrics come from /proc. */
 const skip = process.platform !== 'linux' && 'not Linux';
 
@@ -84,12 +85,11 @@ test('a leader and a follower have the metrics of earlier releases', { skip }, a
 });
 
 test('prom-client loads on demand, shows all CPU time, and lets the process end', async () => {
-  const io = new URL('../../../../server/io/', import.meta.url);
   const script = `
     import { createRequire } from 'node:module';
-    import '${io}server-process.js';
-    import { loadDefaultMetrics } from '${io}default-metrics.js';
-    const files = () => Object.keys(createRequire('${io}').cache).join();
+    import "${moduleUrl('server/io/server-process')}";
+    import { loadDefaultMetrics } from "${moduleUrl('server/io/default-metrics')}";
+    const files = () => Object.keys(createRequire("${moduleUrl('server/io/server-process')}").cache).join();
     const wasLoaded = files().includes('prom-client');
     const { user, system } = process.cpuUsage();
     const text = await (await loadDefaultMetrics()).metrics();

@@ -8,6 +8,7 @@ import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { ServerStats } from '../../../../server/metrics/server-stats.ts';
 import { UNMEASURED } from '../../../../server/metrics/unmeasured.ts';
 import { OWN_METRICS } from '../../../support/own-metrics.ts';
+import { REPOSITORY } from '../../../support/repository.ts';
 
 test('the registry rejects a name when it is already registered', () => {
   const registry = new MetricsRegistry();
@@ -27,7 +28,6 @@ test('a fresh server has the 51 counters and 65 summaries of Apache ZooKeeper 3.
 });
 
 /** Path from dist/test/unit/server to the repository. */
-const REPOSITORY = path.resolve(import.meta.dirname, '../../../../..');
 
 test('every metric is measured in the code or has a reason why it is not', async () => {
   const texts: string[] = [];

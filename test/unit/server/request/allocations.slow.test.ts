@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { modulePath } from '../../../support/repository.ts';
 
-const PROGRAM = fileURLToPath(new URL('./allocated-bytes.js', import.meta.url));
+const PROGRAM = modulePath('test/unit/server/request/allocated-bytes');
 /** So large that V8 collects nothing while the program measures. */
 const YOUNG_GENERATION = ['--min-semi-space-size=256', '--max-semi-space-size=256'];
 /**

@@ -3,8 +3,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { SERVICE_TRANSITIONS } from '../../../../server/connection/service-state.ts';
 import { MEMBER_TRANSITIONS } from '../../../../server/role/member-state.ts';
+import { inRepository } from '../../../support/repository.ts';
 
-const PAGE = new URL('../../../../../docs/replication.md', import.meta.url);
+const PAGE = inRepository('docs/replication.md');
 
 test('docs/replication.md has the tables of transitions', () => {
   const rows = readFileSync(PAGE, 'utf8').matchAll(/^\| `([a-z ]+)` \|[^|]+\| (.+) \|$/gm);

@@ -8,13 +8,14 @@ import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-stor
 import type { LmdbAccess } from '../../../../storage/io/lmdb-view.ts';
 import { CheckpointTable } from '../../../../storage/ports.ts';
 import { fingerprintOf } from '../../../support/fingerprint.ts';
+import { modulePath } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { RECORD_COUNT, recordOf } from '../checkpoint-writing-process.ts';
 
 const temp = await makeTempDir('checkpoint-reading');
 after(() => temp.remove());
 
-const PROGRAM = path.join(import.meta.dirname, '../checkpoint-writing-process.js');
+const PROGRAM = modulePath('test/unit/storage/checkpoint-writing-process');
 const READING: readonly LmdbAccess[] = ['read', 'read unshared'];
 
 /** Creates a checkpoint in a process that has ended. */

@@ -2,7 +2,6 @@ import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cp, readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
@@ -12,6 +11,7 @@ import { LmdbRecords } from '../../../../storage/io/lmdb-records.ts';
 import { CheckpointTable, type CheckpointTransaction } from '../../../../storage/ports.ts';
 import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
 import { Random } from '../../../support/random.ts';
+import { modulePath } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { RECORD_BYTES, RECORD_COUNT } from '../checkpoint-closing-process.ts';
 import { describeCheckpointStore, type StoreUnderTest } from '../checkpoint-store-conformance.ts';
@@ -109,7 +109,7 @@ test('a store unmaps its file after reading a large table, and accepts further c
 test('close waits for all pending requests, but not for the folding of lists', async () => {
   const temp = await makeTempDir('checkpoint');
   const directory = `${temp.path}/checkpoint`;
-  const program = path.join(import.meta.dirname, '../checkpoint-closing-process.js');
+  const program = modulePath('test/unit/storage/checkpoint-closing-process');
   const { stdout } = await promisify(execFile)(process.execPath, [program, directory]);
   equal(stdout, 'closed');
   const records = new LmdbRecords(directory);

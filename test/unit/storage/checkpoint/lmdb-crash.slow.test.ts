@@ -2,17 +2,17 @@ import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { appendFile, mkdir, readdir, writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { readMetaOf } from '../../../../storage/io/lmdb-meta-record.ts';
 import { LmdbRecords } from '../../../../storage/io/lmdb-records.ts';
 import { CheckpointTable } from '../../../../storage/ports.ts';
 import { Random } from '../../../support/random.ts';
+import { modulePath } from '../../../support/repository.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { damageSize } from '../damaged-checkpoint.ts';
 
-const INTERRUPTED = path.join(import.meta.dirname, '../checkpoint-interrupted-process.js');
+const INTERRUPTED = modulePath('test/unit/storage/checkpoint-interrupted-process');
 
 async function temporary(t: TestContext): Promise<string> {
   const temp = await makeTempDir('lmdb');

@@ -17,6 +17,7 @@ import { diskError, SimDisk } from '../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../sim/sim-gzip.ts';
 import { encodeTxn } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
+import { inRepository } from '../../../support/repository.ts';
 import { snapshotOf, writeSnapshot } from '../snapshot-fixtures.ts';
 import {
   DIR,
@@ -149,7 +150,7 @@ test('recovery accepts a first txn of any epoch after an empty snapshot', async 
 });
 
 test('recovery of a log of Apache ZooKeeper results in the same digest after every txn', async () => {
-  const vectors = path.resolve(import.meta.dirname, '../../../../../test/vectors/txn-log');
+  const vectors = inRepository('test/vectors/txn-log');
   const disk = newDisk({ 'log.1': readFileSync(path.join(vectors, 'apache-3.9.5/log.1')) });
   const tree = { ...OPTIONS.tree, extendedTypesEnabled: true };
   const recovery = await recoverFrom(disk, { tree });

@@ -22,6 +22,7 @@ import { compressed } from '../../../../storage/snapshot/snapshot-stream.ts';
 import { decodeTxn, type MultiOp } from '../../../../storage/txn/txn-codec.ts';
 import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
+import { inRepository } from '../../../support/repository.ts';
 import {
   describeDatabase,
   memoryFile,
@@ -45,7 +46,7 @@ import {
   setData,
 } from '../tree-txns.ts';
 
-const VECTORS = path.join(import.meta.dirname, '../../../../../test/vectors');
+const VECTORS = inRepository('test/vectors');
 const PORTS = { disk: new FileDisk(), gzip: new NodeGzip() };
 const NO_LOGS = { logsFollow: false };
 

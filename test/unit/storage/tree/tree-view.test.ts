@@ -8,6 +8,7 @@ import type { MemoryPart } from '../../../../storage/tree/memory/tree-memory.ts'
 import { TreeView } from '../../../../storage/tree/tree-view.ts';
 import { encoded } from '../../../support/encode-txn.ts';
 import { Random } from '../../../support/random.ts';
+import { moduleUrl } from '../../../support/repository.ts';
 import { seedCount } from '../../../support/seed-count.ts';
 import { drawMaxValueBytes } from '../../../support/shapes.ts';
 import { randomTxn, SESSIONS } from '../random-txns.ts';
@@ -90,7 +91,7 @@ describe('TreeView', () => {
       onMemory: (part) => reader.postMessage(part),
       onChange: () => {},
     });
-    const reader = new Worker(new URL('./tree-view-reader.js', import.meta.url), {
+    const reader = new Worker(moduleUrl('test/unit/storage/tree/tree-view-reader'), {
       workerData: { tree: sharing.shared, counts } satisfies ReaderData,
     });
     const reported = new Promise<string | null>((resolve, reject) => {

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
-import path from 'node:path';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import { fourLetterWord } from '../../../../support/four-letter-word.ts';
 import { freePort } from '../../../../support/free-port.ts';
+import { REPOSITORY } from '../../../../support/repository.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 import { ContainerScripts, connectTo } from './container-process.ts';
 
-const CLONE = path.resolve(import.meta.dirname, '../../../../../..');
-const scripts = new ContainerScripts(CLONE);
+const scripts = new ContainerScripts(REPOSITORY);
 
 test('a container with the variables of the official image serves clients and keeps its data', async (t) => {
   const root = await makeTempDir('container');
@@ -50,7 +49,7 @@ test('a container with the variables of Bitnami’s image serves clients from it
   t.after(() => root.remove());
   await mkdir(`${root.path}/bitnami`);
   for (const name of ['run.sh', 'healthcheck.sh']) {
-    await symlink(`${CLONE}/cli/container/bin/zkServer.sh`, `${root.path}/${name}`);
+    await symlink(`${REPOSITORY}/cli/container/bin/zkServer.sh`, `${root.path}/${name}`);
   }
   const port = await freePort();
   const variables = {
@@ -102,7 +101,7 @@ test('a container of Confluent’s image serves from its volumes, with the flags
   const volume = `${root.path}/var/lib/zookeeper`;
   for (const name of ['data', 'log']) await mkdir(`${volume}/${name}`, { recursive: true });
   for (const name of ['configure', 'run']) {
-    await symlink(`${CLONE}/cli/container/bin/zkServer.sh`, `${root.path}/${name}`);
+    await symlink(`${REPOSITORY}/cli/container/bin/zkServer.sh`, `${root.path}/${name}`);
   }
   const port = await freePort();
   const variables = {

@@ -7,10 +7,9 @@ import { promisify } from 'node:util';
 import { assertServesConsole } from '../../../../support/console-check.ts';
 import { IGNORED, type Instruction, readStages } from '../../../../support/dockerfile.ts';
 import { freePort } from '../../../../support/free-port.ts';
+import { REPOSITORY } from '../../../../support/repository.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 import { ContainerScripts, connectTo } from './container-process.ts';
-
-const CLONE = path.resolve(import.meta.dirname, '../../../../../..');
 
 /** Executes the COPY instructions of a stage in folders that stand for `/`. */
 async function copyFiles(
@@ -40,11 +39,11 @@ async function copyFiles(
 
 /** Copies the installed packages, as `npm ci` or `npm prune --omit=dev` leaves them. */
 async function copyPackages(folder: string, withDev: boolean): Promise<void> {
-  const lock = JSON.parse(await readFile(`${CLONE}/package-lock.json`, 'utf8'));
+  const lock = JSON.parse(await readFile(`${REPOSITORY}/package-lock.json`, 'utf8'));
   const packages = Object.entries<{ dev?: boolean; link?: boolean }>(lock.packages);
   for (const [name, { dev = false, link = false }] of packages) {
     if (!/^node_modules\/(@[^/]+\/)?[^/]+$/.test(name) || (dev && !withDev)) continue;
-    const from = path.join(CLONE, name);
+    const from = path.join(REPOSITORY, name);
     // Packages for other systems are not installed.
     if ((await stat(from).catch(() => null)) === null) continue;
     await mkdir(path.dirname(path.join(folder, name)), { recursive: true });
@@ -52,7 +51,7 @@ async function copyPackages(folder: string, withDev: boolean): Promise<void> {
     else if (link) await symlink(await readlink(from), path.join(folder, name));
     else await cp(from, path.join(folder, name), { recursive: true, verbatimSymlinks: true });
   }
-  if (withDev) await symlink(`${CLONE}/node_modules/.bin`, `${folder}/node_modules/.bin`);
+  if (withDev) await symlink(`${REPOSITORY}/node_modules/.bin`, `${folder}/node_modules/.bin`);
 }
 
 test('the files that the Dockerfile copies suffice to build and to start the server', async (t) => {
@@ -60,13 +59,13 @@ test('the files that the Dockerfile copies suffice to build and to start the ser
   t.after(() => temp.remove());
   // The server continues as another user if this test runs as root.
   await chmod(temp.path, 0o755);
-  const dockerfile = await readFile(`${CLONE}/deploy/docker/Dockerfile`, 'utf8');
+  const dockerfile = await readFile(`${REPOSITORY}/deploy/docker/Dockerfile`, 'utf8');
   const [build = [], image = [], ...more] = readStages(dockerfile);
   assert.equal(more.length, 0);
 
   const built = `${temp.path}/build`;
   const folder = `${built}/opt/okapi`;
-  await copyFiles(build, { context: CLONE, earlier: '', root: built });
+  await copyFiles(build, { context: REPOSITORY, earlier: '', root: built });
   await copyPackages(folder, true);
   await promisify(execFile)('npm', ['run', 'build'], { cwd: folder }).catch(({ message, stdout }) =>
     assert.fail(`${message}\n${stdout}`),
@@ -77,7 +76,7 @@ test('the files that the Dockerfile copies suffice to build and to start the ser
   await copyPackages(folder, false);
 
   const root = `${temp.path}/image`;
-  await copyFiles(image, { context: CLONE, earlier: built, root });
+  await copyFiles(image, { context: REPOSITORY, earlier: built, root });
   await rm(built, { recursive: true });
   const port = await freePort();
   const variables = {

@@ -3,13 +3,14 @@ import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { test } from 'node:test';
+import { inRepository } from '../../../../support/repository.ts';
 import { planOf } from './planned-container.ts';
 
 // Not imported: the build needs no package that only this test uses.
 const { parse, parseAllDocuments } = createRequire(import.meta.url)('yaml');
 
 /** Checks manifest and chart without Helm; `interop/helm-chart.test.ts` renders the chart. */
-const DEPLOY = path.resolve(import.meta.dirname, '../../../../../../deploy');
+const DEPLOY = inRepository('deploy');
 const CHART = path.join(DEPLOY, 'helm');
 
 type Manifest = ReturnType<typeof JSON.parse>;

@@ -10,9 +10,10 @@ import {
   VARIABLES,
 } from '../../../../../cli/run/container/variable-table.ts';
 import { findKey, KEY_NAMES } from '../../../../../server/config/keys/keys.ts';
+import { inRepository } from '../../../../support/repository.ts';
 import { planOf, type Texts } from './planned-container.ts';
 
-const NAMES = new URL('../../../../../../test/vectors/image-variables.json', import.meta.url);
+const NAMES = inRepository('test/vectors/image-variables.json');
 
 /** A container of each image. */
 const CONTAINERS: Readonly<Record<ImageKind, readonly [Texts, files: readonly string[]]>> = {

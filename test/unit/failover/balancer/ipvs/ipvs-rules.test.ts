@@ -7,8 +7,9 @@ import { nftDifferences } from '../../../../../failover/balancer/nft/nft-differe
 import { serviceOf } from '../../../../../failover/balancer/pool.ts';
 import type { VirtualServer } from '../../../../../failover/config/model.ts';
 import { loadText } from '../../../../support/config-files.ts';
+import { inRepository } from '../../../../support/repository.ts';
 
-const VECTORS = path.resolve(import.meta.dirname, '../../../../../../test/vectors/keepalived');
+const VECTORS = inRepository('test/vectors/keepalived');
 const read = (name: string): string => readFileSync(path.join(VECTORS, name), 'utf8');
 
 function rulesOf(servers: readonly VirtualServer[]): ReturnType<typeof ipvsRules> {

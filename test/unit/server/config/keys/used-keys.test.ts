@@ -6,9 +6,8 @@ import { test } from 'node:test';
 import { parseConfig } from '../../../../../server/config/config.ts';
 import { KEYS } from '../../../../../server/config/keys/keys.ts';
 import { Settings } from '../../../../../server/config/settings.ts';
+import { REPOSITORY } from '../../../../support/repository.ts';
 import { scanSource } from '../../../../support/source-scanner.ts';
-
-const REPOSITORY = path.resolve(import.meta.dirname, '../../../../../..');
 
 /** Enables every feature, because the details of a disabled feature are not read. */
 const ALL_FEATURES = `

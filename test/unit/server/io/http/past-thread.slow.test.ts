@@ -12,6 +12,7 @@ import {
 import { PinningDisk } from '../../../../../server/io/http/pinning-disk.ts';
 import type { ApiError } from '../../../../../znodes/api/api-error.ts';
 import { SimLog } from '../../../../sim/in-process-server.ts';
+import { moduleUrl } from '../../../../support/repository.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 
 // Neither the thread nor its timers keep a process running.
@@ -25,7 +26,7 @@ function thread(options: Partial<PastThreadOptions> = {}): Run {
   const past = new PastThread(
     {
       ...PAST_THREAD_TIMES,
-      entry: new URL('./faulty-worker.js', import.meta.url),
+      entry: moduleUrl('test/unit/server/io/http/faulty-worker'),
       workerData: {
         directories: { logDir: '', snapDir: '' },
         diskLowWaterBytes: null,
@@ -66,7 +67,7 @@ test('a thread that fails costs its query, and the next query gets another threa
     assert.equal(await codeOf(run(path)), 'INTERNAL', path);
     assert.equal(await codeOf(run('/fine')), 'no error', path);
   }
-  const missing = thread({ entry: new URL('./missing.js', import.meta.url) });
+  const missing = thread({ entry: moduleUrl('test/unit/server/io/http/missing') });
   for (let i = 0; i < 3; i++) assert.equal(await codeOf(missing('/fine')), 'INTERNAL');
 });
 

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
+import { REPOSITORY } from '../support/repository.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 
 export type Layer =
@@ -14,42 +15,52 @@ export type Layer =
   | 'interop'
   | 'differential'
   | 'fault'
+  | 'vip'
   | 'soak'
   | 'package'
   | 'console'
   | 'apps'
   | 'sim'
-  | 'cost';
+  | 'cost'
+  | 'macos'
+  | 'wine'
+  | 'arm64';
 
 type LayerFacts = {
-  /** Number of processes that run at once. Tests of servers measure memory and use every core. */
+  /** Number of processes that run at once. */
   readonly concurrency: number;
   /** Time after which a test counts as hung, in ms. */
   readonly timeoutMs: number;
   /** Socket threads of its servers, on any machine; null if it starts none, or sets them. */
   readonly socketThreads: number | null;
+  /** Folder of its files below test/, if that is not the name of the layer. */
+  readonly folder?: string;
 };
 
-/** The longest files take up to five minutes beside others. */
-const SERVERS: LayerFacts = { concurrency: 1, timeoutMs: 900_000, socketThreads: USUAL_THREADS };
+/** A test of servers waits for about half of its time. */
+const SERVERS: LayerFacts = { concurrency: 3, timeoutMs: 1_200_000, socketThreads: USUAL_THREADS };
+const ALONE: LayerFacts = { concurrency: 1, timeoutMs: 3_600_000, socketThreads: null };
 
-/** A layer is a folder of test/, except for `slow`, whose files are among those of `unit`. */
 export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   // One more than the cores, because some tests wait for sockets, threads and files.
   unit: { concurrency: availableParallelism() + 1, timeoutMs: 180_000, socketThreads: 0 },
-  slow: { concurrency: availableParallelism(), timeoutMs: 600_000, socketThreads: 0 },
+  slow: { ...SERVERS, concurrency: availableParallelism(), socketThreads: 0, folder: 'unit' },
+  sim: { ...ALONE, concurrency: availableParallelism() },
   e2e: SERVERS,
   interop: SERVERS,
-  differential: { ...SERVERS, timeoutMs: 1_200_000 },
-  fault: SERVERS,
-  soak: { ...SERVERS, timeoutMs: 900_000, socketThreads: null },
-  package: { ...SERVERS, socketThreads: 0 },
+  differential: SERVERS,
   console: SERVERS,
-  apps: { ...SERVERS, timeoutMs: 1_200_000 },
-  // In CI these get only the CPU time that the other layers leave, which can be little until
-  // those have ended.
-  sim: { concurrency: 2, timeoutMs: 4_500_000, socketThreads: null },
-  cost: { concurrency: 1, timeoutMs: 4_500_000, socketThreads: null },
+  // These load servers to their limits.
+  fault: { ...SERVERS, concurrency: 2 },
+  // Changes of namespaces and packet filters wait for each other in the kernel.
+  vip: { ...SERVERS, concurrency: 1, folder: 'fault/vip' },
+  soak: ALONE,
+  apps: { ...SERVERS, concurrency: 1 },
+  package: { ...SERVERS, concurrency: 1, socketThreads: 0 },
+  cost: ALONE,
+  macos: ALONE,
+  wine: ALONE,
+  arm64: ALONE,
 };
 
 export type TestFile = {
@@ -58,15 +69,10 @@ export type TestFile = {
   readonly source: string;
   /** Socket threads of its servers, in place of those of the layer. */
   readonly socketThreads?: number;
-  /** Further variables of its process. */
-  readonly env?: Readonly<Record<string, string>>;
 };
 
 /** The command line names no tests, or tests that do not exist. */
 export class UsageError extends Error {}
-
-/** Directory of the repository. */
-export const ROOT: string = path.resolve(import.meta.dirname, '../../..');
 
 const SUFFIX = '.test.ts';
 const SLOW_SUFFIX = '.slow.test.ts';
@@ -79,7 +85,7 @@ export function isLayer(name: string): name is Layer {
 
 /** Returns the absolute path of the compiled file of a source. */
 export function compiledPathOf(source: string): string {
-  return path.join(ROOT, 'dist', source.replace(/\.ts$/, '.js'));
+  return path.join(REPOSITORY, 'dist', source.replace(/\.ts$/, '.js'));
 }
 
 /**
@@ -87,8 +93,8 @@ export function compiledPathOf(source: string): string {
  * begins with `!`. Throws a {@link UsageError} if there are none.
  */
 export function filesOf(layer: Layer, filter = ''): TestFile[] {
-  const folder = `test/${layer === 'slow' ? 'unit' : layer}`;
-  const part = filter.replace(/^!/, '').replace(/\.js$/, '.ts');
+  const folder = `test/${LAYERS[layer].folder ?? layer}`;
+  const part = withSlashes(filter).replace(/^!/, '').replace(/\.js$/, '.ts');
   const files = sourcesIn(folder)
     .filter((source) => source.slice(folder.length + 1).includes(part) !== filter.startsWith('!'))
     .filter((source) => belongsTo(layer, source))
@@ -102,16 +108,29 @@ export function testFileAt(file: string): TestFile {
   // npm runs a script in the root, wherever it is called.
   const isScript = process.env['npm_lifecycle_event'] === 'test:one';
   const absolute = path.resolve((isScript && process.env['INIT_CWD']) || '.', file);
-  const source = path.relative(ROOT, absolute).replace(/^dist\/(.*)\.js$/, '$1.ts');
-  const layer = /^test\/(\w+)\//.exec(source)?.[1] ?? '';
-  if (!isLayer(layer) || !source.endsWith(SUFFIX) || !existsSync(path.join(ROOT, source))) {
+  const source = withSlashes(path.relative(REPOSITORY, absolute)).replace(
+    /^dist\/(.*)\.js$/,
+    '$1.ts',
+  );
+  const layer = layerOf(source);
+  if (!isLayer(layer) || !source.endsWith(SUFFIX) || !existsSync(path.join(REPOSITORY, source))) {
     throw new UsageError(`${file} is neither a layer nor a test file`);
   }
-  return { layer: source.endsWith(SLOW_SUFFIX) ? 'slow' : layer, source };
+  return { layer, source };
+}
+
+function withSlashes(file: string): string {
+  return file.replaceAll(path.sep, '/');
+}
+
+function layerOf(source: string): string {
+  if (source.startsWith('test/unit/') && source.endsWith(SLOW_SUFFIX)) return 'slow';
+  if (source.startsWith(`test/${LAYERS.vip.folder}/`)) return 'vip';
+  return /^test\/(\w+)\//.exec(source)?.[1] ?? '';
 }
 
 function sourcesIn(folder: string): string[] {
-  return readdirSync(path.join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
+  return readdirSync(path.join(REPOSITORY, folder), { withFileTypes: true }).flatMap((entry) => {
     const source = `${folder}/${entry.name}`;
     if (entry.isDirectory()) return sourcesIn(source);
     return source.endsWith(SUFFIX) ? [source] : [];
@@ -119,7 +138,7 @@ function sourcesIn(folder: string): string[] {
 }
 
 function belongsTo(layer: Layer, source: string): boolean {
-  if (source.endsWith(SLOW_SUFFIX)) return layer !== 'unit';
-  if (layer !== 'slow') return true;
-  return readFileSync(path.join(ROOT, source), 'utf8').includes(SEED_COUNT_FILE);
+  if (layerOf(source) === layer) return true;
+  if (layer !== 'slow') return false;
+  return readFileSync(path.join(REPOSITORY, source), 'utf8').includes(SEED_COUNT_FILE);
 }

@@ -1,10 +1,11 @@
 /** Runs the files of a plan, each once, and prints reports, times, failures and the summary. */
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { REPOSITORY } from '../support/repository.ts';
 import { ALL_SEEDS } from '../support/seed-count.ts';
 import { variablesForThreads } from '../support/socket-threads.ts';
-import { compiledPathOf, LAYERS, ROOT, type TestFile } from './layers.ts';
-import type { Plan, Stage } from './plan.ts';
+import { compiledPathOf, LAYERS, type TestFile } from './layers.ts';
+import type { Stage } from './plan.ts';
 import { type ProcessResult, runProcess } from './run-process.ts';
 import { type FileTime, failureOf, slowestOf, summaryOf, withoutSummary } from './summary.ts';
 
@@ -19,14 +20,15 @@ const UNIT_FILES_PER_PROCESS = 250;
  */
 const FRESH_PAGES = { MALLOC_MMAP_THRESHOLD_: String(512 << 10) };
 const GRACE_MS = 30_000;
-const LOWER_PRIORITY = 5;
-const LOWEST_PRIORITY = 19;
 /** Has a line for each file that has passed. */
-const PASSED_FILE = path.join(ROOT, 'dist/.passed-tests');
+const PASSED_FILE = path.join(REPOSITORY, 'dist/.passed-tests');
 const CLEAR_LINE = '\r\u001b[K';
 
 /** Returns whether all files have passed. With `resume`, those that have passed before count. */
-export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Promise<boolean> {
+export async function runPlan(
+  plan: readonly Stage[],
+  { resume }: { resume: boolean },
+): Promise<boolean> {
   const startMs = performance.now();
   writeFileSync(PASSED_FILE, '', { flag: resume ? 'a' : 'w' });
   const passed = new Set(readFileSync(PASSED_FILE, 'utf8').split('\n').slice(0, -1));
@@ -35,23 +37,10 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
     jobsOf({ concurrency, files: files.filter((file) => !passed.has(nameOf([file]))) });
 
   const run = new Run(plan);
-  const background = queueOf({ files: plan.background, concurrency: 1 });
-  const beside = queueOf({ files: plan.beside ?? [], concurrency: 1 });
-  const foreground = async (): Promise<void> => {
-    for (const stage of plan.stages) {
-      const queue = queueOf(stage);
-      const waiting = queueOf({ files: stage.waiting ?? [], concurrency: 1 });
-      const lanes = Array.from({ length: stage.concurrency }, (_, index) =>
-        run.work(queueOf({ files: stage.lanes?.[index] ?? [], concurrency: 1 })),
-      );
-      await Promise.all([
-        ...lanes.map((lane) => lane.then(() => run.work(queue)).then(() => run.work(waiting))),
-        Promise.all(lanes).then(() => run.work(waiting)),
-      ]);
-    }
-  };
-  // One for each core, so that none is idle while all tests of servers wait.
-  await Promise.all([run.work(background), run.work(background), run.work(beside), foreground()]);
+  for (const stage of plan) {
+    const queue = queueOf(stage);
+    await Promise.all(Array.from({ length: stage.concurrency }, () => run.work(queue)));
+  }
 
   const times = [...run.results].flatMap(([job, result]) => timesOf(job, result));
   if (times.length > 1) say('the slowest files', slowestOf(times));
@@ -68,8 +57,6 @@ export async function runPlan(plan: Plan, { resume }: { resume: boolean }): Prom
 
 class Run {
   readonly results = new Map<Job, ProcessResult>();
-  readonly #background: readonly TestFile[];
-  readonly #beside: readonly TestFile[];
   /**
    * `lines` appear at once if no other process writes. Otherwise a terminal shows a `count` of
    * passed tests, and a log gets the `reports` of processes that have ended.
@@ -77,14 +64,11 @@ class Run {
   readonly #output: 'lines' | 'count' | 'reports';
   #passedCount = 0;
 
-  constructor({ stages, background, beside = [] }: Plan) {
-    this.#beside = beside;
-    this.#background = background;
-    const isSerial = stages.every(
-      ({ concurrency, files, lanes = [] }) =>
-        concurrency === 1 || files.length + lanes.flat().length === 1,
+  constructor(plan: readonly Stage[]) {
+    const isSerial = plan.every(
+      ({ concurrency, files }) => concurrency === 1 || files.length === 1,
     );
-    if (isSerial && background.length === 0) this.#output = 'lines';
+    if (isSerial) this.#output = 'lines';
     else this.#output = process.stdout.isTTY ? 'count' : 'reports';
   }
 
@@ -107,15 +91,11 @@ class Run {
 
   #run(job: Job): Promise<ProcessResult> {
     const [{ layer }] = job;
-    const isBackground = this.#background.includes(job[0]);
-    const usual = this.#beside.includes(job[0]) ? LOWER_PRIORITY : 0;
-    const niceness = isBackground ? LOWEST_PRIORITY : usual;
-    const onlyComputes = isBackground || layer === 'sim';
+    const onlyComputes = layer === 'sim';
     const files = job.map(({ source }) => compiledPathOf(source));
     return runProcess(files, {
       env: { ...variablesOf(job[0]), ...((onlyComputes || layer === 'unit') && FRESH_PAGES) },
-      niceness: this.#background.length === 0 ? null : niceness,
-      timeoutMs: LAYERS[niceness > 0 ? 'sim' : layer].timeoutMs,
+      timeoutMs: LAYERS[layer].timeoutMs,
       hasLargeHeap: onlyComputes,
       graceMs: GRACE_MS,
       onLine: (line) => this.#show(line),
@@ -137,7 +117,6 @@ export function variablesOf(file: TestFile): Record<string, string> {
   return {
     ...(file.layer === 'slow' ? { [ALL_SEEDS]: '1' } : {}),
     ...(socketThreads === null ? {} : variablesForThreads(socketThreads)),
-    ...file.env,
   };
 }
 

@@ -4,13 +4,12 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { modulePath } from '../support/repository.ts';
 import { inRunFolder } from './run-folder.ts';
 import type { Progress } from './shared-process.ts';
 
 export type ProcessOptions = {
   readonly env: Readonly<Record<string, string>>;
-  /** As for `nice`: 0 is the usual priority, 19 the lowest. Needs GNU's `timeout` unless null. */
-  readonly niceness: number | null;
   /** Time after which a test fails, in ms. */
   readonly timeoutMs: number;
   /**
@@ -49,7 +48,7 @@ const LARGE_HEAP = IS_NODE_24 ? ['--initial-old-space-size=512', '--min-semi-spa
 /** A line of the report about a test that has ended. */
 const RESULT_LINE = /^ *[✔✖﹣]/;
 
-const SHARED_PROCESS = path.join(import.meta.dirname, 'shared-process.js');
+const SHARED_PROCESS = modulePath('test/runner/shared-process');
 
 /**
  * Runs compiled files with Node's runner. That alone waits forever for a test that ignores SIGTERM,
@@ -91,19 +90,17 @@ export function runProcess(
 
 /** Runs Node's runner in a process group, kills what is left of it, and returns the exit code. */
 async function runNode(options: ProcessOptions): Promise<number | null> {
-  const { env, niceness, timeoutMs, graceMs, onLine } = options;
-  // `timeout` creates a process group. The option `detached` also creates a session, and Linux
-  // gives each session an equal share of the CPU time, whatever its priority is.
-  const [command = '', ...args] = [
-    ...(niceness === null ? [] : ['timeout', '0', 'nice', '-n', String(niceness)]),
-    ...[process.execPath, ...RARE_COLLECTIONS, '--enable-source-maps'],
+  const { env, timeoutMs, graceMs, onLine } = options;
+  const args = [
+    ...RARE_COLLECTIONS,
+    '--enable-source-maps',
     ...(options.hasLargeHeap ? LARGE_HEAP : []),
     ...['--test-reporter=spec', `--test-timeout=${timeoutMs}`, SHARED_PROCESS],
   ];
-  const child = spawn(command, args, {
-    detached: niceness === null && HAS_GROUPS,
+  const child = spawn(process.execPath, args, {
+    detached: HAS_GROUPS,
     stdio: ['ignore', 'pipe', 'pipe'],
-    // With NODE_TEST_CONTEXT, the runner would take itself for a test. Colours would hide its results.
+    // With NODE_TEST_CONTEXT, the runner would take itself for a test. Colours would hide results.
     env: { ...process.env, ...env, NODE_TEST_CONTEXT: undefined, FORCE_COLOR: undefined },
   });
   // On Windows, the children of a Node.js process end with it.

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { type FSWatcher, readdirSync, watch } from 'node:fs';
 import path from 'node:path';
-import { ROOT } from './layers.ts';
+import { REPOSITORY } from '../support/repository.ts';
 
 /** Folders without sources. */
 const IGNORED = /^(\.|(dist|node_modules|target)$)/;
@@ -13,7 +13,7 @@ export async function onEachBuild(run: () => Promise<unknown>): Promise<never> {
     // round starts the next one.
     const watchers: FSWatcher[] = [];
     const edited = new Promise<void>((resolve) => {
-      for (const folder of foldersIn(ROOT)) {
+      for (const folder of foldersIn(REPOSITORY)) {
         watchers.push(watch(folder, (_event, name) => name?.endsWith('.ts') && resolve()));
       }
     });
@@ -26,7 +26,8 @@ export async function onEachBuild(run: () => Promise<unknown>): Promise<never> {
 
 function compile(): boolean {
   return (
-    spawnSync('npm', ['run', '--silent', 'compile'], { cwd: ROOT, stdio: 'inherit' }).status === 0
+    spawnSync('npm', ['run', '--silent', 'compile'], { cwd: REPOSITORY, stdio: 'inherit' })
+      .status === 0
   );
 }
 

@@ -1,77 +1,41 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { filesOf, LAYERS, type TestFile, testFileAt } from '../../runner/layers.ts';
-import { type Plan, planOfAll, planOfGate } from '../../runner/plan.ts';
+import { filesOf, testFileAt, UsageError } from '../../runner/layers.ts';
+import { planOf } from '../../runner/plan.ts';
 import { variablesOf } from '../../runner/run-plan.ts';
+import { inRepository } from '../../support/repository.ts';
 import { USUAL_THREADS } from '../../support/socket-threads.ts';
 
-function filesIn({ stages, background, beside = [] }: Plan): TestFile[] {
-  return [
-    ...stages.flatMap(({ files, lanes = [], waiting = [] }) => [
-      ...files,
-      ...waiting,
-      ...lanes.flat(),
-    ]),
-    ...background,
-    ...beside,
-  ];
-}
+const KAZOO = 'test/interop/kazoo.test.ts';
 
-const files = filesIn(planOfAll());
-
-test('all has each layer except unit', () => {
-  const layers = new Set(['unit', ...files.map(({ layer }) => layer)]);
-  assert.deepEqual(layers, new Set(Object.keys(LAYERS)));
+test('layers and files run in the order in which they are named', () => {
+  assert.deepEqual(
+    planOf({ operands: ['sim', inRepository(KAZOO)] }).map(({ files }) => files),
+    [filesOf('sim'), [{ layer: 'interop', source: KAZOO }]],
+  );
 });
 
-for (const layer of ['slow', 'package', 'sim', 'cost', 'soak'] as const) {
-  test(`all runs each file of ${layer} once`, () => {
-    const sources = (list: TestFile[]): string[] => list.map(({ source }) => source).sort();
-    assert.deepEqual(sources(files.filter((it) => it.layer === layer)), sources(filesOf(layer)));
-  });
-}
-
-test('each file of the gate exists, in its layer', () => {
-  for (const { layer, source } of filesIn(planOfGate())) {
-    assert.equal(testFileAt(source).layer, layer);
-  }
+test('a word after a layer selects files by their path', () => {
+  assert.deepEqual(planOf({ operands: ['interop', 'kazoo'] })[0]!.files, [
+    { layer: 'interop', source: KAZOO },
+  ]);
 });
 
-const ONLY_WITHOUT_THREADS = [
-  'test/differential/exchange.test.ts',
-  'test/differential/teeth.test.ts',
-  'test/fault/backup.test.ts',
-  'test/interop/apache-opens-okapi.test.ts',
-  'test/interop/helm-changes.test.ts',
-  'test/interop/kerberos-ensemble.test.ts',
-  'test/interop/member-directories.test.ts',
-  'test/interop/prometheus-alerts.test.ts',
-  'test/interop/recover.test.ts',
-  'test/interop/replaced-history.test.ts',
-  'test/interop/sasl-ensemble.test.ts',
-  'test/interop/snapshot-export.test.ts',
-  'test/interop/takeover-member.test.ts',
-  'test/interop/takeover-names.test.ts',
-  'test/interop/takeover-releases.test.ts',
-  'test/interop/takeover.test.ts',
-];
+test('the tests of virtual addresses are a layer inside the folder of another', () => {
+  const file = testFileAt(inRepository('test/fault/vip/faults.test.ts'));
+  assert.equal(file.layer, 'vip');
+  assert.throws(() => filesOf('fault', 'vip/'), UsageError);
+});
 
-for (const layer of ['e2e', 'interop', 'differential', 'fault', 'console'] as const) {
-  test(`all runs each file of ${layer}, most with socket threads, and some both ways`, () => {
-    const sourcesWith = (...counts: number[]): string[] =>
-      files
-        .filter((file) => file.layer === layer)
-        .filter((file) => counts.includes(Number(variablesOf(file)['OKAPI_TEST_SOCKET_THREADS'])))
-        .map(({ source }) => testFileAt(source).source)
-        .sort();
-    const all = filesOf(layer).map(({ source }) => source);
-    const [threaded, without] = [sourcesWith(1, USUAL_THREADS), sourcesWith(0)];
-    assert.deepEqual([...new Set([...threaded, ...without])].sort(), all);
-    assert.deepEqual(
-      threaded,
-      all.filter((source) => !ONLY_WITHOUT_THREADS.includes(source)),
-    );
-    assert.notDeepEqual(sourcesWith(USUAL_THREADS), []);
-    assert.ok(without.some((source) => threaded.includes(source)));
+test('--socket-threads both repeats the files whose servers have threads, and no others', () => {
+  const [kazoo, sim] = planOf({ operands: [inRepository(KAZOO), 'sim'], socketThreads: 'both' });
+  const threads = kazoo!.files.map((file) => variablesOf(file)['OKAPI_TEST_SOCKET_THREADS']);
+  assert.deepEqual(threads, [String(USUAL_THREADS), '0']);
+  assert.deepEqual(sim!.files, filesOf('sim'));
+});
+
+for (const operands of [[], ['units'], ['unit', 'no-such-part'], ['sim', 'fault', 'typo']]) {
+  test(`the operands [${operands}] are refused`, () => {
+    assert.throws(() => planOf({ operands }), UsageError);
   });
 }

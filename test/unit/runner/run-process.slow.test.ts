@@ -1,5 +1,4 @@
 import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
@@ -7,9 +6,6 @@ import path from 'node:path';
 import { describe, test } from 'node:test';
 import { type ProcessOptions, type ProcessResult, runProcess } from '../../runner/run-process.ts';
 import { makeFolder } from '../../support/temp-dir.ts';
-
-const isMissing = spawnSync('timeout', ['--version']).error !== undefined;
-const skip = isMissing && process.env['CI'] !== 'true' ? 'timeout is not installed' : false;
 
 /** Runs files `0.test.cjs`, `1.test.cjs` and so on, which have these texts. */
 async function runFiles(
@@ -19,7 +15,7 @@ async function runFiles(
   const folder = makeFolder('run-process');
   const files = texts.map((_text, i) => path.join(folder, `${i}.test.cjs`));
   await Promise.all(files.map((file, i) => writeFile(file, texts[i]!)));
-  const usual = { env: { WORD: 'yes' }, niceness: null, timeoutMs: 60_000, graceMs: 30_000 };
+  const usual = { env: { WORD: 'yes' }, timeoutMs: 60_000, graceMs: 30_000 };
   return runProcess(files, { ...usual, onLine: () => {}, ...options });
 }
 
@@ -84,40 +80,38 @@ test('a test that waits forever fails', async () => {
   equal((await runFiles([waits], { ...IMPATIENT, timeoutMs: 1000 })).hasPassed, false);
 });
 
-for (const niceness of [null, 0]) {
-  describe(`runProcess with niceness ${niceness}`, { skip: niceness !== null && skip }, () => {
-    const run = (body: string, limits = {}): Promise<ProcessResult> =>
-      runFiles([testWith(body)], { niceness, ...limits });
+describe('runProcess', () => {
+  const run = (body: string, limits = {}): Promise<ProcessResult> =>
+    runFiles([testWith(body)], limits);
 
-    test('reports whether the tests have passed', async () => {
-      const passed = await run(`require('node:assert').equal(process.env.WORD, 'yes');`);
-      const failed = await run(`throw new Error('the reason');`);
-      deepEqual([passed.hasPassed, failed.hasPassed], [true, false]);
-      match(failed.report, /the reason/);
+  test('reports whether the tests have passed', async () => {
+    const passed = await run(`require('node:assert').equal(process.env.WORD, 'yes');`);
+    const failed = await run(`throw new Error('the reason');`);
+    deepEqual([passed.hasPassed, failed.hasPassed], [true, false]);
+    match(failed.report, /the reason/);
+  });
+
+  test('kills a test that ignores SIGTERM', async () => {
+    const result = await run(`process.on('SIGTERM', () => {}); for (;;);`, {
+      ...IMPATIENT,
+      timeoutMs: 1000,
     });
+    equal(result.hasPassed, false);
+  });
 
-    test('kills a test that ignores SIGTERM', async () => {
-      const result = await run(`process.on('SIGTERM', () => {}); for (;;);`, {
-        ...IMPATIENT,
-        timeoutMs: 1000,
-      });
-      equal(result.hasPassed, false);
-    });
-
-    test('kills the processes that a test leaves', async (t) => {
-      const server = createServer().listen(0, '127.0.0.1');
-      t.after(() => server.close());
-      await once(server, 'listening');
-      const { port } = server.address() as AddressInfo;
-      // The process runs for as long as it has its connection.
-      const program = `require('node:net').connect(${port}, '127.0.0.1', () => console.log('up'))`;
-      const ended = once(server, 'connection').then(([socket]) => once(socket.resume(), 'close'));
-      const result = await run(`
+  test('kills the processes that a test leaves', async (t) => {
+    const server = createServer().listen(0, '127.0.0.1');
+    t.after(() => server.close());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    // The process runs for as long as it has its connection.
+    const program = `require('node:net').connect(${port}, '127.0.0.1', () => console.log('up'))`;
+    const ended = once(server, 'connection').then(([socket]) => once(socket.resume(), 'close'));
+    const result = await run(`
       const child = require('node:child_process').spawn(process.execPath, ['-e', "${program}"]);
       await require('node:events').once(child.stdout, 'data');
       for (const each of [child, ...child.stdio]) each.unref();`);
-      equal(result.hasPassed, true, result.report);
-      await ended;
-    });
+    equal(result.hasPassed, true, result.report);
+    await ended;
   });
-}
+});

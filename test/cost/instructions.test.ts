@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { countedRoundsOf, LOADS, REQUESTS_PER_ROUND } from './loads.ts';
+import { COUNTED_ROUNDS, LOADS, REQUESTS_PER_ROUND } from './loads.ts';
 
 /**
  * If a change needs half as much again, requests have become slower. If there is a good reason,
@@ -55,7 +55,7 @@ describe('a server', { skip }, () => {
     assert.equal(counts.length, 2 * LOADS.length);
     for (const [i, load] of LOADS.entries()) {
       const total = counts[2 * i + 1]! - counts[2 * i]!;
-      const each = Math.round(total / (countedRoundsOf(load) * REQUESTS_PER_ROUND));
+      const each = Math.round(total / (COUNTED_ROUNDS * REQUESTS_PER_ROUND));
       t.diagnostic(`${load}: ${each} instructions`);
       const limit = USUAL[load] * TOLERANCE;
       assert(each < limit, `${load} needs ${each} instructions instead of ${USUAL[load]}`);

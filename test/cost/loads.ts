@@ -4,8 +4,4 @@ export type Load = (typeof LOADS)[number];
 
 /** Number of requests (or pairs of them) of one kind that all clients send at once. */
 export const REQUESTS_PER_ROUND: number = 16 * 16;
-
-/** Returns the number of rounds that are counted. A multi does the work of several requests. */
-export function countedRoundsOf(load: Load): number {
-  return load === 'multi of 10' ? 5 : 16;
-}
+export const COUNTED_ROUNDS = 16;

@@ -1,6 +1,6 @@
 /**
  * Sends requests to a server in this process, for the other files of this folder: of each kind
- * rounds that warm up, then rounds that are counted. `between` runs before and after the latter.
+ * `WARMING_ROUNDS`, then `COUNTED_ROUNDS`. `between` runs before and after the latter.
  */
 import { spawnSync } from 'node:child_process';
 import { OpCode } from '../../protocol/op-code.ts';
@@ -10,11 +10,11 @@ import { InProcessServer } from '../sim/in-process-server.ts';
 import { requestFrame } from '../sim/network-client.ts';
 import { Random } from '../support/random.ts';
 import { create, multi, type Operation, read, remove, setData } from '../vectors/requests.ts';
-import { countedRoundsOf, LOADS, type Load, REQUESTS_PER_ROUND } from './loads.ts';
+import { COUNTED_ROUNDS, LOADS, type Load, REQUESTS_PER_ROUND } from './loads.ts';
 
 const CONNECTIONS = 16;
-/** After so many times the counted rounds, V8 has compiled all code that matters. */
-const WARMING_FACTOR = 3;
+/** Number of rounds until V8 has compiled all code that matters. */
+const WARMING_ROUNDS = 3 * COUNTED_ROUNDS;
 const DATA = 'x'.repeat(100);
 
 /** A disk that stores nothing in files, because that would cost more than the requests. */
@@ -77,8 +77,8 @@ const between: () => unknown = globalThis.gc ?? writeCount;
 // The first call compiles code, which must not count.
 between();
 for (const load of LOADS) {
-  send(load, WARMING_FACTOR * countedRoundsOf(load));
+  send(load, WARMING_ROUNDS);
   between();
-  send(load, countedRoundsOf(load));
+  send(load, COUNTED_ROUNDS);
   between();
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { skipControl } from '../support/controls.ts';
+import { usualOrFull } from '../support/full-run.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { Coverage } from './coverage.ts';
 import { borderSteps } from './generate/borders.ts';
@@ -15,8 +16,10 @@ import { freshPairs } from './server-pair.ts';
 
 /** Number of fixed seeds that reach all expected answers. */
 const COVERING_SEEDS = 25;
-const FIXED_SEEDS = Number(process.env['OKAPI_DIFFERENTIAL_SEEDS'] ?? COVERING_SEEDS);
-const FRESH_SEEDS = 3;
+const FIXED_SEEDS = Number(
+  process.env['OKAPI_DIFFERENTIAL_SEEDS'] ?? usualOrFull(COVERING_SEEDS, 100),
+);
+const FRESH_SEEDS = usualOrFull(3, 5);
 const STEP_COUNT = 300;
 /** Looking for a short series must not make the test run for ever. */
 const MINIMISE_MS = 60_000;
@@ -126,7 +129,7 @@ test('Apache ZooKeeper agrees with itself: what is not compared literally is eno
     known: [],
   });
   try {
-    for (const seed of [1001, 1003, 1010]) {
+    for (const seed of [1001, 1002, 1003, 1010]) {
       const failure = await runConfirmed(t, runner, seed);
       assert.equal(failure === undefined ? '' : reportFailure(failure), '');
     }

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
+import { usualOrFull } from '../support/full-run.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { generate } from './generate/generator.ts';
 import { KNOWN_DIFFERENCES, type KnownDifference } from './known-differences.ts';
@@ -14,8 +15,8 @@ import { Runner } from './run-seed.ts';
 import { freshPairs } from './server-pair.ts';
 import type { Step } from './step.ts';
 
-/** Every feature on, and the default configuration. */
-const SEEDS = [1, 3] as const;
+/** Seed 1 has every feature on, and seed 3 the default configuration. */
+const SEEDS = usualOrFull([1, 3], [1, 2, 3]);
 /** Steps between two exchanges. */
 const STRETCH = 80;
 const EXCHANGE: Step = { kind: 'restart', slot: 0, signal: 'SIGKILL' };

@@ -15,6 +15,7 @@ import {
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { usualOrFull } from '../support/full-run.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -29,7 +30,7 @@ import { OkapiRun } from './okapi-run.ts';
  * be met.
  */
 const { OKAPI_KILL_ROUNDS, OKAPI_KILL_SEED, OKAPI_KILL_TARGET } = process.env;
-const ROUNDS = Number(OKAPI_KILL_ROUNDS ?? 10);
+const ROUNDS = Number(OKAPI_KILL_ROUNDS ?? usualOrFull(10, 50));
 const SEED = Number(OKAPI_KILL_SEED ?? 1);
 const ON_APACHE = OKAPI_KILL_TARGET === 'apache';
 const SKIP = ON_APACHE ? skipWithoutApache() : skipWithoutOkapi();

@@ -30,9 +30,7 @@ function start(args: readonly string[]) {
 
 const run = (args: readonly string[]) => start(args).result;
 
-for (const kind of SERVERS.slice(0, 2)) {
-  // What does not depend on the server runs with Okapi alone.
-  const okapiTest = kind.name === 'Okapi' ? test : () => {};
+for (const kind of SERVERS) {
   describe(`okapi bench against ${kind.name}`, { skip: kind.skip }, () => {
     let server: TestServer;
     let address: string;
@@ -60,7 +58,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       await server?.stop();
     });
 
-    okapiTest('the keys can have long data', async () => {
+    test('the keys can have long data', async () => {
       const long = ['--case', 'get-1x1,set-1x1', '--data-bytes', '20000'];
       const { err, status } = await run([address, ...long, ...SHORT]);
       assert.equal(status, 0, err);
@@ -120,7 +118,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       await withClient(assertUnchanged);
     });
 
-    okapiTest('greedy and crowd have a row for each kind of client', async () => {
+    test('greedy and crowd have a row for each kind of client', async () => {
       const { out, err, status } = await run([address, '--case', 'greedy,crowd', ...SHORT]);
       assert.equal(status, 0, err);
       assert.deepEqual(out.match(/^(greedy|crowd)(: \w+)?/gm), [
@@ -137,38 +135,32 @@ for (const kind of SERVERS.slice(0, 2)) {
       await withClient(assertUnchanged);
     });
 
-    okapiTest(
-      '--rate sends requests at fixed times, and --against compares two servers',
-      async () => {
-        const pids = ['--pid', `${server.pid}`, '--against-pid', `${server.pid}`];
-        const { out, err, status } = await run([
-          ...[address, '--against', address, '--rounds', '1', '--rate', '2000', '--json'],
-          // Within a tenth of a second, there may be no event of a watch.
-          ...['--seconds', '0.5', '--znodes', '2000'],
-          ...(process.platform === 'linux' ? pids : []),
-          ...['--case', 'get-1x1,set-16x32,bulk,watches,sessions'],
-        ]);
-        assert.equal(status, 0, err);
-        const [, ...rows] = out
-          .trim()
-          .split('\n')
-          .map((line) => JSON.parse(line));
-        assert.equal(rows.length, 5);
-        for (const { case: name, servers, ratio } of rows) {
-          assert.ok(ratio.p50Ms.median > 0, name);
-          assert.equal(servers.length, 2);
-          for (const { latenciesMicros } of servers.flatMap(({ rounds }: never) => rounds)) {
-            const count = latenciesMicros.reduce(
-              (sum: number, [, more]: number[]) => sum + more!,
-              0,
-            );
-            // Due in a tenth of a second, whatever the server does.
-            if (name === 'get-1x1' || name === 'set-16x32') assert.ok(count >= 200, `${count}`);
-          }
+    test('--rate sends requests at fixed times, and --against compares two servers', async () => {
+      const pids = ['--pid', `${server.pid}`, '--against-pid', `${server.pid}`];
+      const { out, err, status } = await run([
+        ...[address, '--against', address, '--rounds', '1', '--rate', '2000', '--json'],
+        // Within a tenth of a second, there may be no event of a watch.
+        ...['--seconds', '0.5', '--znodes', '2000'],
+        ...(process.platform === 'linux' ? pids : []),
+        ...['--case', 'get-1x1,set-16x32,bulk,watches,sessions'],
+      ]);
+      assert.equal(status, 0, err);
+      const [, ...rows] = out
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line));
+      assert.equal(rows.length, 5);
+      for (const { case: name, servers, ratio } of rows) {
+        assert.ok(ratio.p50Ms.median > 0, name);
+        assert.equal(servers.length, 2);
+        for (const { latenciesMicros } of servers.flatMap(({ rounds }: never) => rounds)) {
+          const count = latenciesMicros.reduce((sum: number, [, more]: number[]) => sum + more!, 0);
+          // Due in a tenth of a second, whatever the server does.
+          if (name === 'get-1x1' || name === 'set-16x32') assert.ok(count >= 200, `${count}`);
         }
-        await withClient(assertUnchanged);
-      },
-    );
+      }
+      await withClient(assertUnchanged);
+    });
 
     test('a server with data or other clients is loaded only with --yes', async () => {
       await withClient(async (zk) => {
@@ -187,7 +179,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       });
     });
 
-    okapiTest('an interrupted run deletes its znodes', async () => {
+    test('an interrupted run deletes its znodes', async () => {
       const { child, result } = start([
         address,
         '--yes',
@@ -209,7 +201,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       });
     });
 
-    okapiTest('a run deletes only what a killed one has left', async () => {
+    test('a run deletes only what a killed one has left', async () => {
       await withClient(async (zk) => {
         await zk.create('/okapi-bench-00000001', Buffer.from(ROOT_DATA));
         await zk.create('/okapi-bench-00000001/keys');
@@ -243,34 +235,23 @@ for (const kind of SERVERS.slice(0, 2)) {
     }
   });
 
-  okapiTest(
-    `a run ends with the reason when ${kind.name} is killed`,
-    { skip: kind.skip },
-    async () => {
-      const server = await kind.start({ config: { maxClientCnxns: '0' } });
-      try {
-        const address = `127.0.0.1:${server.port}`;
-        const { child, result } = start([
-          address,
-          '--yes',
-          '--case',
-          'get-16x32',
-          '--seconds',
-          '20',
-        ]);
-        const connectionCount = async () => {
-          const srvr = await fourLetterWord(server.port, 'srvr', 30_000);
-          return Number(/^Connections: (\d+)$/m.exec(srvr)?.[1]);
-        };
-        while ((await connectionCount()) < 16) assert.equal(child.exitCode, null);
-        await server.kill('SIGKILL');
-        const { err, status } = await result;
-        assert.equal(status, 1);
-        assert.match(err, /okapi bench: .*connection.* (?:lost|refused)|closed a connection/);
-        assert.match(err, /\/okapi-bench-[0-9a-f]{8} remains on 127/);
-      } finally {
-        await server.stop();
-      }
-    },
-  );
+  test(`a run ends with the reason when ${kind.name} is killed`, { skip: kind.skip }, async () => {
+    const server = await kind.start({ config: { maxClientCnxns: '0' } });
+    try {
+      const address = `127.0.0.1:${server.port}`;
+      const { child, result } = start([address, '--yes', '--case', 'get-16x32', '--seconds', '20']);
+      const connectionCount = async () => {
+        const srvr = await fourLetterWord(server.port, 'srvr', 30_000);
+        return Number(/^Connections: (\d+)$/m.exec(srvr)?.[1]);
+      };
+      while ((await connectionCount()) < 16) assert.equal(child.exitCode, null);
+      await server.kill('SIGKILL');
+      const { err, status } = await result;
+      assert.equal(status, 1);
+      assert.match(err, /okapi bench: .*connection.* (?:lost|refused)|closed a connection/);
+      assert.match(err, /\/okapi-bench-[0-9a-f]{8} remains on 127/);
+    } finally {
+      await server.stop();
+    }
+  });
 }

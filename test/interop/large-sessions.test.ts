@@ -15,8 +15,8 @@ import { until } from '../support/until.ts';
 import { create, type Operation, onPath, read, setData } from '../vectors/requests.ts';
 import { forEachInFlight, WireSession } from './takeover/wire-session.ts';
 
-/** Apache's servers accept 2 MiB. So many paths take 25 MB and 4 MB. */
-const [MANY, FEWER] = [50_000, 8000];
+/** Apache's servers accept 2 MiB. So many paths take 50 MB and 10 MB. */
+const [MANY, FEWER] = [100_000, 20_000];
 const PARENT = `/${'p'.repeat(500)}`;
 const SHORT_TIMEOUT_MS = 10_000;
 

@@ -47,7 +47,7 @@ const CASES: readonly (Settings & { readonly syncs: readonly Sync[] })[] = [
 /** This member leads. The other two are stopped one at a time. */
 const LEADER = 3;
 const SUBJECTS = [1, 2] as const;
-const KILLS = 2;
+const KILLS = 4;
 const LATEST_KILL_MS = 800;
 
 /** Settings that Apache's server accepts only as `-D`. Okapi accepts them there too. */

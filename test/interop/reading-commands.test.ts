@@ -1,6 +1,6 @@
-/** The commands that read znodes, against Apache ZooKeeper. */
+/** The commands that read znodes, against Apache ZooKeeper and a process of Okapi. */
 
 import { SERVERS } from '../support/servers.ts';
 import { readingCases } from '../unit/cli/data/node/reading-cases.ts';
 
-readingCases(SERVERS[0]!);
+for (const kind of SERVERS) readingCases(kind);

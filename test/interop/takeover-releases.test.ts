@@ -23,7 +23,7 @@ describe('a data directory of an older release', { skip: skipWithoutApache() }, 
       const old = await apacheOn(t, site, { installation, snapCount: SNAP_COUNT });
       assert.ok(old.server.version.startsWith(version), old.server.version);
       const features = featuresOf(version);
-      const filling = { nodeCount: 2000, churnWrites: 1000, seed: 3, features };
+      const filling = { nodeCount: 3000, churnWrites: 2000, seed: 3, features };
       const { owners } = await fillServer(old.server, filling);
       const identities = owners.map(({ identity }) => identity);
       for (const owner of owners) owner.disconnect();

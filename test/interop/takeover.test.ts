@@ -22,13 +22,13 @@ import { ephemeralsIn, resumeAll } from './takeover/sessions.ts';
 import { apacheOn, exportSnapshot, okapiOn, Sites } from './takeover/stations.ts';
 import { SessionGoneError, type SessionIdentity, WireSession } from './takeover/wire-session.ts';
 
-const LARGE: FillOptions = { nodeCount: 20_000, churnWrites: 6000, seed: 1 };
-const SMALL: FillOptions = { nodeCount: 4000, churnWrites: 4000, seed: 2 };
+const LARGE: FillOptions = { nodeCount: 100_000, churnWrites: 20_000, seed: 1 };
+const SMALL: FillOptions = { nodeCount: 10_000, churnWrites: 4000, seed: 2 };
 /** Number of acknowledged writes of one writer after which the server is killed. */
 const WRITES_BEFORE_KILL = 3000;
 
 describe('a data directory of Apache ZooKeeper', { skip: skipWithoutApache() }, () => {
-  it('with 20,000 znodes of all kinds is served unchanged, and by Apache again', async (t) => {
+  it('with 100,000 znodes of all kinds is served unchanged, and by Apache again', async (t) => {
     const sites = await Sites.make(t);
     const apache = await apacheOn(t, sites.fresh('apache', { logsApart: true }));
     const { owners } = await fillServer(apache.server, LARGE);

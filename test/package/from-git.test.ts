@@ -48,9 +48,6 @@ for (const major of [10, 11]) {
       assert.match((await run(`${temp.path}/global/bin/okapi`, ['version'])).stdout, VERSION);
     });
 
-    // Each installation builds Okapi. The previous one has shown how this npm prepares a clone.
-    if (major === 10) return;
-
     test('installs the client', async () => {
       const cwd = path.join(temp.path, 'project');
       await mkdir(cwd);

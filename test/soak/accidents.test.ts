@@ -66,8 +66,7 @@ test('a subtree equals its model after an undo, and after a copy', { skip }, asy
     }
     await Promise.all(members.map(({ client }) => client.close()));
   });
-  // After these requests, the servers need half a minute to come to rest.
-  await busy.finish({ isBrief: FIRST_SEED === LAST_SEED });
+  await busy.finish();
 });
 
 async function runSeed(t: TestContext, site: Site, seed: number): Promise<void> {

@@ -47,7 +47,7 @@ export type Cli = {
   readonly port: InProcessPort;
 };
 
-/** A kind of server for cases that also run on Apache ZooKeeper, with `SERVERS[0]`. */
+/** A kind of server for cases that also run on real processes, with `SERVERS`. */
 export type CaseServer = {
   readonly name: string;
   readonly skip: string | false;

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { skipWithoutApache } from '../../support/apache-server.ts';
+import { usualOrFull } from '../../support/full-run.ts';
 import { contradictionText, findContradiction } from '../../support/linearizability.ts';
 import { skipWithoutOkapi } from '../../support/okapi-server.ts';
 import { Random } from '../../support/random.ts';
@@ -25,7 +26,7 @@ import { MachineNetwork } from './machine-network.ts';
 const { OKAPI_ENSEMBLE_SEED, OKAPI_ENSEMBLE_ROUNDS } = process.env;
 /** With the default, each kind of fault occurs in at least one of the ensembles. */
 const FIRST_SEED = Number(OKAPI_ENSEMBLE_SEED ?? 10);
-const ROUNDS = Number(OKAPI_ENSEMBLE_ROUNDS ?? 6);
+const ROUNDS = Number(OKAPI_ENSEMBLE_ROUNDS ?? usualOrFull(6, 12));
 
 const CONFIG = {
   // The ticks are short, so that failures are detected soon.
@@ -108,7 +109,7 @@ async function sufferAll(
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       registerClients: 8,
       lockClients: 3,
-      maxRestMs: 60,
+      maxRestMs: usualOrFull(60, 20),
     },
     (program, args) => network.commandOn(CLIENTS, program, args),
   );

@@ -1,10 +1,13 @@
 import { deepEqual, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { usualOrFull } from '../../support/full-run.ts';
 import { EnsembleRun } from './ensemble-run.ts';
 import { mustReach, runSeeds } from './run-seeds.ts';
 
-test('ensembles keep what they promise through faults, and work when those are over', async () => {
-  mustReach(await runSeeds(1, 75));
+const SEEDS = usualOrFull(75, 300);
+
+test(`ensembles keep what they promise through faults, and work when those are over (${SEEDS} seeds)`, async () => {
+  mustReach(await runSeeds(1, SEEDS), SEEDS);
 });
 
 test('the same seed produces the same events', async () => {

@@ -16,45 +16,46 @@ export async function runSeeds(first: number, count: number): Promise<ReadonlyMa
 }
 
 /** Fails if the seeds have not reached a case often enough, because that case was not tested. */
-export function mustReach(total: ReadonlyMap<string, number>): void {
-  for (const [what, least] of Object.entries(LEAST)) {
+export function mustReach(total: ReadonlyMap<string, number>, seeds: number): void {
+  for (const [what, per150] of Object.entries(LEAST)) {
+    const least = Math.ceil((per150 * seeds) / 150);
     const count = total.get(what) ?? 0;
     ok(count >= least, `'${what}' happens ${count} times, less than ${least}`);
   }
 }
 
-/** Minimum number of occurrences in 75 seeds. */
+/** Minimum number of occurrences in 150 seeds. */
 const LEAST: Readonly<Record<string, number>> = {
-  'virtual seconds': 1000,
-  epochs: 150,
-  committed: 10_000,
-  acknowledged: 10_000,
-  reads: 10_000,
-  events: 2500,
-  'sessions expired': 40,
-  crash: 50,
-  restart: 50,
-  'crash all': 50,
-  'crash leader': 50,
-  cut: 50,
-  'cut leader': 50,
-  'slow listening': 50,
-  'crashed in a job': 8,
-  'sessions confirmed': 25_000,
-  partition: 50,
-  reset: 50,
-  pause: 50,
-  'slow disk': 50,
-  'disk error': 50,
-  'handed over': 75,
-  "operator's end: ended": 25,
-  'long name': 500,
-  'name beyond ASCII': 500,
-  'deep path': 50,
-  'large value': 3,
-  'the disk of the transaction log is full': 10,
-  'receiving a snapshot from the leader': 40,
-  'truncated a log file, because the leader sent TRUNC': 3,
-  'loaded the checkpoint': 100,
-  'truncating the log': 8,
+  'virtual seconds': 2000,
+  epochs: 300,
+  committed: 20_000,
+  acknowledged: 20_000,
+  reads: 20_000,
+  events: 5000,
+  'sessions expired': 80,
+  crash: 100,
+  restart: 100,
+  'crash all': 100,
+  'crash leader': 100,
+  cut: 100,
+  'cut leader': 100,
+  'slow listening': 100,
+  'crashed in a job': 15,
+  'sessions confirmed': 50_000,
+  partition: 100,
+  reset: 100,
+  pause: 100,
+  'slow disk': 100,
+  'disk error': 100,
+  'handed over': 150,
+  "operator's end: ended": 50,
+  'long name': 1000,
+  'name beyond ASCII': 1000,
+  'deep path': 100,
+  'large value': 5,
+  'the disk of the transaction log is full': 20,
+  'receiving a snapshot from the leader': 80,
+  'truncated a log file, because the leader sent TRUNC': 5,
+  'loaded the checkpoint': 200,
+  'truncating the log': 15,
 };

@@ -9,7 +9,7 @@ import { EnsembleRun, EnsembleRunFailure, type Sabotage } from './ensemble-run.t
 import { type Profile, ZAB } from './profile.ts';
 import { Scenario } from './scenario.ts';
 
-const SEEDS = 10;
+const SEEDS = 20;
 
 test(`ensembles keep their promises if elections name any server (${SEEDS} seeds)`, async () => {
   const total: Record<string, number> = {};
@@ -17,7 +17,7 @@ test(`ensembles keep their promises if elections name any server (${SEEDS} seeds
     const counts = await new EnsembleRun({ seed, profile: ZAB }).run();
     for (const [what, count] of Object.entries(counts)) total[what] = (total[what] ?? 0) + count;
   }
-  const least = { epochs: 30, 'wrong election': 20, 'lost a write': 10, 'histories restorable': 2 };
+  const least = { epochs: 60, 'wrong election': 40, 'lost a write': 20, 'histories restorable': 3 };
   const rare = Object.entries(least).filter(([what, count]) => (total[what] ?? 0) < count);
   deepEqual(rare, [], JSON.stringify(total));
 });

@@ -2,8 +2,8 @@ import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { mustReach, runSeeds } from './run-seeds.ts';
 
-test('a disk that is full for a while holds the log and ends no life (30 seeds)', async () => {
-  const total = await runSeeds('full', 30);
+test('a disk that is full for a while holds the log and ends no life (60 seeds)', async () => {
+  const total = await runSeeds('full', 60);
   mustReach(total, { holds: 60, resumptions: 40, abandonments: 5 });
   equal(total.logFailures, 0);
 });

@@ -141,7 +141,7 @@ test('replaceHistory keeps a checkpoint that is newer than all snapshots and has
 for (const event of ['crash', 'kill'] as const) {
   test(`replaceHistory leaves one history in use and keeps the other after a ${event} at any moment`, async () => {
     let [images, replaced] = [0, 0];
-    const seeds = seedCount(2, 6);
+    const seeds = seedCount(2, 12);
     for (let seed = 1; seed <= seeds; seed++) {
       const random = new Random(seed);
       const count = random.pick([0, 5, 10, 15, 20, 25, 30]);

@@ -18,7 +18,7 @@ import { assertEqualsModel, PastModel } from './past-model.ts';
 
 const TXN_COUNT = 110;
 /** In 29 the parent's ACL changes; in 97 a snapshot has an ephemeral of a later transaction. */
-const SEEDS = [1, 2, 29, 97];
+const SEEDS = [1, 2, 3, 29, 97];
 /** Runs with temporary files, some of whose writes fail. */
 const SORTED_SEEDS = [3, 29, 97];
 

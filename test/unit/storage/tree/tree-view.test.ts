@@ -23,7 +23,7 @@ const RACE_LIMIT_MS = 60_000;
 
 describe('TreeView', () => {
   it('returns the nodes of the tree whenever it can be read, and knows when it cannot', () => {
-    for (let seed = 1; seed <= seedCount(20, 300); seed++) {
+    for (let seed = 1; seed <= seedCount(20, 1000); seed++) {
       const random = Random.withState(seed);
       const tree = make.newTree();
       const parts: MemoryPart[] = [];

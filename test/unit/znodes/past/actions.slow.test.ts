@@ -242,7 +242,7 @@ const ACTIONS: Readonly<Record<string, readonly string[]>> = {
 
 for (const [name, lines] of Object.entries(ACTIONS)) {
   test(`${name} is one row, whatever happens between its transactions`, async () => {
-    for (let seed = 1; seed <= 3; seed++) {
+    for (let seed = 1; seed <= 5; seed++) {
       const random = new Random(seed);
       const log = new WrittenLog();
       log.write(`1 session, 2 +/app ${TREE.map((it) => `+${it}`).join(' ')}, pause`);

@@ -120,7 +120,7 @@ function randomAcl(random: Random): readonly ACL[] {
 for (const [name, config] of Object.entries({ optional: {}, required: REQUIRES_DIGEST })) {
   test(`a socket thread replies as the main thread does while ACLs and identities change, with ${name} authentication`, async () => {
     const outcomes = new Set<string>();
-    for (let seed = 1; seed <= seedCount(2, 100); seed++) {
+    for (let seed = 1; seed <= seedCount(2, 200); seed++) {
       const random = new Random(seed);
       const { admin, thread, connect } = await start(config);
       const clients = ADDRESSES.map((address) => connect(address));

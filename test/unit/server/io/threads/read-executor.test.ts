@@ -56,7 +56,7 @@ async function start() {
 
 test('a socket thread and the main thread reply with the same bytes', async () => {
   const outcomes = new Set<string>();
-  for (let seed = 1; seed <= seedCount(5, 100); seed++) {
+  for (let seed = 1; seed <= seedCount(5, 200); seed++) {
     const random = new Random(seed);
     const { client, onThread, onMain } = await start();
     for (let step = 1; step <= 1000; step++) {

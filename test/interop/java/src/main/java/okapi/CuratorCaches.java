@@ -23,7 +23,7 @@ import org.apache.zookeeper.data.Stat;
 @SuppressWarnings("deprecation")
 final class CuratorCaches {
     private static final int WRITERS = 3;
-    private static final int CHANGES_PER_WRITER = 700;
+    private static final int CHANGES_PER_WRITER = 1500;
     private static final int PARENTS = 12;
 
     private CuratorCaches() {}

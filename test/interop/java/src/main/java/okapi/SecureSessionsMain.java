@@ -235,7 +235,7 @@ public final class SecureSessionsMain {
         ZooKeeper client = connect(site, secure, withTls(null));
         client.create("/large", LARGE, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         // Together they exceed the 16 MiB that Okapi keeps for a connection.
-        int count = 20;
+        int count = 30;
         CountDownLatch correct = new CountDownLatch(count);
         for (int i = 0; i < count; i++) {
             client.getData("/large", false, (rc, path, ctx, data, stat) -> {

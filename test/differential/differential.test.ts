@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { skipControl } from '../support/controls.ts';
 import { usualOrFull } from '../support/full-run.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { Coverage } from './coverage.ts';
@@ -122,7 +121,7 @@ test(`Okapi answers as Apache ZooKeeper 3.9.7 does, over ${FIXED_SEEDS} fixed an
 });
 
 test('Apache ZooKeeper agrees with itself: what is not compared literally is enough to make runs repeatable', {
-  skip: skipWithoutApache() || skipControl(),
+  skip: skipWithoutApache(),
 }, async (t) => {
   const runner = new Runner(freshPairs({ a: 'apache', b: 'apache' }), {
     coverage: undefined,

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { OpCode } from '../../protocol/op-code.ts';
-import { withControl } from '../support/controls.ts';
 import { TARGETS } from '../support/targets.ts';
 import { type BadInput, BEFORE_THE_HANDSHAKE, WITH_A_SESSION } from './bad-input-cases.ts';
 import { connectRequest, frame, RawClient, request } from './bad-input-raw-client.ts';
@@ -45,7 +44,7 @@ async function eachInputIsAnswered(
   }
 }
 
-for (const target of withControl(TARGETS)) {
+for (const target of TARGETS) {
   test(`${target.name} answers invalid bytes before the handshake`, {
     skip: target.skip,
   }, async (t) => {

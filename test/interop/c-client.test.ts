@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { withControl } from '../support/controls.ts';
 import { runChecks, runProgram, skipUnless } from '../support/program.ts';
 import { APACHE, OKAPI, TARGETS, type Target } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
@@ -108,7 +107,7 @@ test('cli_mt prints the same for Okapi as for Apache ZooKeeper', {
   assert.deepEqual(ours.events, theirs.events);
 });
 
-for (const target of withControl(TARGETS)) {
+for (const target of TARGETS) {
   test(`a program on libzookeeper_mt against ${target.name}`, {
     skip: SKIP_LIBRARY || target.skip,
   }, async (t) => {

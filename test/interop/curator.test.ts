@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { withControl } from '../support/controls.ts';
 import { runChecks, skipUnless } from '../support/program.ts';
 import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import { JAVA_CLASSES, javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
@@ -57,7 +56,7 @@ const VARIANTS: readonly Variant[] = [
 // time than one.
 describe('Curator', { concurrency: true }, () => {
   for (const variant of VARIANTS) {
-    for (const target of withControl(variant.targets)) {
+    for (const target of variant.targets) {
       test(`${variant.name}: recipes and operations against ${target.name}`, {
         skip: target.skip || variant.skip,
       }, async (t) => {

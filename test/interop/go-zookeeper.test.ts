@@ -4,7 +4,6 @@ import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { before, describe, test } from 'node:test';
 import { makeCertificates, skipWithoutCertificates } from '../support/certificates.ts';
-import { withControl } from '../support/controls.ts';
 import { runChecks, runProgram, skipUnless } from '../support/program.ts';
 import { TARGETS } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
@@ -31,7 +30,7 @@ describe('go-zookeeper', { skip: SKIP_GO }, () => {
     assert.equal(built.exitCode, 0, built.stderr);
   });
 
-  for (const target of withControl(TARGETS)) {
+  for (const target of TARGETS) {
     test(`against ${target.name}`, { skip: target.skip }, async (t) => {
       const server = await target.start(t);
       await runChecks(t, {

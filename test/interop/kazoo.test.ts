@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { describe, test } from 'node:test';
-import { withControl } from '../support/controls.ts';
 import { runChecks, runProgram, skipUnless } from '../support/program.ts';
 import { OKAPI, TARGETS } from '../support/targets.ts';
 
@@ -60,7 +59,7 @@ const NEEDS_AN_ENSEMBLE = 'not TestReconfig and not TestReadOnlyMode and not Tes
 // The programs mostly wait for sessions and timeouts, so running them in parallel takes little more
 // time than the longest.
 describe('kazoo', { concurrency: true }, () => {
-  for (const target of withControl(TARGETS)) {
+  for (const target of TARGETS) {
     for (const kazoo of KAZOOS) {
       test(`${kazoo.name}: recipes and client features against ${target.name}`, {
         skip: target.skip || kazoo.skip,

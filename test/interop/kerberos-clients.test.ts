@@ -10,7 +10,6 @@ import { after, before, describe, type TestContext, test } from 'node:test';
 import { parseKeytab } from '../../lib/kerberos/keytab.ts';
 import { KERBEROS_MODULE } from '../../lib/kerberos/login-options.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { skipControl, withControl } from '../support/controls.ts';
 import { freePort } from '../support/free-port.ts';
 import { AES_TYPES, Kdc, skipWithoutKdc } from '../support/kdc.ts';
 import { encodeKeytab, keytabEntry } from '../support/kerberos-tickets.ts';
@@ -127,7 +126,7 @@ describe('clients with Kerberos', { skip, concurrency: 1 }, () => {
     return stdout.trim();
   }
 
-  for (const target of withControl(SASL_TARGETS)) {
+  for (const target of SASL_TARGETS) {
     test(`${target.name} gives Java clients and kazoo their ids (CVE-2026-100252)`, {
       skip: target.skip,
     }, async (t) => {
@@ -161,9 +160,7 @@ describe('clients with Kerberos', { skip, concurrency: 1 }, () => {
     });
   }
 
-  test("Apache's KerberosName gives the short names of the unit tests", {
-    skip: skipControl(),
-  }, async () => {
+  test("Apache's KerberosName gives the short names of the unit tests", async () => {
     const { stdout, stderr } = await runProgram({
       command: 'java',
       args: [

@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
-import { withControl } from '../support/controls.ts';
 import { type ProgramResult, runProgram } from '../support/program.ts';
 import { TARGETS } from '../support/targets.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
@@ -36,7 +35,7 @@ function listByJava(port: number, properties: readonly string[]): Promise<Progra
   });
 }
 
-for (const target of withControl(TARGETS)) {
+for (const target of TARGETS) {
   test(`${target.name} accepts znodes and lists that Java clients cannot read by default`, {
     skip: target.skip || skipWithoutJavaSide(),
   }, async (t) => {

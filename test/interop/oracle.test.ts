@@ -5,7 +5,6 @@ import path from 'node:path';
 import { describe, it } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { skipControl } from '../support/controls.ts';
 import { Ensemble, type EnsembleMember } from '../support/ensemble.ts';
 import { until } from '../support/until.ts';
 
@@ -27,7 +26,7 @@ async function create(member: EnsembleMember, znode: string): Promise<void> {
 }
 
 for (const kind of ['okapi', 'apache'] as const) {
-  const skip = kind === 'okapi' ? false : skipWithoutApache() || skipControl();
+  const skip = kind === 'okapi' ? false : skipWithoutApache();
   describe(`an oracle for two servers of ${kind}`, { skip }, () => {
     it('decides whether one of them continues without the other', async (t) => {
       const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind } });

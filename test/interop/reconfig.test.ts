@@ -16,7 +16,6 @@ import {
 import { OpCode } from '../../protocol/op-code.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { skipControl } from '../support/controls.ts';
 import { Ensemble, type MemberKind } from '../support/ensemble.ts';
 import { runChecks, skipUnless } from '../support/program.ts';
 import { until } from '../support/until.ts';
@@ -218,7 +217,7 @@ describe('reconfig', { skip: skipWithoutApache() }, () => {
 
   for (const kind of ['okapi', 'apache'] as const) {
     test(`kazoo changes the members of an ensemble of kind ${kind}`, {
-      skip: skipWithoutKazoo || (kind === 'apache' && skipControl()),
+      skip: skipWithoutKazoo,
     }, async (t) => {
       const config = { ...CONFIG, skipACL: 'yes' };
       const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, { config });

@@ -8,7 +8,6 @@ import path from 'node:path';
 import { describe, test } from 'node:test';
 import { connect, ErrorCode, Permission } from '../../client/index.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
-import { skipControl } from '../support/controls.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import {
@@ -72,9 +71,8 @@ const SERVERS: readonly {
 
 describe('clients with SASL', { concurrency: 1 }, () => {
   for (const target of SASL_TARGETS) {
-    const control = target.name === 'Apache ZooKeeper' && skipControl();
     test(`${target.name} accepts Java clients with the right password`, {
-      skip: target.skip || control || skipWithoutJavaSide(),
+      skip: target.skip || skipWithoutJavaSide(),
     }, async (t) => {
       const jaasFile = await writeJaasFile(t);
       const servers = await Promise.all(
@@ -129,7 +127,7 @@ describe('clients with SASL', { concurrency: 1 }, () => {
     });
 
     test(`${target.name} protects the znodes of kazoo's users`, {
-      skip: target.skip || control || skipWithoutPureSasl,
+      skip: target.skip || skipWithoutPureSasl,
     }, async (t) => {
       const jaasFile = await writeJaasFile(t);
       const { port } = await startWithSasl(t, target, jaasFile, KAZOO_PROPERTIES);

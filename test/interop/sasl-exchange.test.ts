@@ -8,7 +8,6 @@ import { type DigestFacts, digestResponse } from '../../lib/sasl/digest-md5/dige
 import { OpCode } from '../../protocol/op-code.ts';
 import { WireClient } from '../differential/wire-client.ts';
 import { handshakeFrame, ReceivedFrames, requestFrame } from '../sim/network-client.ts';
-import { withControl } from '../support/controls.ts';
 import { SASL_TARGETS, startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import type { TestServer } from '../support/test-server.ts';
 
@@ -177,7 +176,7 @@ async function resultOf(server: TestServer, { first = '', answer = {}, more = []
 }
 
 describe('tokens of SASL', { concurrency: 1 }, () => {
-  for (const target of withControl(SASL_TARGETS)) {
+  for (const target of SASL_TARGETS) {
     test(`${target.name} accepts the right ones`, { skip: target.skip }, async (t) => {
       const server = await startWithSasl(t, target, await writeJaasFile(t), { superUser: 'super' });
       const results = await Promise.all(CASES.map((it) => resultOf(server, it)));

@@ -10,7 +10,6 @@ import {
   type StoreFiles,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
-import { withControl } from '../support/controls.ts';
 import { runProgram } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
@@ -106,7 +105,7 @@ describe('Java clients with TLS', { concurrency: 2, skip }, () => {
   });
   after(() => directory.remove());
 
-  for (const kind of withControl(SERVERS)) {
+  for (const kind of SERVERS) {
     test(`${kind.name} accepts those that its configuration permits`, {
       skip: kind.skip,
     }, async (t) => {

@@ -17,7 +17,6 @@ import {
   type StoreFiles,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
-import { withControl } from '../support/controls.ts';
 import { freePort } from '../support/free-port.ts';
 import { metric } from '../support/metric.ts';
 import { runProgram } from '../support/program.ts';
@@ -73,7 +72,7 @@ describe('ports with TLS', { concurrency: 3, skip: skipWithoutCertificates() }, 
   });
   after(() => directory.remove());
 
-  for (const kind of withControl(SERVERS)) {
+  for (const kind of SERVERS) {
     const isApache = kind.name === 'Apache ZooKeeper';
 
     test(`${kind.name} accepts plain text and TLS on one port`, {

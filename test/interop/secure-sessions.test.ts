@@ -11,7 +11,6 @@ import {
   makeCertificates,
   skipWithoutCertificates,
 } from '../support/certificates.ts';
-import { withControl } from '../support/controls.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { runChecks, runProgram, skipUnless } from '../support/program.ts';
 import { SERVERS } from '../support/servers.ts';
@@ -37,7 +36,7 @@ describe('sessions with TLS', { concurrency: 2, skip: skipWithoutCertificates() 
   });
   after(() => directory.remove());
 
-  for (const kind of withControl(SERVERS)) {
+  for (const kind of SERVERS) {
     test(`of Java clients with ${kind.name}`, {
       skip: kind.skip || skipWithoutJavaSide(),
     }, async (t) => {

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
-import { withControl } from '../support/controls.ts';
 import { metric } from '../support/metric.ts';
 import { Random } from '../support/random.ts';
 import { SERVERS } from '../support/servers.ts';
@@ -16,7 +15,7 @@ const CLIENT_COUNT = 6;
 const BATCH_COUNT = 150;
 const READ_COUNT = 100;
 
-for (const kind of withControl(SERVERS)) {
+for (const kind of SERVERS) {
   describe(`a session on ${kind.name}`, { skip: kind.skip }, () => {
     test('sees its own writes, never an earlier state, and each event before the change', async (t) => {
       const server = await kind.start({});

@@ -6,7 +6,6 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { type ConnectionOptions, connect, getCiphers } from 'node:tls';
-import { withControl } from '../support/controls.ts';
 import { freePort } from '../support/free-port.ts';
 import {
   extensions,
@@ -139,7 +138,7 @@ const NETTY_SUITES = [
   ...DEFAULT_SUITES.filter((suite) => !/\d-SHA\d|CHACHA/.test(suite)),
 ];
 
-for (const kind of withControl(SERVERS)) {
+for (const kind of SERVERS) {
   const { name, skip } = kind;
   const isApache = /apache/i.test(name);
 

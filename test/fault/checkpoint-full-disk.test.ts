@@ -33,8 +33,8 @@ test('a checkpoint fails without ending the process when the disk is full, and s
   let failures = 0;
   for (let round = 1; round <= 40; round++) {
     // From the fourth round on, the disk is filled partly or completely, and is emptied again.
-    if (round % 4 === 0) disk.leave(round % 8 === 0 ? 0 : 12 << 20);
-    if (round % 4 === 2) disk.clear();
+    if (round % 4 === 0) await disk.leave(round % 8 === 0 ? 0 : 12 << 20);
+    if (round % 4 === 2) await disk.clear();
     try {
       await commit(round, round * 500, 9000);
     } catch (error) {
@@ -49,10 +49,10 @@ test('a checkpoint fails without ending the process when the disk is full, and s
     deepEqual(await read(), kept);
   }
   ok(failures > 5, `${failures} checkpoints failed`);
-  disk.clear();
+  await disk.clear();
   await commit(41, 0, 1000);
   deepEqual(await read(), kept);
-  disk.leave(0);
+  await disk.leave(0);
   await rejects(commit(42, 0, 1), { code: 'ENOSPC' });
 });
 
@@ -67,9 +67,9 @@ test('the first checkpoint fails without ending the process when the disk is ful
     transaction.put(CheckpointTable.NODES, 0, 1, Buffer.from('node'), 0, 4);
     await transaction.commit(Buffer.from('first'));
   };
-  disk.leave(0);
+  await disk.leave(0);
   // LMDB would map parts of the file without disk space, and the system would end this process.
   await rejects(commit(), { code: 'ENOSPC' });
-  disk.clear();
+  await disk.clear();
   await commit();
 });

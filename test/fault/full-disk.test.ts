@@ -19,8 +19,8 @@ const KINDS: readonly { readonly kind: SmallDiskKind; readonly mib: number }[] =
 ];
 const NODE_BYTES = 20_000;
 const KIB = 1024;
-/** Timeout of a session that must outlast a full disk. Its client tolerates a pause of 8 s. */
-const SESSION_MS = 12_000;
+/** Timeout of a session that must outlast a full disk. Its client tolerates a pause of 4 s. */
+const SESSION_MS = 6000;
 
 function openTo(
   t: TestContext,
@@ -63,6 +63,14 @@ class Writer {
     await Promise.all(this.#loops);
   }
 
+  /** Writes nothing during an action, so that the log does not compete with it for space. */
+  async pauseFor(action: () => Promise<void>): Promise<void> {
+    await this.end();
+    await action();
+    this.#isEnding = false;
+    this.start();
+  }
+
   async check(client: OkapiClient): Promise<void> {
     for (const id of this.acknowledged) {
       const { data } = await client.getData(`/n-${id}`);
@@ -95,12 +103,12 @@ for (const { kind, mib } of KINDS) {
     const reader = openTo(t, port, { sessionTimeoutMs: SESSION_MS });
     await reader.create('/before', Buffer.from('here'));
     const states: string[] = [];
-    reader.onState((state) => states.push(state));
+    reader.onState((state, reason) => states.push(`${state} (${reason})`));
     const writer = new Writer(openTo(t, port, { sessionTimeoutMs: 60_000 }));
     writer.start();
     await until(() => writer.acknowledged.size > 20, 'some writes are answered');
 
-    disk.leave(0);
+    await writer.pauseFor(() => disk.leave(0));
     await until(
       async () => (await metric(port, 'zk_txn_log_held_count')) > 0,
       'the log waits for room',
@@ -120,7 +128,7 @@ for (const { kind, mib } of KINDS) {
     equal(writer.acknowledged.size, answered, 'nothing is acknowledged that is not written');
     equal(states.join(), '', `the reader stays connected, but was ${states}\n${run.output}`);
 
-    disk.clear();
+    await disk.clear();
     await until(() => writer.acknowledged.size > answered + 4, 'writes go on');
     await writer.end();
     equal(await metric(port, 'zk_txn_log_held_time_ms'), 0);
@@ -209,14 +217,14 @@ for (const { kind } of KINDS) {
     await run.whenServing();
     const client = openTo(t, port);
     await client.create('/here', contentOf(1));
-    disk.leave(3000 * KIB);
+    await disk.leave(3000 * KIB);
     let id = 0;
     await until(async () => isRefused(client, id++), 'it is noticed');
     for (const end = performance.now() + 1500; performance.now() < end; await delay(50)) {
       ok(await isRefused(client, id));
       await client.setData('/here', contentOf(2));
     }
-    disk.clear();
+    await disk.clear();
     await until(async () => !(await isRefused(client, id)), 'it is noticed');
     equal((await run.end('SIGTERM')).exitCode, 0);
   });
@@ -237,7 +245,7 @@ test('okapi server stops within seconds when the disk is full, and logs what was
   const writer = new Writer(openTo(t, place.port, { sessionTimeoutMs: 60_000 }));
   writer.start();
   await until(() => writer.acknowledged.size > 20, 'some writes are answered');
-  disk.leave(0);
+  await writer.pauseFor(() => disk.leave(0));
   await until(async () => (await metric(place.port, 'zk_txn_log_held_count')) > 0, 'the log waits');
   const outstanding = (): Promise<number> => metric(place.port, 'zk_outstanding_requests');
   await until(async () => (await outstanding()) === 4, 'all writes wait');
@@ -250,7 +258,7 @@ test('okapi server stops within seconds when the disk is full, and logs what was
   match(output, /"txns":4,.*discarded pending writes/);
   ok((await ended) !== null, 'the clients were not told that all is well');
 
-  disk.clear();
+  await disk.clear();
   const again = await OkapiRun.start(t, place);
   await again.whenServing();
   await writer.check(openTo(t, place.port));

@@ -1,13 +1,6 @@
 import { spawnSync } from 'node:child_process';
-import {
-  closeSync,
-  mkdirSync,
-  openSync,
-  rmSync,
-  statfsSync,
-  truncateSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, mkdirSync, openSync, statfsSync, truncateSync } from 'node:fs';
+import { open, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { TestContext } from 'node:test';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -72,30 +65,34 @@ export class SmallDisk {
   /**
    * Fills the disk with a file of another program, except for `bytes`. With 0 the disk is
    * completely full.
+   *
+   * It must not block: ext4 waits for writeback and its journal before it reports ENOSPC, and the
+   * clients in this process must send their pings meanwhile.
    */
-  leave(bytes: number): void {
-    const file = openSync(this.#alien, 'a');
+  async leave(bytes: number): Promise<void> {
+    const file = await open(this.#alien, 'a');
     try {
       if (bytes > 0) {
         const block = Buffer.alloc(64 << 10, 1);
-        while (this.freeBytes >= bytes + block.length) writeSync(file, block);
+        while (this.freeBytes >= bytes + block.length) await file.write(block);
         return;
       }
       for (let size = 1 << 20; size >= 1; ) {
         try {
-          if (writeSync(file, Buffer.alloc(size, 1)) < size) size >>= 1;
+          const { bytesWritten } = await file.write(Buffer.alloc(size, 1));
+          if (bytesWritten < size) size >>= 1;
         } catch (error) {
           if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
           size >>= 1;
         }
       }
     } finally {
-      closeSync(file);
+      await file.close();
     }
   }
 
   /** Removes that file. */
-  clear(): void {
-    rmSync(this.#alien, { force: true });
+  clear(): Promise<void> {
+    return rm(this.#alien, { force: true });
   }
 }

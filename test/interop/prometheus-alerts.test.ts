@@ -191,7 +191,7 @@ test('an alert reports a log that waits for disk space', { skip }, async (t) => 
   const before = await scrape(server.port);
   const client = await connect({ servers: `127.0.0.1:${server.port}` });
   t.after(() => client.close());
-  disk.leave(0);
+  await disk.leave(0);
   const writes = Array.from({ length: 40 }, (_, i) =>
     client.create(`/${i}`, Buffer.alloc(20_000)).catch(() => null),
   );
@@ -204,7 +204,7 @@ test('an alert reports a log that waits for disk space', { skip }, async (t) => 
     () => 'the log does not wait',
   );
   await assertFires(PROVOKED.disk, before, after);
-  disk.clear();
+  await disk.clear();
   await Promise.all(writes);
 });
 

@@ -136,8 +136,8 @@ function withoutClients(place: FaultPlace, member: Member, kind: CutKind): Fault
 function fullDisk({ smallDisk }: FaultPlace): Fault {
   return {
     name: 'full disk of 1',
-    begin: async () => smallDisk.leave(0),
-    end: async () => smallDisk.clear(),
+    begin: () => smallDisk.leave(0),
+    end: () => smallDisk.clear(),
   };
 }
 

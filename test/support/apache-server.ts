@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { MAVEN_JARS, mavenJars, REFERENCE_VERSION } from './maven-jars.ts';
-import { REPOSITORY } from './repository.ts';
 import { type ServerOptions, startServer, type TestServer } from './test-server.ts';
 
 /** Options of an Apache ZooKeeper server; `javaProperties` become `-Dkey=value`. */
@@ -131,7 +129,7 @@ export function startApache(options: ApacheOptions = {}): Promise<TestServer> {
       name: 'Apache ZooKeeper',
       program: found.java,
       args: (configFile) => [
-        ...jvmOptions(path.dirname(configFile), found.classpath, options.heapMb),
+        ...jvmOptions(path.dirname(configFile), options.heapMb),
         ...properties.map(([key, value]) => `-D${key}=${value}`),
         '-cp',
         found.classpath,
@@ -161,24 +159,13 @@ export const QUICK_JVM: readonly string[] = [
 ];
 
 /** Returns the options of a server's JVM. */
-function jvmOptions(folder: string, classpath: string, heapMb = 256): readonly string[] {
-  const archive = classArchiveOf(classpath);
+function jvmOptions(folder: string, heapMb = 256): readonly string[] {
   return [
     `-Xmx${heapMb}m`,
     ...QUICK_JVM,
-    ...(existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`] : []),
     '-Dzookeeper.jmx.log4j.disable=true',
     `-Dlogback.configurationFile=${path.join(folder, LOGBACK_FILE)}`,
   ];
-}
-
-/**
- * Returns the file with the parsed classes of a server, if `write-class-archives.ts` has written
- * it. The JVM ignores it when a jar has changed.
- */
-export function classArchiveOf(classpath: string): string {
-  const name = createHash('sha256').update(classpath).digest('hex').slice(0, 16);
-  return path.join(REPOSITORY, 'dist', `.apache-${name}.jsa`);
 }
 
 /**
@@ -192,14 +179,7 @@ export function apacheMemberCommand(configFile: string): readonly string[] {
   for (const [name, text] of Object.entries(LOG_FILES))
     writeFileSync(path.join(folder, name), text);
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
-  return [
-    found.java,
-    ...jvmOptions(folder, found.classpath),
-    '-cp',
-    found.classpath,
-    main,
-    configFile,
-  ];
+  return [found.java, ...jvmOptions(folder), '-cp', found.classpath, main, configFile];
 }
 
 function isZooKeeperJar(fileName: string): boolean {

@@ -1,6 +1,5 @@
 import { existsSync, statfsSync, statSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import type { RootDatabase, Transaction } from 'lmdb';
+import type { Transaction } from 'lmdb';
 import {
   blockName,
   type ChangeList,
@@ -25,17 +24,10 @@ import {
 import type { CheckpointTable } from '../ports.ts';
 import { blockBytesOfSync } from './block-size.ts';
 import { LIST_BYTES, ListMemory } from './list-memory.ts';
+import { type LmdbDatabase, LmdbEnvironment } from './lmdb-environment.ts';
 import { checkSize, DamagedFileError } from './lmdb-file.ts';
 import { decodeMetaRecord, encodeMetaRecord } from './lmdb-meta-record.ts';
 
-/** The package has one file for `require`, which loads in half the time of its modules. */
-const { open } = createRequire(import.meta.url)('lmdb') as typeof import('lmdb');
-
-/**
- * Address space that the environment maps, whatever the size of the file. It is larger than any
- * tree in memory can be.
- */
-const MAP_BYTES = 2 ** 38;
 /**
  * Size above which a record is stored separately, so that changing a small record does not write it
  * again.
@@ -102,7 +94,7 @@ export class LmdbRecords {
   readonly #minFoldBytes: number;
   readonly #maxListBytes: number;
   readonly #onRead: (bytes: number) => void;
-  readonly #db: RootDatabase<Buffer, Buffer>;
+  readonly #environment: LmdbEnvironment;
   /**
    * Transaction for all reads with `readOnly`. LMDB does not reuse the pages that it sees before it
    * ends.
@@ -133,16 +125,7 @@ export class LmdbRecords {
     // LMDB creates and maps the lock file. If the disk is full, the first access to a page of it
     // ends the process (SIGBUS).
     if (!readOnly && !existsSync(`${directory}/lock.mdb`)) checkFreeSpace(directory, SPARE_BYTES);
-    this.#db = open<Buffer, Buffer>({
-      path: directory,
-      encoding: 'binary',
-      keyEncoding: 'binary',
-      mapSize: MAP_BYTES,
-      maxDbs: 1,
-      // A commit must be on disk when it returns, as in plain LMDB.
-      overlappingSync: false,
-      readOnly,
-    });
+    this.#environment = new LmdbEnvironment(directory, { readOnly });
     this.#view = readOnly ? this.#db.useReadTransaction() : null;
     const meta = this.#db.get(this.#keyOf(META_KEY, 0, 0), this.#inView() ?? {});
     if (meta !== undefined) {
@@ -232,10 +215,14 @@ export class LmdbRecords {
 
   async close(): Promise<void> {
     this.#view?.done();
-    await this.#db.close();
+    await this.#environment.close();
   }
 
   // --- stored content ---
+
+  get #db(): LmdbDatabase {
+    return this.#environment.db;
+  }
 
   #inView(): { readonly transaction: Transaction } | undefined {
     return this.#view === null ? undefined : { transaction: this.#view };
@@ -336,9 +323,9 @@ export class LmdbRecords {
    * @param bytes approximate number of bytes that it writes.
    */
   #write(bytes: number, action: () => void): void {
-    checkFreeSpace(this.#file, 2 * bytes + SPARE_BYTES);
-    this.#db.transactionSync(action);
-    this.#db.resetReadTxn();
+    const mostBytes = 2 * bytes + SPARE_BYTES;
+    checkFreeSpace(this.#file, mostBytes);
+    this.#environment.write(mostBytes, action);
   }
 
   #putLists(lists: readonly Buffer[]): void {

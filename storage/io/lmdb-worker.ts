@@ -358,7 +358,8 @@ class LmdbWorker {
       kind: 'failed',
       problem: message,
       isDamage: isDamage(error),
-      isUnavailable: error instanceof CannotOpenError,
+      // A checkpoint that has outgrown the address space would fail each time.
+      isUnavailable: error instanceof CannotOpenError || systemCodeOf(code) === 'ENOMEM',
       code: systemCodeOf(code),
     });
   }

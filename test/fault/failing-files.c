@@ -2,7 +2,7 @@
  * Preloaded into a server (LD_PRELOAD): a file system on which LMDB's lock file cannot be locked (FAILING=lock, as with NFS
  * without its lock service) or mapped (FAILING=map, as in folders shared with a virtual machine); or file systems that prefer
  * transfers of 1 MiB, whatever their blocks are (FAILING=blocks, as virtiofs); or a disk whose synchronous writes wait while
- * the file $STALL_FILE exists (FAILING=stall).
+ * the file $STALL_FILE exists (FAILING=stall); or too little address space to map 128 MiB of LMDB's data (FAILING=large-map).
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -24,7 +24,7 @@ static int fails(const char *call, int fd) {
   ssize_t length = readlink(link, path, sizeof path - 1);
   if (length < 0) return 0;
   path[length] = 0;
-  return strstr(path, "lock.mdb") != NULL;
+  return strstr(path, strcmp(call, "large-map") == 0 ? "data.mdb" : "lock.mdb") != NULL;
 }
 
 static int lock(const char *name, int fd, int command, void *argument) {
@@ -52,6 +52,10 @@ DEFINE_FCNTL(fcntl64)
     void *(*next)(void *, size_t, int, int, int, off_t) = dlsym(RTLD_NEXT, #name);       \
     if (fd >= 0 && (flags & MAP_SHARED) && (access & PROT_WRITE) && fails("map", fd)) {  \
       errno = ENODEV;                                                                    \
+      return MAP_FAILED;                                                                 \
+    }                                                                                    \
+    if (fd >= 0 && length >= 128 << 20 && fails("large-map", fd)) {                      \
+      errno = ENOMEM;                                                                    \
       return MAP_FAILED;                                                                 \
     }                                                                                    \
     return next(address, length, access, flags, fd, offset);                             \

@@ -7,7 +7,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 const SOURCE = path.resolve(import.meta.dirname, '../../../test/fault/failing-files.c');
 
 /** The operation that fails. See failing-files.c. */
-export type Failing = 'lock' | 'map' | 'blocks' | 'stall';
+export type Failing = 'lock' | 'map' | 'large-map' | 'blocks' | 'stall';
 
 /**
  * Returns the environment of a process in which file operations fail. Null without a compiler; the

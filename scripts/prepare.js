@@ -10,12 +10,13 @@ import { execSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
-const { npm_config_global, npm_config_location, npm_config_global_prefix } = process.env;
+const { npm_config_global, npm_config_location, npm_config_global_prefix = '' } = process.env;
 const { npm_command, npm_config_ignore_scripts } = process.env;
 // npm sets this variable in its temporary clones.
-const isTemporary = process.env._PACOTE_NO_PREPARE_ !== undefined;
+const isTemporary = process.env['_PACOTE_NO_PREPARE_'] !== undefined;
 /** npm runs this script a second time in a temporary clone, without that variable. */
 const BUILT_FILE = 'dist/.built-for-installation';
+/** @param {string} command */
 const run = (command) => execSync(command, { stdio: 'inherit' });
 
 if (npm_config_global === 'true' || npm_config_location === 'global') {
@@ -33,12 +34,11 @@ if (npm_config_global === 'true' || npm_config_location === 'global') {
 }
 
 if (isTemporary) {
-  // Without tests and without a check of the types, which take most of the time of a build.
-  run('tsc -p protocol/jute-ts && tsc -p scripts/tsconfig.install.json && npm run bundle');
+  run('node scripts/build.js --unchecked');
   writeFileSync(BUILT_FILE, '');
 } else if (existsSync(BUILT_FILE)) {
   unlinkSync(BUILT_FILE);
 } else if (npm_command !== 'pack' || npm_config_ignore_scripts !== 'true') {
   // npm 10 runs this script also for `npm pack --ignore-scripts`.
-  run('npm run build');
+  run('node scripts/build.js');
 }

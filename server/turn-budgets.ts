@@ -1,6 +1,6 @@
 /**
  * Amounts of work after which a server lets other events run. A turn is one pass of the event loop.
- * Most budgets take a few ms; `npm run bench:steps` measures the longest pauses.
+ * Most budgets take a few ms; `npm run bench -- steps` measures the longest pauses.
  *
  * Lower layers have their own budgets: `OPS_PER_STEP` in protocol/multi-codec.ts for the operations
  * of a multi, and storage/time-slices.ts for checkpoints and snapshots.

@@ -1,7 +1,7 @@
 /**
  * Measures all tables of docs/performance.md and the one of README.md, and writes them there.
  *
- *   npm run bench:all -- --dir /var/tmp
+ *   npm run bench -- all --dir /var/tmp
  *
  * --dir DIR       where the servers have their data; it must be on a disk
  * --resume        measures only the sections that the results lack
@@ -19,6 +19,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { loadavg, tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { REPOSITORY } from '../support/repository.ts';
 import { PAGES, renderPage } from './all/pages.ts';
 import {
   checkRenderable,
@@ -30,7 +31,7 @@ import {
 } from './all/results.ts';
 import { runSection } from './all/run-section.ts';
 import { commandOf, SECTIONS, type SectionName } from './all/sections.ts';
-import { changedSince, findSetting, REPOSITORY } from './all/setting.ts';
+import { changedSince, findSetting } from './all/setting.ts';
 
 /** A section that hangs is ended after this multiple of its usual time, and a further minute. */
 const PATIENCE = 3;
@@ -52,7 +53,7 @@ const scratch = path.join(REPOSITORY, '.scratch/bench', values.quick ? 'quick' :
 const resultsFile = path.resolve(values.results ?? path.join(scratch, 'results.json'));
 
 function say(text: string): void {
-  process.stdout.write(`bench:all: ${text}\n`);
+  process.stdout.write(`bench all: ${text}\n`);
 }
 
 function chosenSections(results: Results): readonly SectionName[] {
@@ -154,6 +155,6 @@ try {
   process.exitCode = writePages(results) && hasPassed ? 0 : 1;
 } catch (error) {
   if (!(error instanceof RefusalError)) throw error;
-  process.stderr.write(`bench:all: ${error.message}\n`);
+  process.stderr.write(`bench all: ${error.message}\n`);
   process.exitCode = EXIT_REFUSED;
 }

@@ -2,7 +2,7 @@
  * Memory and time at size, Apache ZooKeeper beside Okapi: the same tree, the same requests, in
  * turn.
  *
- *   npm run bench:size -- --nodes 1000000 --rounds 5 --heap 1000 --parts starts,bytes,restarts,load --dir /tmp
+ *   npm run bench -- size --nodes 1000000 --rounds 5 --heap 1000 --parts starts,bytes,restarts,load --dir /tmp
  *
  * `--alone` measures Okapi only. Apache's server gets `--heap` MB (1000 is what its own zkServer.sh
  * gives it) and the garbage collector that the JVM chooses. Both are read from warm page caches.

@@ -2,7 +2,7 @@
  * Availability on a machine that is short of CPU: three servers of Okapi, then three of Apache
  * ZooKeeper, each beside the same number of busy loops.
  *
- *   npm run bench:busy -- --loops 40 --seconds 35 --rounds 3
+ *   npm run bench -- busy --loops 40 --seconds 35 --rounds 3
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -3,7 +3,7 @@
  * `clickhouse.enabled`, and Apache ZooKeeper, in turn. Each is one server that stays for all
  * rounds. The times are those of the queries, inside the client's process.
  *
- *   npm run bench:clickhouse -- --rounds 7 --dir /var/tmp
+ *   npm run bench -- clickhouse --rounds 7 --dir /var/tmp
  */
 
 import assert from 'node:assert/strict';

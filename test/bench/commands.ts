@@ -2,7 +2,7 @@
  * Whole processes of `okapi` and of Apache's zkCli against the same server: reading one znode, and
  * walking a large tree.
  *
- *   npm run bench:commands -- --znodes 200000 [--apache]
+ *   npm run bench -- commands --znodes 200000 [--apache]
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -3,8 +3,8 @@
  * that the others acknowledge, Apache ZooKeeper beside Okapi, three servers each on this machine,
  * in turn.
  *
- *   npm run bench:failover -- --nodes 1000,1000000 --rounds 7 --heap 2000 --dir /tmp
- *   npm run bench:failover -- --fault freeze
+ *   npm run bench -- failover --nodes 1000,1000000 --rounds 7 --heap 2000 --dir /tmp
+ *   npm run bench -- failover --fault freeze
  *
  * Trees of a million znodes take minutes to fill; `--alone` measures Okapi only. The directories
  * are removed in the end.

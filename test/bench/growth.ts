@@ -1,7 +1,7 @@
 /**
  * How cost grows with the number of znodes: Okapi and Apache ZooKeeper in turn.
  *
- *   npm run bench:growth -- --nodes 1000000,10000000 --rounds 2 --dir /var/tmp
+ *   npm run bench -- growth --nodes 1000000,10000000 --rounds 2 --dir /var/tmp
  *
  * An ensemble of one server is filled. In each round, it is changed until it saves its tree, it is
  * stopped and started, and an empty member joins it. CPU times are printed beside the times,

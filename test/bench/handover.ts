@@ -3,7 +3,7 @@
  * by one: Apache ZooKeeper beside Okapi, three servers each on this machine, in turn. Three clients
  * write without an end.
  *
- *   npm run bench:handover -- --rounds 5 --heap 1000 --dir /tmp
+ *   npm run bench -- handover --rounds 5 --heap 1000 --dir /tmp
  *
  * Apache ZooKeeper has no hand-over: there, its leader is restarted. `--alone` measures Okapi only.
  */

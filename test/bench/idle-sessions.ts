@@ -2,7 +2,7 @@
  * By how much the memory of a server grows for each idle session: Okapi and Apache ZooKeeper in
  * turn. This includes garbage that the server has not collected, as an operator sees it.
  *
- *   npm run bench:idle -- --rounds 5
+ *   npm run bench -- idle --rounds 5
  */
 import { processMemory } from './at-size/process-facts.ts';
 import { compareServers } from './compare-servers.ts';

@@ -4,7 +4,7 @@
  * round, and the longest time for which the server's main thread was busy without a break. The
  * latter is without waits for a processor, so it also counts on a busy machine.
  *
- *   npm run bench:steps -- --only multi --rounds 3 --dir /tmp
+ *   npm run bench -- steps --only multi --rounds 3 --dir /tmp
  *
  * `--brief` measures only the cases of docs/performance.md. `--profile DIR` stores CPU profiles of
  * the servers; OKAPI_MAIN selects the main file of another version.

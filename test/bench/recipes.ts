@@ -2,9 +2,9 @@
  * Compares the recipes of Okapi's client with Curator's and kazoo's, on one server and in turn:
  * hand-overs of a lock, and filling a cache.
  *
- *   npm run bench:recipes -- --dir /var/tmp
- *   npm run bench:recipes -- --parts lock --waiters 2,100 --seconds 2 --rounds 3 --server apache
- *   npm run bench:recipes -- --parts cache --nodes 20000 --clients Okapi,Curator
+ *   npm run bench -- recipes --dir /var/tmp
+ *   npm run bench -- recipes --parts lock --waiters 2,100 --seconds 2 --rounds 3 --server apache
+ *   npm run bench -- recipes --parts cache --nodes 20000 --clients Okapi,Curator
  *
  * Each client is a process with the default options of its runtime. Each contender for the lock has
  * its own session, and releases the lock at once. The server counts syncs, requests and bytes. Each

@@ -2,7 +2,7 @@
  * How long a server without data takes from the start of its process to the first session that
  * reads: Okapi and Apache ZooKeeper in turn.
  *
- *   npm run bench:start -- --rounds 7 --dir /tmp
+ *   npm run bench -- start --rounds 7 --dir /tmp
  */
 import { compareServers } from './compare-servers.ts';
 

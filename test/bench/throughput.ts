@@ -2,11 +2,11 @@
  * Starts Okapi and Apache ZooKeeper on this machine, and compares them with `okapi bench`. Options
  * after `--` go to that command.
  *
- *   npm run bench:throughput -- --dir /var/tmp -- --rounds 5
- *   npm run bench:throughput -- --members 3 -- --case get-64x1,set-64x1,set-16x32
- *   npm run bench:throughput -- --main ../earlier/dist/cli/main.js --config socketThreads=1
- *   npm run bench:throughput -- --tls --auth
- *   npm run bench:throughput -- --serial -- --rounds 5
+ *   npm run bench -- throughput --dir /var/tmp -- --rounds 5
+ *   npm run bench -- throughput --members 3 -- --case get-64x1,set-64x1,set-16x32
+ *   npm run bench -- throughput --main ../earlier/dist/cli/main.js --config socketThreads=1
+ *   npm run bench -- throughput --tls --auth
+ *   npm run bench -- throughput --serial -- --rounds 5
  *
  * --main FILE         compares with another build of Okapi instead
  * --members 3         ensembles; the clients connect to the leader

@@ -1,7 +1,7 @@
 /**
  * The znode tree by itself: what a node costs in memory and time.
  *
- *   npm run build && node --expose-gc dist/test/bench/tree-bench.js [nodes] [dataBytes] [no-digest]
+ *   npm run bench -- tree [nodes] [dataBytes] [no-digest]
  *
  * Look-ups and reads go to nodes in random order, so that they show what the memory hierarchy makes
  * of them. Times are CPU time of the process, garbage collection included, so that other work on

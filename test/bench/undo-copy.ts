@@ -2,7 +2,7 @@
  * Copies, deletes and restores a large subtree on the busy ensemble: time, peak memory of the
  * command, and the longest wait of other clients, which read and write on each member.
  *
- *   npm run bench:undo -- --nodes 100000,1000000 --fan 1000 --load 0.02 --quiet-seconds 20
+ *   npm run bench -- undo --nodes 100000,1000000 --fan 1000 --load 0.02 --quiet-seconds 20
  *
  * A znode has a name of 40 characters and 100 B of data. Every tenth has a version, and each parent
  * a counter beyond its children. Each of `--rounds` has a new ensemble.

@@ -2,7 +2,7 @@
  * How long an address is without a machine: `okapi vip` beside keepalived, with the same file, the
  * same faults and the same clock, in turn. A client asks by ARP every 10 ms.
  *
- *   npm run bench:vip -- --rounds 5 --fault cable
+ *   npm run bench -- vip --rounds 5 --fault cable
  *
  * Needs root, keepalived, nftables and arping. All machines are network namespaces.
  */

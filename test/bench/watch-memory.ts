@@ -1,7 +1,7 @@
 /**
  * What a watch costs in memory.
  *
- *   npm run build && node --expose-gc dist/test/bench/watch-memory.js [watches]
+ *   npm run bench -- watches [watches]
  *
  * Paths are made as a request makes them: a new string for every watch, cut out of a buffer. Their
  * bytes are told apart, by what an array of such strings takes. Each arrangement is measured in

@@ -10,6 +10,7 @@ import { USUAL_THREADS } from '../support/socket-threads.ts';
 
 export type Layer =
   | 'unit'
+  | 'jute'
   | 'slow'
   | 'e2e'
   | 'interop'
@@ -33,10 +34,12 @@ type LayerFacts = {
   readonly timeoutMs: number;
   /** Socket threads of its servers, on any machine; null if it starts none, or sets them. */
   readonly socketThreads: number | null;
-  /** Folder of its files below test/, if that is not the name of the layer. */
+  /** Folder of its files, if that is not `test/NAME`. */
   readonly folder?: string;
 };
 
+/** The workspace jute-ts, which has a build of its own. */
+const JUTE = 'protocol/jute-ts';
 /** A test of servers waits for about half of its time. */
 const SERVERS: LayerFacts = { concurrency: 3, timeoutMs: 1_200_000, socketThreads: USUAL_THREADS };
 const ALONE: LayerFacts = { concurrency: 1, timeoutMs: 3_600_000, socketThreads: null };
@@ -44,7 +47,8 @@ const ALONE: LayerFacts = { concurrency: 1, timeoutMs: 3_600_000, socketThreads:
 export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   // One more than the cores, because some tests wait for sockets, threads and files.
   unit: { concurrency: availableParallelism() + 1, timeoutMs: 180_000, socketThreads: 0 },
-  slow: { ...SERVERS, concurrency: availableParallelism(), socketThreads: 0, folder: 'unit' },
+  jute: { ...ALONE, timeoutMs: 180_000, folder: `${JUTE}/src/test` },
+  slow: { ...SERVERS, concurrency: availableParallelism(), socketThreads: 0, folder: 'test/unit' },
   sim: { ...ALONE, concurrency: availableParallelism() },
   e2e: SERVERS,
   interop: SERVERS,
@@ -53,7 +57,7 @@ export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   // These load servers to their limits.
   fault: { ...SERVERS, concurrency: 2 },
   // Changes of namespaces and packet filters wait for each other in the kernel.
-  vip: { ...SERVERS, concurrency: 1, folder: 'fault/vip' },
+  vip: { ...SERVERS, concurrency: 1, folder: 'test/fault/vip' },
   soak: ALONE,
   apps: { ...SERVERS, concurrency: 1 },
   package: { ...SERVERS, concurrency: 1, socketThreads: 0 },
@@ -85,7 +89,8 @@ export function isLayer(name: string): name is Layer {
 
 /** Returns the absolute path of the compiled file of a source. */
 export function compiledPathOf(source: string): string {
-  return path.join(REPOSITORY, 'dist', source.replace(/\.ts$/, '.js'));
+  const inBuild = source.startsWith(JUTE) ? source.replace('/src/', '/dist/') : `dist/${source}`;
+  return path.join(REPOSITORY, inBuild.replace(/\.ts$/, '.js'));
 }
 
 /**
@@ -93,7 +98,7 @@ export function compiledPathOf(source: string): string {
  * begins with `!`. Throws a {@link UsageError} if there are none.
  */
 export function filesOf(layer: Layer, filter = ''): TestFile[] {
-  const folder = `test/${LAYERS[layer].folder ?? layer}`;
+  const folder = LAYERS[layer].folder ?? `test/${layer}`;
   const part = withSlashes(filter).replace(/^!/, '').replace(/\.js$/, '.ts');
   const files = sourcesIn(folder)
     .filter((source) => source.slice(folder.length + 1).includes(part) !== filter.startsWith('!'))
@@ -125,7 +130,8 @@ function withSlashes(file: string): string {
 
 function layerOf(source: string): string {
   if (source.startsWith('test/unit/') && source.endsWith(SLOW_SUFFIX)) return 'slow';
-  if (source.startsWith(`test/${LAYERS.vip.folder}/`)) return 'vip';
+  if (source.startsWith(`${LAYERS.vip.folder}/`)) return 'vip';
+  if (source.startsWith(JUTE)) return 'jute';
   return /^test\/(\w+)\//.exec(source)?.[1] ?? '';
 }
 

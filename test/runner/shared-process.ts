@@ -44,7 +44,11 @@ function mark(title: string, position: Position): void {
 async function load(): Promise<void> {
   for (const [index, file] of files.entries()) {
     record({ current: file, waiting: files.filter((other) => other !== file) });
-    const name = path.relative('dist', file).replace(/\.js$/, '.ts');
+    const name = path
+      .relative('.', file)
+      .replace(/^dist./, '')
+      .replace(/\bdist\b/, 'src')
+      .replace(/\.js$/, '.ts');
     mark(name, { current: file, waiting: files.slice(index + 1) });
     try {
       await import(pathToFileURL(file).href);

@@ -17,18 +17,16 @@ export async function onEachBuild(run: () => Promise<unknown>): Promise<never> {
         watchers.push(watch(folder, (_event, name) => name?.endsWith('.ts') && resolve()));
       }
     });
-    if (isFirst || compile()) await run();
+    if (isFirst || build()) await run();
     process.stdout.write('\nwaiting for an edit\n');
     await edited;
     for (const watcher of watchers) watcher.close();
   }
 }
 
-function compile(): boolean {
-  return (
-    spawnSync('npm', ['run', '--silent', 'compile'], { cwd: REPOSITORY, stdio: 'inherit' })
-      .status === 0
-  );
+function build(): boolean {
+  const options = { cwd: REPOSITORY, stdio: 'inherit' } as const;
+  return spawnSync(process.execPath, ['scripts/build.js'], options).status === 0;
 }
 
 /** The recursive `watch` of Node.js 20 loses a file that an editor has replaced. */

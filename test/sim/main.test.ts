@@ -1,4 +1,4 @@
-/** `npm run sim` with a few seeds of each simulation. `npm run gate` runs this file. */
+/** `npm run sim` with a few seeds of each simulation. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { test } from 'node:test';

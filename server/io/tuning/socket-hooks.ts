@@ -28,7 +28,7 @@ const { push, destroy } = Socket.prototype;
  *   lets input and its end wait for a later turn.
  * - `destroy`, for latency: Node.js closes each socket that was reset at once, so that 10,000
  *   resets delayed another client by 250 to 300 ms. Divided among turns, they delay it by 4 to
- *   52 ms (`npm run bench:steps -- --only 'at once'`).
+ *   52 ms (`npm run bench -- steps --only 'at once'`).
  *
  * If a version of Node.js no longer calls them, the socket emits its usual events, and
  * socket-hooks.test.ts fails.

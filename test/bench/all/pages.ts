@@ -32,7 +32,7 @@ export function renderPage(
   for (const [name, { sections, rows }] of Object.entries(blocks)) {
     const commands = sections
       .map((section) => commandOf(section, 'full'))
-      .map(([script, ...args]) => `npm run ${script} -- ${args.join(' ')}`);
+      .map((words) => `npm run bench -- ${words.join(' ')}`);
     const above = commands.length === 0 ? '' : `\`\`\`sh\n${commands.join('\n')}\n\`\`\`\n\n`;
     text = replaceBlock(text, name, above + markdownTable(rows(of, results)));
   }

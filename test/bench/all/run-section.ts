@@ -2,31 +2,29 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { REPOSITORY } from '../../support/repository.ts';
 import { SAMPLES_VARIABLE } from '../samples.ts';
 import { parseSamples, type Samples } from './results.ts';
-import { REPOSITORY } from './setting.ts';
 
 /** Time in which a benchmark can clean up after SIGTERM. */
 const GRACE_MS = 5000;
 
 /**
- * Runs a benchmark of package.json without its build, in a process group and a directory of its
- * own. Nothing of it remains afterwards, so that it cannot disturb the next one.
+ * Runs a benchmark in a process group and a directory of its own. Nothing of it remains
+ * afterwards, so that it cannot disturb the next one.
  *
- * @param command as after `npm run`: the script, and its arguments
+ * @param command as after `npm run bench --`: the name, and its arguments
  */
 export async function runSection(
-  [script = '', ...args]: readonly string[],
+  command: readonly string[],
   { directory, limitMs }: { readonly directory: string; readonly limitMs: number },
 ): Promise<Samples> {
-  const { scripts } = JSON.parse(readFileSync(path.join(REPOSITORY, 'package.json'), 'utf8'));
-  const main = (scripts[script] as string).split(' ').at(-1)!;
   const home = mkdtempSync(path.join(directory, 'okapi-all-'));
   const file = path.join(home, 'samples');
   writeFileSync(file, '');
   // With that variable, Node.js parses all certificates of the system at each start.
   const { NODE_EXTRA_CA_CERTS: _, ...inherited } = process.env;
-  const child = spawn(process.execPath, [main, ...args], {
+  const child = spawn(process.execPath, ['dist/test/bench/main.js', ...command], {
     cwd: REPOSITORY,
     env: { ...inherited, TMPDIR: home, [SAMPLES_VARIABLE]: file },
     stdio: ['ignore', 'inherit', 'inherit'],

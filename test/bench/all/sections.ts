@@ -1,6 +1,6 @@
 /** One run of a benchmark. */
 export type Section = {
-  /** As after `npm run`: the script, and its arguments. */
+  /** As after `npm run bench --`: the name, and its arguments. */
   readonly command: string;
   /** Options with their values, which `--quick` sets in the command. */
   readonly quick: string;
@@ -36,14 +36,14 @@ export const GROWTH_NODES = [1_000_000, 10_000_000] as const;
 
 function throughput(options: string, benchOptions: string, seconds: number): Section {
   return {
-    command: `bench:throughput ${options} -- --rounds 3 --seconds 1 ${benchOptions}`,
+    command: `throughput ${options} -- --rounds 3 --seconds 1 ${benchOptions}`,
     quick: '--rounds 1 --seconds 0.1 --warm-up 0.1',
     seconds,
   };
 }
 
 function growth(nodes: number, options: string, seconds: number): Section {
-  const command = `bench:growth --nodes ${nodes} ${options}`;
+  const command = `growth --nodes ${nodes} ${options}`;
   return { command, quick: '--nodes 5000 --rounds 1', seconds };
 }
 
@@ -55,39 +55,39 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     150,
   ),
   ensemble: throughput('--members 3 --warm-up 2', '--case get-64x1,set-64x1,set-16x32', 60),
-  start: { command: 'bench:start --rounds 5', quick: '--rounds 1', seconds: 10 },
-  kill: { command: 'bench:failover --rounds 3', quick: '--rounds 1', seconds: 30 },
+  start: { command: 'start --rounds 5', quick: '--rounds 1', seconds: 10 },
+  kill: { command: 'failover --rounds 3', quick: '--rounds 1', seconds: 30 },
   'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 140),
   'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 240),
-  freeze: { command: 'bench:failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
-  handover: { command: 'bench:handover --rounds 2', quick: '--rounds 1', seconds: 70 },
-  idle: { command: 'bench:idle --rounds 2', quick: '--rounds 1', seconds: 15 },
+  freeze: { command: 'failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
+  handover: { command: 'handover --rounds 2', quick: '--rounds 1', seconds: 70 },
+  idle: { command: 'idle --rounds 2', quick: '--rounds 1', seconds: 15 },
   'long-data': throughput('--warm-up 1', '--data-bytes 100000 --case get-64x1,set-64x1', 35),
   tls: throughput('--tls --warm-up 2', '--case get-64x1,get-16x32,set-64x1', 55),
   serial: throughput('--serial --warm-up 3', '--case get-64x1,set-64x1', 55),
-  steps: { command: 'bench:steps --brief --rounds 3', quick: '--rounds 1', seconds: 60 },
+  steps: { command: 'steps --brief --rounds 3', quick: '--rounds 1', seconds: 60 },
   clickhouse: {
-    command: 'bench:clickhouse --rounds 3 --warm-up 2',
+    command: 'clickhouse --rounds 3 --warm-up 2',
     quick: '--rounds 1 --warm-up 0',
     seconds: 50,
   },
   undo: {
-    command: 'bench:undo --nodes 50000 --rounds 2 --quiet-seconds 3',
+    command: 'undo --nodes 50000 --rounds 2 --quiet-seconds 3',
     quick: '--nodes 2000 --rounds 1',
     seconds: 65,
   },
   lock: {
-    command: 'bench:recipes --parts lock --seconds 0.3 --rounds 5',
+    command: 'recipes --parts lock --seconds 0.3 --rounds 5',
     quick: '--rounds 1',
     seconds: 35,
   },
   cache: {
-    command: 'bench:recipes --parts cache --clients Okapi,Curator --rounds 3',
+    command: 'recipes --parts cache --clients Okapi,Curator --rounds 3',
     quick: '--rounds 1 --nodes 1000',
     seconds: 25,
   },
   vip: {
-    command: 'bench:vip --fault stopped,cable,SIGKILL --rounds 2',
+    command: 'vip --fault stopped,cable,SIGKILL --rounds 2',
     quick: '--rounds 1',
     seconds: 75,
   },
@@ -97,7 +97,7 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   },
 };
 
-/** Returns the words of a section's command after `npm run`, without the `--` of npm. */
+/** Returns the words of a section's command after `npm run bench --`. */
 export function commandOf(name: SectionName, size: 'full' | 'quick'): readonly string[] {
   const words = SECTIONS[name].command.split(' ');
   const changes = size === 'quick' ? SECTIONS[name].quick.split(' ') : [];

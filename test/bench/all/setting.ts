@@ -1,12 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { availableParallelism, cpus, totalmem } from 'node:os';
-import path from 'node:path';
 import { findApache } from '../../support/apache-server.ts';
 import { REFERENCE_VERSION } from '../../support/maven-jars.ts';
+import { REPOSITORY } from '../../support/repository.ts';
 import { RefusalError, type Setting } from './results.ts';
 
-/** Root of the repository, relative to dist/test/bench/all. */
-export const REPOSITORY: string = path.resolve(import.meta.dirname, '../../../..');
 const NODE_MAJOR = '24';
 /** With these, the servers would not be those of the commit with their defaults. */
 const DISTORTING_VARIABLES = ['OKAPI_MAIN', 'NODE_OPTIONS', 'JAVA_TOOL_OPTIONS'];

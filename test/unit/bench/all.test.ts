@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { replaceBlock, spread } from '../../bench/all/markdown.ts';
 import { PAGES, renderPage } from '../../bench/all/pages.ts';
 import { checkRenderable, continued, parseSamples, type Results } from '../../bench/all/results.ts';
-import { REPOSITORY } from '../../bench/all/setting.ts';
 import { README_BLOCKS } from '../../bench/all/tables.ts';
+import { REPOSITORY } from '../../support/repository.ts';
 
 const SETTING = {
   commit: 'aaaaaaaa',

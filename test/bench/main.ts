@@ -1,0 +1,42 @@
+/** `npm run bench -- NAME [options]`. The file of each benchmark begins with its options. */
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { moduleUrl } from '../support/repository.ts';
+
+const BENCHMARKS: readonly (readonly [name: string, file: string, measures: string])[] = [
+  ['all', 'all', 'all tables of docs/performance.md, which it writes there'],
+  ['throughput', 'throughput', 'requests per second, latency and CPU time'],
+  ['start', 'start', 'time from the start of an empty server to the first read'],
+  ['idle', 'idle-sessions', 'memory of an idle session'],
+  ['growth', 'growth', 'start, memory, catch-up and pauses, by number of znodes'],
+  ['size', 'at-size', 'restarts, checkpoints and open-loop latency of a large tree'],
+  ['failover', 'failover', 'time from the failure of a leader to the next write'],
+  ['handover', 'handover', 'pauses in a planned leader change and a rolling restart'],
+  ['busy', 'busy-machine', 'pauses and elections on a machine that is short of CPU'],
+  ['steps', 'long-steps', "a client's longest wait behind another's large request"],
+  ['clickhouse', 'clickhouse', 'a KeeperMap, with and without clickhouse.enabled'],
+  ['undo', 'undo-copy', 'copy, delete and undo of a large subtree under load'],
+  ['recipes', 'recipes', 'locks and caches, beside Curator and kazoo'],
+  ['commands', 'commands', 'whole processes of okapi and of zkCli'],
+  ['vip', 'vip', 'failover of a virtual address, beside keepalived; needs root'],
+  ['tree', 'tree-bench', 'memory and time for each znode, without a server'],
+  ['watches', 'watch-memory', 'memory of a watch'],
+];
+
+// The benchmark reads the remaining arguments.
+const [wanted] = process.argv.splice(2, 1);
+const file = BENCHMARKS.find(([name]) => name === wanted)?.[1];
+if (file === undefined) {
+  const rows = BENCHMARKS.map(
+    ([name, file, measures]) => `  ${name.padEnd(12)}${`${file}.ts`.padEnd(18)}${measures}\n`,
+  );
+  process.stderr.write(
+    `usage: npm run bench -- NAME [options]; each file in test/bench/ lists its options\n${rows.join('')}`,
+  );
+  process.exitCode = wanted === '--help' ? 0 : 2;
+} else {
+  // Benchmarks of memory collect garbage before they measure.
+  setFlagsFromString('--expose-gc');
+  globalThis.gc = runInNewContext('gc');
+  await import(moduleUrl(`test/bench/${file}`).href);
+}

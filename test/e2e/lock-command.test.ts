@@ -1,11 +1,13 @@
 /** `okapi lock` with real processes, signals and a terminal. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { GuardedProgram } from '../../cli/data/lock/io/guarded-program.ts';
 import { ProcessFamily } from '../../cli/data/lock/io/process-family.ts';
 import { connect, type OkapiClient } from '../../client/index.ts';
 import { Lock, ReadWriteLock } from '../../client/recipes/index.ts';
+import { failReads } from '../support/fail-reads.ts';
 import {
   assertCutEndsAll,
   isRunning,
@@ -16,6 +18,7 @@ import {
 } from '../support/lock-run.ts';
 import { OKAPI_MAIN, startOkapi } from '../support/okapi-server.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
+import { makeFolder } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 
@@ -47,6 +50,82 @@ describe('okapi lock', { skip: SKIP_LOCK, timeout: 120_000, concurrency: 3 }, ()
       assert.equal((await run.ended).code, signal === 'SIGSTOP' ? 75 : null);
     });
   }
+
+  test('the command ends before the release if the guard is killed', async (t) => {
+    const run = okapi(t, ['/guard', '--', 'sh', '-c', STUBBORN]);
+    const pids = await run.pids();
+    const { pid } = run.child;
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g)!;
+    process.kill(children.map(Number).find((it) => it !== pids[0])!, 'SIGKILL');
+    await new Lock(client, '/guard').acquire();
+    assert.deepEqual(pids.filter(isRunning), []);
+    const { code, errors } = await run.ended;
+    assert.equal(code, 75);
+    assert.match(errors, /the guard process has ended with SIGKILL/);
+  });
+
+  const works = 'exec /bin/ps "$@"';
+  /** Runs okapi as on a system without /proc, with a script as `ps`. */
+  function withPs(t: TestContext, script: string, args: readonly string[]) {
+    const folder = makeFolder('ps');
+    writeFileSync(
+      `${folder}/no-proc.cjs`,
+      `const fs = require('fs'), { existsSync } = fs;
+      fs.existsSync = (file) => !String(file).startsWith('/proc') && existsSync(file);
+      process.env.PATH = __dirname + ':' + process.env.PATH;
+      process.execPath = __dirname + '/node';`,
+    );
+    writeFileSync(`${folder}/ps`, '#!/bin/sh\n. "$0.sh"', { mode: 0o755 });
+    // The guard is started through this script.
+    writeFileSync(
+      `${folder}/node`,
+      `#!/bin/sh\nexec "${process.execPath}" -r "${folder}/no-proc.cjs" "$@"`,
+      { mode: 0o755 },
+    );
+    const setPs = (text: string): void => writeFileSync(`${folder}/ps.sh`, text);
+    setPs(script);
+    const line = [OKAPI_MAIN, 'lock', '-s', `127.0.0.1:${server.port}`, ...args];
+    return { ...start(t, `${folder}/node`, line), setPs };
+  }
+
+  test('the command is not started if ps fails, prints nothing or hangs', async (t) => {
+    for (const script of ['exit 1', 'exit 0', 'exec sleep 60']) {
+      const { code, out, errors } = await withPs(t, script, ['/no-ps', 'echo', 'ran']).ended;
+      assert.deepEqual([code, out], [1, '']);
+      assert.match(errors, /cannot supervise the command, so it was not started: ps /);
+    }
+  });
+
+  test('while ps fails, signals reach the command and the lock is held', async (t) => {
+    const run = withPs(t, works, ['/ps', 'sh', '-c', 'echo runs; exec cat']);
+    await run.printed(/runs/);
+    run.setPs('exit 1');
+    run.child.kill('SIGTERM');
+    await run.reported(/holding \/ps, because it is unknown .* ps fails with exit code 1/);
+    assert.equal(await new Lock(client, '/ps').tryAcquire(), null);
+    run.setPs(works);
+    assert.equal((await run.ended).code, 143);
+  });
+
+  test('the guard ends the command in time although ps hangs', async (t) => {
+    const run = withPs(t, works, [
+      '/hangs',
+      '--session-timeout',
+      '4',
+      'sh',
+      '-c',
+      `trap 'echo passed' TERM; echo $$.; sleep 30 & wait; exec sleep 30`,
+    ]);
+    const pid = Number((await run.printed(/(\d+)\./))[1]);
+    // When okapi passes signals on, it has told the guard of the command.
+    run.child.kill('SIGTERM');
+    await run.printed(/passed/);
+    run.child.kill('SIGSTOP');
+    run.setPs('exec sleep 10');
+    await new Lock(client, '/hangs').acquire();
+    assert.equal(isRunning(pid), false);
+    run.setPs(works);
+  });
 
   test('a short loss of the connection is harmless, and a deleted znode is not', async (t) => {
     const proxy = await TcpProxy.start(server);
@@ -227,6 +306,44 @@ test('a child without any mark stays in the family when its parent has ended', a
   parent.child.stdin.end();
   await parent.ended;
   assert.deepEqual(family.running(), [pid]);
+});
+
+for (const code of ['EMFILE', 'ENOENT', 'EPERM']) {
+  test(`a process stays in the family and is killed if /proc gives ${code}`, {
+    skip: SKIP_LOCK,
+  }, async (t) => {
+    const { child, ended } = start(t, 'sleep', ['60']);
+    failReads(t, new RegExp(`^/proc/${child.pid}/`), code);
+    const family = new ProcessFamily({ pid: child.pid!, variable: 'NO_MARK', socket: '' });
+    family.follow();
+    assert.deepEqual(family.running(), [child.pid]);
+    await family.kill();
+    await ended;
+    assert.equal(child.signalCode, 'SIGKILL');
+  });
+}
+
+test('an unexpected error ends the processes before the run ends', {
+  skip: SKIP_LOCK,
+}, async (t) => {
+  const program = new GuardedProgram();
+  t.after(() => program.close());
+  await program.whenReady();
+  const error = new Error('unexpected');
+  let pids: number[] = [];
+  const end = await program.run({
+    command: ['sh', '-c', "trap '' TERM; sleep 60 &"],
+    variables: {},
+    lease: { signal: new AbortController().signal, remainingMs: () => 60_000 },
+    graceMs: 1000,
+    awaitsDescendants: true,
+    onWaiting: (processes) => {
+      pids = processes.map((it) => Number.parseInt(it, 10));
+      throw error;
+    },
+    onLost: () => {},
+  });
+  assert.deepEqual([end, pids.map(isRunning)], [{ kind: 'unsupervised', error }, [false]]);
 });
 
 /** Runs a command under a lease that the test controls, and records the signals to it. */

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { constants } from 'node:os';
+import { setTimeout as pause } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { LOSS_EXPLANATIONS, LockLostError } from '../../../../client/recipes/locks/held.ts';
@@ -12,7 +13,9 @@ import {
   describeProcess,
   FAMILY_FD,
   isInForeground,
+  POLL_MS,
   ProcessFamily,
+  whyNotListable,
 } from './process-family.ts';
 
 /** The lock, as far as the program's end depends on it. */
@@ -33,8 +36,11 @@ export type ProgramOptions = {
   readonly graceMs: number;
   /** Whether the run lasts until all processes that the program has started have ended. */
   readonly awaitsDescendants: boolean;
-  /** Called when these outlast the program for a while, with those that can be seen. */
-  readonly onWaiting: (processes: readonly string[]) => void;
+  /**
+   * Called when these outlast the program for a while, with those that can be seen, and with the
+   * error if they cannot be listed.
+   */
+  readonly onWaiting: (processes: readonly string[], failure: Error | null) => void;
   /** Called before the program is ended because of the lock. */
   readonly onLost: (reason: string) => void;
 };
@@ -43,11 +49,13 @@ export type ProgramEnd =
   /** `code` is 128 plus the number of a signal that has ended the program. */
   | { readonly kind: 'exited'; readonly code: number }
   | { readonly kind: 'notStarted'; readonly error: NodeJS.ErrnoException }
+  /** The program was ended because it could no longer be supervised. */
+  | { readonly kind: 'unsupervised'; readonly error: Error }
   | { readonly kind: 'lost' };
 
 /** Longest interval at which the lease is read, and its renewals are passed to the guard. */
 const CHECK_MS = 100;
-/** Limit of the grace if the lock is lost without notice, so that it can have a new holder. */
+/** Limit of the grace if the lock can have a new holder already, or supervision has failed. */
 const LATE_GRACE_MS = 1000;
 /** A shorter wait for descendants is not reported, because cron would mail the message. */
 const QUIET_WAIT_MS = 1000;
@@ -68,8 +76,14 @@ export class GuardedProgram {
   /** Node.js makes a process group only with a session, which has no controlling terminal. */
   readonly #hasTerminal = [0, 1, 2].some((fd) => isatty(fd));
 
-  /** Starts the guard. `close` must follow. */
+  /** Starts the guard. `close` must follow. @throws CommandError */
   constructor() {
+    const why = whyNotListable();
+    if (why !== null) {
+      throw new CommandError(
+        `cannot supervise the command, so it was not started: ${why}; mount /proc, or put a working ps into PATH`,
+      );
+    }
     const script = fileURLToPath(siblingModule('./lock-guard-process', import.meta.url));
     const { NODE_OPTIONS: _, ...env } = process.env;
     this.#guard = spawn(process.execPath, [script, this.#variable], {
@@ -92,7 +106,10 @@ export class GuardedProgram {
     });
   }
 
-  /** Resolves when the program has ended, and its descendants if they are awaited or killed. */
+  /**
+   * Resolves when the program has ended, and its descendants if they are awaited or killed; or when
+   * the lock is lost and they cannot be ended. Rejects only before the program has started.
+   */
   async run(options: ProgramOptions): Promise<ProgramEnd> {
     const { command, variables, lease, graceMs, awaitsDescendants, onWaiting, onLost } = options;
     let killAtMs = 0;
@@ -118,6 +135,7 @@ export class GuardedProgram {
       return { kind: 'lost' };
     }
 
+    this.#checkGuard();
     const inherited = this.#guard.stdio[3] as Socket;
     let isInherited = awaitsDescendants && !inherited.destroyed;
     const further = isInherited
@@ -140,32 +158,30 @@ export class GuardedProgram {
     }
     this.#tell(`pid ${pid} ${socket}`);
     const family = new ProcessFamily({ pid, variable: this.#variable, socket });
-    family.follow();
 
     let code = null as number | null;
     let wake = (): void => {};
     let reportAtMs = Number.POSITIVE_INFINITY;
-    this.#passSignals(child, family, (name) => {
+    const onLateSignal = (name: NodeJS.Signals): void => {
       // The job has not succeeded if its last processes were interrupted.
       if (code === 0) code = 128 + constants.signals[name];
       reportAtMs = nowMs() + QUIET_WAIT_MS;
-    });
+    };
     const onClosed = (): void => {
       isInherited = false;
       wake();
     };
-    this.#guard.stdout?.once('data', onClosed).once('close', onClosed);
+    this.#guard.stdout?.once('data', onClosed);
+    this.#guard.once('exit', onClosed);
     let left: readonly number[] = [];
     const hasDescendants = (): boolean => {
       const before = left;
       left = family.running();
       if (`${left}` !== `${before}`) this.#tell('changed');
-      if (left.length === 0 && !isInherited) return false;
-      if (nowMs() >= reportAtMs) {
-        reportAtMs = Number.POSITIVE_INFINITY;
-        onWaiting(left.map(describeProcess));
-      }
-      return true;
+      return left.length > 0 || isInherited || family.failure !== null;
+    };
+    const whenEnded = async (isTimeUp: () => boolean): Promise<void> => {
+      while (!isTimeUp() && (code === null || hasDescendants())) await pause(POLL_MS);
     };
     child.on('error', () => {});
     child.once('exit', (exitCode, signal) => {
@@ -179,26 +195,44 @@ export class GuardedProgram {
       wake();
     };
     lease.signal.addEventListener('abort', onAbort, { once: true });
-    while (loss === null) {
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-        setTimeout(resolve, Math.min(CHECK_MS, graceMs / 4));
-      });
-      if (code !== null && !(awaitsDescendants && hasDescendants())) {
-        // A program that has ended before the deadline had the lock all the time.
-        if (!lease.signal.aborted && !isOver()) {
-          lease.signal.removeEventListener('abort', onAbort);
-          return { kind: 'exited', code };
+    try {
+      family.follow();
+      this.#passSignals(child, family, onLateSignal);
+      while (loss === null) {
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+          setTimeout(resolve, Math.min(CHECK_MS, graceMs / 4));
+        });
+        this.#checkGuard();
+        if (code !== null && !(awaitsDescendants && hasDescendants())) {
+          // A program that has ended before the deadline had the lock all the time.
+          if (!lease.signal.aborted && !isOver()) {
+            lease.signal.removeEventListener('abort', onAbort);
+            return { kind: 'exited', code };
+          }
+        } else if (code !== null && nowMs() >= reportAtMs) {
+          reportAtMs = Number.POSITIVE_INFINITY;
+          onWaiting(left.map(describeProcess), family.failure);
         }
+        loss = check();
       }
-      loss = check();
+      this.#tell(`deadline ${killAtMs}`);
+      family.signal(isOver() ? 'SIGKILL' : 'SIGTERM');
+      onLost(loss);
+      await whenEnded(isOver);
+      await family.kill();
+      return { kind: 'lost' };
+    } catch (error) {
+      killAtMs = Math.min(killAtMs, nowMs() + LATE_GRACE_MS);
+      family.signal('SIGTERM');
+      await whenEnded(() => nowMs() >= killAtMs);
+      // What cannot be killed or listed keeps the lock.
+      do {
+        await family.kill();
+        await pause(CHECK_MS);
+      } while (!lease.signal.aborted && (code === null || hasDescendants()));
+      return { kind: 'unsupervised', error: error as Error };
     }
-    this.#tell(`deadline ${killAtMs}`);
-    family.signal(isOver() ? 'SIGKILL' : 'SIGTERM');
-    onLost(loss);
-    await family.whenEnded(isOver);
-    await family.kill();
-    return { kind: 'lost' };
   }
 
   /** Ends the guard, which leaves the descendants of an ended program alone. */
@@ -227,6 +261,15 @@ export class GuardedProgram {
         else if (isLate) family.signalBackground(name);
       });
     }
+  }
+
+  /** @throws CommandError if nothing would end the program after a kill of this process */
+  #checkGuard(): void {
+    const { exitCode, signalCode } = this.#guard;
+    if (exitCode === null && signalCode === null) return;
+    throw new CommandError(
+      `the guard process has ended with ${signalCode ?? `exit code ${exitCode}`}; check what has ended it, such as a lack of memory`,
+    );
   }
 
   #tell(line: string): void {

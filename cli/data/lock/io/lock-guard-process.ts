@@ -22,7 +22,11 @@ process.stdout.on('error', () => {});
 
 async function guard(variable: string): Promise<void> {
   let family = new ProcessFamily({ pid: null, variable, socket: '' });
+  // `okapi lock` may be gone, so the program must not outlast this process.
+  process.on('uncaughtException', () => void family.kill().finally(() => process.exit(1)));
   let timer: NodeJS.Timeout | undefined;
+  let deadlineMs = 0;
+  const leftMs = (): number => deadlineMs - Number(process.hrtime.bigint()) / 1e6;
   // If this process was delayed, a later deadline can be waiting in the input.
   const onDeadline = (): void => {
     const due = timer;
@@ -39,10 +43,13 @@ async function guard(variable: string): Promise<void> {
     if (word === 'changed') family.running();
     else if (word === 'pid') {
       family = new ProcessFamily({ pid: Number(value), variable, socket });
+      family.expectKillIn(leftMs());
       family.follow();
     } else {
       clearTimeout(timer);
-      timer = setTimeout(onDeadline, Number(value) - Number(process.hrtime.bigint()) / 1e6);
+      deadlineMs = Number(value);
+      family.expectKillIn(leftMs());
+      timer = setTimeout(onDeadline, leftMs());
     }
   }
   clearTimeout(timer);

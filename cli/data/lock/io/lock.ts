@@ -185,7 +185,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
       lease: { signal: held.signal, remainingMs: () => lease.remainingMs },
       graceMs,
       awaitsDescendants: !args.flag('close'),
-      onWaiting: (processes) => report(waitingText(path, processes)),
+      onWaiting: (processes, failure) => report(waitingText(path, processes, failure)),
       onLost: (reason) => report(`${lineText(path)} is lost: ${reason}; ending the command`),
     });
     if (end.kind === 'exited') {
@@ -198,7 +198,10 @@ async function run(args: Arguments, context: Context): Promise<number> {
       );
       return LockExit.LOST;
     }
-    if (end.kind === 'lost') {
+    if (end.kind === 'unsupervised') {
+      report(`the command was ended, because it cannot be supervised: ${end.error.message}`);
+    }
+    if (end.kind !== 'notStarted') {
       // A release would cancel the lock-delay. The end of the session removes the znode.
       held = null;
       return LockExit.LOST;
@@ -219,7 +222,10 @@ async function run(args: Arguments, context: Context): Promise<number> {
   }
 }
 
-function waitingText(path: string, processes: readonly string[]): string {
+function waitingText(path: string, processes: readonly string[], failure: Error | null): string {
+  if (failure !== null) {
+    return `holding ${lineText(path)}, because it is unknown whether the command has left processes running: ${failure.message}; fix that, or end this process with SIGKILL`;
+  }
   const named = processes.slice(0, MOST_NAMED_PROCESSES).map((it) => lineText(it));
   const more =
     processes.length > named.length ? ` and ${processes.length - named.length} more` : '';

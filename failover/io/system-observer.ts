@@ -1,4 +1,5 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { ifGoneOrHidden } from '../../lib/io/proc-errors.ts';
 import type { Observer, ProcessFacts } from '../checks/observer.ts';
 
 const INTERFACES = '/sys/class/net';
@@ -39,10 +40,10 @@ async function readProcesses(): Promise<readonly ProcessFacts[]> {
   const found: ProcessFacts[] = [];
   // One after the other, so that other file operations do not wait behind hundreds of reads.
   for (const id of ids) {
-    const commandLine = await readText(`/proc/${id}/cmdline`);
+    const commandLine = await readFile(`/proc/${id}/cmdline`, 'utf8').catch(ifGoneOrHidden(''));
     // Threads of the kernel and processes that have ended have none.
-    if (commandLine === null || commandLine === '') continue;
-    const name = (await readText(`/proc/${id}/comm`))?.trimEnd() ?? '';
+    if (commandLine === '') continue;
+    const name = (await readFile(`/proc/${id}/comm`, 'utf8').catch(ifGoneOrHidden(''))).trimEnd();
     found.push({ name, commandLine: commandLine.replace(/\0+$/, '').split('\0') });
   }
   return found;

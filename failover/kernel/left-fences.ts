@@ -45,6 +45,7 @@ export async function removeLeftFences(
   for (const fence of await findFences(lister)) {
     if (isOwn(fence)) continue;
     const addresses = await fencedAddresses(fence, nft);
+    if (addresses === null) continue;
     const own = units().flatMap(leaseNodesOf);
     if (which === 'conflicting' && !addresses.some((address) => own.includes(address))) continue;
     if ((await locks.take(fence.name)) !== null) continue;
@@ -72,12 +73,13 @@ export async function findFences(nft: CommandShell): Promise<readonly FoundFence
 
 const TABLE = /^table (\w+) (okapi-vip-\S+)$/gm;
 
-/** Resolves with the addresses that a fence silences. */
+/** Resolves with the addresses that a fence silences; with null if `nft` fails. */
 export async function fencedAddresses(
   { name, families }: FoundFence,
   nft: CommandShell,
-): Promise<readonly string[]> {
+): Promise<readonly string[] | null> {
   const tables = await Promise.all(families.map((it) => run(nft, `list table ${it} ${name}`)));
+  if (tables.some((it) => refusalIn(it) !== null)) return null;
   const rules = tables.flatMap((it) => it?.split('\n') ?? []).filter((it) => it.includes('@open'));
   const words = rules.flatMap((rule) => rule.split(/[\s,]+/));
   return [...new Set(words.flatMap((word) => parseIp(word)?.text ?? []))];

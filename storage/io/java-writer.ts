@@ -1,5 +1,6 @@
 import { lstat, readdir, readlink, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { ifGoneOrHidden } from '../../lib/io/proc-errors.ts';
 import { zxidOfLogFile } from '../files/log-file-name.ts';
 
 /** The program of a process; the kernel marks one that an upgrade has replaced. */
@@ -12,11 +13,16 @@ const WRITES = 0o200;
  * none is known. Apache ZooKeeper locks nothing, so only this shows that it uses the directory.
  *
  * It needs Linux, and sees other users' processes only as root. Apache's server opens a log with
- * its first transaction after a start or a snapshot.
+ * its first transaction after a start or a snapshot. Rejects after errors such as EMFILE.
  */
 export async function findJavaWriter(directory: string): Promise<number | null> {
   if (process.platform !== 'linux') return null;
   const pids = (await namesIn('/proc')).filter((name) => /^\d+$/.test(name));
+  if (pids.length === 0) {
+    process.emitWarning(
+      `cannot check whether Apache ZooKeeper uses ${directory}: /proc cannot be read; make sure that it is stopped`,
+    );
+  }
   const programs = await Promise.all(pids.map((pid) => targetOf(`/proc/${pid}/exe`)));
   for (const pid of pids.filter((_, at) => JAVA.test(programs[at]!))) {
     const links = (await namesIn(`/proc/${pid}/fd`)).map((fd) => `/proc/${pid}/fd/${fd}`);
@@ -44,7 +50,7 @@ async function writesFile(file: string, link: string): Promise<boolean> {
 
 /** Processes end at any moment, and those of other users cannot be read. */
 function namesIn(folder: string): Promise<readonly string[]> {
-  return readdir(folder).catch(() => []);
+  return readdir(folder).catch(ifGoneOrHidden([]));
 }
 
 function targetOf(link: string): Promise<string> {

@@ -1,5 +1,6 @@
 import type { ServerId } from '../../../election/server-id.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
+import { NOT_SERVING } from '../../../server/admin/four-letter-word.ts';
 import { type Address, addressText } from '../../../server/ensemble/address.ts';
 import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
 import { keepsQuorumWithout } from '../../../server/ensemble/fault-tolerance.ts';
@@ -199,8 +200,10 @@ async function untilReturned(
       const isNew = await isNewProcess({ before, now: sighting, wasAway, startedMs }, ports);
       problem = isNew ? await whyNotReady(sighting.address, ports) : NOT_RESTARTED;
       if (problem === null) return ensemble;
-    } else {
-      wasAway = true;
+    } else if (!wasAway) {
+      // A time-out says nothing about the process.
+      const reply = await ports.servers.askWord(before.address, 'srvr');
+      wasAway = typeof reply === 'string' ? reply.trim() === NOT_SERVING : reply.kind === 'refused';
     }
     if (ports.nowMs() - startedMs >= limitMs) {
       return problem === NOT_RESTARTED
@@ -222,14 +225,16 @@ async function isNewProcess(
   ports: RollingRestartPorts,
 ): Promise<boolean> {
   const { before, now, wasAway, startedMs } = facts;
-  if (before.report !== null || now.report !== null)
-    return before.report?.instance !== now.report?.instance;
+  if (before.report !== null && now.report !== null)
+    return before.report.instance !== now.report.instance;
+  // A missing report proves no other release: the question can have failed.
+  if (factsOf(before)?.version !== factsOf(now)?.version) return true;
   const mntr = await ports.servers.askWord(now.address, 'mntr');
   const uptime = typeof mntr === 'string' ? /^zk_uptime\t(\d+)/m.exec(mntr)?.[1] : undefined;
   if (uptime !== undefined) return Number(uptime) <= ports.nowMs() - startedMs;
   // Each question raises the count of a process that goes on.
   const [earlier, later] = [before, now].map((it) => factsOf(it)?.receivedCount ?? null);
-  return wasAway || typeof earlier !== 'number' || typeof later !== 'number' || later <= earlier;
+  return wasAway || (typeof earlier === 'number' && typeof later === 'number' && later <= earlier);
 }
 
 /** Asks `/readyz`. A server that does not answer HTTP is ready, because it follows. */

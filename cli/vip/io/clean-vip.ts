@@ -1,4 +1,3 @@
-import { readdir, readFile, readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { systemTool } from '../../../failover/balancer/io/system-tool.ts';
 import { ipvsRules, parseIpvsRules } from '../../../failover/balancer/ipvs/ipvs-rules.ts';
@@ -23,6 +22,7 @@ import type { Context } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 import { vipCleanText } from '../clean-text.ts';
 import { DEFAULT_FILE } from '../site.ts';
+import { mayKeepalivedRun } from './keepalived-process.ts';
 
 export const vipClean: Command = { text: vipCleanText, run };
 
@@ -58,11 +58,23 @@ async function clean(config: VipConfig, { nft, ip, print }: CleanPorts): Promise
   }
   const fences = await findFences(nft);
   const addresses = new Set(config.instances.flatMap((it) => it.addresses.map(({ ip }) => ip)));
-  for (const fence of fences) for (const it of await fencedAddresses(fence, nft)) addresses.add(it);
+  for (const fence of fences) {
+    const fenced = await fencedAddresses(fence, nft);
+    if (fenced === null) {
+      throw new CommandError(`nothing was removed: nft cannot list ${fence.name}; try again`);
+    }
+    for (const it of fenced) addresses.add(it);
+  }
   const locks = new InstanceLocks();
+  const taken = await locks.list();
+  if (taken === null) {
+    throw new CommandError(
+      'nothing was removed: /proc/net/unix cannot be read, so it is unknown whether okapi vip runs; run this where /proc is fully mounted',
+    );
+  }
   // The locks also keep an agent from starting in the meantime.
   const names = [...fences.map(({ name }) => name), ...addresses, SERVERS_TABLE];
-  for (const name of [...names, ...((await locks.list()) ?? [])]) {
+  for (const name of [...names, ...taken]) {
     const owner = await locks.take(name);
     if (owner === null) continue;
     throw new CommandError(
@@ -115,8 +127,8 @@ async function removeIpvsServices(config: VipConfig, print: CleanPorts['print'])
   const found = parseIpvsRules(listed.output);
   const configured = ipvsRules(config.virtualServers.map((it) => ({ ...it, pool: [] })));
   const left = [...configured.keys()].filter((key) => found.has(key));
-  if (left.length > 0 && (await isKeepalivedRunning())) {
-    print('the virtual servers of IPVS stay: keepalived runs, and may use them');
+  if (left.length > 0 && (await mayKeepalivedRun())) {
+    print('the virtual servers of IPVS stay: keepalived may be running and using them');
     return;
   }
   for (const key of left) {
@@ -128,15 +140,4 @@ async function removeIpvsServices(config: VipConfig, print: CleanPorts['print'])
     }
     print(`removed the virtual server ${key} from IPVS`);
   }
-}
-
-/** Resolves with whether keepalived runs in this network namespace. */
-async function isKeepalivedRunning(): Promise<boolean> {
-  const own = await readlink('/proc/self/ns/net');
-  for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
-    // The process may have ended.
-    if ((await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => '')) !== 'keepalived\n') continue;
-    if ((await readlink(`/proc/${pid}/ns/net`).catch(() => own)) === own) return true;
-  }
-  return false;
 }

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile, readlink, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
@@ -16,6 +16,7 @@ import { installVip } from '../../run/service/vip-service.ts';
 import { OPTION_FILES, OPTION_VARIABLES, vipUnit } from '../../run/service/vip-unit.ts';
 import { vipInstallText } from '../install-text.ts';
 import { findLostOptions } from '../keepalived-options.ts';
+import { mayBeKeepalived } from './keepalived-process.ts';
 
 /** The PATH that systemd gives to services. */
 const SERVICE_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -97,9 +98,8 @@ async function digestOf({ command, options }: Launch): Promise<string> {
 
 /** Checks that no keepalived runs outside its unit: a rollback could not start it again. */
 async function checkNoOtherKeepalived(): Promise<void> {
-  const pid = Number(await readFile('/run/keepalived.pid', 'utf8').catch(() => '0'));
-  const program = await readlink(`/proc/${pid}/exe`).catch(() => '');
-  if (!/\/keepalived( \(deleted\))?$/.test(program)) return;
+  const pid = Number(await VIP_SERVICES.read('/run/keepalived.pid'));
+  if (!Number.isInteger(pid) || pid < 1 || !(await mayBeKeepalived(pid))) return;
   throw new CommandError(
     `nothing was changed: keepalived runs as process ${pid}, outside keepalived.service; stop it and remove what starts it at boot`,
   );
@@ -107,7 +107,7 @@ async function checkNoOtherKeepalived(): Promise<void> {
 
 /** Checks that the agent gets the options which keepalived has from a customized unit. */
 async function checkOptionsOf(pid: string, { command, options }: Launch): Promise<void> {
-  const line = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+  const line = await readFile(`/proc/${pid}/cmdline`, 'utf8');
   const lost = findLostOptions({ keepalived: line.split('\0'), agent: [...command, ...options] });
   if (lost.length === 0) return;
   throw new CommandError(

@@ -4,6 +4,7 @@ import { parseProperties } from '../../../../server/config/properties.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { DirectoryLock } from '../../../../storage/io/directory-lock.ts';
+import { CommandError } from '../../../command/exit.ts';
 import { type FoundProcess, lookUpProcess, realPath } from './process-lookup.ts';
 
 /** A server that can be started and stopped in the background. */
@@ -57,10 +58,16 @@ export class PidFile {
     if (!Number.isSafeInteger(pid) || pid < 1) {
       return { kind: 'stale', why: `${this.path} contains no process number` };
     }
-    if (pid === (await this.lockHolder())) return { kind: 'running', pid };
+    const holder = await this.lockHolder().catch((error: Error) => error);
+    if (pid === holder) return { kind: 'running', pid };
     const found = await lookUpProcess(pid, this.#place.configFile);
     if (found.kind === 'server') return { kind: 'running', pid };
     if (found.kind === 'apache') return this.#stateOfApache(pid, found);
+    if (holder instanceof Error) return { kind: 'unknown', why: holder.message };
+    if (found.kind === 'unknown') {
+      const what = `Process ${pid} of ${this.path} cannot be examined: ${found.why}`;
+      return { kind: 'unknown', why: `${what}; ${remedyFor(pid)}.` };
+    }
     const why =
       found.kind === 'ended'
         ? `process ${pid} of ${this.path} has ended`
@@ -70,14 +77,18 @@ export class PidFile {
 
   /**
    * Returns the process of the Okapi server that uses the data, however it was started; null if
-   * there is none.
+   * there is none. Rejects if that cannot be checked, or if the process is unknown.
    */
   async lockHolder(): Promise<number | null> {
     const { snapDir, logDir } = dataDirectories(this.#place);
     for (const directory of new Set([logDir, snapDir])) {
       const holder = await DirectoryLock.holder(directory);
-      const pid = /^process (\d+)$/.exec(holder ?? '')?.[1];
+      if (holder === null) continue;
+      const pid = /^process (\d+)$/.exec(holder)?.[1];
       if (pid !== undefined) return Number(pid);
+      throw new CommandError(
+        `cannot identify the process that uses ${directory}: it does not answer; try again, as its user or as root`,
+      );
     }
     return null;
   }
@@ -103,8 +114,10 @@ export class PidFile {
     const dataDir = properties.findLast(({ key }) => key === 'dataDir')?.value.trim();
     const what = `${pid} of ${this.path} is Apache ZooKeeper with ${configFile}`;
     if (dataDir === undefined || (directory === null && !path.isAbsolute(dataDir))) {
-      const remedy = `run kill ${pid} if it serves this data, and otherwise remove the pid file`;
-      return { kind: 'unknown', why: `Process ${what}, whose dataDir cannot be read; ${remedy}.` };
+      return {
+        kind: 'unknown',
+        why: `Process ${what}, whose dataDir cannot be read; ${remedyFor(pid)}.`,
+      };
     }
     const used = await realPath(path.resolve(directory ?? '/', dataDir));
     return used === (await realPath(this.#place.dataDir))
@@ -120,4 +133,8 @@ export class PidFile {
       throw error;
     }
   }
+}
+
+function remedyFor(pid: number): string {
+  return `run kill ${pid} if it serves this data, and otherwise remove the pid file`;
 }

@@ -23,10 +23,10 @@ async function stop(place: ServerPlace, line: StepLine): Promise<number> {
   const state = await pidFile.state();
   if (state.kind === 'unknown') return line.fail('FAILED', state.why);
   if (state.kind !== 'running') {
+    const other = await pidFile.lockHolder();
     const why = state.kind === 'missing' ? `could not find file ${pidFile.path}` : `${state.why}`;
     line.end(`no zookeeper to stop (${why})`);
     if (state.kind === 'stale') await rm(pidFile.path, { force: true });
-    const other = await pidFile.lockHolder();
     if (other === null) return 0;
     process.stderr.write(
       `Process ${other} serves this data, and was not started by okapi start; stop it as it was started, as with systemctl stop.\n`,

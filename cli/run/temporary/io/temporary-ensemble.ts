@@ -20,6 +20,7 @@ import { siblingModule } from '../../../../lib/io/sibling-module.ts';
 import type { ServerState } from '../../../../server/server-state.ts';
 import { CommandError } from '../../../command/exit.ts';
 import type { StateMessage } from '../../server/io/state-listener.ts';
+import { SWEEP_REFUSED } from '../sweep-refused.ts';
 import {
   type ServerPorts,
   type TemporaryLayout,
@@ -189,6 +190,8 @@ export class TemporaryEnsemble {
 
   /**
    * Kills all servers that use the directory, also those that others have started, and deletes it.
+   *
+   * @throws CommandError if such a server may be left
    */
   async remove(): Promise<void> {
     this.#isRemoved = true;
@@ -197,8 +200,13 @@ export class TemporaryEnsemble {
     this.#sweeper.ref();
     this.#sweeper.stdin?.end();
     await this.#swept;
-    rmSync(this.layout.directory, { recursive: true, force: true });
     this.#ports.release();
+    if (this.#sweeper.exitCode === SWEEP_REFUSED) {
+      throw new CommandError(
+        `cannot remove ${this.layout.directory}: a server that cannot be identified or ended may use it; stop that server, and remove the directory`,
+      );
+    }
+    rmSync(this.layout.directory, { recursive: true, force: true });
   }
 
   /**
@@ -206,6 +214,7 @@ export class TemporaryEnsemble {
    * would finish after the exit. Servers that others have started are not found after this.
    */
   removeAtExit(): void {
+    if (this.#sweeper.exitCode === SWEEP_REFUSED) return;
     for (const { child } of this.#running.values()) child.kill('SIGKILL');
     try {
       rmSync(this.layout.directory, { recursive: true, force: true });

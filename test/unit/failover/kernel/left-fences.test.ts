@@ -29,3 +29,11 @@ test('removeLeftFences does not list all tables in the process that renews fence
   assert.deepEqual(lister.lines, ['list tables']);
   assert.deepEqual(nft.lines, ['list table inet okapi-vip-OLD', 'delete table inet okapi-vip-OLD']);
 });
+
+test('removeLeftFences keeps a fence whose addresses cannot be listed', async () => {
+  const nft = recording('Error: Could not process rule: No buffer space available');
+  const lister = recording('table inet okapi-vip-OLD\n');
+  const locks = { take: async () => null, release: () => {} };
+  await removeLeftFences(() => [], 'all', { nft, lister, ip: recording(''), locks });
+  assert.deepEqual(nft.lines, ['list table inet okapi-vip-OLD']);
+});

@@ -106,6 +106,21 @@ for (const kind of MODEL_KINDS) {
     }
   });
 
+  test(`${kind}: a time-out does not count as a restart`, async () => {
+    for (const silent of ['srvr', 'memb']) {
+      const site = new Site(kind, [1, 2, 3]);
+      site.fault = { at: 0, kind: 'does nothing' };
+      const { network } = site;
+      const ask = network.askWord.bind(network);
+      network.askWord = async (address, word) =>
+        address.host === 'zk2' && word === silent && network.nowMs > 0 && network.nowMs < 1000
+          ? { kind: 'timeout', afterMs: 1 }
+          : ask(address, word);
+      await assert.rejects(site.run('zk1,zk2,zk3'));
+      assert.deepEqual(site.out.lines, ['zk2:2181: restarting']);
+    }
+  });
+
   test(`${kind}: nothing is restarted beside a dead or foreign server that is needed`, async () => {
     const site = new Site(kind, [1, 2, 3]);
     site.ensemble.server(3).state = 'down';

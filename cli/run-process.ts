@@ -1,4 +1,5 @@
 import { fstatSync } from 'node:fs';
+import { withSourceFrames } from '../lib/io/source-frames.ts';
 import { Exit } from './command/exit.ts';
 import { parseCommandLine } from './command/io/parse-command-line.ts';
 import { systemEnvironment } from './command/io/system-environment.ts';
@@ -11,6 +12,9 @@ import { systemContext } from './system-context.ts';
 
 /** Runs the command line of this process, waits for its output, and sets the exit code. */
 export async function runProcess(line: readonly string[]): Promise<void> {
+  process.on('uncaughtExceptionMonitor', (error: unknown) => {
+    if (error instanceof Error) Reflect.set(error, 'stack', withSourceFrames(String(error.stack)));
+  });
   const { stdout, stderr } = process;
   const progress = new TerminalProgress(stderr, stderr.isTTY && fstatSync(1).isFIFO());
   const out = new ConsoleOutput({ stdout, stderr, beforePrint: () => progress.clear() });

@@ -6,6 +6,7 @@
  * that `new URL(..., import.meta.url)` finds the same as in a module.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { build, type InputOptions, type OutputOptions } from 'rolldown';
 import { writeCodeCache } from '../cli/io/code-cache.ts';
 import { readLicenses } from './licenses.ts';
@@ -18,6 +19,8 @@ const input: InputOptions = {
   platform: 'node',
   // It finds its native part beside its own files.
   external: ['lmdb'],
+  // Otherwise the source maps would name its compiled files.
+  resolve: { alias: { 'jute-ts': resolve('protocol/jute-ts/src/index.ts') } },
   // Numbers of operations, errors and so on; this saves processor time in each request.
   optimization: { inlineConst: { mode: 'all', pass: 1 } },
   // The global variable has a getter, which makes `Buffer.allocUnsafe` take twice as long.
@@ -28,6 +31,9 @@ const output: OutputOptions = {
   format: 'esm',
   entryFileNames: '[name].js',
   comments: false,
+  // For lib/io/source-frames.ts.
+  sourcemap: 'hidden',
+  sourcemapExcludeSources: true,
 };
 await rm(FOLDER, { recursive: true, force: true });
 // The name has a hash, so that a running server never loads the routes of another release.
@@ -77,8 +83,9 @@ const bundles = await build([
         groups: [
           { name: 'start', tags: ['$initial'] },
           // So is what a health check needs, and what else a read needs, which would be 40 files.
-          { name: 'health-check', test: /cli\/ensemble\/status\/io\/run-status\.ts$/ },
-          { name: 'session', test: /cli\/(connect\/io\/open-target|data\/node\/get)\.ts$/ },
+          // The dots match the path separator of any system.
+          { name: 'health-check', test: /cli.ensemble.status.io.run-status\.ts$/ },
+          { name: 'session', test: /cli.(connect.io.open-target|data.node.get)\.ts$/ },
         ],
       },
     },
@@ -93,11 +100,7 @@ const bundles = await build([
         name: 'short commands take only what they use of built-in modules',
         renderChunk: (code, { name }) =>
           ['start', 'health-check', 'session'].includes(name)
-            ? code.replace(
-                /^import (\{[^}]*\}|[\w$]+) from ("node:[^"]+");$/gm,
-                (_, names: string, id: string) =>
-                  `const ${names.replaceAll(' as ', ': ')} = globalThis.process.getBuiltinModule(${id});`,
-              )
+            ? { code: withoutBuiltinImports(code), map: null }
             : null,
       },
     ],
@@ -112,3 +115,12 @@ const modules = [consoleRoutes, ...bundles]
   .flatMap((bundle) => bundle.output)
   .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 await writeFile(`${FOLDER}/LICENSES.txt`, await readLicenses(modules));
+
+/** Lines keep their numbers, so the source map stays valid. */
+function withoutBuiltinImports(code: string): string {
+  return code.replace(
+    /^import (\{[^}]*\}|[\w$]+) from ("node:[^"]+");$/gm,
+    (_, names: string, id: string) =>
+      `const ${names.replaceAll(' as ', ': ')} = globalThis.process.getBuiltinModule(${id});`,
+  );
+}

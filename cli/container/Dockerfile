@@ -22,7 +22,7 @@ COPY console ./console
 COPY scripts ./scripts
 RUN npm ci --ignore-scripts && npm run build && npm prune --omit=dev --ignore-scripts \
   && rm -f node_modules/jute-ts node_modules/.bin/jute-ts \
-  && find dist client/dist -type f ! -name '*js' ! -name '*.cache' ! -path 'dist/ui/*' -delete
+  && find dist client/dist -type f ! -name '*js' ! -path 'dist/cli/bundle/*' ! -path 'dist/ui/*' -delete
 
 FROM ${NODE_IMAGE}
 # Health checks of existing containers call nc, curl and wget. Users and groups of the images: 1000,

@@ -75,7 +75,7 @@ describe('the packed package', () => {
   });
   after(() => temp.remove());
 
-  test('has the bundle, the console and the client, and no other modules, tests or source maps', async () => {
+  test('has the bundle, the console and the client, and no other modules or tests', async () => {
     const folder = path.join(project, 'node_modules/okapi');
     const files = await readdir(folder, { recursive: true });
     const others = files
@@ -85,6 +85,7 @@ describe('the packed package', () => {
         (file) => !/^(node_modules|examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file),
       );
     assert.deepEqual(others.toSorted(), ['dist/cli/main.js', 'dist/server/main.js']);
+    assert(files.includes('dist/cli/bundle/server-script.js.map'));
     // Only the Node.js that has packed it could use its bytecode.
     assert(!files.some((file) => file.endsWith('.cache')));
     for (const [program, ...args] of [

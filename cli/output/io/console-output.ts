@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { withSourceFrames } from '../../../lib/io/source-frames.ts';
 import type { Output } from '../output.ts';
 import { OutputClosedError } from '../output.ts';
 import { visibleData, visiblePaintedText, visibleText } from '../visible-text.ts';
@@ -60,7 +61,7 @@ export class ConsoleOutput implements Output {
   error(text: string): void {
     this.flush();
     this.#ports.beforePrint();
-    this.#ports.stderr.write(`${visibleText(text)}\n`);
+    this.#ports.stderr.write(`${visibleText(withSourceFrames(text))}\n`);
   }
 
   flush(): void {

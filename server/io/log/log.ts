@@ -1,4 +1,5 @@
 import { pino } from 'pino';
+import { withSourceFrames } from '../../../lib/io/source-frames.ts';
 import type { Log } from '../../../lib/log.ts';
 import { type LogLevel, type LogLevelControl, toLogLevel } from '../../admin/log-level.ts';
 import { LogOutput } from './log-output.ts';
@@ -39,6 +40,7 @@ export function openLog(level: LogLevel, format: LogFormat = 'json'): ServerLog 
       level,
       base: null,
       timestamp: pino.stdTimeFunctions.isoTime,
+      serializers: { error: (it) => (typeof it === 'string' ? withSourceFrames(it) : it) },
       formatters: { level: (label) => ({ level: label }) },
     },
     format === 'json' ? output : { write: (line) => output.write(textLogLine(line)) },

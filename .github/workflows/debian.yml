@@ -1,0 +1,20 @@
+# Runs a script of .ci/ where it is at home: as root on Debian 12, with namespaces and loop devices.
+name: debian
+on:
+  workflow_call:
+    inputs:
+      command: { type: string, required: true }
+permissions:
+  contents: read
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    container:
+      image: node:24-bookworm
+      options: --privileged --init --volume /dev:/dev --volume /var/tmp
+    steps:
+      # The tests build earlier releases from the history.
+      - uses: actions/checkout@v5
+        with: { fetch-depth: 0 }
+      - uses: mamba-org/setup-micromamba@v2
+      - run: chown -R root . && ${{ inputs.command }}

@@ -1,5 +1,28 @@
-import type { Command, CommandEntry, CommandTable } from './command/command.ts';
+import type { Command, CommandEntry, CommandTable, SystemNeed } from './command/command.ts';
 import { systemContext } from './system-context.ts';
+
+const SIGNALS: SystemNeed = {
+  system: 'POSIX',
+  feature: 'POSIX signals',
+  remedy: 'run okapi server in a terminal of its own, and stop it with Ctrl-C',
+};
+const PROCESS_GROUPS: SystemNeed = {
+  system: 'POSIX',
+  feature: 'POSIX process groups to end the job',
+  remedy: 'run it in WSL, or use Lock of okapi/recipes',
+};
+const IMAGE: SystemNeed = {
+  system: 'POSIX',
+  feature: 'the directories of a container image',
+  remedy: 'use okapi server',
+};
+const SYSTEMD: SystemNeed = { system: 'Linux', feature: 'systemd', remedy: 'run it on Linux' };
+const INSTALLATION: SystemNeed = { ...SYSTEMD, exceptWith: 'print' };
+const NETWORK: SystemNeed = {
+  system: 'Linux',
+  feature: 'iproute2 and nftables',
+  remedy: 'run it on Linux',
+};
 
 /** All commands of `okapi`. */
 export const COMMAND_TABLE: CommandTable = {
@@ -13,16 +36,19 @@ export const COMMAND_TABLE: CommandTable = {
           'start',
           'start a server in the background',
           () => import('./run/control/io/run-control.ts'),
+          SIGNALS,
         ),
         row(
           'stop',
           'stop it, and wait until it has ended',
           () => import('./run/control/io/run-control.ts'),
+          SIGNALS,
         ),
         row(
           'restart',
           'stop a server and start it again',
           () => import('./run/control/io/run-control.ts'),
+          SIGNALS,
         ),
         row(
           'start-foreground',
@@ -33,16 +59,19 @@ export const COMMAND_TABLE: CommandTable = {
           'service install',
           'install a server as a service of systemd',
           () => import('./run/service/io/run-service.ts'),
+          INSTALLATION,
         ),
         row(
           'service uninstall',
           'remove such a service',
           () => import('./run/service/io/run-service.ts'),
+          SYSTEMD,
         ),
         row(
           'service check',
           'find another server that is in its way',
           () => import('./run/service/io/run-service.ts'),
+          SYSTEMD,
         ),
         row(
           'status',
@@ -176,7 +205,12 @@ export const COMMAND_TABLE: CommandTable = {
       topic: 'data',
       runsPrograms: true,
       commands: [
-        row('lock', 'run a command while holding a lock', () => import('./data/lock/io/lock.ts')),
+        row(
+          'lock',
+          'run a command while holding a lock',
+          () => import('./data/lock/io/lock.ts'),
+          PROCESS_GROUPS,
+        ),
       ],
     },
     {
@@ -349,6 +383,7 @@ export const COMMAND_TABLE: CommandTable = {
           'vip',
           'hold virtual addresses, as keepalived does',
           () => import('./vip/io/run-vip.ts'),
+          { ...NETWORK, exceptWith: 't' },
         ),
         row(
           'vip lint',
@@ -375,11 +410,13 @@ export const COMMAND_TABLE: CommandTable = {
           'vip install',
           'install it as a service of systemd, in place of keepalived',
           () => import('./vip/io/install-vip.ts'),
+          INSTALLATION,
         ),
         row(
           'vip clean',
           'remove the addresses and rules of a killed okapi vip',
           () => import('./vip/io/clean-vip.ts'),
+          NETWORK,
         ),
         row(
           'vip witness',
@@ -407,6 +444,7 @@ export const COMMAND_TABLE: CommandTable = {
           'container-start',
           'start a server from the variables of a container',
           () => import('./run/container/io/container-process.ts'),
+          IMAGE,
         ),
       ],
     },
@@ -432,11 +470,21 @@ export const COMMAND_TABLE: CommandTable = {
 };
 
 /** @param load imports a module that exports the command with this name */
-function row(name: string, summary: string, load: () => Promise<object>): CommandEntry {
+function row(
+  name: string,
+  summary: string,
+  load: () => Promise<object>,
+  needs?: SystemNeed,
+): CommandEntry {
   const find = (exports: readonly Partial<Command>[]): Command => {
     const command = exports.find((it) => it.text?.name === name);
     if (command === undefined) throw new Error(`the module of okapi ${name} lacks the command`);
     return command as Command;
   };
-  return { name, summary, load: async () => find(Object.values(await load())) };
+  return {
+    name,
+    summary,
+    load: async () => find(Object.values(await load())),
+    ...(needs && { needs }),
+  };
 }

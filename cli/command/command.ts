@@ -77,6 +77,18 @@ export type CommandEntry = {
   readonly summary: string;
   /** Loads the module of this command only, so that a short command starts quickly. */
   readonly load: () => Promise<Command>;
+  /** Absent if the command runs on every system. */
+  readonly needs?: SystemNeed;
+};
+
+/** The system that a command needs. On others it refuses to run, and still has its help. */
+export type SystemNeed = {
+  readonly system: 'POSIX' | 'Linux';
+  /** What the other systems lack, as in `systemd`. */
+  readonly feature: string;
+  readonly remedy: string;
+  /** Name of a flag with which the command runs on every system. */
+  readonly exceptWith?: string;
 };
 
 /** The commands that a command line can name, in the order in which `--help` lists them. */

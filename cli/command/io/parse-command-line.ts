@@ -9,6 +9,7 @@ import {
 } from '../command.ts';
 import { Exit, InvocationError } from '../exit.ts';
 import { expandShortOptions, parsePlainArguments } from '../plain-arguments.ts';
+import { refusalOn } from '../system-need.ts';
 
 /** What a command line asks for. */
 export type Invocation = {
@@ -80,7 +81,13 @@ export async function parseCommandLine(
     if (remedy !== undefined && path !== undefined) {
       throw new InvocationError(`-s ${path}: -s names the servers, unlike in ${remedy}`);
     }
-    return { command, args: await readArguments(others, command.text, systemProperties) };
+    const args = await readArguments(others, command.text, systemProperties);
+    const refusal = entry?.needs && refusalOn(process.platform, entry.needs, args);
+    if (!refusal) return { command, args };
+    return {
+      command: { ...command, run: () => Promise.reject(new InvocationError(refusal)) },
+      args,
+    };
   } catch (error) {
     if (!(error instanceof InvocationError)) throw error;
     return invalid(error.message, entry?.name ?? group);

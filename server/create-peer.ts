@@ -1,4 +1,5 @@
-import { resolve } from 'node:path';
+import { normalize } from 'node:path';
+import { pathFrom, withSlashes } from '../lib/file-path.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { Progress } from '../storage/ports.ts';
 import { readEpochIds, readEpochs, startEpochs } from '../storage/recovery/epoch-files.ts';
@@ -84,7 +85,7 @@ async function openConfigFiles(
   ports: CreatePeerPorts,
 ): Promise<ConfigFiles | null> {
   if (file === null || ensemble === null || !reconfigEnabled) return null;
-  const path = resolve(ports.system.workingDirectory(), file);
+  const path = withSlashes(normalize(pathFrom(ports.system.workingDirectory(), file)));
   const onFatal = (error: Error): void =>
     ports.onFatal(error, `cannot store the members of the ensemble in ${dataDir}`);
   const files = new ConfigFiles({ file: path, dataDir, ensemble }, { ...ports, onFatal });

@@ -1,4 +1,6 @@
+import { basename, dirname } from 'node:path';
 import type { DecodedText } from '../../lib/decode-text.ts';
+import { withoutSlash } from '../../lib/file-path.ts';
 import {
   type Config,
   type ConfigProblem,
@@ -72,7 +74,7 @@ function fromDirectory(
   options: DataSourceOptions,
 ): DataSource {
   const dir = withoutSlash(place);
-  const isVersion = dir === VERSION_DIRECTORY || dir.endsWith(`/${VERSION_DIRECTORY}`);
+  const isVersion = basename(dir) === VERSION_DIRECTORY;
   if (!isVersion && !names.includes(VERSION_DIRECTORY)) {
     const holdsFiles = names.some((name) => /^(log|snapshot)\./.test(name));
     throw new CommandError(
@@ -81,8 +83,7 @@ function fromDirectory(
         : `${place} is not the data directory of a server: it has no ${VERSION_DIRECTORY}; name dataDir or zoo.cfg`,
     );
   }
-  const parent = dir === VERSION_DIRECTORY ? '.' : dir.slice(0, -VERSION_DIRECTORY.length - 1);
-  const dataDir = isVersion ? parent || '/' : dir;
+  const dataDir = isVersion ? dirname(dir) : dir;
   const logs = options.dataLogDir ?? null;
   const dataLogDir = logs === null ? dataDir : logDirOf(logs);
   return { dataDir, dataLogDir, config: null, warnings: [], notApplicable: [], startProblems: [] };
@@ -90,7 +91,7 @@ function fromDirectory(
 
 function logDirOf(place: string): string {
   const dir = withoutSlash(place);
-  return dir.endsWith(`/${VERSION_DIRECTORY}`) ? dir.slice(0, -VERSION_DIRECTORY.length - 1) : dir;
+  return basename(dir) === VERSION_DIRECTORY ? dirname(dir) : dir;
 }
 
 /** Returns the names in a directory; null if there is no such directory. */
@@ -124,8 +125,4 @@ async function readConfigText(
     );
   }
   return content;
-}
-
-function withoutSlash(dir: string): string {
-  return dir.length > 1 && dir.endsWith('/') ? dir.slice(0, -1) : dir;
 }

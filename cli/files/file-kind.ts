@@ -27,15 +27,3 @@ export async function fileKindOf(path: string, disk: Disk): Promise<FileKind> {
   const isGzip = start[0] === 0x1f && start[1] === 0x8b;
   return isGzip || start.equals(SNAPPY_MAGIC) ? 'compressed' : 'other';
 }
-
-/** Returns the last component of a path. */
-export function baseName(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1);
-}
-
-/** Returns the path without its last component. */
-export function directoryOf(path: string): string {
-  const slash = path.lastIndexOf('/');
-  if (slash < 0) return '.';
-  return slash === 0 ? '/' : path.slice(0, slash);
-}

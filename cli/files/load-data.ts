@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { withoutSlash } from '../../lib/file-path.ts';
 import { INT64_ZERO, int64Key } from '../../protocol/int64.ts';
 import type { Database } from '../../storage/database.ts';
 import { checkpointDirectory, type DataDirectories } from '../../storage/files/data-directories.ts';
@@ -58,7 +59,7 @@ export function dataDirectoriesOf({ dataDir, dataLogDir }: DataSource): DataDire
 }
 
 function versionDirectory(dir: string): string {
-  return `${dir.length > 1 && dir.endsWith('/') ? dir.slice(0, -1) : dir}/version-2`;
+  return `${withoutSlash(dir)}/version-2`;
 }
 
 /**

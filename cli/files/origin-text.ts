@@ -1,6 +1,6 @@
+import { basename } from 'node:path';
 import { toPlural } from '../output/text-table.ts';
 import { hexText } from '../output/value-text.ts';
-import { baseName } from './file-kind.ts';
 import type { LoadedData, Orphans } from './load-data.ts';
 
 /** Returns the sources of a database in one line: `snapshot.45 and 3 txns after it`. */
@@ -15,8 +15,8 @@ export function originText({
       return `the checkpoint of zxid ${hexText(start.zxid)} and ${txns} after it`;
     case 'snapshot':
       return mayLackLogs
-        ? `${baseName(start.path)}, without logs`
-        : `${baseName(start.path)} and ${txns} after it`;
+        ? `${basename(start.path)}, without logs`
+        : `${basename(start.path)} and ${txns} after it`;
     case 'nothing':
       return replay.txnCount === 0 ? 'no data: an empty tree' : `${txns} from the beginning`;
   }

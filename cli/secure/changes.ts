@@ -1,4 +1,6 @@
+import { isAbsolute } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { withSlashes } from '../../lib/file-path.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { InvocationError } from '../command/exit.ts';
 import {
@@ -201,7 +203,7 @@ function daysOf(args: Arguments): number | null {
 function absolutePath(args: Arguments, option: string): string | null {
   const text = args.text(option);
   if (text === null) return null;
-  if (text.startsWith('/') && text === text.trim()) return text.replace(/(.)\/+$/, '$1');
+  if (isAbsolute(text) && text === text.trim()) return withSlashes(text).replace(/(.)\/+$/, '$1');
   throw new InvocationError(`--${option} ${text}: expected an absolute path, as in /srv/okapi`);
 }
 

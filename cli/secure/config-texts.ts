@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { endpointToString } from '../../client/connect-string.ts';
+import { withSlashes } from '../../lib/file-path.ts';
 import { isAboutMembers } from '../../server/config/dynamic-config.ts';
 import { asAscii, parseProperties } from '../../server/config/properties.ts';
 import { isLoopback } from '../../server/ensemble/same-ensemble.ts';
@@ -73,7 +74,7 @@ export function serverLine({ host, peerPort, electionPort, role }: Member): stri
 /** Returns the lines that protect a member, for a zoo.cfg that exists. */
 export function secureLines(member: Member, layout: Layout): string {
   const { folder } = placesOf(member, layout);
-  const file = (name: string): string => asAscii(path.join(folder, name));
+  const file = (name: string): string => asAscii(withSlashes(path.join(folder, name)));
   const { plainPort } = layout.settings;
   const address = (key: string): string[] =>
     isLoopback(member.host) ? [`${key}Address=${member.host}`] : [];
@@ -114,7 +115,7 @@ export function secureLines(member: Member, layout: Layout): string {
 /** Returns the whole configuration of a new member. */
 export function zooCfg(member: Member, layout: Layout): string {
   const start = textOf([
-    `dataDir=${asAscii(placesOf(member, layout).dataDir)}`,
+    `dataDir=${asAscii(withSlashes(placesOf(member, layout).dataDir))}`,
     'tickTime=2000',
     'initLimit=10',
     'syncLimit=5',
@@ -148,7 +149,7 @@ export function keysToReview({
 /** Returns the file for `--client-configuration`. */
 export function clientCfg(client: Client, { members, directory }: Layout): string {
   const folder = client.path ?? path.join(directory, clientFolder(client));
-  const file = (name: string): string => asAscii(path.join(folder, name));
+  const file = (name: string): string => asAscii(withSlashes(path.join(folder, name)));
   return textOf([
     '# For okapi --client-configuration and zkCli.sh -client-configuration.',
     '# Correct the paths if this folder is copied to another place.',

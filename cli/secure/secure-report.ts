@@ -1,6 +1,8 @@
 import path from 'node:path';
+import { withSlashes } from '../../lib/file-path.ts';
 import { shellWord } from '../../lib/text/shell-word.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
+import type { ShellSyntax } from '../output/shell-syntax.ts';
 import { textTable } from '../output/text-table.ts';
 import {
   ADMIN,
@@ -39,6 +41,7 @@ export type Outcome = {
   /** The folder: absolute, and as the command line has it. */
   readonly directory: string;
   readonly shown: string;
+  readonly shell: ShellSyntax;
   readonly before: Authority | null;
   readonly authority: Authority;
   readonly change: Change;
@@ -105,7 +108,7 @@ function holderLines({ authority: { members, clients, issued } }: Outcome): read
 function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
   const { name, authority, change, directory, shown, before } = outcome;
   const layout: Layout = { ...authority, directory };
-  const admin = word(path.join(shown, ADMIN, FILES.clientCfg));
+  const admin = word(joined(shown, ADMIN, FILES.clientCfg));
   const hasNewLines = outcome.files.some(
     ({ file, action }) => action === 'replaced' && file.endsWith(FILES.lines),
   );
@@ -135,7 +138,7 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
     startSteps(authority.members, outcome),
     [
       'Every client may change / at first. Close it, and create a protected znode:',
-      `  export OKAPI_CLIENT_CONFIGURATION=${word(path.join(directory, ADMIN, FILES.clientCfg))}`,
+      `  ${outcome.shell.set('OKAPI_CLIENT_CONFIGURATION', joined(directory, ADMIN, FILES.clientCfg))}`,
       '  okapi acl / /zookeeper /zookeeper/quota --set world:anyone:r',
       '  okapi create /secret hush --acl auth',
     ],
@@ -150,14 +153,14 @@ function nextSteps(outcome: Outcome): readonly (readonly string[])[] {
 
 function startSteps(
   members: readonly Member[],
-  { authority, directory, shown }: Outcome,
+  { authority, directory, shown, shell }: Outcome,
 ): string[] {
   const layout: Layout = { ...authority, directory };
-  const own = (member: Member): string => path.join(shown, memberFolder(member));
+  const own = (member: Member): string => joined(shown, memberFolder(member));
   if (isInPlace(layout)) {
     return [
       'Start:',
-      ...members.map((it) => `  okapi start ${word(`${own(it)}/${FILES.zooCfg}`)}`),
+      ...members.map((it) => `  ${shell.startServer(`${own(it)}/${FILES.zooCfg}`)}`),
     ];
   }
   return [
@@ -175,10 +178,10 @@ function startSteps(
 }
 
 function clientSteps(client: Client, shown: string): readonly string[] {
-  const folder = path.join(shown, clientFolder(client));
-  const file = word(path.join(client.path ?? folder, FILES.clientCfg));
+  const folder = joined(shown, clientFolder(client));
+  const file = word(joined(client.path ?? folder, FILES.clientCfg));
   const acl = `x509:${subjectOf(client)}:cdrwa`;
-  const admin = word(path.join(shown, ADMIN, FILES.clientCfg));
+  const admin = word(joined(shown, ADMIN, FILES.clientCfg));
   return [
     'The servers need no change. Give the client a znode, and use it:',
     `  okapi create /${client.name} --acl ${acl} --client-configuration ${admin}`,
@@ -197,7 +200,7 @@ function copySteps({ authority, directory, shown, files }: Outcome): (readonly s
     const own = changed.filter((file) => path.dirname(file) === memberFolder(member));
     const host = member.host.includes(':') ? `[${member.host}]` : member.host;
     const target = word(`${host}:${placesOf(member, layout).folder}/`);
-    const sources = own.map((file) => word(path.join(shown, file))).join(' ');
+    const sources = own.map((file) => word(joined(shown, file))).join(' ');
     return own.length === 0 ? [] : [`  scp ${sources} ${target}`];
   });
   const reload = 'Running servers read the new files within 10 s';
@@ -214,7 +217,7 @@ function copySteps({ authority, directory, shown, files }: Outcome): (readonly s
 function removalSteps({ before, authority, shown }: Outcome): readonly string[] {
   const gone = before?.members.filter(({ id }) => !authority.members.some((it) => it.id === id));
   if (gone === undefined || gone.length === 0) return [];
-  const admin = word(path.join(shown, ADMIN, FILES.clientCfg));
+  const admin = word(joined(shown, ADMIN, FILES.clientCfg));
   return [
     'A revoked server still counts for the quorum until it is removed:',
     `  okapi member remove ${gone.map(({ id }) => id).join(' ')} --client-configuration ${admin}`,
@@ -224,4 +227,9 @@ function removalSteps({ before, authority, shown }: Outcome): readonly string[] 
 /** Returns a word for the shell, with quotes only if it needs them. */
 function word(text: string): string {
   return /^[\w./:=@-]+$/.test(text) ? text : shellWord(text);
+}
+
+/** Joins with `/`, which needs no quotes in a shell, and is also right for another machine. */
+function joined(...parts: readonly string[]): string {
+  return withSlashes(path.join(...parts));
 }

@@ -1,6 +1,7 @@
-import { isAbsolute, resolve } from 'node:path';
+import { isAbsolute } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { toServerId } from '../../election/server-id.ts';
+import { pathFrom } from '../../lib/file-path.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
 import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
 import { quotaUsageOf } from '../admin/quota-usage.ts';
@@ -194,7 +195,7 @@ export class StatusReporter {
   }
 
   #absolute(dir: string): string {
-    return isAbsolute(dir) ? dir : resolve(this.#parts.system.workingDirectory(), dir);
+    return isAbsolute(dir) ? dir : pathFrom(this.#parts.system.workingDirectory(), dir);
   }
 
   #conf(): ConfStatus {

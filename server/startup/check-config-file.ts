@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { UNWRITABLE_CONFIG_EFFECT } from '../config/config-files.ts';
 import { type Finding, finding } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
@@ -17,8 +18,7 @@ export async function checkConfigFile(
 }
 
 async function whyIrreplaceable(file: string, machine: StartMachine): Promise<string | null> {
-  const slash = file.lastIndexOf('/');
-  const folder = await machine.inspect(slash < 0 ? '.' : file.slice(0, slash) || '/');
+  const folder = await machine.inspect(dirname(file));
   if (folder.kind !== 'directory') return null;
   if (folder.isOnReadOnlyDisk) return 'its directory is on a read-only file system';
   if (!folder.isWritable) return 'its directory is not writable by this user';

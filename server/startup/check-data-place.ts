@@ -1,3 +1,5 @@
+import { dirname, isAbsolute } from 'node:path';
+import { withSlashes } from '../../lib/file-path.ts';
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../storage/files/log-file-name.ts';
@@ -38,7 +40,12 @@ export async function checkDataPlace(
     if ((await newestZxidIn(place, disk)) === null) continue;
     const what = `there is no data in ${dataDir}, but there is in ${place}`;
     return [
-      finding('warning', TOPIC, what, `write dataDir=${place} if the server should use that data`),
+      finding(
+        'warning',
+        TOPIC,
+        what,
+        `write dataDir=${withSlashes(place)} if the server should use that data`,
+      ),
     ];
   }
   return [];
@@ -80,7 +87,7 @@ async function logsNearby(
   };
   // Recovery refuses logs in dataDir if dataLogDir is another directory.
   if ((await kindsIn(dataLogDir)).logs || (await kindsIn(dataDir)).logs) return null;
-  const own = [dataDir, dataLogDir].map((path) => path.replace(/\/+$/, ''));
+  const own = [dataDir, dataLogDir].map((path) => withSlashes(path).replace(/\/+$/, ''));
   const nearData = await placesNear(own[0]!, disk);
   const places = new Set([...nearData, ...(await placesNear(own[1]!, disk))]);
   const withLogs: string[] = [];
@@ -120,7 +127,7 @@ async function filesOutside(
   const file = (await namesIn(dataDir, disk)).find((name) => zxidOfDataFile(name) !== null);
   if (file === undefined) return null;
   const what = `${dataDir}/${file} is ignored, because a server reads only the directory version-2 of dataDir`;
-  const parent = /^(.*)\/version-2\/?$/.exec(dataDir)?.[1];
+  const parent = /^(.*)\/version-2\/?$/.exec(withSlashes(dataDir))?.[1];
   const remedy =
     parent === undefined
       ? `move it to ${dataDir}/version-2`
@@ -137,7 +144,7 @@ async function inChild(
     const place = `${dataDir}/${name}`;
     if (name === 'version-2' || (await newestZxidIn(place, disk)) === null) continue;
     const what = `there is no data in ${dataDir}, but there is in ${place}`;
-    const remedy = `write dataDir=${place}; or, ${FOR_EMPTY_SERVER} ${dataLogDir}/initialize`;
+    const remedy = `write dataDir=${withSlashes(place)}; or, ${FOR_EMPTY_SERVER} ${dataLogDir}/initialize`;
     return prevents(TOPIC, what, remedy);
   }
   return null;
@@ -149,9 +156,9 @@ async function inChild(
  */
 function placesOutside(dataDir: string, file: string | null): readonly string[] {
   const above = parentOf(dataDir);
-  if (dataDir.startsWith('/') || file === null) return above === null ? [] : [above];
+  if (isAbsolute(dataDir) || file === null) return above === null ? [] : [above];
   const folder = parentOf(file);
-  const path = dataDir.replace(/^\.\//, '');
+  const path = withSlashes(dataDir).replace(/^\.\//, '');
   const folders = folder === null ? [] : [folder, parentOf(folder)];
   const relative = folders.flatMap((it) =>
     it === null ? [] : [`${it === '/' ? '' : it}/${path}`],
@@ -161,7 +168,6 @@ function placesOutside(dataDir: string, file: string | null): readonly string[] 
 
 /** Returns the parent directory; null if it is the working directory, or there is none. */
 function parentOf(path: string): string | null {
-  const parent = /^(.*)\/[^/]+\/?$/.exec(path)?.[1];
-  if (parent === undefined || parent === '.') return null;
-  return parent === '' ? '/' : parent;
+  const parent = dirname(path);
+  return parent === '.' || parent === path ? null : parent;
 }

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { dataDirectories, zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { namesIn } from '../../storage/files/newest-data.ts';
 import { type Finding, finding, prevents } from './finding.ts';
@@ -54,8 +55,7 @@ type Above = { readonly path: string; readonly facts: PathFacts };
 
 /** Finds the nearest existing path above a path. */
 export async function nearestAbove(path: string, machine: StartMachine): Promise<Above> {
-  const slash = path.lastIndexOf('/');
-  const above = slash < 0 ? '.' : path.slice(0, slash) || '/';
+  const above = dirname(path);
   const facts = await machine.inspect(above);
   if (facts.kind !== 'missing' || above === path) return { path: above, facts };
   return nearestAbove(above, machine);

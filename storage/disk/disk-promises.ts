@@ -2,6 +2,8 @@
  * Promise versions of the Disk operations that take a callback, for callers that write files
  * rarely. The transaction log writes thousands of times per second and calls the Disk directly.
  */
+
+import { dirname } from 'node:path';
 import type { CreateFileOptions, Disk, Done, WritableFile } from '../ports.ts';
 
 /** `Disk.createFile`. */
@@ -30,9 +32,7 @@ export function closeFile(file: WritableFile): Promise<void> {
 
 /** `Disk.syncDirectory` of the directory that a file is in. */
 export function syncDirectoryOf(disk: Disk, path: string): Promise<void> {
-  const slash = path.lastIndexOf('/');
-  const dir = slash < 0 ? '.' : slash === 0 ? '/' : path.slice(0, slash);
-  return settled((done) => disk.syncDirectory(dir, done));
+  return settled((done) => disk.syncDirectory(dirname(path), done));
 }
 
 /** `Disk.unlockDirectory`. */

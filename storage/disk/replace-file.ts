@@ -1,3 +1,4 @@
+import { folderOf } from '../../lib/file-path.ts';
 import type { Disk } from '../ports.ts';
 import { closeFile, createFile, removeIfThere, writeBytes } from './disk-promises.ts';
 
@@ -6,8 +7,8 @@ import { closeFile, createFile, removeIfThere, writeBytes } from './disk-promise
  * this name.
  */
 export function temporaryPath(path: string): string {
-  const slash = path.lastIndexOf('/') + 1;
-  return `${path.slice(0, slash)}${TEMPORARY_PREFIX}${path.slice(slash)}`;
+  const folder = folderOf(path);
+  return `${folder}${TEMPORARY_PREFIX}${path.slice(folder.length)}`;
 }
 
 /**

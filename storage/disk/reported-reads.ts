@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Disk, Progress } from '../ports.ts';
 
 /** The part of a disk that reads files. */
@@ -12,7 +13,7 @@ export function reportingReads(disk: ReadingDisk, progress: Progress, verb: stri
   return {
     openForReading: async (path) => {
       const file = await disk.openForReading(path);
-      progress.begin(`${verb} ${path.slice(path.lastIndexOf('/') + 1)}`, file.bytes);
+      progress.begin(`${verb} ${basename(path)}`, file.bytes);
       return {
         bytes: file.bytes,
         read: async (target, offset, length, position) => {

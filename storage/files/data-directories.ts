@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { withoutSlash } from '../../lib/file-path.ts';
 import { compareInt64, int64FromHex } from '../../protocol/int64.ts';
 import type { Disk } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
@@ -148,8 +149,4 @@ export function zxidOfDataFile(name: string): Int64 | null {
 function zxidOfSnapshotFile(name: string): Int64 | null {
   const hex = /^snapshot\.([0-9a-fA-F]{1,16})(?:\.gz|\.snappy)?$/.exec(name)?.[1];
   return hex === undefined ? null : (int64FromHex(hex) ?? null);
-}
-
-function withoutSlash(dir: string): string {
-  return dir.length > 1 && dir.endsWith('/') ? dir.slice(0, -1) : dir;
 }

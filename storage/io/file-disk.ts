@@ -2,12 +2,10 @@ import {
   close,
   constants,
   fdatasync,
-  fsync,
   ftruncate,
   mkdir,
   open,
   promises,
-  rename,
   unlink,
   write,
 } from 'node:fs';
@@ -26,6 +24,7 @@ import type {
 import { blockBytesOf } from './block-size.ts';
 import { DirectoryLock } from './directory-lock.ts';
 import { accessOf, applyAccess, type FileAccess, PRIVATE_MODE } from './file-access.ts';
+import { renameFile, syncDirectory, syncFile } from './file-system.ts';
 
 /**
  * How a write is made durable: by the mode of the open file, or by a separate sync after each
@@ -86,15 +85,7 @@ export class FileDisk implements Disk {
   }
 
   syncDirectory(directory: string, done: Done): void {
-    open(directory, constants.O_RDONLY, (openError, fd) => {
-      if (openError !== null) {
-        done(openError);
-        return;
-      }
-      fsync(fd, (syncError) => {
-        close(fd, (closeError) => done(syncError ?? closeError));
-      });
-    });
+    syncDirectory(directory, done);
   }
 
   async makeDirectory(directory: string): Promise<void> {
@@ -144,13 +135,8 @@ export class FileDisk implements Disk {
     }
   }
 
-  async syncFile(file: string): Promise<void> {
-    const handle = await promises.open(file, constants.O_RDONLY);
-    try {
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
+  syncFile(file: string): Promise<void> {
+    return syncFile(file);
   }
 
   async truncate(file: string, bytes: number): Promise<void> {
@@ -242,7 +228,6 @@ async function unlessMissing<T>(answer: Promise<T>): Promise<T | null> {
 
 const makeDirectories = promisify(mkdir);
 const removeFile = promisify(unlink);
-const renameFile = promisify(rename);
 
 class OpenFile implements WritableFile {
   readonly #fd: number;

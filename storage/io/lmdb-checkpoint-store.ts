@@ -1,4 +1,4 @@
-import { rename, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
@@ -22,7 +22,7 @@ import type {
   VisitRecord,
 } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { syncDirectory } from './lmdb-file.ts';
+import { renameFile, syncDirectorySync } from './file-system.ts';
 import {
   LISTS_AHEAD,
   type LmdbAnswer,
@@ -163,12 +163,12 @@ export class LmdbCheckpointStore implements CheckpointStore {
     // A partly removed checkpoint could not be opened, so rename it before removing it.
     const target = path ?? `${this.path}.removed`;
     if (path === null) await rm(target, { recursive: true, force: true });
-    await rename(this.path, target).catch((error: NodeJS.ErrnoException) => {
+    await renameFile(this.path, target).catch((error: NodeJS.ErrnoException) => {
       // The directory does not exist before the first checkpoint.
       if (error.code !== 'ENOENT') throw error;
     });
     for (const directory of new Set([dirname(target), dirname(this.path)]))
-      syncDirectory(directory);
+      syncDirectorySync(directory);
     if (path === null) await rm(target, { recursive: true, force: true });
     await this.open();
   }

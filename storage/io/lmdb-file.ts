@@ -1,5 +1,5 @@
 /** Checks of the file of an LMDB environment that are needed before it is mapped. */
-import { closeSync, fstatSync, fsyncSync, openSync, readSync, truncateSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, truncateSync } from 'node:fs';
 
 /** The file is damaged. */
 export class DamagedFileError extends Error {
@@ -61,16 +61,6 @@ export function lackingSize(file: string): number | null {
       throw new DamagedFileError(`it is truncated to ${size} of ${needed.bytes} bytes`);
     }
     return needed.bytes;
-  } finally {
-    closeSync(fd);
-  }
-}
-
-/** Makes the names in a directory durable. */
-export function syncDirectory(directory: string): void {
-  const fd = openSync(directory, 'r');
-  try {
-    fsyncSync(fd);
   } finally {
     closeSync(fd);
   }

@@ -55,11 +55,12 @@ export function viewForReading(
   const ownFile = join(own, 'data.mdb');
   const remove = (): void => rmSync(own, { recursive: true, force: true });
   try {
-    if (neededBytes === null) {
+    // On Windows, a symbolic link needs a privilege.
+    if (neededBytes === null && process.platform !== 'win32') {
       symlinkSync(realpathSync(file), ownFile);
     } else {
       copyFileSync(file, ownFile, constants.COPYFILE_FICLONE);
-      truncateSync(ownFile, neededBytes);
+      if (neededBytes !== null) truncateSync(ownFile, neededBytes);
     }
   } catch (error) {
     remove();

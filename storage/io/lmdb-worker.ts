@@ -13,11 +13,12 @@ import { isListIntact } from '../checkpoint/record-checksum.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
 import { GarbageBudget } from '../garbage-budget.ts';
 import type { CheckpointTable } from '../ports.ts';
+import { syncDirectorySync } from './file-system.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { ListMemory } from './list-memory.ts';
 import { LmdbCrashGuard } from './lmdb-crash-guard.ts';
 import { systemCodeOf } from './lmdb-error.ts';
-import { DamagedFileError, syncDirectory } from './lmdb-file.ts';
+import { DamagedFileError } from './lmdb-file.ts';
 import type { LmdbAnswer, LmdbRequest, LmdbWorkerData } from './lmdb-messages.ts';
 import { readMetaOf } from './lmdb-meta-record.ts';
 import { probeCheckpoint, probePlace } from './lmdb-probe.ts';
@@ -164,8 +165,8 @@ class LmdbWorker {
       });
       if (isNew) {
         // LMDB makes the content of its file durable, but not the file's name.
-        syncDirectory(this.#directory);
-        syncDirectory(dirname(this.#directory));
+        syncDirectorySync(this.#directory);
+        syncDirectorySync(dirname(this.#directory));
       }
     }
     return this.#records;

@@ -2,6 +2,7 @@ import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE, incrementInt64 } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
+import { syncDirectoryOf } from '../disk/disk-promises.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Disk, Progress } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
@@ -169,7 +170,7 @@ export class LogReplay {
     // cut off too, so that the next recovery need not search them for damage.
     if (end.offset < end.bytes) await this.#disk.truncate(end.path, end.offset);
     else await this.#disk.syncFile(end.path);
-    await syncDirectory(this.#disk, end.path.slice(0, end.path.lastIndexOf('/')));
+    await syncDirectoryOf(this.#disk, end.path);
     return tornTail;
   }
 
@@ -337,12 +338,6 @@ export class LogReplay {
 
 function tornTailOf({ path, offset, bytes }: FileEnd): TornTail {
   return { file: path, offset, bytes: bytes - offset };
-}
-
-function syncDirectory(disk: Disk, path: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    disk.syncDirectory(path, (error) => (error === null ? resolve() : reject(error)));
-  });
 }
 
 type FileEnd = LogFileEnd & { readonly path: string; readonly bytes: number };

@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, int64FromHex } from '../../protocol/int64.ts';
@@ -295,7 +296,6 @@ async function removeLeftovers({ logDir, snapDir }: DataDirectories, disk: Disk)
 }
 
 async function isThere(path: string, disk: Disk): Promise<boolean> {
-  const slash = path.lastIndexOf('/');
-  const entries = await disk.listDirectory(path.slice(0, slash));
-  return entries?.some(({ name }) => name === path.slice(slash + 1)) === true;
+  const entries = await disk.listDirectory(dirname(path));
+  return entries?.some(({ name }) => name === basename(path)) === true;
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Log } from '../../lib/log.ts';
 import { isDiskFull } from '../disk/disk-full.ts';
 import type { DataDirectories } from '../files/data-directories.ts';
@@ -41,7 +42,7 @@ export async function setAside(
   const reason = states.map(({ error }) => `${error.file}: ${error.problem}`).join('; ');
   const hasFolder = await tryMakeFolder(folder, reason, disk);
   for (const { path } of states) {
-    const name = path.slice(path.lastIndexOf('/') + 1);
+    const name = basename(path);
     // A new name takes no room: a full disk must not keep a server from starting.
     const movedTo = hasFolder ? `${folder.directories.snapDir}/${name}` : `${folder.path}.${name}`;
     if (path === checkpoints?.path) await checkpoints.setAside(movedTo);

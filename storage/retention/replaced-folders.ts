@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import type { Log } from '../../lib/log.ts';
 import { compactUtcTime } from '../../lib/utc-time.ts';
 import { removeIfThere } from '../disk/disk-promises.ts';
@@ -255,7 +256,7 @@ async function sizesOf(
  */
 async function removeFolder({ path, directories }: DatedFolder, disk: Disk): Promise<void> {
   const { logDir } = directories;
-  const logFolder = logDir.slice(0, logDir.lastIndexOf('/'));
+  const logFolder = dirname(logDir);
   const folders = new Set([path, logFolder]);
   const files: string[] = [];
   for (const folder of folders) files.push(...(await filesBelow(folder, disk)));

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
@@ -151,7 +152,7 @@ export async function loadSnapshotFile(
   },
   options: { readonly logsFollow: boolean },
 ): Promise<SnapshotLoad> {
-  const fileName = path.slice(path.lastIndexOf('/') + 1);
+  const fileName = basename(path);
   const name = parseSnapshotFileName(fileName);
   const progress = ports.progress ?? SILENT_PROGRESS;
   if (name === null) {

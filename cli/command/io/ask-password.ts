@@ -33,7 +33,10 @@ export async function askPassword(prompt: string): Promise<string | null> {
 
 function openTerminal(): ReadStream | null {
   try {
-    return new ReadStream(openSync('/dev/tty', 'r'));
+    // Windows needs write access to switch the echo off.
+    return new ReadStream(
+      process.platform === 'win32' ? openSync('//./CONIN$', 'r+') : openSync('/dev/tty', 'r'),
+    );
   } catch {
     return null;
   }

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { ConnectStringError, parseConnectString } from '../../../client/connect-string.ts';
+import { pathFrom } from '../../../lib/file-path.ts';
 import { nearestName } from '../../../lib/nearest-name.ts';
 import type { TlsSettings } from '../../../lib/tls/tls-settings.ts';
 import { type ConfigWarning, Findings } from '../../../server/config/config-error.ts';
@@ -115,8 +116,8 @@ function readDefaults(known: readonly Property[], file: string, findings: Findin
   const text = (name: string): string | null => find(name)?.value.trim() || null;
   const pathOf = (name: string): string | null => {
     const value = text(name);
-    if (value === null || /^(\/|=|file:)/.test(value)) return value;
-    return path.join(path.dirname(file), value);
+    if (value === null || /^(=|file:)/.test(value)) return value;
+    return pathFrom(path.dirname(file), value);
   };
   const servers = text(LOGIN_KEYS.servers);
   try {

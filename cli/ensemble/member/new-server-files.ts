@@ -1,6 +1,7 @@
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import { folderOf } from '../../../lib/file-path.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { HIDDEN } from '../../../server/config/given-settings.ts';
 import { asAscii } from '../../../server/config/properties.ts';
@@ -113,7 +114,7 @@ function remarksOn(settings: SettingValues, byHand: readonly string[]): readonly
 
 /** Returns a directory beside that of a member, which no member is known to have. */
 function unusedDirectory(usual: string, { id }: ServerLine, taken: readonly string[]): string {
-  let dir = `${usual.slice(0, usual.lastIndexOf('/'))}/okapi-${id}`;
+  let dir = `${folderOf(usual)}okapi-${id}`;
   while (taken.includes(dir)) dir += '-new';
   return dir;
 }

@@ -1,4 +1,5 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
+import { withSlashes } from '../../../lib/file-path.ts';
 import type { SystemProperties } from '../../../server/config/config.ts';
 import type { Address } from '../../../server/ensemble/address.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -56,7 +57,7 @@ export function statusOptions(args: Arguments, preset: string | null = null): St
 
 function operandServers(text: string | undefined): StatusOptions['servers'] {
   if (text === undefined) return null;
-  return CONFIG_FILE.test(text) ? text : addressesOf(text);
+  return CONFIG_FILE.test(withSlashes(text)) ? text : addressesOf(text);
 }
 
 /** Reads a list of addresses. As in a connect string, a path can follow, which is ignored. */

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
@@ -21,7 +22,6 @@ import { crc32Bytes } from '../../../storage/tree/crc32.ts';
 import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
-import { baseName } from '../file-kind.ts';
 import { treeOptionsOf } from '../load-data.ts';
 import { scanSnapshotFile } from '../snapshot/snapshot-scan.ts';
 import type { ShipContext } from './backup-logs.ts';
@@ -109,7 +109,7 @@ export async function snapshotOfCheckpoint(
     const namesLastZxid = tree.digestEnabled;
     const options = { dir: folder.version, compression: 'none', namesLastZxid } as const;
     const { path, zxid } = await writeSnapshotFile(database, options, ports);
-    const file = await describe(path, { name: baseName(path), zxid }, ports);
+    const file = await describe(path, { name: basename(path), zxid }, ports);
     return { ...file, source: checkpoints.path };
   } catch (error) {
     if (!isDamage(error)) throw error;

@@ -1,3 +1,4 @@
+import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
@@ -189,7 +190,7 @@ function runJson({ manifest, copied, removed, gaps, problems, isComplete }: Back
 function checkIsOutside({ source, folder }: BackupOptions): void {
   for (const dir of [source.dataDir, source.dataLogDir]) {
     const own = withoutSlash(dir);
-    if (folder !== own && !folder.startsWith(`${own}/`)) continue;
+    if (!withSlashes(`${folder}/`).startsWith(withSlashes(`${own}/`))) continue;
     throw new InvocationError(
       `${folder} is within ${own}, a directory of the server; name a folder elsewhere, if possible on another disk`,
     );
@@ -212,8 +213,4 @@ function atLeastOne(args: Arguments, name: string): number | null {
   const count = args.count(name);
   if (count === 0) throw new InvocationError(`--${name} 0: the minimum is 1`);
   return count;
-}
-
-function withoutSlash(dir: string): string {
-  return dir.length > 1 && dir.endsWith('/') ? dir.slice(0, -1) : dir;
 }

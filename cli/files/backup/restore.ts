@@ -1,3 +1,4 @@
+import { withSlashes } from '../../../lib/file-path.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { equalInt64 } from '../../../protocol/int64.ts';
 import { QUOTA_PATH } from '../../../protocol/path.ts';
@@ -259,6 +260,6 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
   if (copied.length > 0) out.line(`also copied: ${copied.join(', ')}`);
   if (copied.includes('myid'))
     out.line('myid is that of the original server; change it for another one');
-  const logDir = dataLogDir === null ? '' : ` and dataLogDir=${dataLogDir}`;
-  out.line(`to start a server on it, set dataDir=${directory}${logDir}`);
+  const logDir = dataLogDir === null ? '' : ` and dataLogDir=${withSlashes(dataLogDir)}`;
+  out.line(`to start a server on it, set dataDir=${withSlashes(directory)}${logDir}`);
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Database } from '../../../storage/database.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { EPOCH_FILES } from '../../../storage/recovery/epoch-files.ts';
@@ -95,7 +96,7 @@ async function copySmallFiles(
   for (const [from, name] of files) {
     if ((await fileKindOf(from, ports.disk)) === 'missing') continue;
     await copy(from, `${target}/${name}`, ports);
-    copied.push(name.slice(name.lastIndexOf('/') + 1));
+    copied.push(basename(name));
   }
   return copied;
 }

@@ -1,3 +1,4 @@
+import { withSlashes } from '../../../lib/file-path.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -114,5 +115,5 @@ function report(exported: Exported, args: Arguments, { out }: DiskPorts): void {
       `the digest differs from the logged digest after ${toPlural(digestMismatchCount, 'txn')}; compare with another server of the ensemble (okapi snapshot compare)`,
     );
   }
-  out.line(`to start a server on it, set dataDir=${target}`);
+  out.line(`to start a server on it, set dataDir=${withSlashes(target)}`);
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
@@ -10,7 +11,6 @@ import { DigestSum, isExcluded } from '../../../storage/tree/digest.ts';
 import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
 import { DIGEST_VERSION } from '../../../storage/txn/txn-codec.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { baseName } from '../file-kind.ts';
 import type { SnapshotFileSource } from './snapshot-source.ts';
 
 /**
@@ -58,7 +58,7 @@ export async function scanSnapshotFile(
   const file = await ports.disk.openForReading(path);
   const summing = new SummingSink(sink);
   const reader = new SnapshotReader(summing, { file: path, allowUnknownAcls: true });
-  ports.progress.begin(`reading ${baseName(path)}`, file.bytes);
+  ports.progress.begin(`reading ${basename(path)}`, file.bytes);
   try {
     const read = counted(fileChunks(file), (bytes) => ports.progress.advance(bytes));
     for await (const chunk of decompressed(read, compression, { gzip: ports.gzip, file: path })) {

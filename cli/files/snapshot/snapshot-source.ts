@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { SNAPPY_MAGIC } from '../../../storage/snapshot/snappy-stream.ts';
 import {
@@ -9,7 +10,7 @@ import type { Operand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { type DataSource, findDataSource, namesIn } from '../data-source.ts';
-import { baseName, fileKindOf } from '../file-kind.ts';
+import { fileKindOf } from '../file-kind.ts';
 
 export const SNAPSHOT_WORD: Operand = {
   name: 'snapshot',
@@ -52,7 +53,7 @@ export async function findSnapshotSource(
     throw new CommandError(`${place} is a txn log, not a snapshot; use okapi txnlog dump ${place}`);
   }
   // A damaged or empty snapshot has no magic number; the reader reports its actual content.
-  if (kind === 'other' && baseName(place).startsWith('snapshot.')) {
+  if (kind === 'other' && basename(place).startsWith('snapshot.')) {
     return { kind: 'file', path: place, compression: 'none', zxid: zxidOfName(place) };
   }
   return dataSource(place, args, ports);
@@ -67,7 +68,7 @@ async function dataSource(
 }
 
 function zxidOfName(path: string): Int64 | null {
-  return parseSnapshotFileName(baseName(path))?.zxid ?? null;
+  return parseSnapshotFileName(basename(path))?.zxid ?? null;
 }
 
 /** Returns the compression of a file, by its first bytes. */

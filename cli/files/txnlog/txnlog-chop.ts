@@ -1,4 +1,6 @@
+import { basename, dirname } from 'node:path';
 import type { Int64 } from 'jute-ts';
+import { folderOf } from '../../../lib/file-path.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
@@ -13,7 +15,7 @@ import { CommandError, Exit } from '../../command/exit.ts';
 import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { namesIn } from '../data-source.ts';
-import { baseName, directoryOf, fileKindOf } from '../file-kind.ts';
+import { fileKindOf } from '../file-kind.ts';
 import { type ScanEnd, scanLog } from './txnlog-scan.ts';
 
 export const txnlogChop: Command = {
@@ -73,7 +75,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       ports,
     );
   }
-  const directory = directoryOf(path);
+  const directory = dirname(path);
   await lock(directory, ports.disk);
   try {
     const kept = beside(path, 'before-chop');
@@ -152,8 +154,7 @@ async function checkIsLog(path: string, disk: Disk): Promise<void> {
  * with `log.<zxid>`.
  */
 function beside(path: string, prefix: string): string {
-  const directory = path.includes('/') ? path.slice(0, path.lastIndexOf('/') + 1) : '';
-  return `${directory}${prefix}.${baseName(path)}`;
+  return `${folderOf(path)}${prefix}.${basename(path)}`;
 }
 
 async function lock(directory: string, disk: Disk): Promise<void> {
@@ -201,11 +202,11 @@ async function report(
  * checkpoint.
  */
 async function filesAfter(path: string, after: Int64, ports: DiskPorts): Promise<string[]> {
-  const directory = directoryOf(path);
+  const directory = dirname(path);
   const names = (await namesIn(directory, ports)) ?? [];
   return names
     .filter((name) => {
-      if (name === baseName(path)) return false;
+      if (name === basename(path)) return false;
       if (name === 'checkpoint') return true;
       const zxid = zxidOfLogFile(name) ?? parseSnapshotFileName(name)?.zxid ?? null;
       return zxid !== null && compareInt64(zxid, after) > 0;

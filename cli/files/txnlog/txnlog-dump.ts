@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { compareInt64, INT64_MINUS_ONE, int64ToNumber } from '../../../protocol/int64.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -7,7 +8,6 @@ import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
 import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import { baseName } from '../file-kind.ts';
 import { FILTER_OPTIONS, filterFrom, isWanted, isWithin, type TxnFilter } from './txn-filter.ts';
 import { headerText, opText } from './txn-text.ts';
 import { decodeEntry, headerJson, opJson } from './txn-view.ts';
@@ -151,7 +151,7 @@ class TxnPrinter {
     this.unreadableCount++;
     this.#ports.out.error(
       `${it.path} at offset ${it.offset}: txn ${hexText(it.zxid)} is intact, but cannot be decoded (${it.problem}); ` +
-        `read ${baseName(it.path)} with the version that wrote it`,
+        `read ${basename(it.path)} with the version that wrote it`,
     );
   }
 }

@@ -1,3 +1,5 @@
+import { basename } from 'node:path';
+import { withoutSlash } from '../../../lib/file-path.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import type { DataFiles, ZxidFile } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
@@ -7,7 +9,7 @@ import type { Operand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { findDataSource, namesIn } from '../data-source.ts';
-import { baseName, fileKindOf } from '../file-kind.ts';
+import { fileKindOf } from '../file-kind.ts';
 
 export const LOG_WORD: Operand = {
   name: 'log',
@@ -41,7 +43,7 @@ export async function findLogFiles(
     if (!names.includes('version-2')) throw noLogs(place);
   } else {
     const kind = await fileKindOf(place, ports.disk);
-    const zxid = zxidOfLogFile(baseName(place));
+    const zxid = zxidOfLogFile(basename(place));
     if (kind === 'txn log' || (zxid !== null && kind !== 'missing')) {
       return { logs: [{ path: place, zxid }], snapshots: null };
     }
@@ -65,7 +67,7 @@ async function fromSource(place: string, args: Arguments, ports: DiskPorts): Pro
 }
 
 function filesIn(dir: string, names: readonly string[]): DataFiles {
-  const parent = dir.endsWith('/') ? dir.slice(0, -1) : dir;
+  const parent = withoutSlash(dir);
   const files = (zxidOf: (name: string) => ZxidFile['zxid'] | null): ZxidFile[] =>
     names
       .flatMap((name) => {

@@ -1,10 +1,10 @@
+import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { TXN_ZXID_OFFSET } from '../../../storage/log/txn-log-format.ts';
 import { type LogFileEnd, TxnLogReader } from '../../../storage/log/txn-log-reader.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import type { Output } from '../../output/output.ts';
-import { baseName } from '../file-kind.ts';
 
 /**
  * A log entry with a correct checksum; `bytes` is a view that is valid until the visitor returns.
@@ -50,7 +50,7 @@ export async function scanLog(
 ): Promise<ScanEnd> {
   let seenBytes = 0;
   let fileBytes = 0;
-  ports.progress.begin(`reading ${baseName(path)}`, null);
+  ports.progress.begin(`reading ${basename(path)}`, null);
   try {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -74,7 +74,7 @@ export async function scanLog(
   async function scanOnce(skippedBytes: number): Promise<ScanEnd> {
     const reader = await TxnLogReader.open(path, ports.disk, options);
     fileBytes = reader.fileBytes;
-    ports.progress.begin(`reading ${baseName(path)}`, fileBytes);
+    ports.progress.begin(`reading ${basename(path)}`, fileBytes);
     try {
       do {
         while (reader.next()) {

@@ -1,10 +1,10 @@
+import { basename } from 'node:path';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { textTable, toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import { baseName } from '../file-kind.ts';
 import { type LogFinding, LogInspector } from './log-findings.ts';
 import { findLogFiles, LOG_WORD } from './txnlog-files.ts';
 import { scanLog } from './txnlog-scan.ts';
@@ -47,7 +47,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
 function report(files: readonly LogFinding[]): string[] {
   const head = ['file', 'txns', 'first', 'last', 'digests', 'used', 'end'];
   const rows = files.map((file) => [
-    baseName(file.path),
+    basename(file.path),
     toCountText(file.txnCount),
     zxidText(file.firstZxid),
     zxidText(file.lastZxid),

@@ -1,10 +1,12 @@
-import { pastedWord, shellWord } from '../../../lib/text/shell-word.ts';
-import type { TemporaryLayout, TemporaryServer } from './temporary-layout.ts';
+import { shellWord } from '../../../lib/text/shell-word.ts';
+import type { ShellSyntax } from '../../output/shell-syntax.ts';
+import type { TemporaryLayout } from './temporary-layout.ts';
 
 /** What the text says besides the layout. */
 export type TemporaryFacts = {
-  /** The command that runs Okapi in a shell. */
-  readonly program: string;
+  readonly shell: ShellSyntax;
+  /** The words that run Okapi; null if the command `okapi` does. */
+  readonly program: readonly string[] | null;
   /** Role and process of each member, in the order of the layout. */
   readonly members: readonly { readonly role: string; readonly pid: number }[];
   /** The port that was wanted for the first member; null if any was. */
@@ -17,7 +19,7 @@ export type TemporaryFacts = {
 /** Returns what a person needs when a temporary ensemble serves. */
 export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): readonly string[] {
   const { members, spare, directory, clientConfiguration, connectString } = layout;
-  const { program, firstPort, overriding } = facts;
+  const { shell, program, firstPort, overriding } = facts;
   const isMoved = firstPort !== null && !members[0]!.address.endsWith(`:${firstPort}`);
   const wanted =
     members.length === 1
@@ -33,7 +35,7 @@ export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): re
     ['okapi top', 'rates, and the busiest paths and clients'],
     ['okapi console', 'all this in a browser, as the super user'],
     members.length > 2 &&
-      leader !== undefined && [`kill -9 ${leader.pid}`, 'kill the leader; the others elect one'],
+      leader !== undefined && [shell.kill(leader.pid), 'kill the leader; the others elect one'],
     members.length > 1 && ['okapi handover', 'let another member lead'],
   ];
   return [
@@ -46,11 +48,11 @@ export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): re
       return `  server ${id}  ${address}  ${role.padEnd(8)}  process ${pid}`;
     }),
     '',
-    'Paste this into another terminal, to be the super user of these servers:',
+    `Paste this into another ${shell.window}, to be the super user of these servers:`,
     '',
-    `  export OKAPI_CLIENT_CONFIGURATION=${pastedWord(clientConfiguration)}`,
-    ...(overriding.length === 0 ? [] : [`  unset ${overriding.join(' ')}`]),
-    ...(program === 'okapi' ? [] : [`  okapi() { ${program} "$@"; }`]),
+    `  ${shell.set('OKAPI_CLIENT_CONFIGURATION', clientConfiguration)}`,
+    ...(overriding.length === 0 ? [] : [`  ${shell.unset(overriding)}`]),
+    ...(program === null ? [] : [`  ${shell.defineOkapi(program)}`]),
     '',
     'Then try:',
     '',
@@ -58,7 +60,7 @@ export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): re
     ...(spare === null
       ? []
       : [
-          `  ${startCommand(spare)}`,
+          `  ${shell.startServer(spare.configFile)}`,
           `  okapi member add ${shellWord(spare.line)}`,
           `  okapi member remove ${spare.id}`,
         ]),
@@ -66,9 +68,4 @@ export function welcomeLines(layout: TemporaryLayout, facts: TemporaryFacts): re
     `Data and logs are in ${directory}. Ctrl-C removes everything.`,
     '',
   ];
-}
-
-/** Returns the command that starts a server of a temporary ensemble in the background. */
-export function startCommand({ configFile }: TemporaryServer): string {
-  return `okapi start ${pastedWord(configFile)}`;
 }

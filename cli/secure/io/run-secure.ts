@@ -5,6 +5,7 @@ import { DirectoryLock } from '../../../storage/io/directory-lock.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command, CommandText } from '../../command/command.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { SYSTEM_SHELL } from '../../output/io/system-shell.ts';
 import type { Output } from '../../output/output.ts';
 import { AUTHORITY_FILE } from '../authority.ts';
 import {
@@ -68,7 +69,16 @@ async function run(
     const nowMs = Date.now();
     const change = plan(before ?? EMPTY_ROSTER, args, nowMs);
     const { authority, files } = await updateFolder(directory, { before, change, nowMs });
-    const outcome = { name, directory, shown, before, authority, change, files };
+    const outcome = {
+      name,
+      directory,
+      shown,
+      before,
+      authority,
+      change,
+      files,
+      shell: SYSTEM_SHELL,
+    };
     for (const line of reportLines(outcome)) out.line(line);
     const blocked = blockedFiles(files);
     if (blocked.length === 0) return Exit.FINE;

@@ -1,9 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { chown, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises';
+import { chown, mkdir, open, readFile, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { MEMBER_ISSUER } from '../../../lib/tls/certificate-names.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
+import { renameFile } from '../../../storage/io/file-system.ts';
 import { CommandError } from '../../command/exit.ts';
 import {
   ADMIN,
@@ -210,7 +211,7 @@ async function writePrivately(file: string, text: string): Promise<void> {
   }
   const old = process.getuid?.() === 0 ? await stat(file).catch(() => null) : null;
   if (old !== null) await chown(temporary, old.uid, old.gid);
-  await rename(temporary, file);
+  await renameFile(temporary, file);
 }
 
 async function hashOfFile(file: string): Promise<string | null> {

@@ -1,4 +1,5 @@
 import type { DecodedText } from '../../../lib/decode-text.ts';
+import { folderOf } from '../../../lib/file-path.ts';
 import type { Disk } from '../../../storage/ports.ts';
 
 /** Files that zkServer.sh executes, in this order. */
@@ -102,9 +103,4 @@ export function inheritedVariables(
 ): (name: string) => string | undefined {
   const folder = folderOf(configFile).slice(0, -1) || '.';
   return (name) => environmentVariable(name) ?? (name === 'ZOOCFGDIR' ? folder : undefined);
-}
-
-/** Returns the directory of a file with its last `/`; empty if the path has none. */
-export function folderOf(file: string): string {
-  return file.slice(0, file.lastIndexOf('/') + 1);
 }

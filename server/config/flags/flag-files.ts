@@ -1,8 +1,9 @@
+import { isAbsolute } from 'node:path';
+import { folderOf } from '../../../lib/file-path.ts';
 import type { Findings } from '../config-error.ts';
 import {
   type EnvironmentFile,
   type EnvironmentPorts,
-  folderOf,
   readEnvironmentFile,
 } from './environment-files.ts';
 import { type ShellVariables, UNKNOWN } from './shell-variables.ts';
@@ -104,7 +105,7 @@ export class FlagFiles {
     if (/^\/(dev|proc)\/(?!shm\/)/.test(path) || ++this.#count > MAX_FILES) return null;
     const isKnown = !path.includes(UNKNOWN);
     const file = isKnown ? await readEnvironmentFile(path, this.#ports) : null;
-    if (file !== null || (isKnown && path.startsWith('/'))) return file;
+    if (file !== null || (isKnown && isAbsolute(path))) return file;
     const name = isKnown ? path : /\/([\w.-]+)$/.exec(path)?.[1];
     return name === undefined ? null : readEnvironmentFile(this.#folder + name, this.#ports);
   }

@@ -33,7 +33,9 @@ export class PinningDisk extends FileDisk {
       return await super.openForReading(path);
     } catch (error) {
       const file = this.#pinned.get(path);
-      if (file === undefined || (error as { code?: unknown }).code !== 'ENOENT') throw error;
+      const { code } = error as NodeJS.ErrnoException;
+      // Windows can keep the name of a removed file while it is open, and then reports EPERM.
+      if (file === undefined || (code !== 'ENOENT' && code !== 'EPERM')) throw error;
       return { bytes: file.bytes, read: (...range) => file.read(...range), close: async () => {} };
     }
   }

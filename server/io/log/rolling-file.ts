@@ -1,7 +1,8 @@
 import { appendFileSync, writeSync } from 'node:fs';
-import { type FileHandle, mkdir, open, rename } from 'node:fs/promises';
+import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import path from 'node:path';
 import { accessOf, applyAccess, PRIVATE_MODE } from '../../../storage/io/file-access.ts';
+import { renameFile } from '../../../storage/io/file-system.ts';
 import type { LogSink, LogSinkDone } from './log-sink.ts';
 
 export type RollingFileOptions = {
@@ -75,7 +76,7 @@ export class RollingFile implements LogSink {
     await this.close();
     for (let number = keptCount; number >= 1; number -= 1) {
       const older = number === 1 ? file : `${file}.${number - 1}`;
-      await rename(older, `${file}.${number}`).catch((error: NodeJS.ErrnoException) => {
+      await renameFile(older, `${file}.${number}`).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'ENOENT') throw error;
       });
     }

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
+import { folderOf } from '../../../../lib/file-path.ts';
 import { InvocationError } from '../../../command/exit.ts';
 import { archiveFolder } from './archive-folders.ts';
 import { ScriptVariables } from './script-variables.ts';
@@ -29,7 +30,7 @@ export async function findConfigFile(text: string | null): Promise<string> {
 }
 
 async function* candidatesOf(text: string | null): AsyncGenerator<string> {
-  if (text?.includes('/')) return yield text;
+  if (text !== null && folderOf(text) !== '') return yield text;
   const named = process.env['ZOOCFGDIR'];
   const usual = ['.', await archiveFolder('conf'), ...CONFIG_DIRECTORIES].filter(
     (it) => it !== null,

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { withoutSlash } from '../../../../lib/file-path.ts';
 import {
   inheritedVariables,
   readEnvironmentFiles,
@@ -71,7 +72,7 @@ export class ScriptVariables {
     for (const [name, key] of REPLACED) {
       const value = this.get(name);
       const used = directories[key];
-      if (value === null || value.replace(/\/$/, '') === used.replace(/\/$/, '')) continue;
+      if (value === null || withoutSlash(value) === withoutSlash(used)) continue;
       lines.push(
         `${name}=${value} has no effect, as with zkServer.sh: the directory is ${used}; set ${key} in zoo.cfg`,
       );

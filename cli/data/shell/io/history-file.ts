@@ -3,9 +3,9 @@ import {
   closeSync,
   fchmodSync,
   fstatSync,
-  ftruncateSync,
   openSync,
   readFileSync,
+  truncateSync,
 } from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
@@ -36,7 +36,8 @@ export class HistoryFile {
       const lines = text.split(/\r?\n/).filter((it) => it !== '' && !/\p{Cc}/u.test(it));
       kept = lines.slice(-HISTORY_SIZE);
       if (lines.length < 2 * HISTORY_SIZE) return;
-      ftruncateSync(descriptor);
+      // Windows cannot truncate through a descriptor that appends.
+      truncateSync(this.#file!);
       appendFileSync(descriptor, `${kept.join('\n')}\n`);
     });
     return kept;

@@ -1,10 +1,10 @@
 import path from 'node:path';
-import { pastedWord } from '../../../../lib/text/shell-word.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Environment } from '../../../command/environment.ts';
 import { Exit, InvocationError } from '../../../command/exit.ts';
+import { SYSTEM_SHELL } from '../../../output/io/system-shell.ts';
 import { MAX_MEMBERS } from '../temporary-layout.ts';
-import { startCommand, welcomeLines } from '../temporary-text.ts';
+import { welcomeLines } from '../temporary-text.ts';
 import { type MemberState, TemporaryEnsemble } from './temporary-ensemble.ts';
 
 const DEFAULT_PORT = 2181;
@@ -29,7 +29,7 @@ export async function runTemporary(args: Arguments, environment: Environment): P
   const onChange = (id: number, state: MemberState): void => {
     if (ensemble === null) return;
     const event = `${time.formatLocal(time.nowMs()).slice(11)}  server ${id} ${stateText(state)}`;
-    const again = startCommand(ensemble.layout.members[id - 1]!);
+    const again = SYSTEM_SHELL.startServer(ensemble.layout.members[id - 1]!.configFile);
     print(state.kind === 'ended' ? [event, `          to start it again: ${again}`] : [event]);
   };
   // The layout has a line for this key, and a line takes precedence over a property.
@@ -61,13 +61,22 @@ export async function runTemporary(args: Arguments, environment: Environment): P
   });
   const program =
     path.basename(main) === 'okapi' && !main.includes('/node_modules/.bin/')
-      ? 'okapi'
-      : [process.execPath, main].map(pastedWord).join(' ');
+      ? null
+      : [process.execPath, main];
   const overriding = OVERRIDING_VARIABLES.filter((name) => environment.environmentVariable(name));
   const hasConsole = ![...args.systemProperties].some(([key, value]) =>
     /^(zookeeper\.)?http\.(console|enabled)=false$/i.test(`${key}=${value}`),
   );
-  print(welcomeLines(layout, { program, members, firstPort, overriding, hasConsole }));
+  print(
+    welcomeLines(layout, {
+      shell: SYSTEM_SHELL,
+      program,
+      members,
+      firstPort,
+      overriding,
+      hasConsole,
+    }),
+  );
   const idle = setInterval(() => {}, IDLE_MS);
   await stopped;
   clearInterval(idle);

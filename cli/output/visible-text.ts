@@ -54,7 +54,12 @@ export function shownPath(path: string, { isTerminal }: TextStyle): string {
   // Spaces and invisible characters beyond ASCII would be lost or overlooked without quotes.
   if (!/[^\w@%+=:,./\u00a1-\uffff-]|[\s\u00ad\u061c\u200b-\u206f]|^=/.test(path)) return path;
   if (visibleLine(path) === path) return shellWord(path);
-  return `$'${visibleLine(path.replace(/['\\]/g, '\\$&'))}'`;
+  return `$'${path.replace(/['\\]/g, '\\$&').replace(IN_LINE, byteEscapesOf)}'`;
+}
+
+/** The bash of macOS has no `\u`, and later versions need a UTF-8 locale for it. */
+function byteEscapesOf(character: string): string {
+  return SHORT_ESCAPES[character] ?? Buffer.from(character).toString('hex').replace(/../g, '\\x$&');
 }
 
 function escapeOf(character: string): string {

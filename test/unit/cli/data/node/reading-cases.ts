@@ -12,6 +12,7 @@ import {
   withServer,
 } from '../../../../support/in-process-cli.ts';
 import { InProcessPort } from '../../../../support/in-process-port.ts';
+import { needsPosix } from '../../../../support/platform.ts';
 
 const HOSTILE = 'a\u001b]0;title\u0007\u001b[31m\u009b\u202e\rb';
 const ODD_NAMES = ['$x', "it's", 'r\u202etl', 'two words', '設定'.repeat(12), '長'.repeat(60)];
@@ -181,7 +182,7 @@ export function readingCases(kind: CaseServer): void {
       ];
       for (const line of lines) {
         const { out } = await run(`${line} /odd`, 80);
-        assert.match(out, /\\u202e/, line);
+        assert.match(out, /\\u202e|\\xe2\\x80\\xae/, line);
         assert.doesNotMatch(out.replaceAll('\n', ''), /[\p{Cc}\u202e]/u, line);
       }
       assert.equal((await run('get /odd')).out, HOSTILE);
@@ -206,12 +207,14 @@ export function readingCases(kind: CaseServer): void {
       }
     });
 
-    test('the names that ls prints on a terminal can be pasted into a shell', async () => {
+    test('the names that ls prints on a terminal can be pasted into a shell', {
+      skip: needsPosix('bash'),
+    }, async () => {
       const words = (await linesOf('ls /odd', 80)).map((name) => `/odd/${name}`);
       const { stdout } = await promisify(execFile)(
         'bash',
         ['--norc', '-c', `printf '%s\\n' ${words.join(' ')}`],
-        { env: { PATH: process.env['PATH'], LC_ALL: 'C.UTF-8' } },
+        { env: { PATH: process.env['PATH'], LC_ALL: 'C' } },
       );
       assert.equal(stdout, ODD_NAMES.map((name) => `/odd/${name}\n`).join(''));
     });

@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { appendFile, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { promisify } from 'node:util';
 
 /** Password of the PKCS12 and JKS files. The PEM files are not encrypted. */
@@ -50,7 +50,11 @@ const LOOPBACK = ['localhost', '127.0.0.1', '::1'] as const;
 const VALID_DAYS = '2';
 /** Name of the authority. */
 export const AUTHORITY = '/CN=Okapi test authority';
-const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'] as const;
+/** The `openssl` of macOS is LibreSSL, so neither encoding nor digest is left to the defaults. */
+const NEW_KEY = [
+  ...['-newkey', 'ec', '-nodes', '-pkeyopt', 'ec_paramgen_curve:prime256v1'],
+  ...['-pkeyopt', 'ec_param_enc:named_curve'],
+] as const;
 const CA_EXTENSIONS = `basicConstraints = critical, CA:TRUE
 keyUsage = critical, keyCertSign, cRLSign
 subjectKeyIdentifier = hash
@@ -90,7 +94,7 @@ export async function makeCertificates(
   );
   await openssl(
     ['x509', '-req', '-in', at('ca.csr'), '-signkey', at('ca.key'), '-days', authorityDays],
-    ['-extfile', at('ca.cnf'), '-out', at('ca.pem')],
+    ['-sha256', '-extfile', at('ca.cnf'), '-out', at('ca.pem')],
   );
   const ca: StoreFiles = { pem: at('ca.pem'), pkcs12: at('ca.p12'), jks: at('ca.jks') };
   const issue: Certificates['issue'] = (name, names = hosts, options = {}) =>
@@ -134,7 +138,7 @@ async function makeKey(
   await openssl(
     ['x509', '-req', '-in', at('csr'), '-CA', ca!, '-CAkey', caKey!, '-days', validDays],
     ['-set_serial', String(randomInt(1, 2 ** 47)), '-extfile', at('cnf')],
-    ['-out', files.certificate],
+    ['-sha256', '-out', files.certificate],
   );
   await copyFile(files.key, files.pem);
   await appendFile(files.pem, await readFile(files.certificate));

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { withSlashes } from '../../lib/file-path.ts';
 
 /** An empty directory for one test. It is removed at the end of the process at the latest. */
 export type TempDir = {
@@ -29,10 +30,11 @@ process.on('exit', () => {
 
 /**
  * Creates an empty directory in the system's directory for temporary files, until the end of the
- * process.
+ * process. Its path has `/` on every system, so that it can stand in a zoo.cfg; `node:path/posix`
+ * keeps that form.
  */
 export function makeFolder(purpose: string): string {
-  const folder = mkdtempSync(path.join(tmpdir(), `okapi-${purpose}-`));
+  const folder = withSlashes(mkdtempSync(path.join(tmpdir(), `okapi-${purpose}-`)));
   remaining.add(folder);
   return folder;
 }

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { withSlashes } from '../../lib/file-path.ts';
 import { GENERATED_PAGES } from '../../scripts/docs/pages.ts';
 import { findKey, KEY_NAMES } from '../../server/config/keys/keys.ts';
 import { REPOSITORY } from '../support/repository.ts';
@@ -118,7 +119,7 @@ async function listSources(): Promise<readonly string[]> {
     const names = await readdir(path.join(REPOSITORY, folder), { recursive: true });
     paths.push(folder, ...names.map((name) => `${folder}/${name}`));
   }
-  return paths.filter((it) => !/\/(node_modules|dist|target)\//.test(it));
+  return paths.map(withSlashes).filter((it) => !/\/(node_modules|dist|target)\//.test(it));
 }
 
 test('the source paths that the pages name exist', async () => {

@@ -6,6 +6,7 @@ import { decodeBytes, toText } from '../../../console/text/bytes.ts';
 import { capitalized, formatAge, formatBytes } from '../../../console/text/format.ts';
 import { quote, toCommand } from '../../../console/text/shell.ts';
 import { toPieces, visible } from '../../../console/text/visible.ts';
+import { needsPosix } from '../../support/platform.ts';
 import { Random } from '../../support/random.ts';
 
 test('hidden characters become escapes, and letters of any script stay', () => {
@@ -45,7 +46,9 @@ test('decoding loses no byte, and agrees with Node.js about what is UTF-8', () =
   }
 });
 
-test('bash reads a quoted word as it was, and no control character is copied', () => {
+test('bash reads a quoted word as it was, and no control character is copied', {
+  skip: needsPosix('bash'),
+}, () => {
   const random = new Random(2);
   const characters = [...'ab1/ \'"\\$!*?~#;&|<>(){}=`\n\t\x1b\u202eé🦒'];
   const words = Array.from({ length: 300 }, (_, index) =>

@@ -5,7 +5,10 @@ import type { Command } from '../../../failover/config/model.ts';
 import { SystemObserver } from '../../../failover/io/system-observer.ts';
 import { SystemPrograms } from '../../../failover/io/system-programs.ts';
 import { isGoodCheck, type ProgramEnd, type ProgramOptions } from '../../../failover/programs.ts';
+import { needsLinux } from '../../support/platform.ts';
 import { makeTempDir } from '../../support/temp-dir.ts';
+
+const skip = needsLinux('okapi vip');
 
 const place = { file: 'keepalived.conf', line: 1 };
 
@@ -20,7 +23,7 @@ function run(
   });
 }
 
-test('a program reports how it has ended', async () => {
+test('a program reports how it has ended', { skip }, async () => {
   assert.deepEqual(await run(['/bin/sh', '-c', 'exit 3']), { kind: 'exit', status: 3 });
   assert.deepEqual(await run(['/bin/sh', '-c', 'kill -9 $$']), {
     kind: 'signal',
@@ -32,7 +35,7 @@ test('a program reports how it has ended', async () => {
   assert.deepEqual(user, { kind: 'failed', reason: 'the user no-such-user does not exist' });
 });
 
-test('a program has its arguments and its environment', async () => {
+test('a program has its arguments and its environment', { skip }, async () => {
   const dir = await makeTempDir('programs');
   try {
     const file = `${dir.path}/out`;
@@ -47,12 +50,12 @@ test('a program has its arguments and its environment', async () => {
   }
 });
 
-test('a program that takes too long is killed', async () => {
+test('a program that takes too long is killed', { skip }, async () => {
   const end = await run(['/bin/sh', '-c', 'sleep 600 & wait'], { timeoutMs: 50 });
   assert.deepEqual(end, { kind: 'timeout', timeoutMs: 50 });
 });
 
-test('the observer finds this process, and what an interface is', async () => {
+test('the observer finds this process, and what an interface is', { skip }, async () => {
   const observer = new SystemObserver();
   const [first, second] = await Promise.all([observer.processes(), observer.processes()]);
   assert.equal(first, second, 'checks share a look at all processes');
@@ -61,7 +64,7 @@ test('the observer finds this process, and what an interface is', async () => {
   assert.equal(await observer.readFile('/no/such/file'), null);
 });
 
-test('a script is tried, whatever its first line says', async (context) => {
+test('a script is tried, whatever its first line says', { skip }, async (context) => {
   const dir = await makeTempDir('programs');
   context.after(() => dir.remove());
   const kinds = {

@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { needsPosix } from '../../../support/platform.ts';
 import { inRepository } from '../../../support/repository.ts';
+import { runOkapi } from '../../../support/run-okapi.ts';
 import { runOkapiTool } from '../../../support/tool-run.ts';
 
 const MAIN = inRepository('dist/cli/main.js');
@@ -23,7 +25,9 @@ async function bash(script: string): Promise<string> {
   }
 }
 
-test('the script for bash completes commands, options and choices', async () => {
+test('the script for bash completes commands, options and choices', {
+  skip: needsPosix('bash'),
+}, async () => {
   const printed = await bash(`
     eval "$(okapi completion bash)"
     tab() { COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _okapi_yargs_completions; echo "\${COMPREPLY[*]}"; }
@@ -32,7 +36,11 @@ test('the script for bash completes commands, options and choices', async () => 
 });
 
 test('messages of yargs do not depend on the locale', async () => {
-  assert.match(await bash('okapi get /a --jsno 2>&1 || true'), /^unknown option: --jsno/);
+  const env = { LC_ALL: 'de_DE.UTF-8' };
+  assert.match(
+    (await runOkapi(['get', '/a', '--jsno'], { env })).stderr,
+    /^unknown option: --jsno/,
+  );
 });
 
 test('okapi completion prints the script of the named shell, and leaves SHELL as it is', async () => {

@@ -1,11 +1,12 @@
 import { JuteWriter } from 'jute-ts';
+import { withSlashes } from '../../../../lib/file-path.ts';
 import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { encodeTxn } from '../../../support/encode-txn.ts';
 import { inRepository } from '../../../support/repository.ts';
 import { logFileOf } from '../../storage/txn-log-fixtures.ts';
 
 /** Directory `test/vectors` of the sources. */
-export const VECTORS: string = inRepository('test/vectors');
+export const VECTORS: string = withSlashes(inRepository('test/vectors'));
 
 /** Returns a log file with these txns, without digests. */
 export function encodedLog(txns: readonly Txn[]): Buffer {

@@ -15,6 +15,7 @@ import * as changes from '../../../../cli/secure/changes.ts';
 import { readAuthority, updateFolder } from '../../../../cli/secure/io/secure-folder.ts';
 import { blockedFiles } from '../../../../cli/secure/secure-report.ts';
 import { withDynamicFile } from '../../../../server/config/dynamic-config.ts';
+import { IS_WINDOWS } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const NOW_MS = Date.UTC(2040, 0, 1);
@@ -51,7 +52,7 @@ test('members and clients have separate issuers, whose keys are in one private f
   assert(member.checkIP('fd00::2') && member.checkHost('a.zk.svc') && !member.checkHost('zk1'));
   assert.doesNotMatch(read('server-1/zoo.cfg'), /^clientPort|^server.*;/m);
   for (const [file, text] of all()) {
-    assert.equal(statSync(at(file)).mode & 0o777, 0o600, file);
+    if (!IS_WINDOWS) assert.equal(statSync(at(file)).mode & 0o777, 0o600, file);
     if (file === 'authority.json' || !text.includes('PRIVATE KEY')) continue;
     const own = new X509Certificate(text);
     assert(own.checkPrivateKey(createPrivateKey(text)) && !own.ca, file);

@@ -8,7 +8,10 @@ import { replaceFile } from '../../../../cli/vip/io/dump-files.ts';
 import { KeepalivedPidFile } from '../../../../cli/vip/io/keepalived-pid-file.ts';
 import type { VipFacts } from '../../../../failover/vip-facts.ts';
 import { loadText } from '../../../support/config-files.ts';
+import { needsLinux } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
+
+const skip = needsLinux('okapi vip');
 
 test('the dumps have the lines that monitoring scripts look for, and no password', async () => {
   const { config } = await loadText(`vrrp_instance VI_1 {
@@ -34,7 +37,7 @@ test('the dumps have the lines that monitoring scripts look for, and no password
   );
 });
 
-test('a dump replaces a link, and leaves its target alone', async (context) => {
+test('a dump replaces a link, and leaves its target alone', { skip }, async (context) => {
   const { path: dir, remove } = await makeTempDir('dump');
   context.after(remove);
   await writeFile(`${dir}/target`, 'old');
@@ -45,7 +48,9 @@ test('a dump replaces a link, and leaves its target alone', async (context) => {
   assert.deepEqual((await readdir(dir)).sort(), ['dump', 'target']);
 });
 
-test('the pid file of a running keepalived is left alone, and a stale one is taken', async (context) => {
+test('the pid file of a running keepalived is left alone, and a stale one is taken', {
+  skip,
+}, async (context) => {
   const { path: dir, remove } = await makeTempDir('pid');
   context.after(remove);
   const keepalived = spawn('cat', { argv0: 'keepalived' });

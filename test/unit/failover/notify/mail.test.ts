@@ -170,8 +170,8 @@ test('a login is not sent to a server whose certificate is not trusted', async (
   const dir = await makeTempDir('smtp');
   const [key, cert, password] = ['key', 'cert', 'password'].map((name) => `${dir.path}/${name}`);
   try {
-    const line = `req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=mock -keyout ${key} -out ${cert}`;
-    const made = spawnSync('openssl', line.split(' '));
+    const line = 'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=mock -keyout key -out cert';
+    const made = spawnSync('openssl', line.split(' '), { cwd: dir.path });
     if (made.error !== undefined) {
       context.skip('openssl is not installed');
       return;
@@ -198,7 +198,7 @@ test('STARTTLS compares the certificate with the address of the server', async (
   for (const name of ['IP:127.0.0.1', 'DNS:localhost']) {
     const line =
       'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -keyout key -out cert ' +
-      `-subj /CN=${servers.length} -addext subjectAltName=${name}`;
+      `-pkeyopt ec_param_enc:named_curve -subj /CN=${servers.length} -addext subjectAltName=${name}`;
     if (spawnSync('openssl', line.split(' '), { cwd: dir.path }).error !== undefined) {
       context.skip('openssl is not installed');
       return;

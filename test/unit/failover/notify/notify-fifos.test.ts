@@ -8,7 +8,10 @@ import { NotifyFifos } from '../../../../failover/notify/notify-fifos.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { loadText } from '../../../support/config-files.ts';
 import { EventQueue } from '../../../support/event-queue.ts';
+import { needsLinux } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
+
+const skip = needsLinux('okapi vip');
 
 /** Opens real FIFOs in a folder, for which `DIR` stands in the lines of `global_defs`. */
 async function setUp(context: TestContext, lines: string) {
@@ -34,7 +37,9 @@ async function setUp(context: TestContext, lines: string) {
   return { dir, fifos, log, clock, global: config.global, unit: leaseUnitsOf(config)[0]! };
 }
 
-test('each FIFO gets its lines in the words of keepalived, and is removed at the end', async (t) => {
+test('each FIFO gets its lines in the words of keepalived, and is removed at the end', {
+  skip,
+}, async (t) => {
   const { dir, fifos, global, unit } = await setUp(
     t,
     `notify_fifo DIR/all\n notify_fifo_script DIR/read
@@ -61,7 +66,7 @@ test('each FIFO gets its lines in the words of keepalived, and is removed at the
   assert.deepEqual((await readdir(dir)).sort(), ['all.out', 'lvs.out', 'read']);
 });
 
-test('a dead reader and a reader that never reads block nothing', async (t) => {
+test('a dead reader and a reader that never reads block nothing', { skip }, async (t) => {
   const { fifos, global, log, clock } = await setUp(
     t,
     `notify_fifo DIR/dead\n notify_fifo_script /bin/false
@@ -83,7 +88,7 @@ test('a dead reader and a reader that never reads block nothing', async (t) => {
   assert.deepEqual(log.pending, []);
 });
 
-test('a link or a regular file in the place of a FIFO is left alone', async (t) => {
+test('a link or a regular file in the place of a FIFO is left alone', { skip }, async (t) => {
   const { dir, fifos, global, log } = await setUp(
     t,
     'notify_fifo DIR/link\n lvs_notify_fifo DIR/file',

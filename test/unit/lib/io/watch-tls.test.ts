@@ -8,6 +8,7 @@ import { watchFiles, watchTls } from '../../../../lib/io/watch-tls.ts';
 import { KeyStoreError } from '../../../../lib/tls/key-store-error.ts';
 import type { TlsContext, TlsSettings } from '../../../../lib/tls/tls-settings.ts';
 import { EventQueue } from '../../../support/event-queue.ts';
+import { NEEDS_LINKS } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { readTlsVector } from '../../../vectors/tls/tls-vectors.ts';
 
@@ -72,7 +73,9 @@ test('watchTls reports a file that is written in place', async (t) => {
   assert.match(await nextSubject(), /CN=localhost/);
 });
 
-test('watchTls reports a secret of Kubernetes that is replaced', async (t) => {
+test('watchTls reports a secret of Kubernetes that is replaced', {
+  skip: NEEDS_LINKS,
+}, async (t) => {
   const folder = await makeFolder(t);
   const inFolder = (name: string): string => path.join(folder, name);
   for (const [version, content] of [

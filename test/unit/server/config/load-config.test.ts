@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import { decodeText } from '../../../../lib/decode-text.ts';
 import { ConfigError, type ParsedConfig, parseConfig } from '../../../../server/config/config.ts';
 import { loadConfig } from '../../../../server/config/load-config.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
+import { needsPosix } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const dir = await makeTempDir('load-config');
@@ -157,7 +158,8 @@ async function load(
 
 for (const [index, each] of CASES.entries()) {
   const { name, dataDir = '', dataLogDir = dataDir, warnings = [], error } = each;
-  test(`loadConfig selects the directory when there is ${name}`, async () => {
+  const skip = each.files?.some((it) => it.includes('?')) === true && needsPosix('? in a name');
+  test(`loadConfig selects the directory when there is ${name}`, { skip }, async () => {
     const folder = path.join(dir.path, String(index));
     await mkdir(folder);
     if (error !== undefined) {

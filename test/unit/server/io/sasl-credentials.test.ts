@@ -18,6 +18,7 @@ import {
   keytabEntry,
   makeLogin,
 } from '../../../support/kerberos-tickets.ts';
+import { NEEDS_LINKS } from '../../../support/platform.ts';
 import { Random } from '../../../support/random.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
@@ -47,7 +48,9 @@ async function serve(t: TestContext, directory: string) {
   return { exchanges, lines };
 }
 
-test('the users follow a JAAS file that is rewritten, renamed, or swapped by Kubernetes', async (t) => {
+test('the users follow a JAAS file that is rewritten, renamed, or swapped by Kubernetes', {
+  skip: NEEDS_LINKS,
+}, async (t) => {
   const directory = await directoryOf(t);
   const file = `${directory}/jaas.conf`;
   const jaasOf = (user: string): string => `Server { ${DIGEST_MODULE} user_${user}="secret"; };`;

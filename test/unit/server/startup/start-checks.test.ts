@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import { MS_PER_DAY } from '../../../../lib/tls/deadlines.ts';
 import { type Config, parseConfig, withMyid } from '../../../../server/config/config.ts';
@@ -21,6 +21,7 @@ import {
   keyStoreOf,
   listOf,
 } from '../../../support/pki.ts';
+import { NEEDS_LINKS } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { KnownNetwork, type NetworkFacts } from './known-network.ts';
 
@@ -578,7 +579,8 @@ const CASES = [
   ...CONFIG_FILES,
 ];
 for (const [index, each] of CASES.entries()) {
-  test(`checkStart reports ${each.name}`, async () => {
+  const skip = each.files?.some((it) => it.includes(' -> ')) === true && NEEDS_LINKS;
+  test(`checkStart reports ${each.name}`, { skip }, async () => {
     const { text = STANDALONE, myid, network, machine = {}, isRunning = false, says } = each;
     const folder = path.join(dir.path, String(index));
     await mkdir(folder);

@@ -5,13 +5,16 @@ import { LIST_BYTES } from '../../../../storage/io/list-memory.ts';
 import { LISTS_AHEAD } from '../../../../storage/io/lmdb-messages.ts';
 import { LmdbRecords } from '../../../../storage/io/lmdb-records.ts';
 import { CheckpointTable } from '../../../../storage/ports.ts';
+import { NEEDS_LMDB } from '../../../support/platform.ts';
 import { Random } from '../../../support/random.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const SIZES = [10, 2000, 120_000, 140_000, 500_000, LIST_BYTES - 13, LIST_BYTES + 100];
 
 for (const maxListBytes of [Infinity, 300_000]) {
-  test(`records of any size are read in a few reused lists, with windows of ${maxListBytes} bytes`, async (t) => {
+  test(`records of any size are read in a few reused lists, with windows of ${maxListBytes} bytes`, {
+    skip: NEEDS_LMDB,
+  }, async (t) => {
     const temp = await makeTempDir('large-records');
     const records = new LmdbRecords(temp.path, { maxListBytes });
     t.after(() => records.close().then(temp.remove));

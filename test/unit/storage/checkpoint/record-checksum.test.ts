@@ -10,6 +10,7 @@ import { Database } from '../../../../storage/database.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { CheckpointTable } from '../../../../storage/ports.ts';
 import { encoded } from '../../../support/encode-txn.ts';
+import { NEEDS_LMDB } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { checkpointNow, TREE } from '../checkpoint-fixtures.ts';
 import * as make from '../tree-txns.ts';
@@ -35,7 +36,9 @@ test('isListIntact returns false when any byte of a list is wrong or the list is
   }
 });
 
-test('a load reports the damaged record when the data of a node has changed on the disk', async () => {
+test('a load reports the damaged record when the data of a node has changed on the disk', {
+  skip: NEEDS_LMDB,
+}, async () => {
   const temp = await makeTempDir('checkpoint');
   const database = new Database(TREE);
   // The records need more than one list, and the damage is not in the first one.

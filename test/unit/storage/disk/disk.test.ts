@@ -6,6 +6,7 @@ import { DirectoryLock } from '../../../../storage/io/directory-lock.ts';
 import { FileDisk, type SyncMethod } from '../../../../storage/io/file-disk.ts';
 import type { Done, WritableFile } from '../../../../storage/ports.ts';
 import { SimDisk } from '../../../sim/disk.ts';
+import { NEEDS_LINKS } from '../../../support/platform.ts';
 import { Random } from '../../../support/random.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { type DiskUnderTest, describeDisk } from '../disk-conformance.ts';
@@ -74,7 +75,9 @@ test('the simulated disk is full when the written bytes, without holes, reach it
   equal(create('c'), undefined);
 });
 
-test('listDirectory returns the kind of the target for a link', async (t) => {
+test('listDirectory returns the kind of the target for a link', {
+  skip: NEEDS_LINKS,
+}, async (t) => {
   const temp = await makeTempDir('disk');
   t.after(() => temp.remove());
   const at = (name: string): string => path.join(temp.path, name);

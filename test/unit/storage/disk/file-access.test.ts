@@ -6,12 +6,17 @@ import { closeFile, createFile } from '../../../../storage/disk/disk-promises.ts
 import { replaceFile } from '../../../../storage/disk/replace-file.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { keepBeginning } from '../../../../storage/log/truncate-log.ts';
+import { needsPosix } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
+
+const skip = needsPosix('file modes');
 
 process.umask(0o022);
 const modeOf = async (file: string): Promise<number> => (await stat(file)).mode & 0o777;
 
-test('a copy, a replacement, a shortened log and the next log file have the mode of the original', async (t) => {
+test('a copy, a replacement, a shortened log and the next log file have the mode of the original', {
+  skip,
+}, async (t) => {
   const dir = await makeTempDir('access');
   t.after(() => dir.remove());
   const disk = new FileDisk();
@@ -29,7 +34,9 @@ test('a copy, a replacement, a shortened log and the next log file have the mode
   }
 });
 
-test('new files with data are private on a private disk, and a new log is closed to others', async (t) => {
+test('new files with data are private on a private disk, and a new log is closed to others', {
+  skip,
+}, async (t) => {
   const { path, remove } = await makeTempDir('access');
   t.after(remove);
   const disk = new FileDisk({ isPrivate: true });

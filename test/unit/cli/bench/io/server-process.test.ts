@@ -3,8 +3,10 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { after, test } from 'node:test';
 import { findServerProcess } from '../../../../../cli/bench/io/server-process.ts';
+import { needsLinux } from '../../../../support/platform.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 
+const skip = needsLinux('/proc');
 const temp = await makeTempDir('proc');
 after(() => temp.remove());
 const proc = temp.path;
@@ -23,11 +25,13 @@ function listen(pid: number, hex: string, port: number, command: string | null):
 }
 
 const APACHE = 'java -cp x org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg';
-listen(10, '7f000001', 2181, 'node /opt/dist/cli/main.js server zoo.cfg');
-listen(11, '00000000000000000000ffff7f000002', 2181, APACHE);
-listen(12, '0'.repeat(32), 2181, 'node /usr/bin/okapi start-foreground');
-listen(13, '00000000', 2182, 'ssh -L 2182:zk:2181 server');
-listen(14, '00000000', 2183, null);
+if (skip === false) {
+  listen(10, '7f000001', 2181, 'node /opt/dist/cli/main.js server zoo.cfg');
+  listen(11, '00000000000000000000ffff7f000002', 2181, APACHE);
+  listen(12, '0'.repeat(32), 2181, 'node /usr/bin/okapi start-foreground');
+  listen(13, '00000000', 2182, 'ssh -L 2182:zk:2181 server');
+  listen(14, '00000000', 2183, null);
+}
 
 for (const [what, host, port, named, pid, why] of [
   ['finds Okapi', '127.0.0.1', 2181, null, 10, null],
@@ -40,7 +44,7 @@ for (const [what, host, port, named, pid, why] of [
   ['has a reason if the server is remote', '203.0.113.77', 2181, null, null, /not on this machine/],
   ['has a reason if the named process is another', '127.0.0.1', 2181, 11, 11, /process 11 is not/],
 ] as const) {
-  test(`findServerProcess ${what}`, () => {
+  test(`findServerProcess ${what}`, { skip }, () => {
     const found = findServerProcess({ host, port }, named, proc);
     assert.equal(found.pid, pid);
     if (why === null) assert.equal(found.whyNoThreads, null);

@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Lock, ReadWriteLock } from '../../../../../client/recipes/index.ts';
 import { startCli } from '../../../../support/in-process-cli.ts';
+import { needsPosix } from '../../../../support/platform.ts';
 
-test('a conflict and an invalid line have their exit code, and leave no znode', async (t) => {
+test('a conflict and an invalid line have their exit code, and leave no znode', {
+  skip: needsPosix('okapi lock'),
+}, async (t) => {
   const { okapi, client } = await startCli(t);
   const held = await new ReadWriteLock(client, '/codes/read').read.acquire();
   for (const [args, code, message] of [

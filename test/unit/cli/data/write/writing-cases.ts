@@ -24,6 +24,7 @@ import {
   withServer,
 } from '../../../../support/in-process-cli.ts';
 import { InProcessPort } from '../../../../support/in-process-port.ts';
+import { IS_WINDOWS } from '../../../../support/platform.ts';
 import { Random } from '../../../../support/random.ts';
 import { TcpProxy } from '../../../../support/tcp-proxy.ts';
 import { makeTempDir, type TempDir } from '../../../../support/temp-dir.ts';
@@ -590,12 +591,21 @@ export function writingCases(kind: CaseServer): void {
       const editor = (command: string) => ({
         environmentVariable: (name: string) => (name === 'EDITOR' ? command : undefined),
       });
-      const append = editor(`printf '%s\\n' " x" >>`);
+      const append = editor(
+        `"${process.execPath}" -e "fs.appendFileSync(process.argv[1], ' x\\n')"`,
+      );
       await client.create('/e', Buffer.from('\xff\r\na', 'latin1'));
       await succeed(['edit', '/e'], append);
       assert.equal(await textOf('/e'), '\xff\r\na x');
-      assert.equal((await succeed(['edit', '/e'], editor('true'))).out, '/e is unchanged');
-      await fail(['edit', '/e'], /exit code 1/, editor('false'));
+      assert.equal(
+        (await succeed(['edit', '/e'], editor(`"${process.execPath}" -e 0`))).out,
+        '/e is unchanged',
+      );
+      await fail(
+        ['edit', '/e'],
+        /exit code 1/,
+        editor(`"${process.execPath}" -e process.exitCode=1`),
+      );
       await client.setData('/e', gzipSync('packed'));
       await succeed(['edit', '/e'], append);
       assert.equal(String(gunzipSync((await client.getData('/e')).data!)), 'packed x');
@@ -615,7 +625,7 @@ export function writingCases(kind: CaseServer): void {
         });
         const file = /your text is in (.*)/.exec(err)![1]!;
         assert.equal(await readFile(file, 'utf8'), 'mine x');
-        assert.equal((await stat(dirname(file))).mode & 0o077, 0);
+        if (!IS_WINDOWS) assert.equal((await stat(dirname(file))).mode & 0o077, 0);
         assert.equal(await textOf('/e'), 'theirs');
         await rm(dirname(file), { recursive: true });
       }

@@ -22,6 +22,7 @@ import {
   sharedSettingsOf,
 } from '../../../../../server/config/shared-settings.ts';
 import { fingerprintOf } from '../../../../support/fingerprint.ts';
+import { needsPosix } from '../../../../support/platform.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 
 const CONFIG = QuorumConfig.parse(
@@ -148,7 +149,9 @@ test('on the host of a member, the new server gets a directory that no member ha
   assert.deepEqual([dataDir, fileName], ['/data/okapi-4-new', 'okapi-4.cfg']);
 });
 
-test('the pasted script writes into a directory with any name, and replaces nothing', async (t) => {
+test('the pasted script writes into a directory with any name, and replaces nothing', {
+  skip: needsPosix('sh'),
+}, async (t) => {
   const temp = await makeTempDir('script');
   t.after(() => temp.remove());
   for (const [at, existing] of [null, 'zoo.cfg', 'myid', 'version-2'].entries()) {

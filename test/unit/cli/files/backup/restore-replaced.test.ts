@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import { SystemClock } from '../../../../../server/io/system-clock.ts';
 import { Database } from '../../../../../storage/database.ts';
@@ -10,6 +10,7 @@ import { FileDisk } from '../../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../../../../storage/io/snapshot-gzip.ts';
 import { replaceHistory } from '../../../../../storage/recovery/replace-history.ts';
+import { NEEDS_LMDB } from '../../../../support/platform.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../../support/tool-run.ts';
 import { TREE } from '../../../storage/checkpoint-fixtures.ts';
@@ -48,7 +49,9 @@ async function isRestored(folder: string, original: string, target: string): Pro
   assert.equal(compared.exitCode, 0, compared.out.join('\n'));
 }
 
-test('okapi restore reads replaced files whose checkpoint is newer than all snapshots', async () => {
+test('okapi restore reads replaced files whose checkpoint is newer than all snapshots', {
+  skip: NEEDS_LMDB,
+}, async () => {
   const [original, data] = [at('original'), at('data')];
   await apacheData(original);
   await start(original, { withCheckpoint: true });

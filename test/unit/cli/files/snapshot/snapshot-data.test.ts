@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { cp, mkdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import { FileDisk } from '../../../../../storage/io/file-disk.ts';
 import { fingerprintOf } from '../../../../support/fingerprint.ts';

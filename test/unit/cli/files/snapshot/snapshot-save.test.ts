@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
@@ -39,7 +40,7 @@ test('okapi snapshot save writes a folder that okapi restore accepts', async () 
   ] as const) {
     const { out, files } = await save(`of-${name}`, sending(bytes));
     assert.match(out.join('\n'), /zxid 0x45 .* 31 znodes.*\nverified: checksums and digest$/);
-    assert.deepEqual(files, ['version-2', `version-2/${name}`]);
+    assert.deepEqual(files, ['version-2', join('version-2', name)]);
     const restored = await runOkapiTool([
       'restore',
       `${dir.path}/of-${name}`,

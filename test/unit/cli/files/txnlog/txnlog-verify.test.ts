@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { cp, mkdir, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import type { Int64 } from 'jute-ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';

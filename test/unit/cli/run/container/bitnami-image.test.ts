@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseJaasFile } from '../../../../../lib/jaas-file.ts';
+import { needsPosix } from '../../../../support/platform.ts';
 import { linesWith, planOf as planIn, type Texts } from './planned-container.ts';
+
+const skip = needsPosix('container images');
 
 /**
  * The settings of the file that bitnami/zookeeper:3.9 writes with ALLOW_ANONYMOUS_LOGIN=yes, except
@@ -32,7 +35,9 @@ function planOf(variables: Texts) {
   return planIn({ ALLOW_ANONYMOUS_LOGIN: 'yes', ...variables }, ['bitnami/']);
 }
 
-test('each variable of Bitnami’s image has the effect on zoo.cfg that it has there', async () => {
+test('each variable of Bitnami’s image has the effect on zoo.cfg that it has there', {
+  skip,
+}, async () => {
   const cases: readonly [variables: Texts, ...lines: string[]][] = [
     [{}],
     [{ ZOO_SERVER_ID: '3' }],
@@ -111,7 +116,7 @@ test('each variable of Bitnami’s image has the effect on zoo.cfg that it has t
   }
 });
 
-test('the JAAS file has the users of the variables', async () => {
+test('the JAAS file has the users of the variables', { skip }, async () => {
   const { jaas, rootOwners } = await planOf({
     ...{ ZOO_ENABLE_AUTH: 'yes', ZOO_SERVER_USERS: 'a,b', ZOO_SERVER_PASSWORDS: 'x"\\y;//z' },
     ...{ ZOO_ENABLE_QUORUM_AUTH: 'yes', ZOO_QUORUM_SERVER_USERS: 'zk' },
@@ -131,14 +136,16 @@ test('the JAAS file has the users of the variables', async () => {
   assert.equal((await planOf({})).jaas, null);
 });
 
-test('data and number of a server are where Bitnami’s image has them', async () => {
+test('data and number of a server are where Bitnami’s image has them', { skip }, async () => {
   const plan = await planOf({ ZOO_SERVER_ID: '3', ZOO_DATA_LOG_DIR: '%/datalog' });
   assert.equal(plan.configFile, '/opt/bitnami/zookeeper/conf/zoo.cfg');
   assert.deepEqual(plan.dataDirs, ['/bitnami/zookeeper/data', '/datalog']);
   assert.equal(plan.newId, '3');
 });
 
-test('a variable that would protect a server is an error that names it while that is impossible', async () => {
+test('a variable that would protect a server is an error that names it while that is impossible', {
+  skip,
+}, async () => {
   const secret = 'correct horse';
   const cases: readonly [variables: Texts, message: RegExp][] = [
     [{ ZOO_ENABLE_AUTH: 'yes' }, /^ZOO_ENABLE_AUTH=yes: .* ZOO_SERVER_USERS is missing; set it/],
@@ -159,7 +166,7 @@ test('a variable that would protect a server is an error that names it while tha
   }
 });
 
-test('an invalid list of servers is reported with the correct form', async () => {
+test('an invalid list of servers is reported with the correct form', { skip }, async () => {
   const cases: readonly [servers: string, message: RegExp][] = [
     ['zk1 zk2', /^ZOO_SERVERS: zk1 is not accepted; write it as zk1:2888:3888$/],
     ['zk1:2888:3888::1,zk2:2888:3888', /^ZOO_SERVERS: zk2:2888:3888 is not accepted; .*::1$/],

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { needsPosix } from '../../../../support/platform.ts';
 import { planOf } from './planned-container.ts';
+
+const skip = needsPosix('container images');
 
 const VOLUMES = ['var/lib/zookeeper/data/', 'var/lib/zookeeper/log/'];
 const MEMBER = {
@@ -9,7 +12,9 @@ const MEMBER = {
   ZOOKEEPER_SERVERS: 'a:2888:3888;0.0.0.0:2888:3888; c:2888:3888:observer\n',
 };
 
-test('the variables of Confluent’s image describe a member, with its groups and flags', async () => {
+test('the variables of Confluent’s image describe a member, with its groups and flags', {
+  skip,
+}, async () => {
   const more = {
     ZOOKEEPER_GROUPS: '1:2',
     ZOOKEEPER_WEIGHTS: '1;2',
@@ -39,7 +44,9 @@ test('the variables of Confluent’s image describe a member, with its groups an
   assert.equal(plan.systemProperties.get('zookeeper.enforce.auth.enabled'), 'true');
 });
 
-test('a member does not start with a guessed number, or with the volume of another server', async () => {
+test('a member does not start with a guessed number, or with the volume of another server', {
+  skip,
+}, async () => {
   await assert.rejects(planOf({ ...MEMBER, ZOOKEEPER_SERVER_ID: '' }, VOLUMES), {
     message: /^ZOOKEEPER_SERVER_ID is not set/,
   });
@@ -48,12 +55,12 @@ test('a member does not start with a guessed number, or with the volume of anoth
   });
 });
 
-test('a changed template of the image prevents the start', async () => {
+test('a changed template of the image prevents the start', { skip }, async () => {
   const template = 'etc/confluent/docker/zookeeper.properties.template';
   await assert.rejects(planOf(MEMBER, [template]), { message: /template has no effect/ });
 });
 
-test('servers that are not separated by semicolons prevent the start', async () => {
+test('servers that are not separated by semicolons prevent the start', { skip }, async () => {
   for (const separator of [',', ' ']) {
     const ZOOKEEPER_SERVERS = `a:2888:3888${separator}b:2888:3888`;
     await assert.rejects(

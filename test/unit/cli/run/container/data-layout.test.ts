@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { needsPosix } from '../../../../support/platform.ts';
 import { planOf, type Texts } from './planned-container.ts';
+
+const skip = needsPosix('container images');
 
 const snapshots = (directory: string): string => `${directory}/version-2/snapshot.0`;
 const logs = (directory: string): string => `${directory}/version-2/log.1`;
@@ -16,7 +19,9 @@ const ENVIRONMENTS: readonly Texts[] = [
   { ZOOKEEPER_SERVERS: 'a:1:2;b:1:2', ZOOKEEPER_SERVER_ID: '1' },
 ];
 
-test('existing data decides the directories, whatever the variables and the empty volumes are', async () => {
+test('existing data decides the directories, whatever the variables and the empty volumes are', {
+  skip,
+}, async () => {
   const layouts = [
     ['/data', '/datalog'],
     ['/data'],
@@ -43,7 +48,9 @@ test('existing data decides the directories, whatever the variables and the empt
   }
 });
 
-test('a server never starts past snapshots or logs in a directory of an image', async () => {
+test('a server never starts past snapshots or logs in a directory of an image', {
+  skip,
+}, async () => {
   const places = ['/data', '/datalog', BITNAMI, DATA, LOG];
   for (const variables of ENVIRONMENTS.slice(0, 2)) {
     for (const first of places) {
@@ -68,7 +75,9 @@ test('a server never starts past snapshots or logs in a directory of an image', 
   }
 });
 
-test('data outside of the directories that a variable or a file names prevents the start', async () => {
+test('data outside of the directories that a variable or a file names prevents the start', {
+  skip,
+}, async () => {
   const official = [snapshots('/data'), logs('/datalog')];
   const cases: readonly [Texts, files: readonly string[], message: RegExp][] = [
     [
@@ -88,12 +97,12 @@ test('data outside of the directories that a variable or a file names prevents t
   }
 });
 
-test('one volume that is mounted twice is one directory', async () => {
+test('one volume that is mounted twice is one directory', { skip }, async () => {
   const files = [snapshots('/data'), logs('/data'), 'datalog -> data', `${DATA} -> %/data`];
   assert.deepEqual((await planOf({}, files)).dataDirs, ['/data']);
 });
 
-test('a new server has its data on the volumes of its container', async () => {
+test('a new server has its data on the volumes of its container', { skip }, async () => {
   const confluent = { ZOOKEEPER_CLIENT_PORT: '2181' };
   const cases: readonly [Texts, volumes: readonly string[], dataDirs: readonly string[]][] = [
     [{}, [], ['/data', '/datalog']],
@@ -112,7 +121,9 @@ test('a new server has its data on the volumes of its container', async () => {
   }
 });
 
-test('nothing is created in a volume whose directories a mounted zoo.cfg names', async () => {
+test('nothing is created in a volume whose directories a mounted zoo.cfg names', {
+  skip,
+}, async () => {
   const files = [
     'conf/zoo.cfg: dataDir=%/var/lib/zookeeper/zk',
     snapshots('/var/lib/zookeeper/zk'),

@@ -5,7 +5,10 @@ import { imageOf, readVariables } from '../../../../../cli/run/container/image-v
 import type { ImageKind } from '../../../../../cli/run/container/variable-table.ts';
 import { ZooCfg } from '../../../../../cli/run/container/zoo-cfg.ts';
 import { parseProperties } from '../../../../../server/config/properties.ts';
+import { needsPosix } from '../../../../support/platform.ts';
 import { planOf, type Texts } from './planned-container.ts';
+
+const skip = needsPosix('container images');
 
 const FILES: Readonly<Record<string, string>> = {
   '/run/secrets/id': '3\r\n',
@@ -127,7 +130,9 @@ test('the heap is a quarter of the memory, or what the variables for the JVM say
   }
 });
 
-test('variables as blocks with comments and CRLF mean the same as on one line', async () => {
+test('variables as blocks with comments and CRLF mean the same as on one line', {
+  skip,
+}, async () => {
   const containers: readonly Texts[] = [
     {
       ZOO_MY_ID: '2',
@@ -161,7 +166,7 @@ test('variables as blocks with comments and CRLF mean the same as on one line', 
   }
 });
 
-test('no comment hides a pair that the official image applies', async () => {
+test('no comment hides a pair that the official image applies', { skip }, async () => {
   for (const [variables, message] of [
     [
       { ZOO_CFG_EXTRA: '# folded by YAML sslQuorum=true\n' },

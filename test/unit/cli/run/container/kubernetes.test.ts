@@ -3,8 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { test } from 'node:test';
+import { needsPosix } from '../../../../support/platform.ts';
 import { inRepository } from '../../../../support/repository.ts';
 import { planOf } from './planned-container.ts';
+
+const skip = needsPosix('container images');
 
 // Not imported: the build needs no package that only this test uses.
 const { parse, parseAllDocuments } = createRequire(import.meta.url)('yaml');
@@ -27,7 +30,7 @@ async function readManifest() {
   return { documents, named };
 }
 
-test('the manifest describes members that find each other', async () => {
+test('the manifest describes members that find each other', { skip }, async () => {
   const { documents, named } = await readManifest();
   const set = named('StatefulSet').spec;
   const { containers, volumes } = set.template.spec;
@@ -63,7 +66,9 @@ test('the manifest describes members that find each other', async () => {
   }
 });
 
-test('a pod does not start without its server line, or with the number of another pod', async () => {
+test('a pod does not start without its server line, or with the number of another pod', {
+  skip,
+}, async () => {
   const lines = (count: number) => ({
     ZOO_SERVERS: Array.from(
       { length: count },

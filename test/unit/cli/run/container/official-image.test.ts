@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { needsPosix } from '../../../../support/platform.ts';
 import { linesWith, planOf } from './planned-container.ts';
+
+const skip = needsPosix('container images');
 
 /**
  * The file that the image zookeeper:3.9 writes without variables, except for purgeInterval, which
@@ -23,7 +26,9 @@ server.1=localhost:2888:3888;2181
 const THREE_SERVERS =
   'server.1=zoo1:2888:3888;2181 server.2=zoo2:2888:3888;2181 server.3=zoo3:2888:3888;2181';
 
-test('each variable of the official image has the effect on zoo.cfg that it has there', async () => {
+test('each variable of the official image has the effect on zoo.cfg that it has there', {
+  skip,
+}, async () => {
   const cases: readonly [variable: string, value: string, ...lines: string[]][] = [
     ['ZOO_MY_ID', '1'],
     ['ZOO_TICK_TIME', '3000', 'tickTime=3000'],
@@ -60,13 +65,15 @@ test('each variable of the official image has the effect on zoo.cfg that it has 
   }
 });
 
-test('ZOO_ADMINSERVER_ENABLED=client-port neither opens port 8080 nor removes its commands', async () => {
+test('ZOO_ADMINSERVER_ENABLED=client-port neither opens port 8080 nor removes its commands', {
+  skip,
+}, async () => {
   const { lines, warnings } = await planOf({ ZOO_ADMINSERVER_ENABLED: 'client-port' });
   assert.doesNotMatch(lines.join(), /admin/);
   assert.deepEqual(warnings, []);
 });
 
-test('the variables name the files of the container', async () => {
+test('the variables name the files of the container', { skip }, async () => {
   const { configFile, dataDirs } = await planOf({
     ZOO_CONF_DIR: '%/etc/zk',
     ZOO_DATA_DIR: '%/srv',
@@ -75,7 +82,9 @@ test('the variables name the files of the container', async () => {
   assert.deepEqual(dataDirs, ['/srv', '/datalog']);
 });
 
-test('a server has the number of ZOO_MY_ID, otherwise of the server line with its host name', async () => {
+test('a server has the number of ZOO_MY_ID, otherwise of the server line with its host name', {
+  skip,
+}, async () => {
   const hosts = 'server.1=zk-0.zk:2888:3888;2181 server.2=zk-1.zk:2888:3888;2181';
   assert.equal((await planOf({ ZOO_MY_ID: '1', ZOO_SERVERS: hosts }, [], 'zk-1')).newId, '1');
   assert.equal((await planOf({ ZOO_SERVERS: hosts }, [], 'zk-1')).newId, '2');
@@ -83,7 +92,7 @@ test('a server has the number of ZOO_MY_ID, otherwise of the server line with it
   assert.equal((await planOf({})).newId, '1');
 });
 
-test('an invalid value is reported with its variable and a remedy', async () => {
+test('an invalid value is reported with its variable and a remedy', { skip }, async () => {
   const cases: readonly [variable: string, value: string, message: RegExp][] = [
     ['ZOO_TICK_TIME', '2s', /^ZOO_TICK_TIME: tickTime=2s is not accepted; write a whole/],
     [
@@ -109,7 +118,7 @@ test('an invalid value is reported with its variable and a remedy', async () => 
   });
 });
 
-test('JVMFLAGS sets the keys that Apache ZooKeeper reads from -D', async () => {
+test('JVMFLAGS sets the keys that Apache ZooKeeper reads from -D', { skip }, async () => {
   const flags = '-Xmx2g  -Djute.maxbuffer=4194304 -Dzookeeper.snapCount=9 -Dfile.encoding=UTF-8';
   assert.deepEqual(
     [...(await planOf({ JVMFLAGS: flags })).systemProperties],
@@ -120,13 +129,13 @@ test('JVMFLAGS sets the keys that Apache ZooKeeper reads from -D', async () => {
   );
 });
 
-test('the variables of the image of release 3.4 describe a member', async () => {
+test('the variables of the image of release 3.4 describe a member', { skip }, async () => {
   const servers = 'server.1=zoo1:2888:3888 server.2=zoo2:2888:3888';
   const plan = await planOf({ ZOO_MY_ID: '2', ZOO_PORT: '2182', ZOO_SERVERS: servers });
   assert.deepEqual(plan.lines, linesWith(DEFAULT_FILE, ['clientPort=2182', ...servers.split(' ')]));
 });
 
-test('quotes around ZOO_SERVERS are named as the mistake', async () => {
+test('quotes around ZOO_SERVERS are named as the mistake', { skip }, async () => {
   for (const lines of ['server.1=a:2888:3888;2181', 'server.1=a:1:2;2181 server.2=b:1:2;2181']) {
     await assert.rejects(planOf({ ZOO_SERVERS: `"${lines}"` }), {
       message: /^ZOO_SERVERS is not accepted: quotes are a part of the value/,

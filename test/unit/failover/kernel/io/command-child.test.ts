@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { CommandChild } from '../../../../../failover/kernel/io/command-child.ts';
+import { needsLinux } from '../../../../support/platform.ts';
+
+const skip = needsLinux('okapi vip');
 
 /** A shell stands for `nft -i`: it also executes the lines of its standard input. */
 function openShell(t: TestContext) {
@@ -12,13 +15,13 @@ function openShell(t: TestContext) {
   };
 }
 
-test('CommandChild returns what each line prints, with errors, in order', async (t) => {
+test('CommandChild returns what each line prints, with errors, in order', { skip }, async (t) => {
   const { run } = openShell(t);
   const replies = await Promise.all([run('echo a; echo b'), run(':'), run('echo c >&2')]);
   assert.deepEqual(replies, ['a\nb\n', '', 'c\n']);
 });
 
-test('CommandChild starts the program again after its end', async (t) => {
+test('CommandChild starts the program again after its end', { skip }, async (t) => {
   const { child, run } = openShell(t);
   assert.deepEqual(await Promise.all([run('exit'), run('echo a')]), [null, null]);
   assert.equal(await run('echo b'), 'b\n');
@@ -26,7 +29,7 @@ test('CommandChild starts the program again after its end', async (t) => {
   assert.equal(await run('echo c'), null);
 });
 
-test('CommandChild replaces a program that has read many lines', async (t) => {
+test('CommandChild replaces a program that has read many lines', { skip }, async (t) => {
   const { run } = openShell(t);
   const first = await run('echo $$');
   await Promise.all(Array.from({ length: 5000 }, () => run(':')));

@@ -6,6 +6,7 @@ import {
   certainValueOf,
   ShellVariables,
 } from '../../../../../server/config/flags/shell-variables.ts';
+import { needsPosix } from '../../../../support/platform.ts';
 import { Random } from '../../../../support/random.ts';
 
 const INHERITED: Readonly<Record<string, string>> = { HOME: '/home/zk', EMPTY: '' };
@@ -49,7 +50,7 @@ test('a value is certain unless it depends on a condition, a command or an unkno
   for (const [script, value] of cases) assert.equal(valueOfX(script), value, script.slice(0, 80));
 });
 
-test('a certain value is the one that a shell computes', () => {
+test('a certain value is the one that a shell computes', { skip: needsPosix('bash') }, () => {
   const parts = [
     'a',
     '/',

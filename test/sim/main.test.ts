@@ -18,11 +18,7 @@ const RUNS = [
   ['socket threads', ['--filter', 'threads'], 10],
 ] as const;
 
-/** With this variable, each simulation gets that number of seeds. */
-const { OKAPI_SIM_SEEDS } = process.env;
-
-for (const [name, options, usualSeeds] of RUNS) {
-  const seeds = Number(OKAPI_SIM_SEEDS ?? usualSeeds);
+for (const [name, options, seeds] of RUNS) {
   test(`${seeds} seeds of the simulation of ${name} violate nothing`, async () => {
     const args = [MAIN, ...options, '--seeds', String(seeds)];
     const { stdout } = await promisify(execFile)(process.execPath, args);

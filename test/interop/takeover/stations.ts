@@ -32,7 +32,7 @@ const PROPERTIES = {
   'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
   'znode.container.checkIntervalMs': '3600000',
   // In KiB. The tests copy many log files, including preallocated zeros. Apache's server damages
-  // its log with a longer txn; the longest here is the end of a session, with about 25 kB.
+  // its log with a longer txn; the longest here is the end of a session.
   'zookeeper.preAllocSize': '512',
 } as const;
 

@@ -16,8 +16,8 @@ import { OkapiClient } from '../../client/okapi-client.ts';
 import { ServiceRegistry, TreeCache, type TreeEvent } from '../../client/recipes/index.ts';
 import { CacheReplay, describeNode } from '../support/cache-replay.ts';
 import { EventQueue } from '../support/event-queue.ts';
+import { usualOrFull } from '../support/full-run.ts';
 import { Random } from '../support/random.ts';
-import { seedCount } from '../support/seed-count.ts';
 import { SERVERS } from '../support/servers.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 import type { TestServer } from '../support/test-server.ts';
@@ -282,7 +282,7 @@ for (const kind of SERVERS.slice(0, 2)) {
       assert.equal(second.size, 2);
     });
 
-    for (let seed = 1; seed <= seedCount(2, 20); seed++) {
+    for (let seed = 1; seed <= usualOrFull(2, 20); seed++) {
       test(`cache and replayed events equal the tree after faults, seed ${seed}`, async (t) => {
         const random = new Random(seed);
         const root = `/model-${seed}`;

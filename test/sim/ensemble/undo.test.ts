@@ -15,7 +15,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../protocol/permission.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
 import type { PastNode } from '../../../storage/timeline/timeline-types.ts';
 import { PastReader } from '../../../znodes/past/past-reader.ts';
-import { seedCount } from '../../support/seed-count.ts';
+import { usualOrFull } from '../../support/full-run.ts';
 import { contextOf, KeptOutput, parseOkapi } from '../../support/tool-run.ts';
 import type { ModelState } from '../../unit/storage/timeline/past-model.ts';
 import { hostName } from './sim-member.ts';
@@ -97,7 +97,7 @@ test('the plain repetition of an interrupted undo restores the rest of a delete'
 });
 
 async function forEachSeed(play: (run: UndoRun) => Promise<void>): Promise<void> {
-  for (let seed = 1; seed <= seedCount(3, 12); seed++) {
+  for (let seed = 1; seed <= usualOrFull(3, 12); seed++) {
     const run = new UndoRun(await TimelineRun.start(seed));
     await play(run).catch((cause) => Promise.reject(new Error(`seed ${seed}`, { cause })));
   }

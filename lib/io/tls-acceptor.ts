@@ -1,9 +1,11 @@
-import type { X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createSecureContext, createServer, type Server, type TLSSocket } from 'node:tls';
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../connection-quota.ts';
+import { toPem } from '../tls/pem.ts';
 import { SINGLE_HANDSHAKE } from '../tls/single-handshake.ts';
 import type { TlsContext } from '../tls/tls-settings.ts';
+import { MAY_USE_INTERNALS } from './node-internals.ts';
 import { notTrusted, PeerVerifier } from './peer-verifier.ts';
 
 /** How connections to a port are secured. All values can be passed to another thread. */
@@ -51,6 +53,9 @@ export const HANDSHAKE_QUOTA: ConnectionQuotaLimits = { perAddress: 100, total: 
 
 /** First byte of a TLS connection: the record type of a handshake. */
 const HANDSHAKE_RECORD = 0x16;
+
+/** What `openssl x509 -addtrust clientAuth` appends to a certificate, in DER. */
+const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex');
 
 /** Key under which a socket retains the certificate that was verified. */
 const VERIFIED = Symbol('verified certificate');
@@ -225,19 +230,33 @@ export class TlsAcceptor {
 
 /** Lets a server secure new connections with a context. */
 export function useContext(server: Server, context: TlsContext): void {
-  server.setSecureContext(context);
-  // A patch of Node.js, for correctness: `setSecureContext` ignores
-  // `allowPartialTrustChain`. It is not in server/io/tuning/, because election/ needs it too. The
-  // test of renegotiation in tls-acceptor.test.ts fails if Node.js ignores `_sharedCreds`.
-  const secureContext = createSecureContext({
+  const options = {
     ...context,
     // Suites with DHE need this.
     dhparam: 'auto',
     honorCipherOrder: true,
     secureOptions: SINGLE_HANDSHAKE,
     sessionIdContext: 'okapi',
-  });
-  Object.assign(server, { _sharedCreds: secureContext });
+  };
+  // `setSecureContext` ignores `allowPartialTrustChain`.
+  if (MAY_USE_INTERNALS) {
+    server.setSecureContext(context);
+    // This patch is not in server/io/tuning/, because election/ needs it too. The test of
+    // renegotiation in tls-acceptor.test.ts fails if Node.js ignores it.
+    Object.assign(server, { _sharedCreds: createSecureContext(options) });
+  } else {
+    const ca =
+      context.allowPartialTrustChain === true ? context.ca?.map(toTrustAnchor) : context.ca;
+    server.setSecureContext({ ...options, ca });
+  }
+}
+
+/** Lets the chain of a client end at a certificate in PEM, even if another authority issued it. */
+function toTrustAnchor(pem: string): string {
+  const certificate = new X509Certificate(pem);
+  if (certificate.checkIssued(certificate)) return pem;
+  const trusted = toPem(Buffer.concat([certificate.raw, TRUSTED_FOR_CLIENTS]));
+  return trusted.replaceAll(' CERTIFICATE-', ' TRUSTED CERTIFICATE-');
 }
 
 /** Returns the certificate that a {@link TlsAcceptor} has verified, in DER, or null. */

@@ -10,6 +10,7 @@ import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { untestedNodeOptions } from '../support/untested-node.ts';
 import { until } from '../support/until.ts';
 
 const TERMINAL = path.resolve(import.meta.dirname, '../../../test/fault/terminal.py');
@@ -156,16 +157,29 @@ test('okapi server continues when the reader of its log has gone', { skip }, asy
   await stop(server);
 });
 
+const skipTerminal =
+  skip || (spawnSync('python3', ['--version']).error === undefined ? false : 'needs Python');
+
 for (const state of ['stopped', 'closed'] as const) {
   test(`okapi server serves and stops when its terminal is ${state}`, {
-    skip:
-      skip || (spawnSync('python3', ['--version']).error === undefined ? false : 'needs Python'),
+    skip: skipTerminal,
   }, async (t) => {
     const server = await start(t, 'ignore', { program: ['python3', TERMINAL, state] });
     await write(server);
     await stop(server);
   });
 }
+
+test('okapi server serves with a stopped terminal on an untested Node.js', {
+  skip: skipTerminal,
+}, async (t) => {
+  const temp = await makeTempDir('untested-node');
+  t.after(temp.remove);
+  const nodeArgs = await untestedNodeOptions(temp.path);
+  // A stop would wait for the terminal, so the server is killed with its parent.
+  const program = ['python3', TERMINAL, 'stopped', 'setpriv', '--pdeathsig', 'KILL'];
+  await write(await start(t, 'ignore', { nodeArgs, program }));
+});
 
 test('okapi server switches its log to debug and back when it receives SIGUSR2', {
   skip,

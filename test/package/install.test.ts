@@ -4,10 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { cp, mkdir, readdir, rename, stat, utimes, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rename, stat, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { TESTED_MAJORS } from '../../lib/io/node-internals.ts';
 import { DEPLOY_COPIES } from '../../scripts/docs/deploy-copies.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
@@ -26,8 +27,19 @@ import {
 import { assertCommonJsRuns, assertExamplesRun, assertPageCompiles } from './user-programs.ts';
 
 /** The first versions of `engines`, the one without `reusePort`, and the newest of later lines. */
-const SUPPORTED = HAS_NODE_PACKAGES ? ['20.19.0', '22.3.0', '23.0.0', '22', '26'] : [];
+const OTHER_VERSIONS = ['20.19.0', '22.3.0', '23.0.0', '22', '26'];
+const SUPPORTED = HAS_NODE_PACKAGES ? OTHER_VERSIONS : [];
 const UNSUPPORTED = HAS_NODE_PACKAGES ? ['21.7.3', '22.2.0'] : [];
+
+/** The tests that fail if a private API of Node.js changes its meaning: a file, and its options. */
+const PATCH_TESTS = [
+  ['unit/server/io/tuning/read-buffer'],
+  ['unit/server/io/tuning/socket-hooks'],
+  ['unit/server/io/sockets/socket-input'],
+  ['unit/server/io/sockets/tcp-transport'],
+  ['unit/lib/io/tls-acceptor', '--test-name-pattern=renegotiation'],
+  ['fault/log-output', '--test-name-pattern=terminal is stopped'],
+] as const;
 
 /** Files that a start may load. Hundreds of modules take several times longer than their bundle. */
 const MOST_FILES = 15;
@@ -56,6 +68,12 @@ export function load(url, context, next) {
 function moduleOf(text: string): string {
   return `data:text/javascript,${encodeURIComponent(text)}`;
 }
+
+test('private APIs are used on exactly the major versions of Node.js that are tested', async () => {
+  const { config } = JSON.parse(await readFile(`${REPOSITORY}/package.json`, 'utf8'));
+  const majors = [...OTHER_VERSIONS, config.node].map((version) => Number.parseInt(version, 10));
+  assert.deepEqual(new Set(TESTED_MAJORS), new Set(majors));
+});
 
 describe('the packed package', () => {
   let temp: TempDir;
@@ -170,8 +188,14 @@ describe('the packed package', () => {
     tryWith(process.execPath, project));
 
   for (const version of SUPPORTED) {
-    test(`runs a server and a client with Node.js ${version}`, async () => {
-      await tryWith(await installNode(version, temp), project);
+    test(`runs a server, a client and the tests of patches with Node.js ${version}`, async () => {
+      const node = await installNode(version, temp);
+      await tryWith(node, project);
+      for (const [file, ...options] of PATCH_TESTS) {
+        const args = ['--test-reporter=tap', ...options, `${REPOSITORY}/dist/test/${file}.test.js`];
+        const { stdout } = await run(node, args, { env: { PATH: process.env['PATH'] } });
+        assert.match(stdout, /^# pass [1-9]/m, file);
+      }
     });
   }
 

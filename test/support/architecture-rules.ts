@@ -131,7 +131,8 @@ const THREAD_HAZARDS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /** Code that relies on internals of Node.js, or replaces its methods. */
-const PATCH = /\b_(handle|writev|sharedCreds|\w+ableState)\b|\.(push|destroy|stackTraceLimit) = /;
+const PATCH =
+  /\b_(handle|writev|sharedCreds|\w+ableState)\b|getOwnPropertySymbols|process\.binding|\.(push|destroy|stackTraceLimit) = /;
 /** Where patches may be: their folder, and a file of a layer that cannot import it. */
 const PATCHING: readonly string[] = ['server/io/tuning/', 'lib/io/tls-acceptor.ts'];
 
@@ -300,7 +301,14 @@ function checkThreads(file: SourceFile, { code }: ScannedSource): readonly strin
 }
 
 function checkPatches(file: SourceFile, { code }: ScannedSource): readonly string[] {
-  if (isTest(file.path) || PATCHING.some((start) => file.path.startsWith(start))) return [];
+  if (isTest(file.path)) return [];
+  if (PATCHING.some((start) => file.path.startsWith(start))) {
+    // Node.js documents `_writev`.
+    const isPrivate = PATCH.test(code.replaceAll('_writev', ''));
+    return isPrivate && !code.includes('MAY_USE_INTERNALS')
+      ? [`${file.path}:1: private APIs of Node.js need a check of MAY_USE_INTERNALS`]
+      : [];
+  }
   const at = code.search(PATCH);
   return at < 0 ? [] : [`${file.path}:${lineOf(code, at)}: patches of Node.js belong in tuning/`];
 }

@@ -26,7 +26,7 @@ export interface LogSink {
  */
 export function sinkFor(fd: number): LogSink {
   const stat = fstatSync(fd);
-  if (isatty(fd)) return new StreamSink(() => openTerminal(fd));
+  if (isatty(fd) && openTerminal !== null) return new StreamSink(openTerminal.bind(null, fd));
   if (!stat.isFIFO() && !stat.isSocket()) return new FileSink(fd);
   return new StreamSink(() => new Socket({ fd, readable: false, writable: true }));
 }

@@ -21,11 +21,14 @@ const FIRST_BYTES = 4;
  *
  * The bytes skip the stream, unless the socket is paused or the stream still has bytes from a
  * pause. The end of the input and a reset by the client wait for the thread's SocketCloser.
+ *
+ * If the socket cannot be hooked, all input comes from the stream, and nothing waits for its turn.
  */
 export class SocketInput implements SocketHooks {
   readonly #socket: Socket;
   readonly #turns: SocketTurns;
   readonly #onData: (chunk: Buffer) => void;
+  readonly #onStreamData: (chunk: Buffer) => void;
   /** Input that waits in the queue; null if there is none. */
   #waiting: Chunk[] | null = null;
   #receivedBytes = 0;
@@ -37,8 +40,8 @@ export class SocketInput implements SocketHooks {
     this.#turns = turns;
     this.#onData = onData;
     turns.garbage.onConnection();
-    hookSocket(socket, this);
-    socket.on('data', onData);
+    this.#onStreamData = hookSocket(socket, this) ? onData : this.#onUnhookedData.bind(this);
+    socket.on('data', this.#onStreamData);
     // What a client has sent before its connection failed still counts. A `close` event follows.
     socket.on('error', this.#passWaiting);
   }
@@ -48,7 +51,7 @@ export class SocketInput implements SocketHooks {
     assert(this.#memory !== 'lent', 'a socket is handed over before it shares memory');
     this.#memory = 'ended';
     const socket = this.#socket;
-    socket.off('data', this.#onData);
+    socket.off('data', this.#onStreamData);
     socket.off('error', this.#passWaiting);
     unhookSocket(socket);
   }
@@ -75,6 +78,11 @@ export class SocketInput implements SocketHooks {
     if (!this.#mayPass()) return this.#keep(Buffer.from(chunk));
     this.#onData(chunk);
     return true;
+  }
+
+  #onUnhookedData(chunk: Buffer): void {
+    this.#turns.garbage.onInput(chunk.length);
+    this.#onData(chunk);
   }
 
   /** Whether a chunk may be passed on at once. */

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { WriteStream } from 'node:tty';
+import { MAY_USE_INTERNALS } from '../../../lib/io/node-internals.ts';
 
 type Handle = { setBlocking?(isBlocking: boolean): void };
 
@@ -8,8 +9,12 @@ type Handle = { setBlocking?(isBlocking: boolean): void };
  *
  * This is for safety, not speed: in blocking mode, a terminal that is stopped with Ctrl+S would
  * stop the server. test/fault/log-output.test.ts fails if Node.js changes the handle.
+ *
+ * Null on an untested version of Node.js.
  */
-export function openTerminal(fd: number): Socket {
+export const openTerminal: ((fd: number) => Socket) | null = MAY_USE_INTERNALS ? open : null;
+
+function open(fd: number): Socket {
   const terminal = new WriteStream(fd);
   (terminal as unknown as { _handle?: Handle })._handle?.setBlocking?.(false);
   return terminal;

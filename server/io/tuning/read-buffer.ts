@@ -1,14 +1,15 @@
 import { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { MAY_USE_INTERNALS } from '../../../lib/io/node-internals.ts';
 
 /** Called with the socket as `this`. Returns what `push` does: whether Node.js may read on. */
 export type OnRead = (this: Socket, length: number, buffer: Buffer) => boolean;
 
 type Handle = { readonly useUserBuffer?: (buffer: Buffer) => void };
 
-/** The keys under which a socket stores the option `onread`; null if it does so in another way. */
-const KEYS = findKeys();
+/** The keys under which a socket stores the option `onread`; null if they are not known. */
+const KEYS = MAY_USE_INTERNALS ? findKeys() : null;
 const { pause, resume, read } = Duplex.prototype;
 
 /**

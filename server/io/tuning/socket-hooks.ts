@@ -1,4 +1,5 @@
 import { Socket } from 'node:net';
+import { MAY_USE_INTERNALS } from '../../../lib/io/node-internals.ts';
 import { overwrite } from '../../../lib/reused-buffers.ts';
 import { type OnRead, readInto } from './read-buffer.ts';
 
@@ -30,14 +31,16 @@ const { push, destroy } = Socket.prototype;
  *   resets delayed another client by 250 to 300 ms. Divided among turns, they delay it by 4 to
  *   52 ms (`npm run bench -- steps --only 'at once'`).
  *
- * If a version of Node.js no longer calls them, the socket emits its usual events, and
- * socket-hooks.test.ts fails.
+ * Returns false on an untested version of Node.js, where the socket emits its usual events instead.
+ * socket-hooks.test.ts fails if a tested one no longer calls these methods.
  */
-export function hookSocket(socket: Socket, hooks: SocketHooks): void {
+export function hookSocket(socket: Socket, hooks: SocketHooks): boolean {
+  if (!MAY_USE_INTERNALS) return false;
   (socket as Hooked)[HOOKS] = hooks;
   // All sockets share these functions, so that V8 finds the same one in each call.
   socket.push = hookedPush;
   socket.destroy = hookedDestroy;
+  return true;
 }
 
 /** Passes further input of a hooked socket to `onLent`, in `buffer`; see {@link readInto}. */
@@ -47,6 +50,7 @@ export function lendInput(socket: Socket, buffer: Buffer): void {
 
 /** Restores the methods that {@link hookSocket} has replaced. Not after {@link lendInput}. */
 export function unhookSocket(socket: Socket): void {
+  if (!MAY_USE_INTERNALS) return;
   socket.push = push;
   socket.destroy = destroy;
 }

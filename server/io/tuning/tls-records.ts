@@ -2,7 +2,8 @@ import type { TLSSocket } from 'node:tls';
 
 /**
  * Gives each write to a socket TLS records of its own. Node.js combines the writes that wait for an
- * earlier one, unless the socket has no `_writev`.
+ * earlier one, unless the socket has no `_writev`. That is documented for all streams, so it
+ * applies to untested versions of Node.js too.
  *
  * This is for kazoo, which waits for the socket to become readable before each frame, and so misses
  * the frames that it has decrypted with an earlier one. With kazoo 2.11, 20 concurrent reads take

@@ -9,6 +9,7 @@ import { SocketInput } from '../../../../../server/io/sockets/socket-input.ts';
 import { createSocketTurns } from '../../../../../server/io/sockets/socket-turns.ts';
 import { SimClock } from '../../../../sim/clock.ts';
 import { Random } from '../../../../support/random.ts';
+import { WITH_INTERNALS } from '../../../../support/untested-node.ts';
 
 const NO_ERRORS = { error: (_fields: object, message: string) => assert.fail(message) };
 
@@ -47,20 +48,28 @@ const WRITES: readonly Buffer[] = Array.from({ length: 300 }, (_, i) =>
   Buffer.alloc(i % 40 === 0 ? 100_000 : 20, String.fromCharCode(97 + (i % 26))),
 );
 
-test('a socket passes its input in order, with and without a pause, mostly without events', async () => {
-  const { text, eventCount } = await receive(WRITES, () => {});
-  assert.equal(text, WRITES.join(''));
-  assert.ok(eventCount > 0, 'a paused socket keeps its input for an event');
-  assert.ok(eventCount < WRITES.length / 2, `${eventCount} events`);
-});
+test(
+  'a socket passes its input in order, with and without a pause, mostly without events',
+  WITH_INTERNALS,
+  async () => {
+    const { text, eventCount } = await receive(WRITES, () => {});
+    assert.equal(text, WRITES.join(''));
+    assert.ok(eventCount > 0, 'a paused socket keeps its input for an event');
+    assert.ok(eventCount < WRITES.length / 2, `${eventCount} events`);
+  },
+);
 
-test('a socket reads into the buffer of its thread, which is overwritten after each read', async () => {
-  const turns = createSocketTurns(NO_ERRORS);
-  turns.readBuffer.fill(0);
-  await receive(WRITES, () => {}, turns);
-  assert.equal(turns.readBuffer[0], RELEASED_BYTE);
-  assert.ok(turns.readBuffer.every((byte) => byte === RELEASED_BYTE || byte === 0));
-});
+test(
+  'a socket reads into the buffer of its thread, which is overwritten after each read',
+  WITH_INTERNALS,
+  async () => {
+    const turns = createSocketTurns(NO_ERRORS);
+    turns.readBuffer.fill(0);
+    await receive(WRITES, () => {}, turns);
+    assert.equal(turns.readBuffer[0], RELEASED_BYTE);
+    assert.ok(turns.readBuffer.every((byte) => byte === RELEASED_BYTE || byte === 0));
+  },
+);
 
 test('a socket passes its input also if Node.js does not call push', async () => {
   // Such a version puts the bytes into the stream in another way.
@@ -71,17 +80,21 @@ test('a socket passes its input also if Node.js does not call push', async () =>
   assert.equal(text, WRITES.join(''));
 });
 
-test('a socket passes its input in order when parts of it wait for several turns', async () => {
-  for (let seed = 1; seed <= 20; seed++) {
-    const random = new Random(seed);
-    const add = (run: () => void) => setImmediate(() => (random.chance(30) ? run() : add(run)));
-    const inputs = { admit: () => random.chance(50), add } as unknown as InputQueue;
-    const { text } = await receive(WRITES, () => {}, { ...createSocketTurns(NO_ERRORS), inputs });
-    assert.ok(text === WRITES.join(''), `seed ${seed}`);
-  }
-});
+test(
+  'a socket passes its input in order when parts of it wait for several turns',
+  WITH_INTERNALS,
+  async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const random = new Random(seed);
+      const add = (run: () => void) => setImmediate(() => (random.chance(30) ? run() : add(run)));
+      const inputs = { admit: () => random.chance(50), add } as unknown as InputQueue;
+      const { text } = await receive(WRITES, () => {}, { ...createSocketTurns(NO_ERRORS), inputs });
+      assert.ok(text === WRITES.join(''), `seed ${seed}`);
+    }
+  },
+);
 
-test('a socket is not read when two of its chunks wait', () => {
+test('a socket is not read when two of its chunks wait', WITH_INTERNALS, () => {
   const inputs = { admit: () => false, add: () => {} } as unknown as InputQueue;
   const socket = new Socket();
   new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), inputs }, () =>
@@ -90,24 +103,28 @@ test('a socket is not read when two of its chunks wait', () => {
   assert.deepEqual([socket.push(Buffer.from('a')), socket.push(Buffer.from('b'))], [true, false]);
 });
 
-test('a socket passes input that waits for a burst before it closes with an error', async () => {
-  const clock = new SimClock();
-  const inputs = new InputQueue(clock);
-  inputs.onAccepted();
-  clock.endTurn();
-  const socket = new Socket();
-  const events: string[] = [];
-  new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), inputs }, (chunk) =>
-    events.push(String(chunk)),
-  );
-  socket.push(Buffer.from('last request'));
-  events.push('reset');
-  socket.destroy(new Error('reset'));
-  await new Promise((resolve) => socket.on('close', () => resolve(events.push('close'))));
-  assert.deepEqual(events, ['reset', 'last request', 'close']);
-});
+test(
+  'a socket passes input that waits for a burst before it closes with an error',
+  WITH_INTERNALS,
+  async () => {
+    const clock = new SimClock();
+    const inputs = new InputQueue(clock);
+    inputs.onAccepted();
+    clock.endTurn();
+    const socket = new Socket();
+    const events: string[] = [];
+    new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), inputs }, (chunk) =>
+      events.push(String(chunk)),
+    );
+    socket.push(Buffer.from('last request'));
+    events.push('reset');
+    socket.destroy(new Error('reset'));
+    await new Promise((resolve) => socket.on('close', () => resolve(events.push('close'))));
+    assert.deepEqual(events, ['reset', 'last request', 'close']);
+  },
+);
 
-test('a socket ends its input when the closer allows it', async (t) => {
+test('a socket ends its input when the closer allows it', WITH_INTERNALS, async (t) => {
   const ends: (() => void)[] = [];
   const closer = { add: (run: () => void) => ends.push(run) } as unknown as SocketCloser;
   const server = createServer(
@@ -126,22 +143,26 @@ test('a socket ends its input when the closer allows it', async (t) => {
   await ended;
 });
 
-test('a socket that its client has reset is closed when the closer allows it', async (t) => {
-  const resets: (() => void)[] = [];
-  const closer = { add: (run: () => void) => resets.push(run) } as unknown as SocketCloser;
-  const server = createServer(
-    (socket) => new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), closer }, () => {}),
-  );
-  t.after(() => server.close());
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [[socket]] = await Promise.all([once(server, 'connection'), once(client, 'connect')]);
-  client.resetAndDestroy();
-  while (resets.length === 0 && !socket.destroyed) await new Promise(setImmediate);
-  assert.equal(socket.destroyed, false);
-  const failed = once(socket, 'error');
-  resets.shift()?.();
-  assert.equal((await failed)[0].code, 'ECONNRESET');
-  assert.equal(socket.destroyed, true);
-});
+test(
+  'a socket that its client has reset is closed when the closer allows it',
+  WITH_INTERNALS,
+  async (t) => {
+    const resets: (() => void)[] = [];
+    const closer = { add: (run: () => void) => resets.push(run) } as unknown as SocketCloser;
+    const server = createServer(
+      (socket) => new SocketInput(socket, { ...createSocketTurns(NO_ERRORS), closer }, () => {}),
+    );
+    t.after(() => server.close());
+    server.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+    const [[socket]] = await Promise.all([once(server, 'connection'), once(client, 'connect')]);
+    client.resetAndDestroy();
+    while (resets.length === 0 && !socket.destroyed) await new Promise(setImmediate);
+    assert.equal(socket.destroyed, false);
+    const failed = once(socket, 'error');
+    resets.shift()?.();
+    assert.equal((await failed)[0].code, 'ECONNRESET');
+    assert.equal(socket.destroyed, true);
+  },
+);

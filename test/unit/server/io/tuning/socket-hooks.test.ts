@@ -1,10 +1,12 @@
 /** What `hookSocket` relies on in Node.js. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { hookSocket, pushToStream } from '../../../../../server/io/tuning/socket-hooks.ts';
+import { WITH_INTERNALS } from '../../../../support/untested-node.ts';
 
 /** Connects a client to a hooked socket. `next` returns the next call of a hook, or event. */
 async function open(t: TestContext, { readsOn }: { readonly readsOn: boolean }) {
@@ -41,27 +43,35 @@ async function open(t: TestContext, { readsOn }: { readonly readsOn: boolean }) 
   return { client, socket, calls, destroys, next };
 }
 
-test('Node.js passes received bytes and their end to push, and emits no event', async (t) => {
-  const { client, socket, next } = await open(t, { readsOn: true });
-  client.end('a');
-  assert.deepEqual([await next(), await next()], ['push a', 'push null']);
-  assert.equal(socket.readableEnded, false);
-  pushToStream(socket, null);
-  assert.equal(await next(), 'end');
-});
+test(
+  'Node.js passes received bytes and their end to push, and emits no event',
+  WITH_INTERNALS,
+  async (t) => {
+    const { client, socket, next } = await open(t, { readsOn: true });
+    client.end('a');
+    assert.deepEqual([await next(), await next()], ['push a', 'push null']);
+    assert.equal(socket.readableEnded, false);
+    pushToStream(socket, null);
+    assert.equal(await next(), 'end');
+  },
+);
 
-test('Node.js stops reading when push returns false, until the stream has input', async (t) => {
-  const { client, socket, calls, next } = await open(t, { readsOn: false });
-  client.write('a');
-  assert.equal(await next(), 'push a');
-  await new Promise((resolve) => client.write('b', resolve));
-  for (let turn = 0; turn < 10; turn++) await nextTurn();
-  assert.deepEqual(calls, []);
-  pushToStream(socket, Buffer.from('a'));
-  assert.deepEqual([await next(), await next()], ['data', 'push b']);
-});
+test(
+  'Node.js stops reading when push returns false, until the stream has input',
+  WITH_INTERNALS,
+  async (t) => {
+    const { client, socket, calls, next } = await open(t, { readsOn: false });
+    client.write('a');
+    assert.equal(await next(), 'push a');
+    await new Promise((resolve) => client.write('b', resolve));
+    for (let turn = 0; turn < 10; turn++) await nextTurn();
+    assert.deepEqual(calls, []);
+    pushToStream(socket, Buffer.from('a'));
+    assert.deepEqual([await next(), await next()], ['data', 'push b']);
+  },
+);
 
-test('Node.js passes a reset to destroy, as an error of a read', async (t) => {
+test('Node.js passes a reset to destroy, as an error of a read', WITH_INTERNALS, async (t) => {
   const { client, socket, destroys, next } = await open(t, { readsOn: true });
   client.resetAndDestroy();
   assert.equal(await next(), 'read error');

@@ -43,6 +43,11 @@ const LARGE_TABLE_BYTES = 16 << 20;
  * checkpoint would use most of it. The smaller size also takes less processor time.
  */
 const YOUNG_MEGABYTES = 6;
+/**
+ * Address space for the machine code of the worker, in MB. By default V8 reserves up to 512, and
+ * ends the process if a limit does not allow that.
+ */
+const CODE_MEGABYTES = 32;
 /** Size of the lists in which changes are sent to the worker. */
 const LIST_BYTES = 256 << 10;
 
@@ -214,7 +219,10 @@ export class LmdbCheckpointStore implements CheckpointStore {
   #start(): Worker {
     const worker = new Worker(siblingModule('./lmdb-worker', import.meta.url), {
       name: 'checkpoint',
-      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MEGABYTES },
+      resourceLimits: {
+        maxYoungGenerationSizeMb: YOUNG_MEGABYTES,
+        codeRangeSizeMb: CODE_MEGABYTES,
+      },
       workerData: {
         directory: this.path,
         access: this.#access,

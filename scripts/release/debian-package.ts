@@ -3,6 +3,8 @@ import { cp, mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'no
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { systemdUnit } from '../../cli/run/service/systemd-unit.ts';
+import { ARCHITECTURES, type Architecture } from './architecture.ts';
+import { dependsOf } from './debian-depends.ts';
 import { runTool } from './run-tool.ts';
 
 const SOURCE = 'deploy/debian';
@@ -26,16 +28,17 @@ export type DebianOptions = {
   /** Temporary folder on the same file system, which also receives the package. */
   readonly work: string;
   readonly version: string;
+  readonly architecture: Architecture;
   readonly isFast: boolean;
 };
 
 /** Writes the package, and returns its path. */
 export async function writeDebianPackage(options: DebianOptions): Promise<string> {
   const { tree, work, isFast } = options;
-  const root = `${work}/debian/okapi`;
+  const root = `${work}/debian-${options.architecture}`;
   // A version with a tilde comes before its release, like one with a dash in npm.
   const version = options.version.replaceAll('-', '~');
-  const architecture = runTool('dpkg', ['--print-architecture']).trim();
+  const architecture = ARCHITECTURES[options.architecture].debian;
   const maintainer = runTool('git', ['log', '-1', '--format=%cn <%ce>']).trim();
   await placeFiles(root, { tree });
   const date = new Date().toUTCString().replace('GMT', '+0000');
@@ -48,17 +51,14 @@ export async function writeDebianPackage(options: DebianOptions): Promise<string
   for (const name of ['postinst', 'prerm', 'postrm']) {
     await cp(`${SOURCE}/${name}`, `${root}/DEBIAN/${name}`);
   }
-  // dpkg-shlibdeps runs only beside this file.
-  await write(`${work}/debian/control`, '');
   const binaries = files.filter((file) => /[./]node$/.test(file)).map((it) => `${root}/${it}`);
-  const libraries = runTool('dpkg-shlibdeps', ['-O', ...binaries], { cwd: work });
   const fields = [
     (await readFile(`${SOURCE}/control`, 'utf8')).trimEnd(),
     `Version: ${version}`,
     `Architecture: ${architecture}`,
     `Maintainer: ${maintainer}`,
     `Installed-Size: ${Number.parseInt(runTool('du', ['-sk', root]), 10)}`,
-    `Depends: passwd, ${libraries.replace('shlibs:Depends=', '').trim()}`,
+    `Depends: passwd, ${dependsOf(binaries)}`,
   ];
   await write(`${root}/DEBIAN/control`, `${fields.join('\n')}\n`);
   runTool('chmod', ['-R', 'u=rwX,go=rX', root]);
@@ -69,7 +69,7 @@ export async function writeDebianPackage(options: DebianOptions): Promise<string
 
 async function placeFiles(root: string, { tree }: { readonly tree: string }): Promise<void> {
   for (const [shell, file] of Object.entries(COMPLETIONS)) {
-    await write(root + file, runTool(`${tree}/bin/okapi`, ['completion', shell]));
+    await write(root + file, runTool(process.execPath, [`${tree}/lib/okapi`, 'completion', shell]));
   }
   const sample = await readFile(`${tree}/conf/zoo_sample.cfg`, 'utf8');
   const dataLines = `# Directory of the data. After a change, run okapi service install.\ndataDir=${DATA}`;

@@ -1,26 +1,35 @@
-/** `npm run release`: writes an archive, a Debian package and their checksums from the build. */
+/** `npm run release`: writes an archive, a Debian package and checksums for each architecture. */
 import { createHash } from 'node:crypto';
 import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { writeArchiveTree } from './archive-tree.ts';
-import { writeDebianPackage } from './debian-package.ts';
+import { ALL_ARCHITECTURES, type Architecture, architectureOf } from './architecture.ts';
+import { type TreeOptions, writeArchiveTree } from './archive-tree.ts';
+import { type DebianOptions, writeDebianPackage } from './debian-package.ts';
+import { fetchPackage } from './fetch-package.ts';
 import { ReleaseError, runTool } from './run-tool.ts';
 
-const USAGE = `usage: npm run release -- [--out FOLDER] [--node FOLDER] [--fast]
+const USAGE = `usage: npm run release -- [--out FOLDER] [--arch ARCH]... [--node FOLDER]... [--fast]
   --out   where the files are written; default release
+  --arch  x64 or arm64; default those of --node, or else both
   --node  an unpacked Node.js of nodejs.org, in place of the copy in npm's registry
   --fast  compress little`;
 
-type Options = { readonly out: string; readonly node?: string; readonly fast: boolean };
+type Options = {
+  readonly out: string;
+  readonly arch?: readonly string[];
+  readonly node?: readonly string[];
+  readonly fast: boolean;
+};
 
 function readOptions(): Options {
   try {
     return parseArgs({
       options: {
         out: { type: 'string', default: 'release' },
-        node: { type: 'string' },
+        arch: { type: 'string', multiple: true },
+        node: { type: 'string', multiple: true },
         fast: { type: 'boolean', default: false },
       },
     }).values;
@@ -29,24 +38,53 @@ function readOptions(): Options {
   }
 }
 
-async function release({ out, node, fast }: Options, work: string): Promise<void> {
-  // This is missing on other systems, and should be reported before the download.
-  runTool('dpkg-shlibdeps', ['--version']);
+async function release({ out, arch, node = [], fast }: Options, work: string): Promise<void> {
+  // These are missing on other systems, and should be reported before the download.
+  for (const tool of ['dpkg-deb', 'readelf']) runTool(tool, ['--version']);
   const { version, config } = JSON.parse(await readFile('package.json', 'utf8'));
-  const nodeFolder = node ?? fetchNode(config.node, work);
-  const found = runTool(`${nodeFolder}/bin/node`, ['--version']).trim();
-  if (found !== `v${config.node}`) {
-    throw new ReleaseError(`${nodeFolder} has Node.js ${found}; use ${config.node}, as CI does`);
+  const given = new Map(node.map((folder) => [architectureOf(`${folder}/bin/node`), folder]));
+  const architectures =
+    arch?.map(toArchitecture) ?? (given.size > 0 ? given.keys() : ALL_ARCHITECTURES);
+  const files: string[] = [];
+  for (const architecture of new Set(architectures)) {
+    // This is the Node.js that `.ci/run` installs.
+    const spec = `node-linux-${architecture}@${config.node}`;
+    const nodeFolder =
+      given.get(architecture) ?? fetchPackage({ spec, files: ['bin/node', 'LICENSE'] }, work);
+    // A program for another CPU cannot be asked for its version.
+    if (!(await readFile(`${nodeFolder}/bin/node`)).includes(`v${config.node}\0`)) {
+      throw new ReleaseError(`${nodeFolder} has another Node.js; use ${config.node}, as CI does`);
+    }
+    files.push(...(await writeFiles({ architecture, nodeFolder, work, version, isFast: fast })));
   }
-  const name = `okapi-${version}-linux-${process.arch}`;
+  await mkdir(out, { recursive: true });
+  for (const file of files) {
+    const target = path.join(out, path.basename(file));
+    await copyFile(file, target);
+    process.stdout.write(`${target}\n`);
+  }
+}
+
+function toArchitecture(name: string): Architecture {
+  const found = ALL_ARCHITECTURES.find((it) => it === name);
+  if (found === undefined) throw new ReleaseError(`--arch ${name} is not supported\n${USAGE}`);
+  return found;
+}
+
+/** Writes the files of one architecture to the temporary folder, and returns their paths. */
+async function writeFiles(
+  options: TreeOptions & Omit<DebianOptions, 'tree'>,
+): Promise<readonly string[]> {
+  const { architecture, work, version, isFast } = options;
+  const name = `okapi-${version}-linux-${architecture}`;
   const tree = `${work}/${name}`;
-  await writeArchiveTree(tree, { nodeFolder });
+  await writeArchiveTree(tree, options);
   const archive = `${tree}.tar.gz`;
   runTool('tar', [
     ...['--sort=name', '--owner=0', '--group=0', '--numeric-owner'],
-    ...['-I', fast ? 'gzip -1' : 'gzip', '-cf', archive, '-C', work, name],
+    ...['-I', isFast ? 'gzip -1' : 'gzip', '-cf', archive, '-C', work, name],
   ]);
-  const debian = await writeDebianPackage({ tree, work, version, isFast: fast });
+  const debian = await writeDebianPackage({ ...options, tree });
 
   let sums = '';
   for (const file of [archive, debian]) {
@@ -54,22 +92,7 @@ async function release({ out, node, fast }: Options, work: string): Promise<void
     sums += `${hash.digest('hex')}  ${path.basename(file)}\n`;
   }
   await writeFile(`${tree}.sha256`, sums);
-  await mkdir(out, { recursive: true });
-  for (const file of [archive, debian, `${tree}.sha256`]) {
-    const target = path.join(out, path.basename(file));
-    await copyFile(file, target);
-    process.stdout.write(`${target}\n`);
-  }
-}
-
-/** Unpacks the Node.js that `.ci/run` installs, and returns its folder. */
-function fetchNode(version: string, cwd: string): string {
-  const name = `node-linux-${process.arch}`;
-  runTool('npm', ['pack', '--prefer-offline', '--loglevel=error', `${name}@${version}`], { cwd });
-  runTool('tar', ['-xzf', `${name}-${version}.tgz`, 'package/bin/node', 'package/LICENSE'], {
-    cwd,
-  });
-  return `${cwd}/package`;
+  return [archive, debian, `${tree}.sha256`];
 }
 
 process.umask(0o022);

@@ -9,12 +9,13 @@ export function runTool(
   args: readonly string[],
   { cwd = '.' }: { readonly cwd?: string } = {},
 ): string {
-  // Bytecode is valid only for the options of V8 with which it was made.
-  const env = { ...process.env, NODE_OPTIONS: undefined };
+  // Bytecode is valid only for the options of V8 with which it was made. Some output is parsed.
+  const env = { ...process.env, NODE_OPTIONS: undefined, LC_ALL: 'C' };
   const { error, status, stdout, stderr } = spawnSync(program, args, {
     cwd,
     env,
     encoding: 'utf8',
+    maxBuffer: Infinity,
   });
   if (error !== undefined) {
     throw new ReleaseError(

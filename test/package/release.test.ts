@@ -7,6 +7,7 @@ import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/
 import { createServer } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
+import { fetchPackage } from '../../scripts/release/fetch-package.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { assertServesConsole } from '../support/console-check.ts';
 import { freePort } from '../support/free-port.ts';
@@ -30,6 +31,9 @@ const read = (file: string): Promise<string> => readFile(file, 'utf8');
 const manifest = JSON.parse(await read(`${REPOSITORY}/package.json`));
 const skip = !process.env['CI'] && !existsSync('/usr/bin/dpkg-shlibdeps') && 'needs dpkg-dev';
 
+const release = (...args: string[]): Promise<{ stdout: string }> =>
+  run(process.execPath, ['dist/scripts/release/main.js', '--fast', ...args], { cwd: REPOSITORY });
+
 describe('a release', { skip }, () => {
   const name = `okapi-${manifest.version}-linux-${process.arch}`;
   let temp: TempDir;
@@ -38,8 +42,7 @@ describe('a release', { skip }, () => {
 
   before(async () => {
     temp = await makeTempDir('release');
-    const args = ['dist/scripts/release/main.js', '--fast', '--out', `${temp.path}/out`];
-    await run(process.execPath, args, { cwd: REPOSITORY });
+    await release('--arch', process.arch, '--out', `${temp.path}/out`);
     await mkdir(`${temp.path}/my programs`);
     await run('tar', ['-xzf', `out/${name}.tar.gz`, '-C', 'my programs'], { cwd: temp.path });
     home = `${temp.path}/my programs/${name}`;
@@ -81,6 +84,31 @@ describe('a release', { skip }, () => {
     for (const part of [...headings, 'Node.js is licensed', 'OpenLDAP Public License']) {
       assert(texts.includes(part), part);
     }
+  });
+
+  test('has each file of the bundle', async () => {
+    const bundleOf = (root: string): Promise<string[]> => readdir(`${root}/dist/cli/bundle`);
+    assert.deepEqual(await bundleOf(`${home}/lib`), await bundleOf(REPOSITORY));
+  });
+
+  test('is made only for the architecture of --node, whose version must be right', async () => {
+    const releaseWith = async (name: string, binary: string): Promise<{ stdout: string }> => {
+      const folder = `${temp.path}/${name}`;
+      await mkdir(`${folder}/bin`, { recursive: true });
+      await symlink(binary, `${folder}/bin/node`);
+      await writeFile(`${folder}/LICENSE`, '');
+      return release('--node', folder, '--out', `${folder}/out`);
+    };
+    await assert.rejects(releaseWith('wrong', '/bin/sh'), { code: 1, stderr: /another Node\.js/ });
+    await releaseWith('right', `${home}/lib/node`);
+    assert.deepEqual(await readdir(`${temp.path}/right/out`), await readdir(`${temp.path}/out`));
+  });
+
+  test('is not made for an unknown architecture, or from a download with another checksum', async () => {
+    await assert.rejects(release('--arch', 'mips'), { code: 1, stderr: /mips is not supported/ });
+    const { version } = JSON.parse(await read(`${REPOSITORY}/node_modules/lmdb/package.json`));
+    const wanted = { spec: `@lmdb/lmdb-linux-arm64@${version}`, integrity: 'sha512-other' };
+    assert.throws(() => fetchPackage(wanted, temp.path), /checksum is not the one/);
   });
 
   test('starts, serves, restarts and stops without a node in the PATH', async (t) => {
@@ -159,6 +187,12 @@ describe('a release', { skip }, () => {
     await run('dpkg-deb', ['--raw-extract', file, root], { cwd });
     const [, depends] = /^Depends: (.*)/m.exec(await read(`${root}/DEBIAN/control`))!;
     assert.equal(depends!.replace(/ \(.*?\)/g, ''), 'passwd, libc6, libgcc-s1, libstdc++6');
+    // Debian's own tool agrees. It runs only beside this file.
+    await mkdir(`${temp.path}/debian`);
+    await writeFile(`${temp.path}/debian/control`, '');
+    const find = [root, '-name', '*node', '-type', 'f', '-exec', 'dpkg-shlibdeps', '-O', '{}', '+'];
+    const { stdout } = await run('find', find, { cwd: temp.path });
+    for (const it of stdout.match(/lib(c|stdc\+\+)6 \(.*?\)/g)!) assert(depends!.includes(it), it);
     const [, glibc] = /libc6 \(>= (.*?)\)/.exec(depends!)!;
     assert((await read(`${home}/docs/install.md`)).includes(`glibc ${glibc}`), depends);
     assert.match(await outputOf(`${root}/usr/bin/okapi`, 'version'), VERSION);

@@ -6,6 +6,7 @@
 
 ARG NODE_IMAGE=node:24-slim
 
+# With buildx, this stage must run on the target platform too, for LMDB's binary and V8's bytecode.
 FROM ${NODE_IMAGE} AS build
 WORKDIR /opt/okapi
 COPY package.json package-lock.json tsconfig.base.json tsconfig.json ./

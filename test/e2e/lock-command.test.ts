@@ -64,6 +64,18 @@ describe('okapi lock', { skip: SKIP_LOCK, timeout: 120_000, concurrency: 3 }, ()
     assert.match(errors, /the guard process has ended with SIGKILL/);
   });
 
+  test('a process that cannot be found keeps the lock also if the guard is killed', async (t) => {
+    const unseen = '(setsid env -i sleep 6 20>&15 15>&- & echo $!.)';
+    const run = okapi(t, ['/unseen', '--', 'bash', '-c', unseen]);
+    const sleeper = Number((await run.printed(/(\d+)\./))[1]);
+    await run.reported(/holding \/unseen/);
+    const { pid } = run.child;
+    const [guard] = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g)!;
+    process.kill(Number(guard), 'SIGKILL');
+    await new Lock(client, '/unseen').acquire();
+    assert.equal(isRunning(sleeper), false);
+  });
+
   const works = 'exec /bin/ps "$@"';
   /** Runs okapi as on a system without /proc, with a script as `ps`. */
   function withPs(t: TestContext, script: string, args: readonly string[]) {

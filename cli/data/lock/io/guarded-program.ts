@@ -59,6 +59,8 @@ const CHECK_MS = 100;
 const LATE_GRACE_MS = 1000;
 /** A shorter wait for descendants is not reported, because cron would mail the message. */
 const QUIET_WAIT_MS = 1000;
+/** A second inherited socket, whose other end this process has. It counts if the guard dies. */
+const SPARE_FD = FAMILY_FD - 1;
 export const ENDING_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const;
 const USER_SIGNALS = ['SIGUSR1', 'SIGUSR2'] as const;
 
@@ -139,7 +141,7 @@ export class GuardedProgram {
     const inherited = this.#guard.stdio[3] as Socket;
     let isInherited = awaitsDescendants && !inherited.destroyed;
     const further = isInherited
-      ? [...Array<'ignore'>(FAMILY_FD - 3).fill('ignore'), inherited]
+      ? [...Array<'ignore'>(SPARE_FD - 3).fill('ignore'), 'pipe' as const, inherited]
       : [];
     let child: ChildProcess;
     try {
@@ -172,7 +174,15 @@ export class GuardedProgram {
       wake();
     };
     this.#guard.stdout?.once('data', onClosed);
-    this.#guard.once('exit', onClosed);
+    const spare = child.stdio.at(SPARE_FD) as Socket | undefined;
+    spare
+      ?.on('error', () => {})
+      .resume()
+      .unref();
+    this.#guard.once('exit', () => {
+      if (spare?.closed === false) spare.once('close', onClosed);
+      else onClosed();
+    });
     let left: readonly number[] = [];
     const hasDescendants = (): boolean => {
       const before = left;

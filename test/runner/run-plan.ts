@@ -19,7 +19,7 @@ const UNIT_FILES_PER_PROCESS = 250;
  * maps new pages for them in place of clearing old ones: a quarter of a simulation of storage.
  */
 const FRESH_PAGES = { MALLOC_MMAP_THRESHOLD_: String(512 << 10) };
-const GRACE_MS = 30_000;
+const GRACE_MS = 60_000;
 /** Has a line for each file that has passed. */
 const PASSED_FILE = path.join(REPOSITORY, 'dist/.passed-tests');
 const CLEAR_LINE = '\r\u001b[K';

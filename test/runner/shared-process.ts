@@ -56,8 +56,10 @@ async function load(): Promise<void> {
       test(`${name} loads`, () => Promise.reject(error));
     }
   }
-  mark('end of the files', { current: null, waiting: [] });
-  after(() => void setTimeout(abandon, graceMs).unref());
+  // A hook that throws skips the later ones, and Node.js 24 still exits with 0. So the end is
+  // recorded by the last hook, and the timer starts before the first.
+  describe('end of the files', () => before(() => void setTimeout(abandon, graceMs).unref()));
+  after(() => record({ current: null, waiting: [] }));
 }
 
 /** Fails a process that outlives its tests, as when a failed test has not closed its server. */

@@ -75,6 +75,15 @@ test('a test that passes but leaves a port open fails the process', async () => 
   match(report, /left something open/);
 });
 
+test('a hook that throws after the tests fails the process, also with an open port', async () => {
+  const hook = `require('node:test').after(() => { throw Error('the reason'); });`;
+  for (const body of ['', LISTEN]) {
+    const { hasPassed, report } = await runFiles([hook + testWith(body)], IMPATIENT);
+    equal(hasPassed, false, report);
+    doesNotMatch(report, /killed after/);
+  }
+});
+
 test('a test that waits forever fails', async () => {
   const waits = testWith(`${LISTEN} await new Promise(() => {});`);
   equal((await runFiles([waits], { ...IMPATIENT, timeoutMs: 1000 })).hasPassed, false);

@@ -16,7 +16,7 @@ import { fileURLToPath } from 'node:url';
 
 const TSC = 'node_modules/typescript/bin/tsc';
 const BUNDLE_ENTRY = 'dist/cli/bundle/run-process.js';
-const COMPILED_ENTRIES = ['dist/cli/main.js', 'dist/server/main.js', 'dist/scripts'];
+const BUILD_INFO = 'dist/.tsbuildinfo';
 const NO_SOURCE = /^(\.|(dist|node_modules|target)$)/;
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
@@ -25,28 +25,42 @@ if (options.some((it) => it !== '--clean' && it !== '--unchecked')) {
   fail('usage: npm run build -- [--clean] [--unchecked]');
 }
 if (!existsSync(TSC)) fail('cannot build Okapi: the compiler is missing; run npm ci --include=dev');
-// The incremental compiler would not write a deleted file again.
-if (options.includes('--clean') || !COMPILED_ENTRIES.every(existsSync)) {
+if (options.includes('--clean')) {
   for (const folder of ['dist', 'protocol/jute-ts/dist']) {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 /** @type {string[]} */
-const folders = [...JSON.parse(readFileSync('tsconfig.json', 'utf8')).include, 'console'];
+const folders = JSON.parse(readFileSync('tsconfig.json', 'utf8')).include;
+const sources = folders.filter((it) => it !== 'test').flatMap(filesIn);
+const testSources = filesIn('test').filter((file) => file.endsWith('.ts'));
+// What is installed can differ from the lock file, as between a pull and `npm ci`.
+const lock = existsSync('package-lock.json') ? readFileSync('package-lock.json', 'utf8') : '{}';
+const packages = Object.keys(JSON.parse(lock).packages ?? {});
 const product = hashOf([
-  ...['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.base.json'],
-  ...folders.filter((it) => it !== 'test').flatMap(filesIn),
+  ...['package.json', 'tsconfig.json', 'tsconfig.base.json'],
+  ...packages.map((folder) => `./${folder}/package.json`),
+  ...sources,
+  ...filesIn('console'),
 ]);
-const tests = hashOf(filesIn('test').filter((file) => file.endsWith('.ts')));
+const tests = hashOf(testSources);
 const projects = options.includes('--unchecked')
   ? ['scripts/tsconfig.install.json']
   : ['.', 'console'];
 
+// The incremental compiler would not write a deleted file again.
+if (existsSync(BUILD_INFO)) {
+  const known = readFileSync(BUILD_INFO, 'utf8');
+  const isDamaged = [...sources, ...testSources]
+    .filter((file) => /(?<!\.d)\.ts$/.test(file) && !existsSync(`dist/${file.slice(0, -2)}js`))
+    .some((file) => known.includes(`"../${file}"`));
+  if (isDamaged) rmSync(BUILD_INFO);
+}
 step('compile', {
   inputs: [product, tests, ...projects],
   // The first changes if the compiler runs alone, perhaps on other sources.
-  outputs: ['dist/.tsbuildinfo', 'protocol/jute-ts/dist'],
+  outputs: [BUILD_INFO, 'protocol/jute-ts/dist'],
   commands: ['protocol/jute-ts', ...projects].map((project) => [TSC, '-p', project]),
 });
 step('bundle', {
@@ -56,7 +70,7 @@ step('bundle', {
   commands: ['bundle', 'console', 'client'].map((name) => [`dist/scripts/write-${name}.js`]),
 });
 // cli/main.ts ignores a bundle that is older than the last run of the compiler.
-const compiledMs = statSync('dist/.tsbuildinfo').mtimeMs;
+const compiledMs = statSync(BUILD_INFO).mtimeMs;
 if (statSync(BUNDLE_ENTRY).mtimeMs <= compiledMs) {
   const later = new Date(Math.max(Date.now(), compiledMs + 2));
   utimesSync(BUNDLE_ENTRY, later, later);

@@ -67,6 +67,14 @@ test('a clone', async (t) => {
     rmSync(at('client/dist/index.cjs'));
     assert.deepEqual(await stepsOf('build'), ['bundle']);
     assert(existsSync(at('client/dist/index.cjs')));
+    rmSync(at('dist/cli/io/version.js'));
+    assert.deepEqual(await stepsOf('build'), ['compile']);
+    assert(existsSync(at('dist/cli/io/version.js')));
+  });
+
+  await t.test('is built again when an installed package has changed', async () => {
+    edit('node_modules/pino/package.json', (text) => text.replace('"version": "', '$&1'));
+    assert.deepEqual(await stepsOf('build'), ['compile', 'bundle']);
   });
 });
 

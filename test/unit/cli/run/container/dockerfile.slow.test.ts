@@ -27,7 +27,7 @@ async function copyFiles(
       const from = path.join(isFromStage ? earlier : context, source);
       const isFolder = (await stat(from)).isDirectory();
       const into = path.join(root, path.resolve(workDir, target));
-      const to = target.endsWith('/') && !isFolder ? path.join(into, source) : into;
+      const to = target.endsWith('/') && !isFolder ? path.join(into, path.basename(source)) : into;
       await cp(from, to, {
         recursive: true,
         verbatimSymlinks: true,

@@ -59,6 +59,9 @@ function simulateServers({ loop, onListening }: SimNodeParts): void {
         }),
       address: () => ({ port: 2181 }),
       close: () => {},
+      unref() {
+        return this;
+      },
     });
   Object.assign(net, { createServer });
 }

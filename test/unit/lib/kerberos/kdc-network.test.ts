@@ -6,7 +6,9 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { KdcNetwork, type KdcNetworkOptions } from '../../../../lib/kerberos/io/kdc-network.ts';
 import { freePort } from '../../../support/free-port.ts';
+import { skipWithoutAddresses } from '../../../support/loopback.ts';
 
+const skip = await skipWithoutAddresses('127.0.0.2', '127.0.0.3');
 const REQUEST = Buffer.from('request');
 const REPLY = Buffer.from('6b0102', 'hex');
 const FRAMED = Buffer.from('000000036b0102', 'hex');
@@ -58,7 +60,7 @@ test('a request ends with its signal', async (t) => {
   await assert.rejects(network([silent], { signal: closed.signal }).ask('R', REQUEST), /closed/);
 });
 
-test('a KDC without TCP is asked over UDP', { skip: process.platform !== 'linux' }, async (t) => {
+test('a KDC without TCP is asked over UDP', { skip }, async (t) => {
   const port = await freePort();
   const socket = createSocket('udp4').bind(port, '127.0.0.2');
   t.after(() => socket.close());

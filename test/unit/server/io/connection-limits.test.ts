@@ -9,8 +9,9 @@ import { textReply } from '../../../../server/http/http-message.ts';
 import { HttpPort } from '../../../../server/io/http/http-port.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
 import { EventQueue } from '../../../support/event-queue.ts';
+import { skipWithoutAddresses } from '../../../support/loopback.ts';
 
-const skip = process.platform === 'linux' ? false : 'needs several loopback addresses';
+const skip = await skipWithoutAddresses('127.0.0.2', '127.0.0.3', '127.0.0.4');
 
 /** Opens connections to a port, and reports the number of each one that is closed. */
 class Peers {

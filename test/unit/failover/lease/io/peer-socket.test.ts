@@ -3,6 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { type PeerInstance, PeerSocket } from '../../../../../failover/lease/io/peer-socket.ts';
+import { skipWithoutAddresses } from '../../../../support/loopback.ts';
 
 /** Two machines on one loopback interface. */
 const [A, B] = ['127.0.0.1', '127.0.0.2'] as const;
@@ -16,7 +17,7 @@ async function freeDatagramPort(): Promise<number> {
 }
 
 test('machines exchange questions and grants by datagrams', {
-  skip: process.platform === 'linux' ? false : 'other systems have one loopback address',
+  skip: await skipWithoutAddresses(B),
 }, async (t) => {
   const port = await freeDatagramPort();
   const [a, b] = [await PeerSocket.open(A, port), await PeerSocket.open(B, port)];

@@ -28,7 +28,7 @@ export class DirectoryLock {
 
   /**
    * Acquires the lock. Rejects with EBUSY if this or another process has locked the directory, or
-   * if Apache ZooKeeper writes to it; and with the system's error if it does not exist or cannot be
+   * if Apache ZooKeeper writes to it; with ENOENT if it does not exist; with ENOLCK if it cannot be
    * locked. Where a sandbox forbids locks, it succeeds with a warning.
    */
   static async acquire(directory: string): Promise<DirectoryLock> {

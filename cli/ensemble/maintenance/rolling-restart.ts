@@ -232,9 +232,11 @@ async function isNewProcess(
   const mntr = await ports.servers.askWord(now.address, 'mntr');
   const uptime = typeof mntr === 'string' ? /^zk_uptime\t(\d+)/m.exec(mntr)?.[1] : undefined;
   if (uptime !== undefined) return Number(uptime) <= ports.nowMs() - startedMs;
+  // An election also makes a server seem away. One that had a report can give a better proof.
+  if (wasAway && before.report === null) return true;
   // Each question raises the count of a process that goes on.
   const [earlier, later] = [before, now].map((it) => factsOf(it)?.receivedCount ?? null);
-  return wasAway || (typeof earlier === 'number' && typeof later === 'number' && later <= earlier);
+  return typeof earlier === 'number' && typeof later === 'number' && later <= earlier;
 }
 
 /** Asks `/readyz`. A server that does not answer HTTP is ready, because it follows. */

@@ -37,7 +37,12 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
       return new LmdbCheckpointStore(directory, readOnly ? reading : 'write');
     },
     hashSeed: randomInt(0x1_0000_0000),
-    directoryUser: (directory) => DirectoryLock.holder(directory),
+    directoryUser: (directory) =>
+      DirectoryLock.holder(directory).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'ENOLCK') throw error;
+        // Tools that only read can continue, with the precautions for a running server.
+        return `perhaps a process; ${error.message}`;
+      }),
     javaWriter: findJavaWriter,
     machine: new NodeMachine(),
     readText: readTextFile,

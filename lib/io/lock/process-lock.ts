@@ -24,7 +24,7 @@ export type TakeOptions = Partial<LockOptions> & {
 /**
  * Takes a lock, or returns its holder, which can be this process. Release it at most once.
  *
- * @throws an error with the system's code if neither is possible
+ * @throws ENOLCK if neither is possible
  */
 export async function takeLock(name: string, options: TakeOptions): Promise<OwnLock | LockHolder> {
   const { subject, isOptional = false, answer = String(process.pid) } = options;
@@ -43,7 +43,7 @@ export async function takeLock(name: string, options: TakeOptions): Promise<OwnL
   }
 }
 
-/** Returns the holder of a lock without taking it; null if free. Rejects if it cannot tell. */
+/** Returns the holder of a lock without taking it; null if free. ENOLCK if it cannot tell. */
 export async function findLockHolder(
   name: string,
   { subject }: Pick<TakeOptions, 'subject'>,
@@ -73,10 +73,11 @@ function method(): LockMethod {
 
 function failure(what: string, cause: unknown): Error {
   const { code, syscall, path: file } = cause as NodeJS.ErrnoException;
+  if (code === undefined) return cause as Error;
   const remedy = isForbidden(cause)
     ? 'allow this process to use local sockets (AF_UNIX)'
     : 'check the limit of open files and the restrictions of this process';
   // The system's message would show the zero bytes of an address.
   const why = `${syscall}${file === undefined ? '' : ` ${file}`} fails with ${code}`;
-  return Object.assign(new Error(`${what}: ${why}; ${remedy}`, { cause }), { code });
+  return Object.assign(new Error(`${what}: ${why}; ${remedy}`, { cause }), { code: 'ENOLCK' });
 }

@@ -58,7 +58,7 @@ test('bash reads a quoted word as it was, and no control character is copied', {
   assert.doesNotMatch(quoted, /[\p{Cc}\p{Cf}]/u);
   // A restricted shell, so that a wrongly quoted word could write no file.
   const script = `printf '%s\\0' ${quoted}`;
-  const output = execFileSync('bash', ['-r', '-c', script], { encoding: 'utf8' });
+  const output = execFileSync('bash', ['--norc', '-r', '-c', script], { encoding: 'utf8' });
   assert.deepEqual(output.split('\0').slice(0, -1), words);
   assert.equal(toCommand(['get', false, '/a b', '--at=0x1']), "okapi get '/a b' --at=0x1");
 });

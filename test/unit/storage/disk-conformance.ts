@@ -90,6 +90,7 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
         await target.call((done) => file.write(Buffer.from('mine'), 0, 4, 0, done));
         await rejects(target.create({ synchronous: true }), { code: 'EEXIST' });
         equal(await target.content(), 'mine');
+        await target.call((done) => file.close(done));
       }));
 
     test('createFile fails when the directory does not exist', () =>
@@ -111,6 +112,7 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
         equal(into.toString(), '8934567...');
         equal(await target.run(reading.read(into, 0, 10, 10)), 0);
         await target.run(reading.close());
+        await target.call((done) => file.close(done));
       }));
 
     test('read, truncate, remove and rename fail when the file does not exist; listDirectory returns null', () =>
@@ -127,7 +129,8 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
 
     test('the free space of a file system is returned for any path on it', () =>
       onDisk(async (target) => {
-        await target.create({ synchronous: false });
+        const file = await target.create({ synchronous: false });
+        await target.call((done) => file.close(done));
         const { disk, dir, run, path } = target;
         for (const place of [dir, path]) {
           const { freeBytes, totalBytes } = await run(disk.space(place));
@@ -158,6 +161,7 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
         await target.call((done) => file.write(Buffer.from('0123'), 0, 4, 2, done));
         await target.run(target.disk.syncFile(target.path));
         equal(await target.content(), '\0\x000123');
+        await target.call((done) => file.close(done));
       }));
 
     test('truncate shortens a file', () =>
@@ -166,6 +170,7 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
         await target.call((done) => file.write(Buffer.from('0123456789'), 0, 10, 0, done));
         await target.run(target.disk.truncate(target.path, 4));
         equal(await target.content(), '0123');
+        await target.call((done) => file.close(done));
       }));
 
     test('rename moves a file to another directory, and replaces an existing one', () =>
@@ -180,6 +185,7 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
         equal(await moved.content(), 'moved');
         await rejects(run(disk.openForReading(path)), { code: 'ENOENT' });
         await rejects(run(disk.rename(moved.path, `${dir}/nowhere/file`)), { code: 'ENOENT' });
+        await target.call((done) => file.close(done));
       }));
 
     test('a linked file exists until both names are removed', () =>
@@ -191,6 +197,7 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
         await target.call((done) => file.write(Buffer.from('shared'), 0, 6, 0, done));
         await run(disk.link(path, linked.path));
         await rejects(run(disk.link(path, linked.path)), { code: 'EEXIST' });
+        await target.call((done) => file.close(done));
         await run(disk.remove(path));
         equal(await linked.content(), 'shared');
         await rejects(run(disk.removeDirectory(`${dir}/linked`)), { code: 'ENOTEMPTY' });
@@ -205,7 +212,8 @@ export function describeDisk(name: string, make: () => Promise<DiskUnderTest>): 
         await run(disk.makeDirectory(`${dir}/a/b`));
         await run(disk.makeDirectory(`${dir}/a/b`));
         for (const name of ['one', 'two', 'three']) {
-          await new Target(target, `${dir}/a/${name}`).create({ synchronous: false });
+          const file = await new Target(target, `${dir}/a/${name}`).create({ synchronous: false });
+          await target.call((done) => file.close(done));
         }
         await run(disk.remove(`${dir}/a/one`));
         await run(disk.rename(`${dir}/a/two`, `${dir}/a/three`));

@@ -31,7 +31,9 @@ type Codec = {
 const directory: string = mkdtempSync(path.join(import.meta.dirname, 'property-'));
 after(() => rmSync(directory, { recursive: true }));
 
-describe('any schema', () => {
+const isWine = process.platform === 'win32' && 'WINECONFIGDIR' in process.env;
+
+describe('any schema', { skip: isWine && 'limit of Wine: it cannot run tsc' }, () => {
   const schemas = Array.from({ length: SCHEMAS }, (_, i) => ({
     seed: FIRST_SEED + i,
     modules: randomSchema(new Random(FIRST_SEED + i), `s${i}`),

@@ -19,7 +19,7 @@ async function bash(script: string): Promise<string> {
     const program = `#!/bin/sh\nexec '${process.execPath}' '${MAIN}' "$@"\n`;
     await writeFile(path.join(bin, 'okapi'), program, { mode: 0o755 });
     const env = { PATH: `${bin}:${process.env['PATH']}`, SHELL: '/bin/zsh', LANG: 'de_DE.UTF-8' };
-    return (await promisify(execFile)('bash', ['-c', script], { env })).stdout;
+    return (await promisify(execFile)('bash', ['--norc', '-c', script], { env })).stdout;
   } finally {
     await rm(bin, { recursive: true });
   }

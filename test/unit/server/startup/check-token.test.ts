@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import { readTokenFile } from '../../../../server/io/http/token-file.ts';
 import { checkStart } from '../../../../server/startup/start-checks.ts';

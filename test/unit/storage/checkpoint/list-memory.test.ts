@@ -3,12 +3,15 @@ import { test } from 'node:test';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { CheckpointTable } from '../../../../storage/ports.ts';
 import { SLAB_BYTES } from '../../../../storage/tree/memory/arena.ts';
+import { NEEDS_LMDB } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 const RECORD_COUNT = 12_000;
 const RECORD_BYTES = 1000;
 
-test('LmdbCheckpointStore returns correct records when its caller keeps the memory of some lists', async () => {
+test('LmdbCheckpointStore returns correct records when its caller keeps the memory of some lists', {
+  skip: NEEDS_LMDB,
+}, async () => {
   const temp = await makeTempDir('checkpoint');
   const store = new LmdbCheckpointStore(`${temp.path}/checkpoint`);
   try {

@@ -9,10 +9,10 @@ async function newFile(
   t: TestContext,
 ): Promise<{ readonly file: string; readonly log: RollingFile }> {
   const temp = await makeTempDir('rolling-file');
-  t.after(() => temp.remove());
   const file = path.join(temp.path, 'missing', 'audit.log');
   const log = new RollingFile({ file, maxBytes: 10, keptCount: 2 });
   t.after(() => log.close());
+  t.after(() => temp.remove());
   return { file, log };
 }
 

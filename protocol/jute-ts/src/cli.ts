@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join, resolve, sep } from 'node:path';
 import { parseArgs } from 'node:util';
 import { compile, type SchemaFile } from './compiler/index.ts';
 import { SchemaError } from './compiler/schema-error.ts';
@@ -125,7 +125,7 @@ function withoutLayout(text: string): string {
  */
 function readSchema(path: string): SchemaFile {
   const absolute = resolve(path);
-  const here = `${process.cwd()}/`;
+  const here = process.cwd() + sep;
   const name = absolute.startsWith(here) ? absolute.slice(here.length) : absolute;
   return { name, text: readFileSync(absolute, 'utf8') };
 }

@@ -14,7 +14,7 @@ const run = (...args: string[]): { code: number | null; out: string; err: string
     cwd: root,
     encoding: 'utf8',
   });
-  return { code: status, out: stdout, err: stderr };
+  return { code: status, out: stdout, err: stderr.replaceAll(path.sep, '/') };
 };
 
 mkdirSync(path.join(root, 'schema/deep'), { recursive: true });

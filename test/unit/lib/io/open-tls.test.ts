@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { rename, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { createServer as createHttpServer, get } from 'node:http';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
@@ -10,6 +10,7 @@ import { loadTls } from '../../../../lib/io/load-tls.ts';
 import { openTls } from '../../../../lib/io/open-tls.ts';
 import { deadlinesOf } from '../../../../lib/tls/deadlines.ts';
 import type { TlsContext } from '../../../../lib/tls/tls-settings.ts';
+import { renameFile } from '../../../../storage/io/file-system.ts';
 import { EventQueue } from '../../../support/event-queue.ts';
 import { type Holder, issue, keyStoreOf, listOf } from '../../../support/pki.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
@@ -24,7 +25,7 @@ async function member(t: TestContext, keyStore: string) {
   t.after(remove);
   const write = async (name: string, content: string | Buffer): Promise<string> => {
     await writeFile(`${path}/new`, content);
-    await rename(`${path}/new`, `${path}/${name}`);
+    await renameFile(`${path}/new`, `${path}/${name}`);
     return `${path}/${name}`;
   };
   const settings = {

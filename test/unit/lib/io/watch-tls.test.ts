@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
-import { mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { watchFiles, watchTls } from '../../../../lib/io/watch-tls.ts';
 import { KeyStoreError } from '../../../../lib/tls/key-store-error.ts';
 import type { TlsContext, TlsSettings } from '../../../../lib/tls/tls-settings.ts';
+import { renameFile } from '../../../../storage/io/file-system.ts';
 import { EventQueue } from '../../../support/event-queue.ts';
 import { NEEDS_LINKS } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
@@ -28,7 +29,7 @@ async function makeFolder(t: TestContext): Promise<string> {
 /** Replaces a file at once, so that no reader sees a part of it. */
 async function replace(file: string, content: string): Promise<void> {
   await writeFile(`${file}.new`, content);
-  await rename(`${file}.new`, file);
+  await renameFile(`${file}.new`, file);
 }
 
 /** Watches a key store. Returns functions that wait for the next event of each kind. */
@@ -89,7 +90,7 @@ test('watchTls reports a secret of Kubernetes that is replaced', {
   await symlink('..data/tls.pem', inFolder('tls.pem'));
   const { nextSubject } = watch(t, inFolder('tls.pem'));
   await symlink('..2', inFolder('..data_tmp'));
-  await rename(inFolder('..data_tmp'), inFolder('..data'));
+  await renameFile(inFolder('..data_tmp'), inFolder('..data'));
   assert.match(await nextSubject(), /CN=client/);
 });
 

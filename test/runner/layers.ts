@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
-import { REPOSITORY } from '../support/repository.ts';
+import { modulePath, REPOSITORY } from '../support/repository.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 
 export type Layer =
@@ -87,10 +87,11 @@ export function isLayer(name: string): name is Layer {
   return Object.hasOwn(LAYERS, name);
 }
 
-/** Returns the absolute path of the compiled file of a source. */
-export function compiledPathOf(source: string): string {
-  const inBuild = source.startsWith(JUTE) ? source.replace('/src/', '/dist/') : `dist/${source}`;
-  return path.join(REPOSITORY, inBuild.replace(/\.ts$/, '.js'));
+/** Returns the file that runs for a source: that source itself, if the runner is not compiled. */
+export function runnablePathOf(source: string): string {
+  const name = source.replace(/\.ts$/, '');
+  if (!source.startsWith(JUTE)) return modulePath(name);
+  return path.join(REPOSITORY, `${name.replace('/src/', '/dist/')}.js`);
 }
 
 /**

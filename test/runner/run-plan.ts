@@ -4,7 +4,7 @@ import path from 'node:path';
 import { REPOSITORY } from '../support/repository.ts';
 import { ALL_SEEDS } from '../support/seed-count.ts';
 import { variablesForThreads } from '../support/socket-threads.ts';
-import { compiledPathOf, LAYERS, type TestFile } from './layers.ts';
+import { LAYERS, runnablePathOf, type TestFile } from './layers.ts';
 import type { Stage } from './plan.ts';
 import { type ProcessResult, runProcess } from './run-process.ts';
 import { type FileTime, failureOf, slowestOf, summaryOf, withoutSummary } from './summary.ts';
@@ -80,7 +80,7 @@ class Run {
       if (result.hasPassed) {
         appendFileSync(PASSED_FILE, job.map((file) => `${nameOf([file])}\n`).join(''));
       }
-      const rest = job.filter(({ source }) => result.notBegun.includes(compiledPathOf(source)));
+      const rest = job.filter(({ source }) => result.notBegun.includes(runnablePathOf(source)));
       if (isJob(rest)) queue.push(rest);
       if (this.#output === 'count' && result.hasPassed) continue;
       const verdict = result.hasPassed ? 'passed' : 'FAILED';
@@ -92,7 +92,7 @@ class Run {
   #run(job: Job): Promise<ProcessResult> {
     const [{ layer }] = job;
     const onlyComputes = layer === 'sim';
-    const files = job.map(({ source }) => compiledPathOf(source));
+    const files = job.map(({ source }) => runnablePathOf(source));
     return runProcess(files, {
       env: { ...variablesOf(job[0]), ...((onlyComputes || layer === 'unit') && FRESH_PAGES) },
       timeoutMs: LAYERS[layer].timeoutMs,
@@ -131,7 +131,7 @@ function jobsOf({ files, concurrency }: Stage): Job[] {
 function timesOf(job: Job, { durationMs, durationsMs }: ProcessResult): FileTime[] {
   if (job.length === 1) return [{ name: nameOf(job), durationMs }];
   return job.flatMap((file) => {
-    const ownMs = durationsMs[compiledPathOf(file.source)];
+    const ownMs = durationsMs[runnablePathOf(file.source)];
     return ownMs === undefined ? [] : [{ name: nameOf([file]), durationMs: ownMs }];
   });
 }

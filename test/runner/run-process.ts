@@ -51,7 +51,7 @@ const RESULT_LINE = /^ *[✔✖﹣]/;
 const SHARED_PROCESS = modulePath('test/runner/shared-process');
 
 /**
- * Runs compiled files with Node's runner. That alone waits forever for a test that ignores SIGTERM,
+ * Runs files with Node's runner. That alone waits forever for a test that ignores SIGTERM,
  * and for each process that has inherited the output of a test.
  */
 export function runProcess(

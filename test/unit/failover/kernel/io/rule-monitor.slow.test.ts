@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { RuleMonitor } from '../../../../../failover/kernel/io/rule-monitor.ts';
 
 test('RuleMonitor ends a monitor that keeps using the CPU', {
-  skip: process.platform !== 'linux',
+  skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close());

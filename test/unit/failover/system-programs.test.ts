@@ -39,7 +39,7 @@ test('a program has its arguments and its environment', { skip }, async () => {
   const dir = await makeTempDir('programs');
   try {
     const file = `${dir.path}/out`;
-    const end = await run(['/bin/sh', '-c', `echo "$1 $OKAPI_EPOCH" > ${file}`, 'sh'], {
+    const end = await run(['/bin/sh', '-c', `echo "$1 $OKAPI_EPOCH" > "${file}"`, 'sh'], {
       args: ['MASTER'],
       environment: { OKAPI_EPOCH: '7' },
     });

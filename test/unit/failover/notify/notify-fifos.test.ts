@@ -22,7 +22,10 @@ async function setUp(context: TestContext, lines: string) {
     '#!/bin/sh\nexec 3< "$1"\necho ready > "$1.out"\ncat <&3 >> "$1.out"\n',
     { mode: 0o755 },
   );
-  const { config, remarks } = await loadText(`global_defs {\n${lines.replaceAll('DIR', dir)}\n}
+  const quoted = lines
+    .replaceAll('DIR/read', `"'${dir}/read'"`)
+    .replace(/DIR(\/\w+)/g, `"${dir}$1"`);
+  const { config, remarks } = await loadText(`global_defs {\n${quoted}\n}
     vrrp_instance A {\n interface eth0\n virtual_router_id 1\n notify_priority_changes true\n }
     vrrp_instance B {\n interface eth0\n virtual_router_id 2\n }
     vrrp_sync_group G {\n group {\n A\n B\n }\n }`);

@@ -158,7 +158,10 @@ async function load(
 
 for (const [index, each] of CASES.entries()) {
   const { name, dataDir = '', dataLogDir = dataDir, warnings = [], error } = each;
-  const skip = each.files?.some((it) => it.includes('?')) === true && needsPosix('? in a name');
+  const skip =
+    // The cases are about accents in paths, so their folder must add none.
+    (/[^ -~]/.test(dir.path) && 'needs a temporary folder whose path is ASCII') ||
+    (each.files?.some((it) => it.includes('?')) === true && needsPosix('? in a name'));
   test(`loadConfig selects the directory when there is ${name}`, { skip }, async () => {
     const folder = path.join(dir.path, String(index));
     await mkdir(folder);

@@ -252,8 +252,8 @@ export function writingCases(kind: CaseServer): void {
       const plain = await succeed(['diff', '/n', '/n-bare']);
       assert.equal(plain.out, '');
       assert.match(plain.err, /^warning: .* lower counter .* 1 znode; .* --counters$/);
-      for (const line of ['cp /n /n-cp', 'cp /n /n-bare', `import ${file} /n-in`, 'mv /n /n-mv']) {
-        await succeed(line.split(' '));
+      for (const line of ['cp /n /n-cp', 'cp /n /n-bare', 'import FILE /n-in', 'mv /n /n-mv']) {
+        await succeed(line.split(' ').map((word) => (word === 'FILE' ? file : word)));
         assert.deepEqual(await numbersOf(client, line.split(' ').at(-1)!), [7, 3, 2], line);
       }
     });

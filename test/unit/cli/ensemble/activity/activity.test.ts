@@ -30,9 +30,10 @@ test('blame finds a plain ephemeral lock below a chroot', async (t) => {
   await client.addAuth('digest', 'bob:secret');
   await client.create('/app');
   await client.create('/app/leader', null, { mode: CreateMode.EPHEMERAL });
-  const { out, err } = await okapi(
-    `blame /leader --json --token-file ${token} -s ${port.address}/app`,
-  );
+  const { out, err } = await okapi([
+    ...`blame /leader --json -s ${port.address}/app --token-file`.split(' '),
+    token,
+  ]);
   assert.equal(err, '');
   const { holders, lastWrite } = JSON.parse(out);
   assert.deepEqual(holders[0].client.users, ['digest:bob']);

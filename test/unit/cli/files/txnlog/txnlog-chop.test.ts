@@ -72,16 +72,17 @@ test('okapi txnlog chop changes nothing when its arguments are invalid', async (
   const place = path.dirname(log);
   await writeFile(path.join(place, 'taken'), '');
   const cases: readonly [args: string, exitCode: number, message: RegExp][] = [
-    [`${log}`, 2, /--after <zxid> is missing: the last txn to keep/],
-    [`${log} --after 0x3 --in-place --out x`, 2, /exclude each other; omit one of them/],
-    [`${log} --after 0x9`, 1, /log\.1 does not contain zxid 0x9: it has 0x1 to 0x6/],
-    [`${log} --after 0x3 --out ${place}/taken`, 1, /it already exists; name another one/],
-    [`${place} --after 0x3`, 1, /is a directory; name a log file/],
-    [`${place}/taken --after 0x3`, 1, /is not a txn log: it does not begin with ZKLG/],
-    [`${place}/log.2 --after 0x3`, 1, /log\.2 does not exist; name a log file/],
+    ['%/log.1', 2, /--after <zxid> is missing: the last txn to keep/],
+    ['%/log.1 --after 0x3 --in-place --out x', 2, /exclude each other; omit one of them/],
+    ['%/log.1 --after 0x9', 1, /log\.1 does not contain zxid 0x9: it has 0x1 to 0x6/],
+    ['%/log.1 --after 0x3 --out %/taken', 1, /it already exists; name another one/],
+    ['% --after 0x3', 1, /is a directory; name a log file/],
+    ['%/taken --after 0x3', 1, /is not a txn log: it does not begin with ZKLG/],
+    ['%/log.2 --after 0x3', 1, /log\.2 does not exist; name a log file/],
   ];
   for (const [args, exitCode, message] of cases) {
-    const run = await runOkapiTool(['txnlog', 'chop', ...args.split(' ')]);
+    const words = args.split(' ').map((word) => word.replace('%', place));
+    const run = await runOkapiTool(['txnlog', 'chop', ...words]);
     assert.match(run.errors.join('\n'), message, args);
     assert.equal(run.exitCode, exitCode, args);
   }

@@ -55,6 +55,11 @@ const SUITE_MODULES = [
  * standalone Apache server too.
  */
 const NEEDS_AN_ENSEMBLE = 'not TestReconfig and not TestReadOnlyMode and not TestSSLClient';
+/**
+ * This test races with itself, on a closed client: if the cache's thread completes the first of its
+ * three calls before the second is made, INITIALIZED comes with two calls outstanding.
+ */
+const RACES_WITHOUT_SERVER = 'not test_exception_suppressed';
 
 // The programs mostly wait for sessions and timeouts, so running them in parallel takes little more
 // time than the longest.
@@ -84,7 +89,7 @@ describe('kazoo', { concurrency: true }, () => {
       args: [
         ...['-m', 'pytest', '-q', '-rfE', '--tb=short', '--timeout=60'],
         ...['-p', 'external_server', '-p', 'no:cacheprovider', '-W', 'ignore'],
-        ...['-k', NEEDS_AN_ENSEMBLE, '--pyargs'],
+        ...['-k', `${NEEDS_AN_ENSEMBLE} and ${RACES_WITHOUT_SERVER}`, '--pyargs'],
         ...SUITE_MODULES.map((name) => `kazoo.tests.test_${name}`),
       ],
       env: {

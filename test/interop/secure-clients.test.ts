@@ -97,7 +97,7 @@ async function makeClients(): Promise<Record<string, Client>> {
   };
 }
 
-describe('Java clients with TLS', { concurrency: 2, skip }, () => {
+describe('Java clients with TLS', { skip }, () => {
   before(async () => {
     directory = await makeTempDir('secure-clients');
     certificates = await makeCertificates(`${directory.path}/ours`);

@@ -31,7 +31,7 @@ public final class SecureClientsMain {
     public static void main(String[] args) throws Exception {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         // With more at once, handshakes on a busy machine exceed the 10 s that Netty permits.
-        ExecutorService pool = Executors.newFixedThreadPool(6);
+        ExecutorService pool = Executors.newFixedThreadPool(2);
         List<Future<String>> identities = new ArrayList<>();
         for (String line : input.lines().collect(Collectors.toList())) {
             identities.add(pool.submit(() -> identityOf(line.split("\t"))));

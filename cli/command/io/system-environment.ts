@@ -1,3 +1,4 @@
+import { onceSignal } from '../../../lib/io/once-signal.ts';
 import type { Progress } from '../../../storage/ports.ts';
 import { SYSTEM_TIME } from '../../output/io/system-time.ts';
 import type { Output } from '../../output/output.ts';
@@ -56,7 +57,7 @@ async function confirm(question: string): Promise<boolean> {
 
 function stopSignal(): AbortSignal {
   const stop = new AbortController();
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop.abort());
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) onceSignal(signal, () => stop.abort());
   return stop.signal;
 }
 

@@ -1,6 +1,7 @@
 import { basename, relative, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { onceSignal } from '../../../../lib/io/once-signal.ts';
 import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
 import { type LogLevel, toggleDebug, toLogLevel } from '../../../../server/admin/log-level.ts';
@@ -149,7 +150,7 @@ async function serve(
     };
     for (const signal of STOP_SIGNALS) {
       process.off(signal, stopEarly);
-      process.once(signal, stop);
+      onceSignal(signal, stop);
     }
     if (isAttached) process.once('SIGHUP', stop);
   } catch (error) {

@@ -22,12 +22,14 @@ function parse(): Request {
   try {
     const { positionals, values } = parseArgs({
       options: {
+        help: { type: 'boolean' },
         watch: { type: 'boolean' },
         resume: { type: 'boolean' },
         'socket-threads': { type: 'string' },
       },
       allowPositionals: true,
     });
+    if (values.help) throw new UsageError('runs test files');
     // npm turns an option that does not follow `--` into a variable.
     const has = (name: 'watch' | 'resume'): boolean =>
       values[name] ?? process.env[`npm_config_${name}`] === 'true';

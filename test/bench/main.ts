@@ -1,7 +1,9 @@
 /** `npm run bench -- NAME [options]`. The file of each benchmark begins with its options. */
+
+import { readFileSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { moduleUrl } from '../support/repository.ts';
+import { inRepository, moduleUrl } from '../support/repository.ts';
 
 const BENCHMARKS: readonly (readonly [name: string, file: string, measures: string])[] = [
   ['all', 'all', 'all tables of docs/performance.md, which it writes there'],
@@ -27,13 +29,15 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
 const [wanted] = process.argv.splice(2, 1);
 const file = BENCHMARKS.find(([name]) => name === wanted)?.[1];
 if (file === undefined) {
-  const rows = BENCHMARKS.map(
-    ([name, file, measures]) => `  ${name.padEnd(12)}${`${file}.ts`.padEnd(18)}${measures}\n`,
-  );
-  process.stderr.write(
-    `usage: npm run bench -- NAME [options]; each file in test/bench/ lists its options\n${rows.join('')}`,
-  );
-  process.exitCode = wanted === '--help' ? 0 : 2;
+  const rows = BENCHMARKS.map(([name, , measures]) => `  ${name.padEnd(12)}${measures}\n`);
+  if (wanted !== undefined && wanted !== '--help') {
+    process.stderr.write(`there is no benchmark ${wanted}\n`);
+    process.exitCode = 2;
+  }
+  process.stdout.write(`usage: npm run bench -- NAME [--help | options]\n${rows.join('')}`);
+} else if (process.argv[2] === '--help') {
+  const [comment = ''] = readFileSync(inRepository(`test/bench/${file}.ts`), 'utf8').split(' */');
+  process.stdout.write(comment.replace(/^(\/\*\*\s| \* ?)/gm, ''));
 } else {
   // Benchmarks of memory collect garbage before they measure.
   setFlagsFromString('--expose-gc');

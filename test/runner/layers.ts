@@ -120,7 +120,7 @@ export function testFileAt(file: string): TestFile {
   );
   const layer = layerOf(source);
   if (!isLayer(layer) || !source.endsWith(SUFFIX) || !existsSync(path.join(REPOSITORY, source))) {
-    throw new UsageError(`${file} is neither a layer nor a test file`);
+    throw new UsageError(`${file} is neither a layer nor a test file at ${absolute}`);
   }
   return { layer, source };
 }

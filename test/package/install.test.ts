@@ -102,7 +102,11 @@ describe('the packed package', () => {
       .filter(
         (file) => !/^(node_modules|examples|client\/dist|dist\/cli\/bundle|dist\/ui)\//.test(file),
       );
-    assert.deepEqual(others.toSorted(), ['dist/cli/main.js', 'dist/server/main.js']);
+    assert.deepEqual(others.toSorted(), [
+      'dist/cli/main.js',
+      'dist/server/main.js',
+      'scripts/require-build.js',
+    ]);
     assert(files.includes('dist/cli/bundle/server-script.js.map'));
     // Only the Node.js that has packed it could use its bytecode.
     assert(!files.some((file) => file.endsWith('.cache')));

@@ -21,8 +21,10 @@ export function runIsolated(
   script: string,
   { args, env, cwd }: Required<Pick<Program, 'args' | 'env' | 'cwd'>>,
 ): Promise<ProgramResult> {
-  // With NODE_TEST_CONTEXT, Node's runner would take itself for a test.
-  const whole = `unset NODE_TEST_CONTEXT; ip link set lo up\n${script}`;
+  // With NODE_TEST_CONTEXT, Node's runner would take itself for a test. The variables of an npm
+  // script have paths of this system.
+  const ofNpm = Object.keys(process.env).filter((name) => /^npm_\w+$/.test(name));
+  const whole = `unset NODE_TEST_CONTEXT INIT_CWD ${ofNpm.join(' ')}; ip link set lo up\n${script}`;
   const line = [...NAMESPACES, 'sh', '-ec', whole, 'sh', ...args];
   return runProgram({ command: 'unshare', args: line, env, cwd, timeoutMs: TIMEOUT_MS });
 }

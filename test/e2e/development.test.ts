@@ -77,6 +77,8 @@ test('a server of npm start, and the commands on its znodes and files', async (t
   const filesOf = (prefix: string): string[] =>
     readdirSync(path.join(dataDir, 'version-2'))
       .filter((name) => name.startsWith(prefix))
+      // By zxid, which is hexadecimal.
+      .sort((a, b) => a.length - b.length || (a < b ? -1 : 1))
       .map((name) => path.join(dataDir, 'version-2', name));
   let kill = await serve(t, [...NPM, 'start', '--', file], dataDir);
 
@@ -155,8 +157,10 @@ for (const members of [1, 3]) {
     await okapiOutput(['create', '/kept', 'yes', '-s', server.address]);
     const killed = await server.killLeader();
     await killed.restart();
-    assert.match(await okapiOutput(['get', '/kept', '-s', killed.address]), /^yes/);
-    assert.doesNotMatch(readFileSync(killed.logFile, 'utf8'), /EPERM|EBUSY/);
+    const { stdout, stderr } = await runOkapi(['get', '/kept', '-s', killed.address]);
+    const log = readFileSync(killed.logFile, 'utf8');
+    assert.match(stdout, /^yes/, stderr + log);
+    assert.doesNotMatch(log, /EPERM|EBUSY/);
   });
 }
 

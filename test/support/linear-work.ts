@@ -9,6 +9,8 @@ const PARTS = 30;
 const MAX_RATIO = 5;
 /** Processor time that cannot be told from noise, in µs. */
 const NOISE_MICROS = 30_000;
+/** Windows counts CPU time in ticks, so a measurement can be too low by this many µs. */
+const TICK_MICROS = process.platform === 'win32' ? 15_625 : 0;
 /** Compilation and garbage collection add time to some rounds, so the best one counts. */
 const ROUNDS = 5;
 
@@ -24,7 +26,7 @@ export async function assertLinear(size: number, workload: Workload): Promise<vo
   const large: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
     large.push(await microsOf(workload, size));
-    if (Math.min(...large) <= MAX_RATIO * PARTS * small + NOISE_MICROS) return;
+    if (Math.min(...large) <= MAX_RATIO * PARTS * (small + TICK_MICROS) + NOISE_MICROS) return;
   }
   assert.fail(`1/${PARTS} of the input took ${small} µs, all of it ${large.join(', ')} µs`);
 }

@@ -7,8 +7,11 @@ import { type TestContext, test } from 'node:test';
 import { KdcNetwork, type KdcNetworkOptions } from '../../../../lib/kerberos/io/kdc-network.ts';
 import { freePort } from '../../../support/free-port.ts';
 import { skipWithoutAddresses } from '../../../support/loopback.ts';
+import { limitOfWine } from '../../../support/platform.ts';
 
-const skip = await skipWithoutAddresses('127.0.0.2', '127.0.0.3');
+const skip =
+  limitOfWine('two addresses cannot have the same UDP port') ||
+  (await skipWithoutAddresses('127.0.0.2', '127.0.0.3'));
 const REQUEST = Buffer.from('request');
 const REPLY = Buffer.from('6b0102', 'hex');
 const FRAMED = Buffer.from('000000036b0102', 'hex');

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { type PeerInstance, PeerSocket } from '../../../../../failover/lease/io/peer-socket.ts';
 import { skipWithoutAddresses } from '../../../../support/loopback.ts';
+import { limitOfWine } from '../../../../support/platform.ts';
 
 /** Two machines on one loopback interface. */
 const [A, B] = ['127.0.0.1', '127.0.0.2'] as const;
@@ -17,7 +18,8 @@ async function freeDatagramPort(): Promise<number> {
 }
 
 test('machines exchange questions and grants by datagrams', {
-  skip: await skipWithoutAddresses(B),
+  skip:
+    limitOfWine('two addresses cannot have the same UDP port') || (await skipWithoutAddresses(B)),
 }, async (t) => {
   const port = await freeDatagramPort();
   const [a, b] = [await PeerSocket.open(A, port), await PeerSocket.open(B, port)];

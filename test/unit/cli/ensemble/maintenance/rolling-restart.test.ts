@@ -135,6 +135,20 @@ for (const kind of MODEL_KINDS) {
   });
 }
 
+test('an election does not count as a restart, even if only srvr answers afterwards', async () => {
+  const site = new Site('okapi', [1, 2, 3]);
+  site.fault = { at: 0, kind: 'does nothing' };
+  const { network } = site;
+  network.onTime = () => {
+    site.ensemble.server(2).state = network.nowMs < 1000 ? 'looking' : 'up';
+  };
+  const ask = network.askWord.bind(network);
+  network.askWord = async (address, word) =>
+    word !== 'srvr' && network.nowMs >= 1000 ? { kind: 'timeout', afterMs: 1 } : ask(address, word);
+  await assert.rejects(site.run('zk1,zk2,zk3'), /the old process still runs/);
+  assert.deepEqual(site.out.lines, ['zk2:2181: restarting']);
+});
+
 test('a part of the members is restarted if the others are a quorum, or all with --all', async () => {
   const site = new Site('okapi', [1, 2, 3, 4, 5]);
   await site.run('zk3', true);

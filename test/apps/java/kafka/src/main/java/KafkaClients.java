@@ -30,13 +30,12 @@ import org.apache.kafka.common.serialization.StringSerializer;
 public final class KafkaClients {
   private final Map<String, Object> config;
   private final short brokerCount;
-  private final Admin admin;
   private final KafkaProducer<String, String> producer;
 
   private KafkaClients(String brokers) {
-    config = Map.of("bootstrap.servers", brokers);
+    // A client that has reconnected during a restart can know only one broker, which the test may kill next.
+    config = Map.of("bootstrap.servers", brokers, "metadata.recovery.strategy", "rebootstrap");
     brokerCount = (short) brokers.split(",").length;
-    admin = Admin.create(config);
     // By default, a producer is idempotent and waits for all replicas that are in sync.
     producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
   }
@@ -65,41 +64,51 @@ public final class KafkaClients {
 
   private String run(String[] words) throws Exception {
     switch (words[0]) {
+      case "write":
+        producer.send(new ProducerRecord<>(words[1], words[2])).get();
+        return "";
+      case "read":
+        return read(new TopicPartition(words[1], 0));
+      default:
+        // An admin client keeps its list of brokers for five minutes, so each command gets a new one.
+        try (Admin admin = Admin.create(config)) {
+          return administer(admin, words);
+        }
+    }
+  }
+
+  private String administer(Admin admin, String[] words) throws Exception {
+    switch (words[0]) {
       case "controller":
         return admin.describeCluster().controller().get().idString();
       case "create":
         admin.createTopics(List.of(new NewTopic(words[1], 1, brokerCount))).all().get();
         return "";
-      case "write":
-        producer.send(new ProducerRecord<>(words[1], words[2])).get();
-        return "";
       case "lead":
-        lead(new TopicPartition(words[1], 0), Integer.parseInt(words[2]));
+        lead(admin, new TopicPartition(words[1], 0), Integer.parseInt(words[2]));
         return "";
-      case "read":
-        return read(new TopicPartition(words[1], 0));
       default:
         throw new IllegalArgumentException("unknown command " + words[0]);
     }
   }
 
   /** Asks for a broker as leader of a partition. Fails unless it leads by then, and all live replicas are in sync. */
-  private void lead(TopicPartition partition, int broker) throws Exception {
-    TopicPartitionInfo before = describe(partition);
+  private void lead(Admin admin, TopicPartition partition, int broker) throws Exception {
+    TopicPartitionInfo before = describe(admin, partition);
     if (before.leader() == null || before.leader().id() != broker) {
       List<Integer> order = new ArrayList<>(List.of(broker));
       before.replicas().stream().map(Node::id).filter(id -> id != broker).forEach(order::add);
       admin.alterPartitionReassignments(Map.of(partition, Optional.of(new NewPartitionReassignment(order)))).all().get();
       admin.electLeaders(ElectionType.PREFERRED, Set.of(partition)).all().get();
     }
-    TopicPartitionInfo after = describe(partition);
+    TopicPartitionInfo after = describe(admin, partition);
     boolean leads = after.leader() != null && after.leader().id() == broker;
     if (!leads || after.isr().size() != admin.describeCluster().nodes().get().size()) {
       throw new IllegalStateException(partition + " is " + after);
     }
   }
 
-  private TopicPartitionInfo describe(TopicPartition partition) throws Exception {
+  private TopicPartitionInfo describe(Admin admin, TopicPartition partition) throws Exception {
     String topic = partition.topic();
     return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions().get(0);
   }

@@ -3,6 +3,7 @@ import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { VirtualAddress, VrrpInstance } from '../config/model.ts';
 import { decodeRecord } from '../lease/lease-record.ts';
 import type { Ensemble } from '../lease/ports.ts';
+import { addressCommands, hasAddress } from './address-commands.ts';
 import type { CommandShell } from './command-shell.ts';
 import { type AddressConflict, ConflictPolicy, type Responder } from './conflict-policy.ts';
 import { findNeighbour } from './neighbour-probe.ts';
@@ -133,7 +134,7 @@ export class AddressConflictProbe {
     assert(!this.#isStopped, 'a stopped probe sends nothing');
     const { clock } = this.#ports;
     const distrustCount = this.#distrustCount;
-    const found = await Promise.all(this.#addresses.map((it) => this.#find(it)));
+    const responders = await this.#findResponders();
     if (policy !== this.#policy) return;
     const masters = policy.isWatching ? await this.#watch.masters() : null;
     if (policy !== this.#policy) return;
@@ -145,9 +146,20 @@ export class AddressConflictProbe {
     if (policy !== this.#policy) return;
     const pauseMs = Math.max(INTERVAL_MS, ADDRESS_MS * this.#addresses.length);
     this.#timer = clock.setTimer(pauseMs, () => void this.#probe(policy));
-    const responders = found.filter((it) => it !== null);
     const conflict = policy.judge(clock.monotonicMs(), responders, masters);
     if (distrustCount === this.#distrustCount) this.#onResult(conflict);
+  }
+
+  /**
+   * Resolves with null if silence proves nothing. A holder removes its addresses, all at once, only
+   * after it has freed the lease, and the kernel asks no neighbour for an address that it has.
+   */
+  async #findResponders(): Promise<readonly Responder[] | null> {
+    const { list } = addressCommands(this.#addresses[0]!);
+    const own = new Promise<string | null>((resolve) => this.#ports.ip.run(list, resolve));
+    const found = await Promise.all(this.#addresses.map((it) => this.#find(it)));
+    const responders = found.filter((it) => it !== null);
+    return responders.length === 0 && hasAddress((await own) ?? '') ? null : responders;
   }
 
   async #find(address: VirtualAddress): Promise<Responder | null> {

@@ -69,14 +69,15 @@ export class ConflictPolicy {
   /**
    * Returns the conflict after a probe; null if there is none.
    *
+   * @param responders null if this machine still had the addresses, and so could not ask for them
    * @param masters null if advertisements were not recorded
    */
   judge(
     nowMs: number,
-    responders: readonly Responder[],
+    responders: readonly Responder[] | null,
     masters: VrrpMasters | null,
   ): AddressConflict | null {
-    const [first = null] = responders;
+    const [first = null] = responders ?? [];
     this.#responder ??= first;
     // Right after a holder has left, an answer comes from a proxy or a cache that has answered
     // beside that holder, too. Waiting for it would slow down every hand-over.
@@ -86,12 +87,12 @@ export class ConflictPolicy {
     // Unrelated groups often share a router id, so the id counts only if its sender answers.
     const advertiser =
       masters?.ofAddress.toSorted()[0] ??
-      responders.find((it) => masters?.ofRouterId.includes(it.hardwareAddress))?.hardwareAddress;
+      responders?.find((it) => masters?.ofRouterId.includes(it.hardwareAddress))?.hardwareAddress;
     // An answer can be older than the last advertisement of a keepalived that stops. Only the next
     // probe tells whether the address has left.
     const sender = advertiser ?? (first === null ? undefined : this.#lastAdvertiser);
     this.#lastAdvertiser = advertiser;
-    if (first === null || sender !== undefined) this.#isExempt = false;
+    if (responders?.length === 0 || sender !== undefined) this.#isExempt = false;
     if (sender !== undefined) return { kind: 'vrrp', sender, responder: this.#responder };
     const responder = this.#responder;
     if (this.#answeredSinceMs === null || responder === null) return null;

@@ -51,6 +51,25 @@ describe('behind a switch that answers for the addresses', { concurrency: true }
     assert.equal(network.run('a', 'nft', 'list', 'ruleset'), '');
   });
 
+  test('a holder that recovers from a fault does not wait again', async (t) => {
+    const network = AddressNetwork.make(t, ['a', 'switch'], 'again');
+    if (network === null) return;
+    answerFor(network, [VIP, VIP6]);
+    const programs = new VipPrograms(t, network);
+    await programs.startServer();
+    // Routes are removed first, so the addresses are still there at the first probe.
+    const lines = 'virtual_routes {\n198.51.100.0/24 dev lan0\n}';
+    const command = programs.agentCommand('a', { priority: 150, lines });
+    const a = new LoggedProgram(t, network.commandOn('a', ...command));
+    await a.until(/Entering MASTER/);
+    writeFileSync(programs.pathOf('a-fails'), '');
+    await a.until(/Entering FAULT/);
+    network.run('a', 'rm', programs.pathOf('a-fails'));
+    await a.until(/Entering MASTER/);
+    await a.stop();
+    assert.equal(a.lines.filter((line) => /waiting/.test(line)).length, 1);
+  });
+
   test('a running keepalived is waited for, however it advertises', async (t) => {
     if (spawnSync('keepalived', ['-v']).error !== undefined) {
       t.skip('keepalived is not installed');

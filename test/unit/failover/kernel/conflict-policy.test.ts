@@ -13,7 +13,8 @@ import { loadText } from '../../../support/config-files.ts';
  *
  * @param probes `a` an answer; `A` an answer, and an advertisement of the address; `V` only that
  *   advertisement; `R` an answer whose sender advertises the router id; `F` an answer, and a foreign
- *   group with the router id; `x` an answer, and the rules were deleted; `-` nothing
+ *   group with the router id; `x` an answer, and the rules were deleted; `-` nothing; `o` nothing,
+ *   while this machine has the address
  */
 function judge(
   probes: string,
@@ -34,7 +35,8 @@ function judge(
       ofAddress: 'AV'.includes(probe) ? ['10.0.0.2'] : [],
       ofRouterId: { R: ['aa'], F: ['bb'] }[probe] ?? [],
     };
-    return policy.judge(second * 1000, responders, isRecorded ? masters : null)?.kind[0] ?? '-';
+    const found = probe === 'o' ? null : responders;
+    return policy.judge(second * 1000, found, isRecorded ? masters : null)?.kind[0] ?? '-';
   });
   return results.join('');
 }
@@ -49,6 +51,8 @@ for (const [title, probes, expected, options, error] of [
   ['the wait begins when the link is back', '------aAAAAA', '------wvvvvv'],
   ['the wait begins again when the rules were deleted', 'aAAAAAxaaaa', 'wvvvvvvwwwi'],
   ['there is no wait after a holder has left', 'aaa', 'iii', { followsLease: true }],
+  ['the holder that has left does not wait either', 'ooaa', '--ii', { followsLease: true }],
+  ['a first holder waits, also if it had the address', 'oaaaaa', '-wwwwi'],
   ['advertisements count after a holder has left', 'aAxa', 'ivvw', { followsLease: true }],
   ['an answer that begins later is waited for', '-aaaaa', '-wwwwi', { followsLease: true }],
   ['conflict_wait sets the time', 'aaa', 'wwi', { waitMs: 2000 }],

@@ -15,10 +15,11 @@ import { lendClient } from '../../cli/data/shell/lend-client.ts';
 import { digestId } from '../../client/digest-id.ts';
 import { connect } from '../../client/io/connect.ts';
 import { skipUnless } from '../support/program.ts';
+import { inRepository } from '../support/repository.ts';
 import { OKAPI } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 
-const MAIN = path.resolve(import.meta.dirname, '../../cli/main.js');
+const MAIN = inRepository('dist/cli/main.js');
 const IN_TERMINAL = path.resolve(import.meta.dirname, '../../../test/e2e/in-terminal.py');
 const skip = OKAPI.skip || skipUnless(spawnSync('python3', ['-V']).status === 0, 'no python3');
 

@@ -8,10 +8,11 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { ChildHandle } from '../support/child-handle.ts';
 import { freePort } from '../support/free-port.ts';
+import { inRepository } from '../support/repository.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
-const OKAPI = path.resolve(import.meta.dirname, '../../cli/main.js');
+const OKAPI = inRepository('dist/cli/main.js');
 const IPVSADM = path.resolve(import.meta.dirname, '../support/ipvsadm.js');
 const VIP = '-t 192.0.2.100:80';
 

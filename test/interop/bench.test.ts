@@ -12,11 +12,12 @@ import { CASES } from '../../cli/bench/cases.ts';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
+import { inRepository } from '../support/repository.ts';
 import { SERVERS } from '../support/servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 
-const MAIN = path.resolve(import.meta.dirname, '../../cli/main.js');
+const MAIN = inRepository('dist/cli/main.js');
 /** The shortest run of a case. */
 const SHORT = ['--seconds', '0.1', '--znodes', '2000'];
 

@@ -3,10 +3,10 @@
  * Output, streams and exit codes must be equal; docs/shell.md lists the differences.
  */
 import assert from 'node:assert/strict';
-import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { freePort } from '../support/free-port.ts';
 import { type ProgramResult, runProgram } from '../support/program.ts';
+import { inRepository } from '../support/repository.ts';
 import { APACHE, OKAPI, type Target } from '../support/targets.ts';
 import { javaClasspath, SMALL_JVM, skipWithoutJavaSide } from './java-side.ts';
 import { type Step, typeScript, ZKCLI_PATTERNS } from './typed-session.ts';
@@ -16,7 +16,7 @@ type Launch = { readonly command: string; readonly args: readonly string[] };
 
 const SHELL: Launch = {
   command: process.execPath,
-  args: [path.resolve(import.meta.dirname, '../../cli/main.js'), 'shell'],
+  args: [inRepository('dist/cli/main.js'), 'shell'],
 };
 
 function zkCli(): Launch {

@@ -2,14 +2,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { inRepository } from '../../support/repository.ts';
 import { makeFolder } from '../../support/temp-dir.ts';
 import type { AddressNetwork, Surroundings } from './address-network.ts';
 
 /** Program and first argument of each command. */
-export const OKAPI: readonly string[] = [
-  process.execPath,
-  path.resolve(import.meta.dirname, '../../../cli/main.js'),
-];
+export const OKAPI: readonly string[] = [process.execPath, inRepository('dist/cli/main.js')];
 
 /** The shared addresses. */
 export const VIP = '192.0.2.100';

@@ -111,7 +111,7 @@ export function javaProgram(
       ...[...SMALL_JVM, quiet, ...properties, '-cp', javaClasspath()],
       ...[`okapi.${mainClass}`, ...args],
     ],
-    timeoutMs: 90_000,
+    timeoutMs: 240_000,
   };
 }
 

@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -236,14 +235,14 @@ public final class SecureSessionsMain {
         client.create("/large", LARGE, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         // Together they exceed the 16 MiB that Okapi keeps for a connection.
         int count = 30;
-        CountDownLatch correct = new CountDownLatch(count);
+        BlockingQueue<String> replies = new LinkedBlockingQueue<>();
         for (int i = 0; i < count; i++) {
-            client.getData("/large", false, (rc, path, ctx, data, stat) -> {
-                if (rc == 0 && Arrays.equals(data, LARGE)) {
-                    correct.countDown();
-                }
-            }, null);
+            client.getData("/large", false, (rc, path, ctx, data, stat) ->
+                replies.add("code " + rc + (Arrays.equals(data, LARGE) ? ", intact" : ", other data")), null);
         }
-        require(correct.await(SESSION_MS, TimeUnit.MILLISECONDS), "all replies");
+        // A limit for all replies together would measure how fast this JVM decrypts.
+        for (int i = 0; i < count; i++) {
+            equal(replies.poll(SESSION_MS, TimeUnit.MILLISECONDS), "code 0, intact");
+        }
     }
 }

@@ -16,6 +16,8 @@ export type AddressConflict =
 
 /** Pause before another attempt to record advertisements. */
 const RETRY_MS = 2000;
+/** Time for a former holder to remove its addresses. Later, they can be another program's. */
+const REMOVAL_MS = 2000;
 
 export type ConflictPolicyOptions = {
   /** See `OkapiSettings.conflictWaitMs`. */
@@ -44,6 +46,7 @@ export class ConflictPolicy {
   #lastAdvertiser: string | undefined;
   /** Whether the wait does not apply; null before the first probe. */
   #isExempt: boolean | null = null;
+  #firstProbeMs: number | null = null;
 
   constructor(options: ConflictPolicyOptions) {
     this.#options = options;
@@ -92,7 +95,9 @@ export class ConflictPolicy {
     // probe tells whether the address has left.
     const sender = advertiser ?? (first === null ? undefined : this.#lastAdvertiser);
     this.#lastAdvertiser = advertiser;
-    if (responders?.length === 0 || sender !== undefined) this.#isExempt = false;
+    this.#firstProbeMs ??= nowMs;
+    const isRemoving = responders === null && nowMs < this.#firstProbeMs + REMOVAL_MS;
+    if ((first === null && !isRemoving) || sender !== undefined) this.#isExempt = false;
     if (sender !== undefined) return { kind: 'vrrp', sender, responder: this.#responder };
     const responder = this.#responder;
     if (this.#answeredSinceMs === null || responder === null) return null;

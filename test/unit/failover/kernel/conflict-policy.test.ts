@@ -52,7 +52,7 @@ for (const [title, probes, expected, options, error] of [
   ['the wait begins again when the rules were deleted', 'aAAAAAxaaaa', 'wvvvvvvwwwi'],
   ['there is no wait after a holder has left', 'aaa', 'iii', { followsLease: true }],
   ['the holder that has left does not wait either', 'ooaa', '--ii', { followsLease: true }],
-  ['a first holder waits, also if it had the address', 'oaaaaa', '-wwwwi'],
+  ['an address that stays here excuses no later answer', 'oooaa', '---ww', { followsLease: true }],
   ['advertisements count after a holder has left', 'aAxa', 'ivvw', { followsLease: true }],
   ['an answer that begins later is waited for', '-aaaaa', '-wwwwi', { followsLease: true }],
   ['conflict_wait sets the time', 'aaa', 'wwi', { waitMs: 2000 }],

@@ -20,7 +20,7 @@ import { OKAPI } from '../support/targets.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 
 const MAIN = inRepository('dist/cli/main.js');
-const IN_TERMINAL = path.resolve(import.meta.dirname, '../../../test/e2e/in-terminal.py');
+const IN_TERMINAL = inRepository('test/e2e/in-terminal.py');
 const skip = OKAPI.skip || skipUnless(spawnSync('python3', ['-V']).status === 0, 'no python3');
 
 const PROMPT = /\n127\S* [^\n]*> $/;

@@ -4,7 +4,6 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
-import path from 'node:path';
 import { test } from 'node:test';
 import { ChildHandle } from '../support/child-handle.ts';
 import { freePort } from '../support/free-port.ts';
@@ -13,7 +12,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
 const OKAPI = inRepository('dist/cli/main.js');
-const IPVSADM = path.resolve(import.meta.dirname, '../support/ipvsadm.js');
+const IPVSADM = inRepository('dist/test/support/ipvsadm.js');
 const VIP = '-t 192.0.2.100:80';
 
 async function listen(port: number): Promise<Server> {

@@ -48,7 +48,11 @@ describe('sessions with TLS', { concurrency: 2, skip: skipWithoutCertificates() 
       );
       const { secure, plain } = await startSecure(t, kind, {
         certificates,
-        config: { 'X509AuthenticationProvider.superUser': 'CN=admin,O=Okapi' },
+        config: {
+          'X509AuthenticationProvider.superUser': 'CN=admin,O=Okapi',
+          // See LONG_SESSION_MS. Okapi must reply within the usual time.
+          maxSessionTimeout: kind.name === 'Apache ZooKeeper' ? '150000' : '30000',
+        },
       });
       const args = [secure, plain, other!.pem, admin!.pem];
       await runChecks(t, javaProgram('SecureSessionsMain', args, javaSettings(ca, client)));

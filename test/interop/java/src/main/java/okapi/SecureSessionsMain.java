@@ -37,6 +37,8 @@ import org.apache.zookeeper.data.Stat;
  */
 public final class SecureSessionsMain {
     private static final int SESSION_MS = 30_000;
+    /** Apache's server can be silent while it encrypts all large replies, which takes 5 s of CPU time. */
+    private static final int LONG_SESSION_MS = 150_000;
     private static final byte[] LARGE = new byte[1_000_000];
 
     private final String secure;
@@ -231,7 +233,7 @@ public final class SecureSessionsMain {
 
     private void largeReplies(Site site) throws Exception {
         Arrays.fill(LARGE, (byte) 'x');
-        ZooKeeper client = connect(site, secure, withTls(null));
+        ZooKeeper client = connected(site.closeLater(new ZooKeeper(secure, LONG_SESSION_MS, event -> {}, withTls(null))));
         client.create("/large", LARGE, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         // Together they exceed the 16 MiB that Okapi keeps for a connection.
         int count = 30;
@@ -242,7 +244,7 @@ public final class SecureSessionsMain {
         }
         // A limit for all replies together would measure how fast this JVM decrypts.
         for (int i = 0; i < count; i++) {
-            equal(replies.poll(SESSION_MS, TimeUnit.MILLISECONDS), "code 0, intact");
+            equal(replies.poll(client.getSessionTimeout(), TimeUnit.MILLISECONDS), "code 0, intact");
         }
     }
 }

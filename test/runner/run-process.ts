@@ -1,6 +1,7 @@
 /** Runs test files in one process, so that neither a test nor its children can hang the caller. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { unwatchFile, watchFile } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
@@ -13,8 +14,8 @@ export type ProcessOptions = {
   /** Time after which a test fails, in ms. */
   readonly timeoutMs: number;
   /**
-   * Further time without a result after which all processes are killed, in ms. They also get this
-   * time to exit after the last test.
+   * Further time without a result or a new file after which all processes are killed, in ms. They
+   * also get this time to exit after the last test.
    */
   readonly graceMs: number;
   /** Whether garbage may pile up, because the tests do not measure their memory. */
@@ -47,6 +48,7 @@ const RARE_COLLECTIONS = IS_NODE_24 ? ['--external-memory-accounted-in-global-li
 const LARGE_HEAP = IS_NODE_24 ? ['--initial-old-space-size=512', '--min-semi-space-size=32'] : [];
 /** A line of the report about a test that has ended. */
 const RESULT_LINE = /^ *[✔✖﹣]/;
+const PROGRESS_INTERVAL_MS = 250;
 
 const SHARED_PROCESS = modulePath('test/runner/shared-process');
 
@@ -75,7 +77,7 @@ export function runProcess(
       TEMP: temporary,
       OKAPI_TEST_PROGRESS: progressFile,
     };
-    const code = await runNode({ ...options, env, onLine });
+    const code = await runNode(progressFile, { ...options, env, onLine });
     const durationMs = performance.now() - startMs;
     if (code === null) onLine(`✖ killed after ${Math.round(durationMs)} ms\n`);
     const progress = await readFile(progressFile, 'utf8');
@@ -89,7 +91,7 @@ export function runProcess(
 }
 
 /** Runs Node's runner in a process group, kills what is left of it, and returns the exit code. */
-async function runNode(options: ProcessOptions): Promise<number | null> {
+async function runNode(progressFile: string, options: ProcessOptions): Promise<number | null> {
   const { env, timeoutMs, graceMs, onLine } = options;
   const args = [
     ...RARE_COLLECTIONS,
@@ -117,10 +119,13 @@ async function runNode(options: ProcessOptions): Promise<number | null> {
       onLine(`${line}\n`);
     });
   }
+  // Nothing is reported while files load, or while tests do not yield to the event loop.
+  watchFile(progressFile, { interval: PROGRESS_INTERVAL_MS }, () => timer.refresh());
   process.on('exit', killAll);
   child.on('exit', killAll);
   const [code] = await once(child, 'close');
   process.off('exit', killAll);
+  unwatchFile(progressFile);
   clearTimeout(timer);
   return code;
 }

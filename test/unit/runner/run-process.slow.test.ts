@@ -89,6 +89,13 @@ test('a test that waits forever fails', async () => {
   equal((await runFiles([waits], { ...IMPATIENT, timeoutMs: 1000 })).hasPassed, false);
 });
 
+test('a process that loads file after file does not count as hung', async () => {
+  const blocks = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);';
+  const texts = [...Array<string>(24).fill(blocks), testWith('')];
+  const { hasPassed, report } = await runFiles(texts, { timeoutMs: 5000, graceMs: 5000 });
+  equal(hasPassed, true, report);
+});
+
 describe('runProcess', () => {
   const run = (body: string, limits = {}): Promise<ProcessResult> =>
     runFiles([testWith(body)], limits);

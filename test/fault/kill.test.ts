@@ -104,6 +104,8 @@ class Killing {
   #killedInRecovery = 0;
   /** Whether the server was started without a snapshot, so that it writes one. */
   #lacksSnapshot = false;
+  /** Whether that snapshot makes a log superfluous. */
+  #willPurge = false;
   /** Numbers of written checkpoints and snapshots, and of purged files. */
   readonly #done = { checkpoints: 0, snapshots: 0, purged: 0 };
   #unexpected: string[] = [];
@@ -152,6 +154,9 @@ class Killing {
     if (!ON_APACHE && round % 5 === 2) await this.#killDuringRecovery(config);
     const names = await readdir(path.join(this.#dataDir, 'version-2'));
     this.#lacksSnapshot = !names.some((name) => name.startsWith('snapshot.'));
+    // The last log can be empty, and then the one before it is needed.
+    const logCount = names.filter((name) => name.startsWith('log.')).length;
+    this.#willPurge = this.#lacksSnapshot && logCount > 2;
 
     this.#server = await startTarget({ dataDir: this.#dataDir, port: this.#port }, config);
     await this.#each((writer) => writer.client.whenConnected());
@@ -190,18 +195,20 @@ class Killing {
   }
 
   /**
-   * Lets a checkpoint or a snapshot complete if too few have. On a slow machine, each kill would
-   * come before that.
+   * Lets a checkpoint or a snapshot complete, or a purge begin, if too few have. On a slow machine,
+   * each kill would come before that.
    */
   async #awaitDueWork(round: number): Promise<void> {
     if (ON_APACHE || !this.#profile.losesSnapshots) return;
-    const untilWritten = (what: string): Promise<void> =>
+    const untilSaid = (message: string): Promise<void> =>
       until(
-        () => this.serverLog.includes(`"msg":"wrote a ${what}"`),
-        () => `the server has written no ${what}`,
+        () => this.serverLog.includes(`"msg":"${message}"`),
+        () => `the server has not logged: ${message}`,
       );
-    if (this.#lacksSnapshot && this.#done.snapshots <= round / 5) await untilWritten('snapshot');
-    if (this.#done.checkpoints <= round) await untilWritten('checkpoint');
+    const { checkpoints, snapshots, purged } = this.#done;
+    if (this.#lacksSnapshot && snapshots <= round / 5) await untilSaid('wrote a snapshot');
+    if (checkpoints <= round) await untilSaid('wrote a checkpoint');
+    if (this.#willPurge && purged <= round) await untilSaid('purged an old snapshot or log');
   }
 
   async #each(act: (writer: KillWriter) => Promise<unknown>): Promise<void> {

@@ -7,7 +7,7 @@
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { build, type InputOptions, type OutputOptions } from 'rolldown';
+import { build, type InputOptions, type OutputOptions, type Plugin } from 'rolldown';
 import { writeCodeCache } from '../cli/io/code-cache.ts';
 import { readLicenses } from './licenses.ts';
 import { moduleToScript } from './module-to-script.ts';
@@ -59,7 +59,12 @@ const bundles = await build([
       },
     ],
   },
-  { ...input, input: { 'run-server': 'cli/run/server/io/load-server.ts' }, output },
+  {
+    ...input,
+    input: { 'run-server': 'cli/run/server/io/load-server.ts' },
+    output,
+    plugins: [lazyBuiltins(['run-server'])],
+  },
   {
     ...input,
     input: [
@@ -95,14 +100,7 @@ const bundles = await build([
         resolveId: (id) =>
           id.endsWith('/run-server.ts') ? { id: './run-server.js', external: true } : null,
       },
-      {
-        // An import of a built-in module calls all its getters, which load further modules.
-        name: 'short commands take only what they use of built-in modules',
-        renderChunk: (code, { name }) =>
-          ['start', 'health-check', 'session'].includes(name)
-            ? { code: withoutBuiltinImports(code), map: null }
-            : null,
-      },
+      lazyBuiltins(['start', 'health-check', 'session']),
     ],
   },
 ]);
@@ -115,6 +113,15 @@ const modules = [consoleRoutes, ...bundles]
   .flatMap((bundle) => bundle.output)
   .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 await writeFile(`${FOLDER}/LICENSES.txt`, await readLicenses(modules));
+
+/** An import of a built-in module calls all its getters, which load further modules. */
+function lazyBuiltins(chunks: readonly string[]): Plugin {
+  return {
+    name: 'these chunks take only what they use of built-in modules',
+    renderChunk: (code, { name }) =>
+      chunks.includes(name) ? { code: withoutBuiltinImports(code), map: null } : null,
+  };
+}
 
 /** Lines keep their numbers, so the source map stays valid. */
 function withoutBuiltinImports(code: string): string {

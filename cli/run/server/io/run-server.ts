@@ -50,6 +50,15 @@ function hasTerminal(): boolean {
 }
 
 /**
+ * Loads the built-in modules that `listen` and `closeUnaskedDebugger` would load later. Once a flag
+ * of V8 has changed, their bytecode is rejected, and Node.js has to compile them.
+ */
+function loadLazyBuiltins(): void {
+  process.getBuiltinModule('node:cluster');
+  if (process.features.inspector) process.getBuiltinModule('node:inspector');
+}
+
+/**
  * Runs a server until a signal stops it. On SIGTERM and SIGINT it writes all proposals; sessions
  * remain and can be resumed.
  *
@@ -67,6 +76,7 @@ async function serve(
   prepare: Preparation | null,
   end: (exitCode: number) => void,
 ): Promise<void> {
+  loadLazyBuiltins();
   setV8Flags();
   const { source, systemProperties, logFormat = process.stdout.isTTY ? 'text' : 'json' } = options;
   const level = readLogLevel();

@@ -1,3 +1,4 @@
+import { BackupError } from '../../backup/backup-error.ts';
 import { ConnectStringError } from '../../client/connect-string.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
@@ -22,6 +23,7 @@ const EXPLAINED = [
   ApiError,
   ExportError,
   ZkError,
+  BackupError,
   RecoveryError,
   SnapshotError,
 ];

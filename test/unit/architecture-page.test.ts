@@ -7,7 +7,7 @@ import { REPOSITORY } from '../support/repository.ts';
 
 const read = (file: string): string => readFileSync(path.join(REPOSITORY, file), 'utf8');
 
-const SOURCES = ['lib', 'protocol', 'storage', 'election', 'znodes', 'server', 'cli']
+const SOURCES = ['lib', 'protocol', 'storage', 'election', 'znodes', 'backup', 'server', 'cli']
   .flatMap((top) =>
     readdirSync(path.join(REPOSITORY, top), { recursive: true }).map((it) => `${top}/${it}`),
   )

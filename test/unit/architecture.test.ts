@@ -20,6 +20,7 @@ const PARTS = [
   'storage',
   'election',
   'znodes',
+  'backup',
   'server',
   'client',
   'failover',

@@ -18,12 +18,12 @@ import {
   parseSnapshotFileName,
 } from '../../../storage/snapshot/snapshot-format.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
+import { scanSnapshotFile } from '../../../storage/snapshot/snapshot-scan.ts';
 import { crc32Bytes } from '../../../storage/tree/crc32.ts';
 import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { treeOptionsOf } from '../load-data.ts';
-import { scanSnapshotFile } from '../snapshot/snapshot-scan.ts';
 import type { ShipContext } from './backup-logs.ts';
 import type { BackupFile } from './backup-manifest.ts';
 

@@ -1,10 +1,8 @@
 import { withSlashes } from '../../../lib/file-path.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
-import { equalInt64 } from '../../../protocol/int64.ts';
 import { QUOTA_PATH } from '../../../protocol/path.ts';
 import type { Database } from '../../../storage/database.ts';
 import { partOfDatabase } from '../../../storage/recovery/part-of-database.ts';
-import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import { EphemeralType, ephemeralType, ttlKeyOf } from '../../../storage/txn/ephemeral-type.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -15,18 +13,11 @@ import { CommandError, Exit } from '../../command/exit.ts';
 import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { DATA_SOURCE_WORD, type DataSource, findDataSource } from '../data-source.ts';
-import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../load-data.ts';
-import { originText } from '../origin-text.ts';
+import { treeOptionsOf } from '../load-data.ts';
 import { pathFrom } from '../path-option.ts';
 import { checkIsFree, writeDataDirectory } from '../snapshot/new-data-directory.ts';
-import { readManifest } from './backup-folder.ts';
-import {
-  findPoint,
-  type LoggedFacts,
-  loggedFacts,
-  type RestorePoint,
-  targetFrom,
-} from './restore-point.ts';
+import { targetFrom } from './restore-point.ts';
+import { loadRestoreSource, type RestoreSource } from './restore-source.ts';
 
 export const restore: Command = {
   text: {
@@ -95,68 +86,16 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const dataLogDir = args.text('data-log-dir');
   await checkIsFree(directory, ports);
   if (dataLogDir !== null) await checkIsFree(dataLogDir, ports);
-  const manifest = source.config === null ? await readManifest(source.dataDir, ports) : null;
-  const point = await findPoint(target, { source, manifest, ports });
-  const loaded = await load(source, point, ports);
+  const loaded = await loadRestoreSource(target, args, ports);
   const { database } = loaded;
-  const logged = await loggedFacts(database.lastProcessedZxid, { source, ports });
-  const digest = checkDigest(loaded, logged);
   const withEphemerals = !args.flag('without-ephemerals');
   const part = takePart(database, { path, withEphemerals, source }, ports);
   if (dataLogDir !== null) await ports.disk.makeDirectory(`${dataLogDir}/version-2`);
   const options = { target: directory, source, compression: 'none' } as const;
   const { file, copied } = await writeDataDirectory(part, options, ports);
-  const restored = { source, directory, dataLogDir, loaded, logged, digest, part, file, copied };
-  report({ ...restored, notes: point.notes }, args, ports);
+  const restored = { source, directory, dataLogDir, loaded, part, file, copied };
+  report({ ...restored, notes: loaded.notes }, args, ports);
   return Exit.FINE;
-}
-
-/** Loads the state after exactly this txn. */
-async function load(
-  source: DataSource,
-  { zxid }: RestorePoint,
-  ports: DiskPorts,
-): Promise<LoadedData> {
-  const loaded = await loadUpTo(source, zxid, ports);
-  const last = loaded.database.lastProcessedZxid;
-  if (zxid === null || equalInt64(zxid, last)) return loaded;
-  throw new CommandError(
-    `${source.dataDir} has no txn ${hexText(zxid)}; the last one before it is ${hexText(last)}; okapi txnlog dump lists all txns`,
-  );
-}
-
-async function loadUpTo(
-  source: DataSource,
-  upTo: RestorePoint['zxid'],
-  ports: DiskPorts,
-): Promise<LoadedData> {
-  try {
-    return await loadData(source, ports, { placesHold: true, upTo });
-  } catch (error) {
-    const isBefore = error instanceof RecoveryError && error.code === 'NO_SNAPSHOT';
-    if (!isBefore || upTo === null) throw error;
-    const { snapDir } = dataDirectoriesOf(source);
-    throw new CommandError(
-      `cannot restore zxid ${hexText(upTo)}: it is before the oldest state in ${snapDir} (${error.problem}); name a later zxid, or another backup`,
-      { cause: error },
-    );
-  }
-}
-
-/** Compares the digest of the state with that in the log. @throws CommandError if they differ */
-function checkDigest(
-  { database, digestMismatchCount }: LoadedData,
-  logged: LoggedFacts | null,
-): 'verified' | 'none' {
-  const { tree } = database;
-  const isOther =
-    tree.digestEnabled && logged?.digest != null && !equalInt64(logged.digest, tree.digest);
-  if (digestMismatchCount > 0 || isOther) {
-    throw new CommandError(
-      `cannot restore this state: its digest differs from that in the log (${toPlural(digestMismatchCount, 'difference')}), so the server had another state. Nothing was written; restore from the backup of another server of the ensemble, and report this as a bug`,
-    );
-  }
-  return tree.digestEnabled && logged?.digest != null ? 'verified' : 'none';
 }
 
 type PartWanted = {
@@ -218,9 +157,7 @@ type Restored = {
   readonly source: DataSource;
   readonly directory: string;
   readonly dataLogDir: string | null;
-  readonly loaded: LoadedData;
-  readonly logged: LoggedFacts | null;
-  readonly digest: 'verified' | 'none';
+  readonly loaded: RestoreSource;
   readonly part: Database;
   readonly file: SnapshotFile;
   readonly copied: readonly string[];
@@ -228,8 +165,8 @@ type Restored = {
 };
 
 function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): void {
-  const { directory, dataLogDir, loaded, logged, digest, part, file, copied, notes } = restored;
-  const txnTime = logged === null ? null : time.format(logged.ms);
+  const { directory, dataLogDir, loaded, part, file, copied, notes } = restored;
+  const txnTime = loaded.txnMs === null ? null : time.format(loaded.txnMs);
   if (args.flag('json')) {
     out.json({
       directory,
@@ -240,8 +177,8 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
       znodes: file.nodeCount,
       sessions: part.sessions.size,
       digest: part.tree.digestEnabled ? hexText(part.tree.digest) : null,
-      verified: digest === 'verified',
-      from: originText(loaded),
+      verified: loaded.isVerified,
+      from: loaded.origin,
       copied,
       notes,
     });
@@ -251,9 +188,9 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
   const content = `${toPlural(file.nodeCount, 'znode')}, ${toPlural(part.sessions.size, 'session')}`;
   const when = txnTime === null ? '' : ` of ${txnTime}`;
   out.line(`restored zxid ${hexText(file.zxid)}${when}: ${content}, ${toBytesText(file.bytes)}`);
-  out.line(`source: ${originText(loaded)}`);
+  out.line(`source: ${loaded.origin}`);
   out.line(
-    digest === 'verified'
+    loaded.isVerified
       ? 'the digest matches that in the log'
       : 'not verified: the log has no digest for this txn',
   );

@@ -4,12 +4,12 @@ import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { EPOCH_FILES } from '../../../storage/recovery/epoch-files.ts';
 import { type SnapshotFile, writeSnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
+import { scanSnapshotFile } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { type DataSource, namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
-import { scanSnapshotFile } from './snapshot-scan.ts';
 
 /** @throws CommandError if the directory is not empty, or is a file */
 export async function checkIsFree(target: string, ports: DiskPorts): Promise<void> {

@@ -1,3 +1,4 @@
+import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
@@ -13,7 +14,6 @@ import {
   SnapshotDifferences,
 } from './snapshot-differences.ts';
 import { loadTree, scanSnapshot } from './snapshot-place.ts';
-import type { SnapshotScan } from './snapshot-scan.ts';
 import { findSnapshotSource, SNAPSHOT_WORD } from './snapshot-source.ts';
 import { digestText } from './snapshot-text.ts';
 

@@ -1,9 +1,9 @@
 import type { Database } from '../../../storage/database.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
+import { type SnapshotScan, scanSnapshotFile } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { type LoadedData, loadData } from '../load-data.ts';
 import { originText } from '../origin-text.ts';
-import { type SnapshotScan, scanSnapshotFile } from './snapshot-scan.ts';
 import type { SnapshotSource } from './snapshot-source.ts';
 import { SnapshotTree } from './snapshot-tree.ts';
 

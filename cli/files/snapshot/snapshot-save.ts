@@ -8,6 +8,7 @@ import { removeIfThere, syncDirectoryOf } from '../../../storage/disk/disk-promi
 import { writeNewFile } from '../../../storage/disk/new-file.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
 import { snapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
+import { type SnapshotScan, scanSnapshotFile } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import {
@@ -24,7 +25,6 @@ import { refusalText } from '../../connect/server-command.ts';
 import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { checkIsFree } from './new-data-directory.ts';
-import { type SnapshotScan, scanSnapshotFile } from './snapshot-scan.ts';
 import { compressionOf } from './snapshot-source.ts';
 
 export const snapshotSave: Command = {

@@ -5,6 +5,7 @@ import {
   parseSnapshotFileName,
   type SnapshotCompression,
 } from '../../../storage/snapshot/snapshot-format.ts';
+import type { SnapshotFileSource } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Operand } from '../../command/command.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
@@ -16,16 +17,6 @@ export const SNAPSHOT_WORD: Operand = {
   name: 'snapshot',
   describe:
     'a snapshot file; or, for the state that a server would load, its data directory or zoo.cfg',
-};
-
-/** A snapshot file to read. */
-export type SnapshotFileSource = {
-  readonly kind: 'file';
-  readonly path: string;
-  /** Compression according to the content, not the name. */
-  readonly compression: SnapshotCompression;
-  /** Zxid in the file name; null if there is none. */
-  readonly zxid: Int64 | null;
 };
 
 /** A snapshot to read: one file, or the state that a server with these directories would load. */

@@ -1,3 +1,4 @@
+import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
@@ -6,7 +7,6 @@ import { textTable, toBytesText, toCountText, toPlural } from '../../output/text
 import { hexText, pathText } from '../../output/value-text.ts';
 import { pathFrom } from '../path-option.ts';
 import { scanSnapshot } from './snapshot-place.ts';
-import type { SnapshotScan } from './snapshot-scan.ts';
 import { findSnapshotSource, SNAPSHOT_WORD } from './snapshot-source.ts';
 import { SnapshotStatistics, type SubtreeSize } from './snapshot-statistics.ts';
 import { digestText, totalJson } from './snapshot-text.ts';

@@ -1,7 +1,7 @@
 import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
 import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import type { SnapshotScan } from './snapshot-scan.ts';
 
 /** Returns the counts in one line. */
 export function countsText({ nodeCount, sessionCount, aclCount }: SnapshotScan): string {

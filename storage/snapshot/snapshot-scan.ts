@@ -1,17 +1,15 @@
 import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
-import type { ACL } from '../../../protocol/generated/data.ts';
-import { compareInt64, equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import type { Chunks } from '../../../storage/ports.ts';
-import type { SnapshotDigest } from '../../../storage/snapshot/snapshot-format.ts';
-import { SnapshotReader, type SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
-import { decompressed, fileChunks } from '../../../storage/snapshot/snapshot-stream.ts';
-import { crc32Bytes, crc32Int } from '../../../storage/tree/crc32.ts';
-import { DigestSum, isExcluded } from '../../../storage/tree/digest.ts';
-import { PersistedOffset, type SnapshotNode } from '../../../storage/tree/node-record.ts';
-import { DIGEST_VERSION } from '../../../storage/txn/txn-codec.ts';
-import type { DiskPorts } from '../../command/disk-ports.ts';
-import type { SnapshotFileSource } from './snapshot-source.ts';
+import type { ACL } from '../../protocol/generated/data.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import type { Chunks, Disk, Progress } from '../ports.ts';
+import { crc32Bytes, crc32Int } from '../tree/crc32.ts';
+import { DigestSum, isExcluded } from '../tree/digest.ts';
+import { PersistedOffset, type SnapshotNode } from '../tree/node-record.ts';
+import { DIGEST_VERSION } from '../txn/txn-codec.ts';
+import type { SnapshotCompression, SnapshotDigest } from './snapshot-format.ts';
+import { SnapshotReader, type SnapshotSink } from './snapshot-reader.ts';
+import { decompressed, fileChunks, type GzipCodec } from './snapshot-stream.ts';
 
 /**
  * Result of comparing the recorded digest with that of the nodes:
@@ -22,6 +20,24 @@ import type { SnapshotFileSource } from './snapshot-source.ts';
  * - 'none': there is no recorded digest, or it has another version.
  */
 export type ScanVerdict = 'equal' | 'different' | 'later' | 'none';
+
+/** A snapshot file to read. */
+export type SnapshotFileSource = {
+  readonly kind: 'file';
+  readonly path: string;
+  /** Compression according to the content, not the name. */
+  readonly compression: SnapshotCompression;
+  /** Zxid in the file name; null if there is none. */
+  readonly zxid: Int64 | null;
+};
+
+export type ScanPorts = {
+  readonly disk: Pick<Disk, 'openForReading'>;
+  readonly gzip: GzipCodec;
+  readonly progress: Progress;
+  /** Where the sink prints, if it does; the scan waits for it. */
+  readonly out?: { drained(): Promise<void> };
+};
 
 /** Summary of a snapshot. */
 export type SnapshotScan = {
@@ -47,11 +63,11 @@ export type SnapshotScan = {
  * Nodes can have ACL keys that are not in the table: Apache's server writes such files if a list is
  * new during the snapshot.
  *
- * @throws SnapshotError; the disk's errors; errors of the sink; OutputClosedError
+ * @throws SnapshotError; the disk's errors; errors of the sink and of `out`
  */
 export async function scanSnapshotFile(
   source: SnapshotFileSource,
-  ports: Pick<DiskPorts, 'disk' | 'gzip' | 'progress' | 'out'>,
+  ports: ScanPorts,
   sink: SnapshotSink,
 ): Promise<SnapshotScan> {
   const { path, compression, zxid } = source;
@@ -63,7 +79,7 @@ export async function scanSnapshotFile(
     const read = counted(fileChunks(file), (bytes) => ports.progress.advance(bytes));
     for await (const chunk of decompressed(read, compression, { gzip: ports.gzip, file: path })) {
       reader.push(chunk);
-      await ports.out.drained();
+      await ports.out?.drained();
     }
     const { nodeCount, sessionCount, aclCount, bytes, digest: recorded } = reader.end();
     const digest = summing.digest;

@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE, incrementInt64 } from '../../protocol/int64.ts';
-import { zxidToString } from '../../protocol/zxid.ts';
+import { isSuccessor, mayFollow, zxidToString } from '../../protocol/zxid.ts';
 import { syncDirectoryOf } from '../disk/disk-promises.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Disk, Progress } from '../ports.ts';
@@ -278,13 +278,12 @@ export class LogReplay {
   #checkNothingMissing(zxid: Int64, reader: TxnLogReader): void {
     const { mayBeginWith } = this.#options;
     const last = this.lastZxid;
-    const expected = incrementInt64(last);
-    if (zxid.hi === expected.hi && zxid.lo === expected.lo) return;
+    if (isSuccessor(last, zxid)) return;
     const isFirst = this.txnCount === 0;
     if (isFirst && mayBeginWith === 'anything') return;
     if (isFirst && mayBeginWith !== 'the next txn') {
       const isEpochRight = zxid.hi === 1 || mayBeginWith === 'the first txn of an epoch';
-      if (isEpochRight && zxid.lo === 1 && this.#mayEpochFollow(last, zxid)) return;
+      if (isEpochRight && this.#mayFollow(last, zxid)) return;
       throw new RecoveryError({
         code: 'NO_SNAPSHOT',
         file: reader.path,
@@ -294,9 +293,8 @@ export class LogReplay {
           'restore the snapshot or the older logs; or, if there was no state before, set snapshot.trust.empty=true',
       });
     }
-    // A new epoch may follow after any zxid: proposals that the old leader did not commit end with
-    // its epoch. Within an epoch, no zxid may be missing.
-    if (zxid.hi > last.hi && zxid.lo === 1 && this.#mayEpochFollow(last, zxid)) return;
+    if (this.#mayFollow(last, zxid)) return;
+    const expected = incrementInt64(last);
     const breaksOff = this.#lastEnd?.kind === 'torn' ? this.#lastEnd : null;
     const where =
       breaksOff === null ? '' : ` (${breaksOff.path} ends early, at offset ${breaksOff.offset})`;
@@ -309,8 +307,8 @@ export class LogReplay {
     });
   }
 
-  #mayEpochFollow(last: Int64, next: Int64): boolean {
-    return this.#options.mayEpochFollow?.(last, next) ?? true;
+  #mayFollow(last: Int64, next: Int64): boolean {
+    return mayFollow(last, next) && (this.#options.mayEpochFollow?.(last, next) ?? true);
   }
 
   /**

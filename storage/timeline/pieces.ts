@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import { compareInt64, equalInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
-import { mayFollow, type Zxid } from '../../protocol/zxid.ts';
+import { isSuccessor, mayFollow, type Zxid } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Base, BaseFacts, BaseReader } from './base-reader.ts';
 import type { LogBlock, LogIndex } from './log-index.ts';
@@ -120,7 +120,7 @@ class PieceBuilder {
   /** Whether nothing is missing between a zxid and a block. */
   #follows(last: Zxid, { first, digestBefore }: LogBlock): boolean {
     if (!mayFollow(last, first)) return false;
-    if (first.hi === last.hi) return true;
+    if (isSuccessor(last, first)) return true;
     // The zxids do not show whether an epoch had more transactions.
     const isEnd = ({ toZxid }: RecordedPiece): boolean =>
       compareInt64(last, toZxid) <= 0 && compareInt64(first, toZxid) > 0;
@@ -158,7 +158,7 @@ const EMPTY_BASE: Base = { zxid: INT64_ZERO, file: null };
  * standalone server. There is then a snapshot, because no server starts without one.
  */
 function beginsHistory({ first, digestBefore }: LogBlock, hasSnapshots: boolean): boolean {
-  if (first.lo !== 1) return false;
+  if (!mayFollow(INT64_ZERO, first)) return false;
   if (first.hi === 0) return true;
   if (digestBefore === null) return first.hi === 1 && !hasSnapshots;
   return (first.hi === 1 || !hasSnapshots) && equalInt64(digestBefore, EMPTY_TREE_DIGEST);

@@ -112,6 +112,17 @@ test('comments wrap at 100 columns, except for formats and commands', async () =
   assert.deepEqual(long, []);
 });
 
+test('only mayFollow knows the counter with which an epoch begins', async () => {
+  const copies = (await readSources()).filter(
+    ({ path: file, text }) =>
+      !/^(test|cli\/files\/backup)\//.test(file) && /\blo [!=]== 1\b/.test(text),
+  );
+  assert.deepEqual(
+    copies.map((file) => file.path),
+    ['protocol/zxid.ts'],
+  );
+});
+
 /** One bad file each, and what must be said of it. */
 const BAD: readonly { readonly path: string; readonly text: string; readonly says: RegExp }[] = [
   {

@@ -3,8 +3,10 @@ import {
   compareInt64,
   equalInt64,
   INT64_MINUS_ONE,
+  INT64_ZERO,
   incrementInt64,
 } from '../../../protocol/int64.ts';
+import { mayFollow } from '../../../protocol/zxid.ts';
 import type { ZxidFile } from '../../../storage/files/data-directories.ts';
 import { hexText } from '../../output/value-text.ts';
 import { decodeEntry } from './txn-view.ts';
@@ -122,11 +124,8 @@ export class LogInspector {
       file.repeatedCount++;
       return;
     }
+    if (mayFollow(last, zxid)) return;
     const expected = incrementInt64(last);
-    if (equalInt64(zxid, expected)) return;
-    // The first txn of an epoch has counter 1. Uncommitted txns of the previous epoch are
-    // discarded.
-    if (zxid.hi > last.hi && zxid.lo === 1) return;
     const snapshot = this.#snapshots?.find(
       ({ zxid: upTo }) =>
         compareInt64(upTo, last) > 0 && compareInt64(incrementInt64(upTo), zxid) >= 0,
@@ -145,7 +144,7 @@ export class LogInspector {
   }
 
   #checkBeginning(file: LogFinding, zxid: Int64): void {
-    if (zxid.lo === 1 && zxid.hi <= 1) return;
+    if (mayFollow(INT64_ZERO, zxid) && zxid.hi <= 1) return;
     const snapshots = this.#snapshots;
     if (snapshots === null) return;
     const isCovered = snapshots.some(

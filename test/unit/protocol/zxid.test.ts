@@ -37,6 +37,10 @@ const NEIGHBOURS: readonly (readonly [last: Zxid, next: Zxid, may: boolean])[] =
   [zxid(1, 5), zxid(2, 0), false],
   [zxid(2, 1), zxid(1, 1), false],
   [zxid(1, 0xffffffff), zxid(1, 0), false],
+  [zxid(0, 0xffffffff), zxid(1, 0), true],
+  [zxid(70_000, 0xffffffff), zxid(70_001, 0), true],
+  [zxid(0, 0xfffffffe), zxid(1, 0), false],
+  [zxid(0, 0xffffffff), zxid(2, 0), false],
 ];
 
 for (const [last, next, may] of NEIGHBOURS) {

@@ -108,6 +108,7 @@ export class LoadingServer implements Progress {
         loaded: null,
       },
       blame: null,
+      backups: null,
       authorization: null,
       api: null,
     };

@@ -37,12 +37,14 @@ import { ReadyDelay, readinessOf } from './http/readiness.ts';
 import type { Users } from './http/users.ts';
 import type { ConsoleParts } from './management/console-parts.ts';
 import { type ReportedMember, reportMember } from './management/report-member.ts';
+import { ServerBackups } from './management/server-backups.ts';
 import { ServerCommands } from './management/server-commands.ts';
 import { ServerPast } from './management/server-past.ts';
 import { ServerTransfers } from './management/server-transfers.ts';
 import { StatusReporter, type SystemFacts } from './management/status-reporter.ts';
 import { MemoryGuard, type TreeMemory } from './memory/memory-guard.ts';
 import type { MemorySource } from './memory/memory-levels.ts';
+import { BackupFamilies } from './metrics/backup-families.ts';
 import type { MetricFamily } from './metrics/metric-family.ts';
 import { OkapiFamilies } from './metrics/okapi-families.ts';
 import type { ProcessMetrics } from './metrics/process-metrics.ts';
@@ -134,6 +136,7 @@ export class QuorumPeer {
   readonly metrics: ServerMetrics = new ServerMetrics();
   readonly stats: ServerStats = new ServerStats(this.metrics);
   readonly history: History;
+  readonly backups: ServerBackups;
   readonly requestIds: RequestIds;
   /** Null for a standalone server. */
   readonly member: Member | null;
@@ -240,6 +243,14 @@ export class QuorumPeer {
     };
     const reported = this.#makeMember();
     this.member = reported?.member ?? null;
+    this.backups = new ServerBackups({
+      ...ports,
+      config,
+      history: this.history,
+      clients: this.#clients,
+      epochs: reported?.epochs ?? null,
+      audit: audit?.output ?? null,
+    });
     this.#longNodes = new LongNodeLog({
       tree: () => this.history.database.tree,
       maxReplyBytes: config.juteMaxBufferBytes,
@@ -322,6 +333,7 @@ export class QuorumPeer {
         },
       },
       blame: this.blame,
+      backups: this.backups,
       authorization: this.#users,
       api: new ServerPast({ ...this.#shared, history: this.history, clients: this.#clients }),
     };
@@ -478,10 +490,12 @@ export class QuorumPeer {
       ticketRemainingMs: () => this.#ports.peerKerberos?.remainingMs ?? null,
       childListBytes: (atMs) => history.database.tree.longestListBytes(atMs),
     });
+    const backups = new BackupFamilies(dataDirectories(config).snapDir, this.#ports);
     return new PrometheusExposition({
       registry: metrics.registry,
       nowMs,
       sources: [() => families.read(), tlsFamilies],
+      stored: () => backups.read(),
       processMetrics,
     });
   }
@@ -494,7 +508,7 @@ export class QuorumPeer {
     return new MemoryGuard({ lowWaterBytes }, { source, clock, log, metrics: this.metrics, tree });
   }
 
-  #makeMember(): (ReportedMember & { readonly member: Member }) | null {
+  #makeMember(): (ReportedMember & { readonly member: Member; readonly epochs: Epochs }) | null {
     const { config } = this.#options;
     const { network } = this.#ports;
     const { ensemble, serverId } = config;

@@ -84,9 +84,29 @@ export type Target = {
   openApi(session?: OkapiClient): Promise<ApiClient>;
   /** Opens a session with one member, as in `zk2:2181`, and then its API; see `openApi`. */
   openApiOf(server: string): Promise<ApiClient>;
+  /**
+   * Prepares many HTTP requests to each server. Token and certificates may change meanwhile.
+   *
+   * @throws InvocationError if the credentials cannot be used for HTTP
+   */
+  openLinks(): Promise<ServerLinks>;
   /** Asks servers about themselves, without credentials. */
   readonly servers: EnsemblePorts;
 };
+
+/** Resolves the names of the servers, and returns a link for each address. Never rejects. */
+export type ServerLinks = () => Promise<ReadonlyMap<string, HttpLink>>;
+
+/** A keep-alive connection to one server. It need not be closed. */
+export interface HttpLink {
+  /**
+   * Sends a request that is safe to repeat. Rejects with the reason if the connection fails, or is
+   * silent for `silenceMs`.
+   */
+  post(path: string, silenceMs: number): Promise<LinkReply>;
+}
+
+export type LinkReply = { readonly status: number; readonly body: Buffer };
 
 /** Reply of a server to an HTTP request on its client port. */
 export type HttpAnswer = {

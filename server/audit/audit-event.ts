@@ -35,6 +35,8 @@ export type AuditOperation =
   | 'drain'
   | 'undrain'
   | 'handover'
+  /** Okapi's own: requests of a backup over the network. */
+  | 'backup'
   | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
 
 /** Destination of the audit log. */

@@ -180,6 +180,11 @@ export class ClientService implements ConnectionHost {
     return (kind === 'serving' || kind === 'deferring') && !this.moves.isStopping;
   }
 
+  /** The current service, if it has a quorum and is open to all clients; else null. */
+  get withQuorum(): Service | null {
+    return this.serving && !this.readOnly && !this.isReserved ? this.current : null;
+  }
+
   /** Whether clients wait for the next service. */
   get defersEvents(): boolean {
     const { kind } = this.#state;

@@ -1,3 +1,4 @@
+import { BACKUP_ACTIONS, BACKUP_PATH } from '../../backup/network/messages.ts';
 import type { Config, HttpConfig } from '../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../config/four-letter-words.ts';
 
@@ -91,6 +92,7 @@ export const PATH_ROUTES: readonly Route[] = [
   route('GET', '/blame', OPERATOR),
   route('GET', '/top', OPERATOR),
   route('GET', '/explain', OPERATOR),
+  ...BACKUP_ACTIONS.map((action) => route('POST', BACKUP_PATH + action, ADMINISTRATOR)),
 ];
 
 /** Who may call each path of the JSON API. */

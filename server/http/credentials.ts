@@ -1,3 +1,6 @@
+import type { Operator } from '../admin/command-host.ts';
+import type { HttpRequest } from './http-message.ts';
+
 /** What the `Authorization` header of a request claims. Nothing of it is verified. */
 export type Credentials =
   | { readonly kind: 'token'; readonly token: string }
@@ -22,4 +25,10 @@ export function parseCredentials(header: string): Credentials {
   if (!isBasic && scheme !== 'digest') return INVALID;
   const data = Buffer.from(text, isBasic ? 'base64' : 'utf8');
   return data.length === 0 ? INVALID : { kind: 'user', scheme: 'digest', data };
+}
+
+/** Returns who has sent a request whose admin credentials were verified. */
+export function operatorOf({ headers, remoteAddress }: HttpRequest): Operator {
+  const isToken = parseCredentials(headers['authorization'] ?? '').kind === 'token';
+  return { user: isToken ? 'token' : 'super', ip: remoteAddress };
 }

@@ -3,6 +3,7 @@ import type { Blame } from '../blame/blame.ts';
 import type { Counter } from '../metrics/counter.ts';
 import type { PrometheusExposition } from '../metrics/prometheus.ts';
 import type { ApiBackend } from './api/api-backend.ts';
+import type { BackupBackend } from './backup-route.ts';
 import type { HealthCheck } from './health.ts';
 import type { Users } from './users.ts';
 import type { VitalsSource } from './vitals-route.ts';
@@ -24,4 +25,6 @@ export interface HttpBackend {
   readonly authorization: Users | null;
   /** Null while the data is loaded. */
   readonly api: ApiBackend | null;
+  /** Null while the data is loaded. */
+  readonly backups: BackupBackend | null;
 }

@@ -1,3 +1,4 @@
+import { BACKUP_ACTIONS, BACKUP_PATH, type BackupAction } from '../../backup/network/messages.ts';
 import type { Log } from '../../lib/log.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { API_PREFIX } from '../../znodes/api/api-query.ts';
@@ -18,6 +19,7 @@ import { problemReply } from './api/api-dispatch.ts';
 import { ApiRoutes, type ApiRoutesParts } from './api/api-routes.ts';
 import { Logins } from './api/logins.ts';
 import { Authorizer, type AuthorizerConfig, LOADING_DATA, type Refusal } from './authorization.ts';
+import { backupReply } from './backup-route.ts';
 import { blameReply, topReply } from './blame-route.ts';
 import { ADMIN_COMMANDS, commandList } from './commands/admin-commands.ts';
 import { commandReply } from './commands/command-reply.ts';
@@ -97,6 +99,10 @@ export class HttpRouter {
     ['/blame', (request) => this.#report(request, blameReply)],
     ['/top', (request) => this.#report(request, topReply)],
     ['/explain', (request) => this.#explain(request)],
+    ...BACKUP_ACTIONS.map((action): [string, Handler] => [
+      BACKUP_PATH + action,
+      (request) => this.#backup(action, request),
+    ]),
   ]);
 
   constructor(options: HttpRouterOptions) {
@@ -194,8 +200,11 @@ export class HttpRouter {
     const rows = rowsOf(PATH_ROUTES, request.path, listener);
     if (rows.length === 0 || request.path === CONSOLE_PATH) return null;
     const refusal = this.#refusal(rows, request, listener);
-    if (refusal !== null) return textReply(refusal.status, `${refusal.reason}\n`, refusal.headers);
-    return this.#handlers.get(request.path)!(request, listener);
+    if (refusal === null) return this.#handlers.get(request.path)!(request, listener);
+    if (request.path.startsWith(BACKUP_PATH)) {
+      this.#options.backend().backups?.onRefused(request.remoteAddress);
+    }
+    return textReply(refusal.status, `${refusal.reason}\n`, refusal.headers);
   }
 
   /**
@@ -255,6 +264,12 @@ export class HttpRouter {
   ): HttpReply {
     const { blame } = this.#options.backend();
     return blame === null ? textReply(503, `${LOADING_DATA}\n`) : reply(request, blame);
+  }
+
+  #backup(action: BackupAction, request: HttpRequest): ReturnType<Handler> {
+    const { backups } = this.#options.backend();
+    if (backups === null) return textReply(503, `${LOADING_DATA}\n`);
+    return backupReply(action, request, backups);
   }
 
   #vitals(request: HttpRequest): HttpReply {

@@ -77,8 +77,8 @@ export class ServerPast implements ApiBackend {
   }
 
   #service(): Service {
-    const { current, serving, mode, isReserved } = this.#parts.clients;
-    if (current !== null && serving && mode !== 'read-only' && !isReserved) return current;
+    const service = this.#parts.clients.withQuorum;
+    if (service !== null) return service;
     const problem = 'the server has no quorum, or accepts no clients at present';
     throw new ApiError('UNAVAILABLE', problem, ELSEWHERE);
   }

@@ -11,6 +11,8 @@ export type PrometheusExpositionParts = {
   readonly nowMs: () => number;
   /** Provide the families that `mntr` does not have. */
   readonly sources?: readonly (() => readonly MetricFamily[])[];
+  /** Provides the families that are read from files. */
+  readonly stored?: () => Promise<readonly MetricFamily[]>;
   readonly processMetrics?: ProcessMetrics | undefined;
 };
 
@@ -27,12 +29,13 @@ export class PrometheusExposition {
 
   /** Returns the metrics that `names` permits. Reads the server's values before it yields. */
   async render(names: ShownNames = ALL_NAMES): Promise<string> {
-    const { registry, sources = [], processMetrics } = this.#parts;
+    const { registry, sources = [], stored, processMetrics } = this.#parts;
     const families = [
       ...[...registry.metrics()].map((metric) => this.#apache.of(metric)),
       ...sources.flatMap((source) => source()),
       ...(processMetrics?.families() ?? []),
     ].filter(({ name }) => isShown(name, names));
+    families.push(...((await stored?.()) ?? []));
     return renderFamilies(families, await processMetrics?.defaults());
   }
 }

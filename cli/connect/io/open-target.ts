@@ -1,3 +1,4 @@
+import { parseConnectString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import type { ApiClient } from '../../command/api-client.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -84,6 +85,12 @@ export async function openTarget(
     download: async (path, server, read) => {
       const question = { method: 'GET', path, access, login, timeoutMs: DOWNLOAD_TIMEOUT_MS };
       return (await import('../http/io/http-client.ts')).readOverHttp(server, question, read);
+    },
+    openLinks: async () => {
+      await login.authorization();
+      const { serverLinks } = await import('../http/io/server-links.ts');
+      const ports = { login, access: access.renewed ?? (async () => access) };
+      return serverLinks(parseConnectString(servers).endpoints, ports);
     },
     servers: systemEnsemblePorts(access),
   };

@@ -1,6 +1,6 @@
 import { int64FromHex } from '../../../protocol/int64.ts';
 import type { SessionEnd } from '../../admin/command-host.ts';
-import { parseCredentials } from '../credentials.ts';
+import { operatorOf } from '../credentials.ts';
 import type { HttpReply } from '../http-message.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';
@@ -17,7 +17,8 @@ const REFUSALS = {
 export const END_SESSION_COMMAND: AdminCommand = {
   names: [NAME],
   needsServer: true,
-  run: async ({ query, headers, remoteAddress }, host) => {
+  run: async (request, host) => {
+    const { query } = request;
     const digits = /^0x([0-9a-f]{1,16})$/i.exec(query.get('session') ?? '')?.[1];
     const session = digits === undefined ? undefined : int64FromHex(digits);
     if (session === undefined) {
@@ -27,9 +28,7 @@ export const END_SESSION_COMMAND: AdminCommand = {
     if (force !== 'true' && force !== 'false') {
       return commandReply(NAME, { error: 'force is true or false', status: 400 });
     }
-    const isToken = parseCredentials(headers['authorization'] ?? '').kind === 'token';
-    const user = isToken ? 'token' : 'super';
-    const by = { user, ip: remoteAddress };
+    const by = operatorOf(request);
     return sessionEndReply(await host.endSession(session, by, { force: force === 'true' }));
   },
 };

@@ -31,7 +31,12 @@ export async function loadClientConfiguration(
     if (settings === null) return { ...PLAIN_ACCESS, defaults };
     onSettings(settings);
     const checks = checksNames ? {} : { checkServerIdentity: acceptAnyName };
-    return { ...(await secureAccess(settings, checks)), defaults };
+    let access = await secureAccess(settings, checks);
+    const renewed = async (): Promise<ServerAccess> => {
+      access = await secureAccess(settings, checks).catch(() => access);
+      return access;
+    };
+    return { ...access, defaults, renewed };
   } catch (error) {
     const reason = explainSystemError(error as Error) ?? (error as Error).message;
     throw new InvocationError(`the client configuration cannot be used:\n${reason}`);

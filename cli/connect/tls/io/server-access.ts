@@ -10,6 +10,8 @@ export type ServerAccess = {
   readonly sockets: Sockets;
   /** Servers and credentials of the client configuration; absent without that file. */
   readonly defaults?: LoginDefaults;
+  /** With TLS: reads keys and certificates again. While they are unusable, the last ones stay. */
+  readonly renewed?: () => Promise<ServerAccess>;
 };
 
 export const PLAIN_ACCESS: ServerAccess = { tls: false, sockets: PLAIN_SOCKETS };

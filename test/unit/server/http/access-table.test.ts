@@ -54,6 +54,7 @@ const GUARDED: Readonly<Record<string, string>> = {
 };
 const ALL_DATA = ['GET snapshot', 'POST restore', 'POST shed_connections'];
 const MAINTENANCE = ['drain', 'end_session', 'handover', 'rebalance', 'undrain'];
+const BACKUP = ['survey', 'read', 'snapshot', 'report'].map((it) => `/backup/v1/${it}`);
 const PATHS = [
   '/',
   '/ui/',
@@ -65,6 +66,7 @@ const PATHS = [
   '/blame',
   '/top',
   '/explain',
+  ...BACKUP,
 ];
 /**
  * What each request to the API needs. 'login': what a client needs, and a header.
@@ -212,6 +214,7 @@ function isPermitted({ method, route, listener, caller }: Call, server: Server):
     !isClient || server.words === '*' || server.words.split(',').includes(word);
   if (API.includes(route))
     return isClient && usesApi(`${method} ${route.slice(8)}`, caller, server);
+  if (BACKUP.includes(route)) return method === 'POST' && isClient && hasProof;
   switch (`${method} ${route}`) {
     case 'GET /livez':
     case 'GET /readyz':

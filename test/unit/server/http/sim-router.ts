@@ -82,6 +82,7 @@ export function simRouter(options: SimRouterOptions = {}): HttpRouter {
     commands: new SimCommandHost(),
     vitals: { word: () => '', wallMs: () => 0, loaded: null },
     blame: null,
+    backups: null,
     authorization: { access, rootAcl: () => rootAcl },
     api: SIM_API,
     ...options.backend,

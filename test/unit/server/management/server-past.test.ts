@@ -6,7 +6,7 @@ import { SimClock } from '../../../sim/clock.ts';
 /** Returns the past of a follower whose leader never replies. */
 function pastOf(clock: SimClock, memory: { readonly isLow: boolean }): ServerPast {
   const current = { pipeline: { sync: () => new Promise(() => {}) } };
-  const clients = { serving: true, mode: 'follower', current };
+  const clients = { withQuorum: current };
   return new ServerPast({
     history: { isLogging: true },
     clients,

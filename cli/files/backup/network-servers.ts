@@ -1,0 +1,25 @@
+import { BACKUP_PATH, SILENCE_MS } from '../../../backup/network/messages.ts';
+import { NetworkServer } from '../../../backup/network/network-server.ts';
+import type { SourceServer } from '../../../backup/ports.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Context } from '../../command/context.ts';
+
+/**
+ * Returns a function that finds the servers of `SERVER_OPTIONS`, as sources of a backup. Each call
+ * resolves their names again; a server is recognized by its `name`.
+ *
+ * @throws InvocationError
+ */
+export async function networkServers(
+  args: Arguments,
+  context: Context,
+): Promise<() => Promise<readonly SourceServer[]>> {
+  const links = await (await context.openTarget(args)).openLinks();
+  return async () =>
+    [...(await links())].map(
+      ([name, link]) =>
+        new NetworkServer(name, ({ action, query }) =>
+          link.post(`${BACKUP_PATH}${action}?${new URLSearchParams(query)}`, SILENCE_MS),
+        ),
+    );
+}

@@ -14,7 +14,7 @@ jobs:
         layers:
           - lint newcomer node20 jute unit slow sim cost
           - e2e interop differential console
-          - fault vip soak apps
+          - fault vip soak drill apps
           - package macos wine arm64
           - k8s
     uses: ./.github/workflows/debian.yml

@@ -1,3 +1,4 @@
+import type { Bucket } from '../../backup/ports.ts';
 import type { Network } from '../../election/ports.ts';
 import type { DecodedText } from '../../lib/decode-text.ts';
 import type { LoginError } from '../../lib/kerberos/login-error.ts';
@@ -24,6 +25,12 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   readonly openScratch?: () => Promise<ScratchFile>;
   /** Returns the store of checkpoints in a directory, not opened yet. */
   checkpoints(directory: string, options: CheckpointAccess): CheckpointStore;
+  /**
+   * Returns the objects at `s3://bucket/prefix`, without a request to the store.
+   *
+   * @throws InvocationError if the URL or the configured endpoint is invalid
+   */
+  openBucket(url: string): Promise<Bucket>;
   /** Random bits for `DataTreeOptions.hashSeed`. */
   readonly hashSeed: number;
   /**

@@ -18,6 +18,7 @@ export type Layer =
   | 'fault'
   | 'vip'
   | 'soak'
+  | 'drill'
   | 'package'
   | 'console'
   | 'apps'
@@ -59,6 +60,7 @@ export const LAYERS: Readonly<Record<Layer, LayerFacts>> = {
   // Changes of namespaces and packet filters wait for each other in the kernel.
   vip: { ...SERVERS, concurrency: 1, folder: 'test/fault/vip' },
   soak: ALONE,
+  drill: { ...SERVERS, concurrency: 1, socketThreads: null },
   apps: { ...SERVERS, concurrency: 1 },
   package: { ...SERVERS, concurrency: 1, socketThreads: 0 },
   cost: ALONE,

@@ -36,6 +36,8 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
       const reading = isKnown ? 'read unshared' : 'read';
       return new LmdbCheckpointStore(directory, readOnly ? reading : 'write');
     },
+    // AWS's SDK costs time and memory, so only this call loads it.
+    openBucket: async (url) => (await import('./open-bucket.ts')).openBucket(url),
     hashSeed: randomInt(0x1_0000_0000),
     directoryUser: (directory) =>
       DirectoryLock.holder(directory).catch((error: NodeJS.ErrnoException) => {

@@ -1,0 +1,97 @@
+/** What the errors of AWS's SDK mean. */
+
+/** An error of the SDK, of the store or of Node.js. */
+export type S3Failure = Error & {
+  readonly code?: string;
+  /** The bucket's region, if another was used. */
+  readonly Region?: string;
+  readonly $metadata?: { readonly httpStatusCode?: number; readonly clockSkewCorrected?: boolean };
+  readonly $response?: { readonly headers?: Readonly<Record<string, string>> };
+};
+
+/** As named in IAM policies. */
+export type S3Action =
+  | 'GetObject'
+  | 'PutObject'
+  | 'DeleteObject'
+  | 'ListBucket'
+  | 'AbortMultipartUpload';
+
+/** Returns the HTTP status; 0 if there was no reply. */
+export function statusOf(failure: S3Failure): number {
+  return failure.$metadata?.httpStatusCode ?? 0;
+}
+
+/** Whether the request may have taken effect. S3 can report an internal error with status 200. */
+export function isOutage(failure: S3Failure): boolean {
+  return statusOf(failure) < 300 || statusOf(failure) >= 500;
+}
+
+/** Whether another attempt can succeed. 409 is a conditional write that has met another write. */
+export function isTransient(failure: S3Failure): boolean {
+  return (
+    isOutage(failure) ||
+    [408, 409, 429].includes(statusOf(failure)) ||
+    ['RequestTimeout', 'BadDigest'].includes(failure.name) ||
+    failure.$metadata?.clockSkewCorrected === true
+  );
+}
+
+/** Returns `<why>; <what to do>`. */
+export function explainFailure(failure: S3Failure, action: S3Action, store: string): string {
+  const { name, code = '' } = failure;
+  const status = statusOf(failure);
+  const said = summaryOf(failure);
+  const region = failure.Region ?? failure.$response?.headers?.['x-amz-bucket-region'];
+  if (name === 'NoSuchBucket') return `${store} has no such bucket; create it, or correct the URL`;
+  if (/^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken|ExpiredToken)$/.test(name)) {
+    return (
+      `${store} rejects the credentials (${name}); check AWS_ACCESS_KEY_ID, ` +
+      'AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile'
+    );
+  }
+  if (/Redirect$|^AuthorizationHeaderMalformed|^IllegalLocation|^InvalidRegion/.test(name)) {
+    return `${store} expects another region (${name}); set AWS_REGION to ${region ?? "the bucket's"}`;
+  }
+  if (name === 'RequestTimeTooSkewed') {
+    return `the clocks of this machine and of ${store} differ; synchronize them`;
+  }
+  if (name === 'InvalidObjectState') {
+    return 'the object is archived; retrieve it, and remove the lifecycle rule that archives it';
+  }
+  if (status === 401 || status === 403) {
+    // Without the right to list, S3 answers 403 for an object that does not exist.
+    const actions = action === 'GetObject' ? 's3:GetObject and s3:ListBucket' : `s3:${action}`;
+    return (
+      `${store} denies access (${said}); check the credentials, and allow them ${actions}, ` +
+      "and the bucket's KMS key if it has one"
+    );
+  }
+  if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
+    return (
+      `the certificate of ${store} is not trusted (${said}); check its names and dates, and ` +
+      'set NODE_EXTRA_CA_CERTS to the file of a private CA'
+    );
+  }
+  if (status === 501) {
+    return `${store} lacks a feature (${said}); use a store that supports conditional writes`;
+  }
+  const verdict = isTransient(failure) ? 'is unavailable' : 'refuses the request';
+  return `${store} ${verdict} (${said}); check the store, the network and AWS_ENDPOINT_URL`;
+}
+
+/** Returns one line. */
+export function summaryOf(failure: S3Failure): string {
+  const { name, code, message } = failure;
+  if (hasTimedOut(failure)) return 'timed out';
+  const line = message.split(/\p{Cc}/u)[0]?.replace(/\.$/, '') || (code ?? name);
+  const status = statusOf(failure);
+  if (status === 0) return line;
+  // The SDK uses these names if the reply is not an error of S3, as from a proxy.
+  return /^(Error|Unknown|\d+)$/.test(name) ? `HTTP ${status}` : `HTTP ${status}, ${name}: ${line}`;
+}
+
+/** The SDK gives the same name to a reset connection, which has a code. */
+export function hasTimedOut(failure: S3Failure): boolean {
+  return failure.name === 'TimeoutError' && failure.code === undefined;
+}

@@ -1,12 +1,13 @@
 import { normalize } from 'node:path';
+import { pendingRestore } from '../backup/restore/restore-record.ts';
 import { pathFrom, withSlashes } from '../lib/file-path.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { Progress } from '../storage/ports.ts';
-import { readEpochIds, readEpochs, startEpochs } from '../storage/recovery/epoch-files.ts';
 import { type Recovery, recover } from '../storage/recovery/recovery.ts';
 import { ConfigFiles } from './config/config-files.ts';
 import type { Config } from './config/config-type.ts';
 import { isWitness } from './config/read-witnesses.ts';
+import { openEpochs } from './history/open-epochs.ts';
 import { openWitness } from './history/open-witness.ts';
 import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
 
@@ -35,6 +36,8 @@ export async function createPeer(
   { config, version, hashSeed }: CreatePeerOptions,
   ports: CreatePeerPorts,
 ): Promise<CreatedPeer> {
+  const pending = await pendingRestore(dataDirectories(config).snapDir, ports.disk);
+  if (pending !== null) throw pending;
   const tree = {
     digestEnabled: config.digestEnabled,
     extendedTypesEnabled: config.extendedTypesEnabled,
@@ -53,12 +56,7 @@ export async function createPeer(
     },
     ports,
   );
-  const { snapDir } = dataDirectories(config);
-  const { disk } = ports;
-  const epochs = {
-    ...startEpochs(await readEpochs(snapDir, disk), recovery.lastZxid),
-    ids: await readEpochIds(snapDir, disk),
-  };
+  const epochs = await openEpochs(config, recovery, ports);
   const onFatal = (error: Error): void =>
     ports.onFatal(error, 'cannot store what this witness acknowledges');
   const witness = isWitness(config)

@@ -1,4 +1,12 @@
 import type { Int64 } from 'jute-ts';
+import { BackupError } from '../backup/backup-error.ts';
+import {
+  beginNewHistory,
+  epochsForAge,
+  type NewHistory,
+  writeNewEpochs,
+} from '../backup/restore/new-history.ts';
+import { newEpochId } from '../election/history-origin.ts';
 import type { Network } from '../election/ports.ts';
 import { hostsOfMembers } from '../election/sasl/peer-admission.ts';
 import { SaslNetwork } from '../election/sasl/sasl-network.ts';
@@ -8,7 +16,6 @@ import { settledInTime } from '../lib/settled-in-time.ts';
 import { INT64_ZERO, int64Key } from '../protocol/int64.ts';
 import type { Database } from '../storage/database.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
-import type { StartEpochs } from '../storage/recovery/epoch-files.ts';
 import type { DataTreeOptions } from '../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../storage/tree/memory/znode-store.ts';
 import { LimitedLog } from './admin/limited-log.ts';
@@ -27,7 +34,7 @@ import type { Config } from './config/config-type.ts';
 import { ClientPort } from './connection/client-port.ts';
 import type { ClientService } from './connection/client-service.ts';
 import type { ServiceParts } from './connection/service.ts';
-import { Epochs } from './history/epochs.ts';
+import { Epochs, type OpenedEpochs } from './history/epochs.ts';
 import { History } from './history/history.ts';
 import type { HistoryPorts, HistoryStart } from './history/history-ports.ts';
 import { StopLimit } from './history/stop-limit.ts';
@@ -104,8 +111,8 @@ export type QuorumPeerOptions = {
   /** Result of recovery, and the options with which it created the tree. */
   readonly start: HistoryStart;
   readonly tree: DataTreeOptions;
-  /** Epochs of a member of an ensemble; see `startEpochs`. */
-  readonly epochs: StartEpochs;
+  /** Epochs of a member of an ensemble; see `openEpochs`. */
+  readonly epochs: OpenedEpochs;
   /** Position of a witness; null for a server with data. */
   readonly position: WitnessPosition | null;
   /** Files of a member whose ensemble can be changed while it runs; else null. */
@@ -429,15 +436,33 @@ export class QuorumPeer {
   }
 
   /**
-   * Replaces the data of a standalone server. Its clients are disconnected, and find the new data.
+   * Replaces the data of a standalone server. That starts a new history, without the sessions.
    * Returns why nothing was replaced; else null.
    */
   async #replaceDatabase(database: Database): Promise<string | null> {
     if (this.#isStopped) return 'the server is stopping';
     if (this.mode === null) return 'another snapshot is being restored';
+    const { clock, disk, random } = this.#ports;
+    const { config, epochs } = this.#options;
+    const highestEpoch = Math.max(this.history.lastZxid.hi, epochs.accepted);
+    let begun: NewHistory;
+    try {
+      begun = beginNewHistory(database, { highestEpoch });
+    } catch (error) {
+      if (error instanceof BackupError) return error.message;
+      throw error;
+    }
+    // This server may have been emptied since it last received the same snapshot.
+    const epoch = begun.epoch + epochsForAge(clock.wallMs() - begun.changedMs);
+    database.lastProcessedZxid = { ...begun.zxid, hi: epoch };
     this.#clients.disconnectClients();
     try {
       await this.history.replaceByOperator(database);
+      await writeNewEpochs(
+        dataDirectories(config).snapDir,
+        { epoch, id: newEpochId(random()) },
+        disk,
+      );
     } catch (error) {
       this.#fatal(error as Error, 'the restored data can’t be written');
       throw error;

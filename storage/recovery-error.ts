@@ -3,6 +3,8 @@ export type RecoveryErrorCode =
   | 'MISSING_DIRECTORY'
   /** Another server is using the directory. */
   | 'DIRECTORY_IN_USE'
+  /** A restore into the directory has begun, and is not complete. */
+  | 'PENDING_RESTORE'
   /** There are snapshots in the directory of the logs, or logs in that of the snapshots. */
   | 'MIXED_DIRECTORIES'
   /**

@@ -26,11 +26,18 @@ export type EpochsPorts = {
   readonly onFatal: (error: Error) => void;
 };
 
+export type OpenedEpochs = StartEpochs & {
+  /** See `Epochs.skipped`. */
+  readonly skipped?: number;
+};
+
 /**
  * Accepted and current epoch of a member of an ensemble. All values that can be read here are on
  * disk.
  */
 export class Epochs {
+  /** Highest epoch that an earlier restore of the same backup may have used; else 0. */
+  readonly skipped: number;
   readonly #snapDir: string;
   readonly #ports: EpochsPorts;
   #accepted: number;
@@ -46,7 +53,8 @@ export class Epochs {
   #spare: number | null = null;
 
   /** @param snapDir the `version-2` directory of the snapshots */
-  constructor(snapDir: string, start: StartEpochs, ports: EpochsPorts) {
+  constructor(snapDir: string, start: OpenedEpochs, ports: EpochsPorts) {
+    this.skipped = start.skipped ?? 0;
     this.#snapDir = snapDir;
     this.#ports = ports;
     this.#accepted = start.accepted;

@@ -4,7 +4,7 @@ import { CommittedLog } from '../../election/zab/committed-log.ts';
 import type { LoggedRange } from '../../election/zab/learner-queue.ts';
 import { CANNOT_TRUNCATE } from '../../election/zab/sync-plan.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
-import { compareInt64, equalInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import { encodePacket } from '../../protocol/quorum-packet.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -325,15 +325,13 @@ export class History {
   }
 
   /**
-   * Replaces the database of a standalone server, which serves nobody meanwhile. The new one
-   * follows the last transaction, so that clients see no earlier zxid. The previous files are kept
-   * in a folder.
+   * Replaces the database of a standalone server, which serves nobody meanwhile. The previous files
+   * are kept in a folder.
    *
    * @throws the disk's errors
    */
   replaceByOperator(database: Database): Promise<void> {
     return this.#change(async () => {
-      database.lastProcessedZxid = incrementInt64(this.lastZxid);
       await this.#replace(database, NO_COMMON_EPOCH, null, {
         reason: 'replaced by a snapshot that was restored by HTTP',
         progress: SILENT_PROGRESS,

@@ -99,7 +99,10 @@ export class ServerTransfers implements DatabaseTransfers {
     if (obstacle !== null) return { status: 503, reason: `nothing has changed: ${obstacle}` };
     const ms = Math.round(clock.monotonicMs() - startMs);
     metrics.restoreTime.add(ms);
-    log.warn({ nodes: database.tree.nodeCount, ms }, 'the data was replaced by a snapshot');
+    log.warn(
+      { nodes: database.tree.nodeCount, ms },
+      'the data was replaced by a snapshot: all sessions have expired; versions and sequential numbers issued after it can repeat',
+    );
     return { zxid };
   }
 

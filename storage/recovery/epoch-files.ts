@@ -22,7 +22,7 @@ const MAX_BYTES = 32;
  * File beside the epochs that distinguishes the histories of different ensembles. Apache's server
  * does not use it.
  */
-const EPOCH_IDS_FILE = 'epochIds';
+export const EPOCH_IDS_FILE = 'epochIds';
 const MAX_IDS_BYTES = 64 * 1024;
 
 /** A file exists, but does not contain an epoch. */

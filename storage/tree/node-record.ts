@@ -40,6 +40,7 @@ export type SnapshotNode = {
  * cversion counts only creates, and ephemeralOwner is raw (see ephemeral-type.ts).
  */
 export const PersistedOffset = {
+  MTIME: 24,
   CVERSION: 36,
   AVERSION: 40,
   EPHEMERAL_OWNER: 44,

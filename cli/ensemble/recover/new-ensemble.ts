@@ -1,11 +1,6 @@
-import {
-  formatEpochIds,
-  NO_EPOCH_IDS,
-  newEpochId,
-  parseEpochIds,
-  RECOVERY_EPOCH_STEP,
-  withEpochId,
-} from '../../../election/history-origin.ts';
+import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
+import { beginNewHistory, writeNewEpochs } from '../../../backup/restore/new-history.ts';
+import { newEpochId, parseEpochIds } from '../../../election/history-origin.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { BOOLEAN, objectOf, parseShaped, TEXT } from '../../../lib/json-shape.ts';
@@ -23,12 +18,11 @@ import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../../../storage/disk/read-small-file.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
 import type { Disk } from '../../../storage/ports.ts';
-import { readEpochIds, writeEpoch, writeEpochIds } from '../../../storage/recovery/epoch-files.ts';
+import { readEpochIds } from '../../../storage/recovery/epoch-files.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { DataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf, loadData } from '../../files/load-data.ts';
-import { writeSnapshotOf } from '../../files/snapshot/new-data-directory.ts';
 
 /**
  * A recovery has two steps. `prepareRecovery` writes the new data into a folder of its own, and
@@ -114,19 +108,18 @@ async function writeState(
   const { source, target, own, previous, expiresSessions } = ensemble;
   const { disk } = ports;
   const { database } = await loadData(source, ports, { placesHold: false });
-  // The first leader deletes the ephemerals of sessions that do not exist.
-  if (expiresSessions) database.sessions.clear();
+  const { epoch } = beginNewHistory(database, {
+    highestEpoch: ensemble.epoch,
+    keepsSessions: !expiresSessions,
+  });
   const dir = `${work}/version-2`;
   await disk.makeDirectory(dir);
-  await writeSnapshotOf(database, { dir, compression: 'none' }, ports);
-  const epoch = ensemble.epoch + RECOVERY_EPOCH_STEP;
-  await writeEpoch(dir, 'acceptedEpoch', epoch, disk);
-  await writeEpoch(dir, 'currentEpoch', epoch, disk);
-  // With other ids for the same epochs, earlier releases find that the ensembles differ, too.
+  await writeCheckedSnapshot(database, { dir, compression: 'none' }, ports);
+  // Two recoveries form two ensembles, even from the same state.
   const id = newEpochId(ports.hashSeed / 0x1_0000_0000);
+  // With other ids for the same epochs, earlier releases find that the ensembles differ, too.
   const ids = parseEpochIds(await readEpochIds(dataDirectoriesOf(source).snapDir, disk));
-  const renamed = new Map([...(ids ?? NO_EPOCH_IDS).keys()].map((earlier) => [earlier, id]));
-  await writeEpochIds(dir, formatEpochIds(withEpochId(renamed, epoch, id)), disk);
+  await writeNewEpochs(dir, { epoch, id, earlier: [...(ids?.keys() ?? [])] }, disk);
   // The line replaces `clientPortAddress`, so it must not open the port on all addresses.
   const host = own.client?.host ?? target.config?.clientPortAddress ?? null;
   const client = own.client === null ? null : { ...own.client, host };

@@ -1,21 +1,23 @@
-import { withSlashes } from '../../../lib/file-path.ts';
+import type { NewHistory } from '../../../backup/restore/new-history.ts';
+import { checkTarget, wasRestored } from '../../../backup/restore/restore-target.ts';
+import { type WrittenRestore, writeRestore } from '../../../backup/restore/write-restore.ts';
+import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { QUOTA_PATH } from '../../../protocol/path.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import { partOfDatabase } from '../../../storage/recovery/part-of-database.ts';
-import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
+import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import { EphemeralType, ephemeralType, ttlKeyOf } from '../../../storage/txn/ephemeral-type.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { CommandError, Exit } from '../../command/exit.ts';
+import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import { DATA_SOURCE_WORD, type DataSource, findDataSource } from '../data-source.ts';
-import { treeOptionsOf } from '../load-data.ts';
+import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { pathFrom } from '../path-option.ts';
-import { checkIsFree, writeDataDirectory } from '../snapshot/new-data-directory.ts';
 import { targetFrom } from './restore-point.ts';
 import { loadRestoreSource, type RestoreSource } from './restore-source.ts';
 
@@ -26,13 +28,19 @@ export const restore: Command = {
       'Writes a new data directory with the state after one transaction, from a backup or from ' +
       'another data directory. The state is checked against the digest in the log. The result is ' +
       'one snapshot file, on which Okapi and Apache ZooKeeper start. No existing file is changed.' +
-      '\n\nIn an ensemble, stop all servers, restore the same state on each of them, and start them.',
+      '\n\nA restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
+      'and zxids jump ahead. Versions and sequential numbers issued after the restored state can ' +
+      'repeat.\n\nIn an ensemble, stop all servers, restore the same state on each of them, and ' +
+      'only then start them.',
     operands: [
       {
         name: 'backup',
         describe: `the backup folder; a folder version-2/replaced-<time>; or ${DATA_SOURCE_WORD}`,
       },
-      { name: 'directory', describe: 'the new data directory; it must be empty or not exist' },
+      {
+        name: 'directory',
+        describe: 'the dataDir to write; it must have no data, and keeps its myid',
+      },
     ],
     options: [
       {
@@ -47,14 +55,39 @@ export const restore: Command = {
         describe: 'restore only this znode with its descendants, ancestors and quotas',
       },
       {
+        name: 'myid',
+        value: 'id',
+        isCount: true,
+        describe: 'write this server id; default: that in <directory>, or else that in the backup',
+      },
+      {
+        name: 'once',
+        value: null,
+        describe:
+          'succeed without a change if <directory> was already restored from this backup with these options',
+      },
+      {
+        name: 'after-epoch',
+        value: 'epoch',
+        isCount: true,
+        describe:
+          'also jump past this epoch, of an earlier restore or recovery that the backup does not contain',
+      },
+      {
+        name: 'exact',
+        value: null,
+        describe:
+          'keep sessions, zxid and epochs, for inspection; clients would not notice that writes are lost',
+      },
+      {
         name: 'without-ephemerals',
         value: null,
-        describe: 'omit sessions and ephemeral znodes, for a server with other clients',
+        describe: 'omit sessions and ephemeral znodes even with --exact',
       },
       {
         name: 'data-log-dir',
         value: 'directory',
-        describe: 'the new dataLogDir, if it is separate; it must be empty or not exist',
+        describe: 'the new dataLogDir, if it is separate; it must have no data',
       },
       {
         name: 'log-dir',
@@ -65,6 +98,7 @@ export const restore: Command = {
     ],
     examples: [
       ['restore /backup/zk1 /var/lib/zookeeper-new', 'newest state of a backup'],
+      ['restore /backup/zk1 /var/lib/zookeeper --myid 2', 'the same, for member 2'],
       ['restore /backup/zk1 /tmp/then --to 2026-03-01T12:00:00Z', 'state at noon (UTC)'],
       ['restore /backup/zk1 /tmp/app --to 0x10000a3b --path /app', 'a subtree, after this txn'],
       [
@@ -79,29 +113,57 @@ export const restore: Command = {
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports = await context.openDisk();
   const path = pathFrom(args);
-  const target = targetFrom(args.text('to'), ports);
-  const sourceArgs = { systemProperties: args.systemProperties, dataLogDir: args.text('log-dir') };
-  const source = await findDataSource(args.operand(0), sourceArgs, ports);
+  const to = targetFrom(args.text('to'), ports);
+  const isExact = args.flag('exact');
+  const afterEpoch = args.count('after-epoch');
+  if (isExact && afterEpoch !== null) {
+    throw new InvocationError(
+      '--after-epoch cannot be used with --exact, which keeps the epochs; omit one of them',
+    );
+  }
   const directory = args.operand(1);
   const dataLogDir = args.text('data-log-dir');
-  await checkIsFree(directory, ports);
-  if (dataLogDir !== null) await checkIsFree(dataLogDir, ports);
-  const loaded = await loadRestoreSource(target, args, ports);
-  const { database } = loaded;
-  const withEphemerals = !args.flag('without-ephemerals');
-  const part = takePart(database, { path, withEphemerals, source }, ports);
-  if (dataLogDir !== null) await ports.disk.makeDirectory(`${dataLogDir}/version-2`);
-  const options = { target: directory, source, compression: 'none' } as const;
-  const { file, copied } = await writeDataDirectory(part, options, ports);
-  const restored = { source, directory, dataLogDir, loaded, part, file, copied };
-  report({ ...restored, notes: loaded.notes }, args, ports);
+  const target = {
+    dataDir: directory,
+    dataLogDir: dataLogDir ?? directory,
+    myid: args.count('myid'),
+  };
+  const request = requestOf(args);
+  if (args.flag('once') && (await wasRestored(directory, request, ports.disk))) {
+    if (args.flag('json')) ports.out.json({ directory, alreadyRestored: true });
+    else ports.out.line(`${directory} was already restored; nothing has changed`);
+    return Exit.FINE;
+  }
+  await checkTarget(target, ports.disk);
+  const loaded = await loadRestoreSource(to, args, ports);
+  // A new history removes them itself, with the same result on members with and without the option.
+  const withEphemerals = !(isExact && args.flag('without-ephemerals'));
+  const part = takePart(loaded.database, { path, withEphemerals, tree: loaded.tree });
+  const zxid = part.lastTxnZxid;
+  const highestEpoch = Math.max(loaded.highestEpoch, afterEpoch ?? 0);
+  const history = isExact
+    ? ({ kind: 'exact', epochs: loaded.epochs } as const)
+    : ({ kind: 'new', highestEpoch, newestMs: loaded.txnMs } as const);
+  const options = { ...target, request, originalMyid: loaded.myid, history };
+  const written = await writeRestore(part, options, ports);
+  report({ ...written, directory, dataLogDir, loaded, part, zxid }, args, ports);
   return Exit.FINE;
+}
+
+/** Returns the arguments that select a state as they were typed, so that no backup is needed. */
+function requestOf(args: Arguments): string {
+  const options = ['to', 'path', 'after-epoch'].flatMap((name) => {
+    const value = args.text(name);
+    return value === null ? [] : [`--${name}`, value];
+  });
+  if (args.flag('exact')) options.push('--exact');
+  return [withoutSlash(args.operand(0)), ...options].join(' ');
 }
 
 type PartWanted = {
   readonly path: string | null;
   readonly withEphemerals: boolean;
-  readonly source: DataSource;
+  readonly tree: DataTreeOptions;
 };
 
 /**
@@ -109,15 +171,10 @@ type PartWanted = {
  *
  * @throws CommandError if the path does not exist
  */
-function takePart(
-  database: Database,
-  { path, withEphemerals, source }: PartWanted,
-  ports: DiskPorts,
-): Database {
+function takePart(database: Database, { path, withEphemerals, tree }: PartWanted): Database {
   if (path === null && withEphemerals) return database;
   const top = path ?? '/';
   if (database.tree.find(top) < 0) throw notThere(top, database);
-  const tree = treeOptionsOf(source, ports);
   return partOfDatabase(database, {
     tree,
     keepSessions: withEphemerals,
@@ -153,26 +210,31 @@ function notThere(path: string, { tree, lastProcessedZxid }: Database): CommandE
   );
 }
 
-type Restored = {
-  readonly source: DataSource;
+type Restored = WrittenRestore & {
   readonly directory: string;
   readonly dataLogDir: string | null;
   readonly loaded: RestoreSource;
   readonly part: Database;
-  readonly file: SnapshotFile;
-  readonly copied: readonly string[];
-  readonly notes: readonly string[];
+  /** zxid of the state in the history that it is from. */
+  readonly zxid: Zxid;
 };
 
+const REPEAT_WARNING =
+  'versions and sequential numbers that were issued after this state of the backup can repeat';
+const EXACT_WARNING =
+  'this exact copy is for inspection: sessions continue, and zxids, versions and sequential numbers can repeat';
+
 function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): void {
-  const { directory, dataLogDir, loaded, part, file, copied, notes } = restored;
+  const { directory, dataLogDir, loaded, part, file, copied, zxid, history, myid } = restored;
+  const { notes } = loaded;
   const txnTime = loaded.txnMs === null ? null : time.format(loaded.txnMs);
+  const warning = history === null ? EXACT_WARNING : REPEAT_WARNING;
   if (args.flag('json')) {
     out.json({
       directory,
       file: file.path,
       bytes: file.bytes,
-      zxid: hexText(file.zxid),
+      zxid: hexText(zxid),
       time: txnTime,
       znodes: file.nodeCount,
       sessions: part.sessions.size,
@@ -181,22 +243,46 @@ function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): 
       from: loaded.origin,
       copied,
       notes,
+      myid: myid === null ? null : Number(myid),
+      newHistory: history && {
+        epoch: history.epoch,
+        zxid: hexText(history.zxid),
+        expiredSessions: history.expiredSessionCount,
+        removedEphemerals: history.removedEphemeralCount,
+      },
+      warning,
     });
     return;
   }
   for (const note of notes) out.line(note);
   const content = `${toPlural(file.nodeCount, 'znode')}, ${toPlural(part.sessions.size, 'session')}`;
   const when = txnTime === null ? '' : ` of ${txnTime}`;
-  out.line(`restored zxid ${hexText(file.zxid)}${when}: ${content}, ${toBytesText(file.bytes)}`);
+  out.line(`restored zxid ${hexText(zxid)}${when}: ${content}, ${toBytesText(file.bytes)}`);
   out.line(`source: ${loaded.origin}`);
   out.line(
     loaded.isVerified
       ? 'the digest matches that in the log'
       : 'not verified: the log has no digest for this txn',
   );
+  for (const line of history === null ? [] : historyLines(history)) out.line(line);
+  out.line(warning);
   if (copied.length > 0) out.line(`also copied: ${copied.join(', ')}`);
-  if (copied.includes('myid'))
-    out.line('myid is that of the original server; change it for another one');
+  out.line(myidLine(restored));
   const logDir = dataLogDir === null ? '' : ` and dataLogDir=${withSlashes(dataLogDir)}`;
   out.line(`to start a server on it, set dataDir=${withSlashes(directory)}${logDir}`);
+}
+
+function historyLines(history: NewHistory): readonly string[] {
+  const sessions = toPlural(history.expiredSessionCount, 'session');
+  const ephemerals = toPlural(history.removedEphemeralCount, 'ephemeral znode');
+  return [
+    `a new history starts at ${hexText(history.zxid)} (epoch ${history.epoch}): ${sessions} expired, ${ephemerals} removed`,
+    'in an ensemble, every member must show this zxid; restore all of them before you start one',
+  ];
+}
+
+function myidLine({ myid, copied }: Restored): string {
+  if (myid === null) return 'there is no myid; a member of an ensemble needs one (--myid)';
+  if (!copied.includes('myid')) return `myid is ${myid}`;
+  return 'myid is that of the original server; change it for another one';
 }

@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
+import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
 import type { Database } from '../../../storage/database.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { EPOCH_FILES } from '../../../storage/recovery/epoch-files.ts';
-import { type SnapshotFile, writeSnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
+import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
-import { scanSnapshotFile } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { type DataSource, namesIn } from '../data-source.ts';
@@ -37,7 +37,7 @@ export type NewDataDirectory = {
  * server would, and copies of `myid` and the epochs.
  *
  * @returns the snapshot, and the names of the copies
- * @throws CommandError if the snapshot cannot be read again; the disk's errors
+ * @throws BackupError if the snapshot cannot be read again; the disk's errors
  */
 export async function writeDataDirectory(
   database: Database,
@@ -50,35 +50,12 @@ export async function writeDataDirectory(
   try {
     // Writes the snapshot last, because servers ignore the directory without it.
     const copied = await copySmallFiles(source, target, ports);
-    const file = await writeSnapshotOf(database, { ...options, dir }, ports);
+    const file = await writeCheckedSnapshot(database, { ...options, dir }, ports);
     return { file, copied };
   } catch (error) {
     ports.out.error(`${target} is incomplete; remove it before you try again`);
     throw error;
   }
-}
-
-/**
- * Writes a snapshot file, and reads it again as a server would.
- *
- * @throws CommandError if it cannot be read again; the disk's errors
- */
-export async function writeSnapshotOf(
-  database: Database,
-  options: { readonly dir: string; readonly compression: SnapshotCompression },
-  ports: DiskPorts,
-): Promise<SnapshotFile> {
-  // A server does not start if only one of the two sections is there. Without digests, both are
-  // omitted.
-  const namesLastZxid = database.tree.digestEnabled;
-  const file = await writeSnapshotFile(database, { ...options, namesLastZxid }, ports);
-  const { compression } = options;
-  const source = { kind: 'file', path: file.path, compression, zxid: file.zxid } as const;
-  const scan = await scanSnapshotFile(source, ports, { session() {}, acl() {}, node() {} });
-  if (scan.verdict !== 'different' && scan.nodeCount === file.nodeCount) return file;
-  throw new CommandError(
-    `${file.path} differs from what was written: the disk is unreliable; write to another disk`,
-  );
 }
 
 /** Returns the names of the files that existed. */

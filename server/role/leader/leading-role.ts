@@ -102,7 +102,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         verifier: members.verifier,
         unfinished: members.unfinished,
         joining: members.joining,
-        acceptedEpoch: epochs.accepted,
+        acceptedEpoch: Math.max(epochs.accepted, epochs.skipped),
         currentEpoch: epochs.current,
         lastZxid: history.lastZxid,
         epochIds: epochs.ids,

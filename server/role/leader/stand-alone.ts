@@ -31,7 +31,8 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
       {
         mode: 'standalone',
         live: history.live,
-        lastZxid: history.lastZxid,
+        // On restored data, the database has begun an epoch that the log does not have yet.
+        lastZxid: history.database.lastProcessedZxid,
         quorum: this,
         confirmedMs: null,
         ensemble: null,

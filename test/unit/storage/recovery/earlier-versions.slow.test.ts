@@ -136,7 +136,7 @@ for (const { version, directory, states } of VECTORS.filter(({ name }) => name =
       assert.equal(states.size, 2);
       for (const [zxid, state] of states) {
         const target = path.join(temp.path, version, `restored-${zxid}`);
-        const run = await runOkapiTool(['restore', directory, target, '--to', zxid]);
+        const run = await runOkapiTool(['restore', directory, target, '--to', zxid, '--exact']);
         assert.deepEqual([run.exitCode, run.errors], [0, []]);
         checkRecordedState((await start(target)).database, state);
       }

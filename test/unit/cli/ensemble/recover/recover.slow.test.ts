@@ -88,7 +88,9 @@ test('recover makes a server the only member, and moves its previous files aside
   assert.equal(await readFile(`${file}.${kept}`, 'utf8'), text);
   const digestOf = async (place: string): Promise<unknown> =>
     JSON.parse((await runOkapiTool(['doctor', place, '--json'])).out.at(-1) ?? '').digest;
-  assert.equal(await digestOf(dataDir), await digestOf(path.join(dataDir, kept)));
+  // Both commands remove the ephemerals, and nothing else.
+  await runOkapiTool(['restore', path.join(dataDir, kept), `${dataDir}-restored`]);
+  assert.equal(await digestOf(dataDir), await digestOf(`${dataDir}-restored`));
   assert.match(await doctorOf(file), /^okapi server would start/m);
 
   await writeFile(file, text);
@@ -116,11 +118,19 @@ test('recover that is interrupted at any step can be repeated, and no server sta
     await runOkapiTool(['recover', file, '--yes'], { disk });
     isComplete = steps <= limit;
     const between = await doctorOf(file);
-    assert.match(between, /zxid 0x45:.*would start|recover has not completed/s, `step ${limit}`);
+    assert.match(
+      between,
+      /zxid (0x45: 31|0x30d40\w{8}: 27) znodes.*would start|recover has not completed/s,
+      `step ${limit}`,
+    );
     const again = await runOkapiTool(['recover', file, '--yes']);
     if (again.exitCode !== 0)
       assert.match(again.errors.join(), /needs no recovery.*start server 2$/);
-    assert.match(await doctorOf(file), /zxid 0x45:.*current 200000.*would start/s, `step ${limit}`);
+    assert.match(
+      await doctorOf(file),
+      /zxid 0x30d40\w{8}: 27 znodes.*current 200000.*would start/s,
+      `step ${limit}`,
+    );
     const [kept, ...more] = (await readdir(dataDir)).filter((it) => it.startsWith('before-'));
     assert.deepEqual(more, []);
     const after = [dataDir, logDir].map((it) => filesOf(`${it}/${kept}/version-2`));

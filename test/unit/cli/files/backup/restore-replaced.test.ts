@@ -42,7 +42,7 @@ async function replace(dataDir: string, dataLogDir: string): Promise<string> {
 }
 
 async function isRestored(folder: string, original: string, target: string): Promise<void> {
-  const restored = await runOkapiTool(['restore', folder, target]);
+  const restored = await runOkapiTool(['restore', folder, target, '--exact']);
   assert.equal(restored.exitCode, 0, restored.errors.join('\n'));
   assert.match(restored.out.join('\n'), /restored zxid 0x45/);
   const compared = await runOkapiTool(['snapshot', 'compare', original, target]);

@@ -54,8 +54,8 @@ async function scene(
   return { disk, server, at: (index) => server.history.txns[index]!.txn.header.zxid };
 }
 
-async function restoreFine(disk: SimDisk, ...args: readonly string[]): Promise<readonly string[]> {
-  const { exitCode, out, errors } = await runOnSim(['restore', ...args], disk);
+async function restoreExact(disk: SimDisk, ...args: readonly string[]): Promise<readonly string[]> {
+  const { exitCode, out, errors } = await runOnSim(['restore', ...args, '--exact'], disk);
   assert.deepEqual([exitCode, errors], [0, []], errors.join('\n'));
   return out;
 }
@@ -65,7 +65,7 @@ test('okapi restore restores the exact state after each txn of a backup', async 
   for (let index = 0; index < 24; index++) {
     const dir = `/new-${index}`;
     const zxid = at(index);
-    const out = await restoreFine(disk, FOLDER, dir, '--to', `0x${int64ToHex(zxid)}`);
+    const out = await restoreExact(disk, FOLDER, dir, '--to', `0x${int64ToHex(zxid)}`);
     const time = new Date(FIRST_MS + index * 1000).toISOString();
     assert.ok(out[0]!.startsWith(`restored zxid 0x${int64ToHex(zxid)} of ${time}: `), out[0]);
     assert.equal(out[2], 'the digest matches that in the log');
@@ -78,8 +78,8 @@ test('okapi restore restores the newest state when --to is absent', async () => 
   const { disk, server } = await scene(22);
   const backedUp = server.last;
   server.write(5);
-  await restoreFine(disk, FOLDER, '/from-backup');
-  await restoreFine(disk, SOURCE, '/from-server');
+  await restoreExact(disk, FOLDER, '/from-backup');
+  await restoreExact(disk, SOURCE, '/from-server');
   const [fromBackup, fromServer] = [
     await restored(disk, '/from-backup'),
     await restored(disk, '/from-server'),
@@ -103,7 +103,7 @@ test('okapi restore --to with a time selects the last txn before the first later
     [String(FIRST_MS + 500_000), 23],
   ];
   for (const [index, [to, expected]] of cases.entries()) {
-    const out = await restoreFine(disk, FOLDER, `/at-${index}`, '--to', to);
+    const out = await restoreExact(disk, FOLDER, `/at-${index}`, '--to', to);
     const zxid = `0x${int64ToHex(at(expected))}`;
     assert.ok(out[0]!.startsWith(`the last txn up to this time is ${zxid} (`), out[0]);
     assert.ok(out[1]!.startsWith(`restored zxid ${zxid} of `), out[1]);
@@ -131,7 +131,7 @@ test('okapi restore --to orders txns by zxid and prints a note when a clock was 
   const disk = newDisk();
   const times = [1000, 2000, 9000, 3000, 4000, 10_000].map((ms) => FIRST_MS + ms);
   disk.putFile(`${SOURCE_VERSION}/log.1`, encodedLog(times.map((ms, i) => timed(i + 1, ms))));
-  const out = await restoreFine(disk, SOURCE, '/new', '--to', String(FIRST_MS + 5000));
+  const out = await restoreExact(disk, SOURCE, '/new', '--to', String(FIRST_MS + 5000));
   assert.match(out[0]!, /^the last txn up to this time is 0x2 \(.*\); the next one is 0x3 \(.*\)$/);
   assert.match(out[1]!, /^2 txns after it have times before .*, because a clock was set back/);
   assert.deepEqual((await restored(disk, '/new')).lastProcessedZxid, { hi: 0, lo: 2 });
@@ -160,7 +160,7 @@ test('okapi restore --path restores only the subtree, with its ACLs, Stats, sess
   disk.putFile(`${SOURCE_VERSION}/log.1`, encodedLog(ops));
   const model = new Database(TREE);
   for (const txn of ops) model.apply(encoded(txn));
-  await restoreFine(disk, SOURCE, '/part', '--path', '/app/part');
+  await restoreExact(disk, SOURCE, '/part', '--path', '/app/part');
   const part = await restored(disk, '/part');
   const paths = (database: Database): string[] =>
     new DatabaseState(database).lines
@@ -190,7 +190,7 @@ test('okapi restore --path restores only the subtree, with its ACLs, Stats, sess
   assert.equal(part.tree.quotaPrefix('/app'), null);
   assert.deepEqual([...part.sessions.keys()], [int64Key(session)]);
 
-  await restoreFine(disk, SOURCE, '/bare', '--path', '/app/part', '--without-ephemerals');
+  await restoreExact(disk, SOURCE, '/bare', '--path', '/app/part', '--without-ephemerals');
   const bare = await restored(disk, '/bare');
   assert.equal(bare.sessions.size, 0);
   assert.equal(bare.tree.ephemeralCount, 0);
@@ -211,7 +211,7 @@ test('okapi restore copies epochs and myid, and creates a separate dataLogDir', 
   disk.putFile(`${SOURCE}/myid`, Buffer.from('2'));
   disk.putFile(`${SOURCE_VERSION}/acceptedEpoch`, Buffer.from('7'));
   await backUp(disk);
-  const out = await restoreFine(disk, FOLDER, '/new', '--data-log-dir', '/new-logs');
+  const out = await restoreExact(disk, FOLDER, '/new', '--data-log-dir', '/new-logs');
   assert.ok(out.includes('also copied: myid, acceptedEpoch'), out.join('\n'));
   assert.equal(out.at(-1), 'to start a server on it, set dataDir=/new and dataLogDir=/new-logs');
   assert.equal(disk.contentOf('/new/myid')?.toString(), '2');
@@ -223,7 +223,7 @@ test('okapi restore writes nothing when the txn does not exist or the arguments 
   const { disk, server } = await scene(25);
   const last = int64ToHex(server.last);
   const beyond = int64ToHex({ hi: server.last.hi, lo: server.last.lo + 7 });
-  await drive(disk, disk.makeDirectory('/full/sub'));
+  await drive(disk, disk.makeDirectory('/full/version-2/checkpoint'));
   const cases: readonly [args: string, exitCode: number, message: RegExp][] = [
     [
       `${FOLDER} /new --to ${beyond}`,
@@ -242,9 +242,13 @@ test('okapi restore writes nothing when the txn does not exist or the arguments 
     [
       `${FOLDER} /full`,
       1,
-      /\/full is not empty \(it contains sub\); name a new or empty directory/,
+      /into \/full: it has data .*\(mv .\/full\/version-2. .\/full\/version-2.old.\)/,
     ],
-    [`${FOLDER} /new --data-log-dir /full`, 1, /\/full is not empty/],
+    [`${FOLDER} /new --data-log-dir /full`, 1, /it has data \(\/full\/version-2\/checkpoint\)/],
+    [`${FOLDER} /new/version-2`, 1, /name the directory that zoo.cfg names/],
+    [`${FOLDER} /new --myid two`, 2, /--myid/],
+    [`${FOLDER} /new --exact --after-epoch 5`, 2, /omit one of them/],
+    [`${FOLDER} /new --after-epoch 2147300000`, 1, /too few epochs are left/],
     ['/nowhere /new', 1, /\/nowhere does not exist/],
   ];
   const before = disk.paths;

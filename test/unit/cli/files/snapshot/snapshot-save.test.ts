@@ -12,7 +12,7 @@ import { VECTORS } from '../tool-fixtures.ts';
 
 const dir = await makeTempDir('snapshot-save');
 after(() => dir.remove());
-await runOkapiTool(['restore', `${VECTORS}/apache-3.9.5/data`, `${dir.path}/source`]);
+await runOkapiTool(['restore', `${VECTORS}/apache-3.9.5/data`, `${dir.path}/source`, '--exact']);
 const snapshot = await readFile(`${dir.path}/source/version-2/snapshot.45`);
 
 async function save(name: string, answer: (reply: ServerResponse) => void, mode = 'follower') {
@@ -46,7 +46,7 @@ test('okapi snapshot save writes a folder that okapi restore accepts', async () 
       `${dir.path}/of-${name}`,
       `${dir.path}/${name}`,
     ]);
-    assert.match(restored.out.join(), /restored zxid 0x45: 31 znodes/);
+    assert.match(restored.out.join(), /restored zxid 0x45: 27 znodes.* 4 ephemeral znodes removed/);
   }
 });
 

@@ -1,0 +1,148 @@
+import {
+  formatEpochIds,
+  NO_EPOCH_IDS,
+  newEpochId,
+  RECOVERY_EPOCH_STEP,
+  withEpochId,
+} from '../../election/history-origin.ts';
+import { INT64_ZERO } from '../../protocol/int64.ts';
+import { CONFIG_PATH } from '../../protocol/path.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import type { Database } from '../../storage/database.ts';
+import type { Disk } from '../../storage/ports.ts';
+import { writeEpoch, writeEpochIds } from '../../storage/recovery/epoch-files.ts';
+import { crc32Long, crc32View } from '../../storage/tree/crc32.ts';
+import { isExcluded } from '../../storage/tree/digest.ts';
+import { PersistedOffset, STAT_PERSISTED_BYTES } from '../../storage/tree/node-record.ts';
+import { ttlKeyOf } from '../../storage/txn/ephemeral-type.ts';
+import { BackupError } from '../backup-error.ts';
+
+/** The beginning of a history that continues no other one. */
+export type NewHistory = {
+  readonly epoch: number;
+  /** Id of the epoch; see `EpochIds`. */
+  readonly id: string;
+  /** zxid of the first state. */
+  readonly zxid: Zxid;
+  /** Time of the last change of a znode's data, in ms since 1970. */
+  readonly changedMs: number;
+  readonly expiredSessionCount: number;
+  readonly removedEphemeralCount: number;
+};
+
+export type NewHistoryOptions = {
+  /** Highest epoch that the previous history is known to have reached. */
+  readonly highestEpoch: number;
+  /** Present if no write is lost, so that clients can continue their sessions. */
+  readonly keepsSessions?: boolean;
+};
+
+/**
+ * Changes a database into the first state of a new history.
+ *
+ * Members are restored independently, so the result depends only on the arguments. Different states
+ * get different epoch ids, with which Okapi's members refuse each other, and different zxids, for
+ * which Apache's leader sends its snapshot.
+ *
+ * @throws BackupError if no epochs are left; the database is then unchanged
+ */
+export function beginNewHistory(database: Database, options: NewHistoryOptions): NewHistory {
+  const { tree, sessions } = database;
+  const epoch = epochAfter(Math.max(options.highestEpoch, database.lastProcessedZxid.hi));
+  const { fingerprint, changedMs } = survey(database);
+  // Counter 0 has a special meaning in synchronization, and a standalone server needs room above.
+  const zxid = { hi: epoch, lo: (fingerprint >>> 4) + 1 };
+  const before = { sessionCount: sessions.size, nodeCount: tree.nodeCount };
+  if (options.keepsSessions !== true) sessions.clear();
+  // This cannot be left to the first leader: Apache's would remove them only from its own tree.
+  for (const owner of database.deadSessions()) {
+    // The configuration may lack the key that enables TTL nodes.
+    if (ttlKeyOf(owner) === null) tree.killSession(owner, zxid);
+  }
+  // A server would take the previous members for a pending reconfig, and wait for their votes.
+  const config = tree.find(CONFIG_PATH);
+  if (config >= 0 && (tree.data(config)?.length ?? 0) > 0) tree.setConfig('', INT64_ZERO, 0);
+  database.lastProcessedZxid = zxid;
+  return {
+    epoch,
+    id: newEpochId(fingerprint / 2 ** 32),
+    zxid,
+    changedMs,
+    expiredSessionCount: before.sessionCount - sessions.size,
+    removedEphemeralCount: before.nodeCount - tree.nodeCount,
+  };
+}
+
+/**
+ * Writes the epoch files of a history that begins with `epoch`.
+ *
+ * @param earlier ascending epochs that get the same id, so that servers which know them by another
+ *   one find that the histories differ
+ */
+export async function writeNewEpochs(
+  snapDir: string,
+  { epoch, id, earlier = [] }: Pick<NewHistory, 'epoch' | 'id'> & { earlier?: readonly number[] },
+  disk: Disk,
+): Promise<void> {
+  const ids = [...earlier, epoch].reduce((all, it) => withEpochId(all, it, id), NO_EPOCH_IDS);
+  await writeEpochIds(snapDir, formatEpochIds(ids), disk);
+  await writeEpoch(snapDir, 'acceptedEpoch', epoch, disk);
+  await writeEpoch(snapDir, 'currentEpoch', epoch, disk);
+}
+
+/**
+ * Returns the number of epochs that a server skips when it first serves restored data of this age.
+ * If a backup is restored again, nothing on disk tells of the first time, but the age has grown:
+ * the result rises by 2 each second at first, by 2 each minute after a day, and by 4 each hour
+ * after a month.
+ */
+export function epochsForAge(ageMs: number): number {
+  const count = Math.floor(3000 * Math.log1p(Math.max(0, ageMs) / 1_500_000));
+  // Far from the distance at which members that have not started yet would be fenced off.
+  return Math.min(count, RECOVERY_EPOCH_STEP / 5);
+}
+
+/** Epochs are the upper half of a signed 64-bit number. */
+const MAX_EPOCH = 0x7fff_ffff;
+
+/**
+ * Returns the first multiple of the step that is at least three quarters of a step ahead. Two new
+ * histories therefore begin in the same epoch, where ids tell them apart, or are fenced off from
+ * each other. Otherwise a member whose backup has seen a few more elections could outvote members
+ * that have accepted writes.
+ */
+function epochAfter(highestEpoch: number): number {
+  const epoch = Math.ceil(highestEpoch / RECOVERY_EPOCH_STEP + 0.75) * RECOVERY_EPOCH_STEP;
+  if (epoch + RECOVERY_EPOCH_STEP <= MAX_EPOCH) return epoch;
+  throw new BackupError(
+    'UNUSABLE',
+    `cannot start a new history: too few epochs are left after ${highestEpoch}; start a server on the result of okapi restore --exact, and copy its znodes to a new ensemble with okapi cp`,
+  );
+}
+
+const STEP_NODES = 4096;
+
+/**
+ * Returns 32 bits that identify a state, and its latest mtime. The tree's digest would not do,
+ * because it can be disabled. A Stat identifies the txns that wrote data and ACL.
+ */
+function survey({ tree, lastProcessedZxid }: Database): { fingerprint: number; changedMs: number } {
+  let fingerprint = crc32Long(0, lastProcessedZxid.hi, lastProcessedZxid.lo) >>> 0;
+  let changedMs = 0;
+  const cut = tree.beginCut('all', {
+    node: (node) => {
+      // Each server writes some of these for itself.
+      if (isExcluded(node)) return;
+      const { view, pathAt, pathBytes, stat, statAt } = node;
+      const ofPath = crc32View(0, view, pathAt, pathAt + pathBytes);
+      // A sum, because the order of the nodes depends on the files that they were loaded from.
+      fingerprint += crc32View(ofPath, stat, statAt, statAt + STAT_PERSISTED_BYTES);
+      fingerprint >>>= 0;
+      changedMs = Math.max(changedMs, Number(stat.getBigInt64(statAt + PersistedOffset.MTIME)));
+    },
+    removed: () => {},
+  });
+  while (!cut.step(STEP_NODES));
+  cut.cancel();
+  return { fingerprint, changedMs };
+}

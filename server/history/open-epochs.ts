@@ -1,0 +1,48 @@
+import { epochsForAge, writeNewEpochs } from '../../backup/restore/new-history.ts';
+import { COMPLETE_RESTORE, readRestoreRecord } from '../../backup/restore/restore-record.ts';
+import { newEpochId } from '../../election/history-origin.ts';
+import { epochOf, firstZxidOf } from '../../protocol/zxid.ts';
+import { dataDirectories } from '../../storage/files/data-directories.ts';
+import type { Disk } from '../../storage/ports.ts';
+import { readEpochIds, readEpochs, startEpochs } from '../../storage/recovery/epoch-files.ts';
+import type { Recovery } from '../../storage/recovery/recovery.ts';
+import type { Config } from '../config/config-type.ts';
+import type { Clock } from '../ports.ts';
+import type { OpenedEpochs } from './epochs.ts';
+
+type OpenEpochsPorts = {
+  readonly disk: Disk;
+  readonly clock: Pick<Clock, 'wallMs'>;
+  readonly random: () => number;
+};
+
+/**
+ * Returns the epochs with which a server starts. The first txn on restored data skips epochs (see
+ * `epochsForAge`): a member does that if it leads, and a standalone server here.
+ *
+ * @throws EpochFileError; the disk's errors
+ */
+export async function openEpochs(
+  config: Config,
+  { database, lastZxid }: Pick<Recovery, 'database' | 'lastZxid'>,
+  { disk, clock, random }: OpenEpochsPorts,
+): Promise<OpenedEpochs> {
+  const { snapDir } = dataDirectories(config);
+  const stored = await readEpochs(snapDir, disk);
+  const restored = (await readRestoreRecord(`${snapDir}/${COMPLETE_RESTORE}`, disk))?.history;
+  const isAlone = config.ensemble === null;
+  // The counter of a standalone server carries into an epoch that it has not recorded. But before
+  // the first start on restored data, later txns are those of another history.
+  const mayBeAhead = isAlone && stored.accepted !== restored?.epoch;
+  const start = startEpochs(mayBeAhead ? { ...stored, accepted: null } : stored, lastZxid);
+  const epochs = { ...start, ids: await readEpochIds(snapDir, disk) };
+  if (restored?.epoch !== epochOf(lastZxid)) return epochs;
+  const skipped = restored.epoch + epochsForAge(clock.wallMs() - restored.backupMs);
+  if (!isAlone) return { ...epochs, skipped };
+  const epoch = Math.max(skipped, start.accepted) + 1;
+  // From here on, this history differs from that of members which were restored to the same state.
+  const id = newEpochId(random());
+  await writeNewEpochs(snapDir, { epoch, id, earlier: [restored.epoch] }, disk);
+  database.beginEpoch(firstZxidOf(epoch));
+  return { accepted: epoch, current: epoch };
+}

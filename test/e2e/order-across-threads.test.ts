@@ -46,6 +46,17 @@ test('statistics include each read that was answered before', { skip }, async (t
   }
 });
 
+test('a scraper that closes its side after the request gets the metrics', async (t) => {
+  const metricsPort = await freePort();
+  const server = await startOkapi({ config: { 'metricsProvider.httpPort': String(metricsPort) } });
+  t.after(() => server.stop());
+  for (let round = 0; round < 20; round++) {
+    for (const port of [server.port, metricsPort]) {
+      assert.match(await ask(port, get('/metrics')), /^okapi_role/m);
+    }
+  }
+});
+
 test('statistics keep the order of reads and other requests, and the last reads of a client', {
   skip,
 }, async (t) => {

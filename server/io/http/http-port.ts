@@ -201,11 +201,16 @@ export class HttpPort {
     socket.setTimeout(0);
     // Statistics include each read that a client has seen answered.
     const reported = message.method === 'GET' ? this.#options.whenReported?.() : null;
-    if (reported) {
-      await pauseUntil(socket, reported);
-      if (socket.destroyed) return;
-    }
-    const reply = await this.#options.answer(requestOf(message, signal), kind);
+    const request = requestOf(message, signal);
+    const answer = (): Promise<HttpReply> => this.#options.answer(request, kind);
+    const answered = reported
+      ? reported.then(() => (socket.destroyed ? null : answer()))
+      : answer();
+    // A scrape waits for files, but only briefly. Other routes must notice that a client has left.
+    const delay = request.path === '/metrics' ? answered : reported;
+    if (delay) await pauseUntil(socket, delay);
+    const reply = await answered;
+    if (reply === null) return;
     socket.setTimeout(timeoutMs);
     const { status, headers, body } = reply;
     const bytes = typeof body === 'string' ? Buffer.from(body) : body;
@@ -233,7 +238,7 @@ export class HttpPort {
  * Does not read from a socket until the turn after `event`. Node.js discards the reply to a client
  * that has closed its side, as `nc -N` does after the request.
  */
-async function pauseUntil(socket: Duplex, event: Promise<void>): Promise<void> {
+async function pauseUntil(socket: Duplex, event: Promise<unknown>): Promise<void> {
   // The parser resumes the socket at the end of the request.
   await Promise.resolve();
   socket.pause();

@@ -71,7 +71,9 @@ class Connection {
   constructor(endpoint: Endpoint, access: ServerAccess) {
     this.#endpoint = endpoint;
     this.#access = access;
-    const createConnection = (): Socket => {
+    const createConnection = (_: unknown, fail: (error: Error) => void): Socket | undefined => {
+      // The agent would replace a closed socket, with the certificate of that time.
+      if (this.#socket !== null) return void fail(new Error('the connection has ended'));
       this.#socket = access.sockets.open(endpoint);
       return this.#socket;
     };

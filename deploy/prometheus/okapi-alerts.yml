@@ -205,6 +205,21 @@ groups:
             Without a ticket, it cannot connect to that member in the next election. Its log has the
             cause; check the KDC and the keytab. Restart no member until then.
 
+      - alert: OkapiBackupStale
+        # A job reports to one member. The newest report counts, also if that member is down or has
+        # lost its disk since. 120 s allow for the scrape interval.
+        expr: >-
+          max by (job, destination) (time() - 120 - topk by (job, destination)
+          (1, last_over_time(okapi_backup_last_success_timestamp_seconds{job="okapi"}[30d]))
+          > (last_over_time(okapi_backup_max_age_seconds{job="okapi"}[30d]) > 0))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The backup {{ $labels.destination }} is stale'
+          description: >-
+            `okapi backup` fails, or does not run. Read its output, and start it again. If this backup
+            is no longer wanted, retire it as docs/monitoring.md describes.
+
       - alert: OkapiDataDiffers
         expr: digest_mismatches_count{job="okapi"} > 0
         labels: { severity: critical }

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { BACKUP_GAUGES } from '../../backup/backup-reports.ts';
 import { connect } from '../../client/index.ts';
 import { OkapiFamilies } from '../../server/metrics/okapi-families.ts';
 import { PrometheusExposition } from '../../server/metrics/prometheus.ts';
@@ -17,7 +18,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import type { ServerOptions, TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
 import { RULES, scrape, skipWithoutPrometheus as skip } from './prometheus/prometheus-program.ts';
-import { fires } from './prometheus/rule-test.ts';
+import { fires, testRules } from './prometheus/rule-test.ts';
 
 /** Alerts that a test of this file provokes. */
 const PROVOKED = {
@@ -27,6 +28,7 @@ const PROVOKED = {
   marks: ['OkapiDiskFull', 'OkapiMemoryLow'],
   disk: ['OkapiLogWaits'],
   tls: ['OkapiCertificateExpires', 'OkapiRevocationListExpires'],
+  backup: ['OkapiBackupStale'],
   time: [
     'OkapiDiskFillsSoon',
     'OkapiSlowDisk',
@@ -259,3 +261,42 @@ test('alerts report what takes hours, or cannot happen', { skip }, async () => {
   server.metrics.digestMismatchesCount.add(1);
   await assertFires(PROVOKED.time, before, await server.read());
 });
+
+/** What a member exports in each minute of an hour: time and permitted age, as promtool reads. */
+type BackupSeries = readonly [times: string, maxAges: string, destination?: string];
+
+const CURRENT: BackupSeries = ['0+60x60', '30+0x60'];
+const ENDED: BackupSeries = ['0+60x10 600+0x49', '30+0x60'];
+const LOST: BackupSeries = ['0+60x10 stale', '30+0x10 stale'];
+const BACKUPS: Readonly<Record<string, readonly ['fires' | 'is silent', ...BackupSeries[]]>> = {
+  'there is no backup': ['is silent'],
+  'the job runs': ['is silent', CURRENT],
+  'each scrape is a minute old': ['is silent', ['-60+60x60', '30+0x60']],
+  'the job has ended': ['fires', ENDED],
+  'the next run is not due': ['is silent', ['0+0x60', '86400+0x60']],
+  'the job has moved': ['is silent', ENDED, LOST, ['_x11 660+60x49', '_x11 30+0x49']],
+  'the only member that knew is gone': ['fires', LOST],
+  'only another destination is current': ['fires', ENDED, [CURRENT[0], CURRENT[1], '/other']],
+  'an earlier report has permitted more': ['fires', ENDED, ['0+0x60', '86400+0x60']],
+  'the destination is retired': ['is silent', LOST, ['_x11 660+0x49', '_x11 0+0x49']],
+};
+
+for (const [situation, [expected, ...members]] of Object.entries(BACKUPS)) {
+  test(`the alert for backups ${expected} if ${situation}`, { skip }, async () => {
+    const input = members.flatMap((member, id) =>
+      BACKUP_GAUGES.map(({ name }, at) => ({
+        series: `${name}{job="okapi",instance="zk${id}",destination="${member[2] ?? '/backup'}"}`,
+        values: member[at],
+      })),
+    );
+    const firing = `ALERTS{alertname="${PROVOKED.backup[0]}",alertstate="firing"}`;
+    const samples = expected === 'fires' ? [{ labels: '{destination="/backup"}', value: 1 }] : [];
+    const checks = ['10m', '15m', '60m'].map((time) => ({
+      expr: `count by (destination) (${firing})`,
+      eval_time: time,
+      exp_samples: time === '10m' ? [] : samples,
+    }));
+    const group = { interval: '1m', input_series: input, promql_expr_test: checks };
+    assert.equal(await testRules([group]), '');
+  });
+}

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
+import { recordBackup } from '../../backup/backup-reports.ts';
 import { connect } from '../../client/index.ts';
+import { FileDisk } from '../../storage/io/file-disk.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { until } from '../support/until.ts';
 import {
@@ -120,7 +122,10 @@ describe('Prometheus scrapes three members', { skip }, () => {
   });
 
   it('and has data for every panel of Okapi’s dashboard', async () => {
-    assert.equal(panels.length, 15);
+    assert.equal(panels.length, 16);
+    const report = { destination: '/backup', ageMs: 0, maxAgeMs: 0 };
+    const snapDir = `${ensemble.member(1).dataDir}/version-2`;
+    await recordBackup(snapDir, report, { disk: new FileDisk(), nowMs: Date.now() });
     for (const { title, targets } of panels) {
       for (const { expr } of targets) {
         const query = toQuery(expr);

@@ -13,14 +13,10 @@ const INSTANCE = 'zk1:2181';
 
 /** Returns what is wrong; an empty string if the alert fires after the event, and not before. */
 export async function fires(alert: string, { before, after }: Scrapes): Promise<string> {
-  const temp = await makeTempDir('rules');
-  const file = path.join(temp.path, 'test.yml');
   const firing = `ALERTS{alertname="${alert}",alertstate="firing"}`;
   const series = await seriesOf(before, after);
-  const test = {
-    rule_files: [RULES],
-    evaluation_interval: '1m',
-    tests: [series, series.map(asInPrometheus3)].map((input) => ({
+  return testRules(
+    [series, series.map(asInPrometheus3)].map((input) => ({
       interval: '1m',
       input_series: input,
       promql_expr_test: [
@@ -32,7 +28,14 @@ export async function fires(alert: string, { before, after }: Scrapes): Promise<
         },
       ],
     })),
-  };
+  );
+}
+
+/** Runs test groups of promtool. Returns what is wrong; an empty string if they pass. */
+export async function testRules(tests: readonly object[]): Promise<string> {
+  const temp = await makeTempDir('rules');
+  const file = path.join(temp.path, 'test.yml');
+  const test = { rule_files: [RULES], evaluation_interval: '1m', tests };
   // JSON is YAML.
   await writeFile(file, JSON.stringify(test));
   const { status, output } = promtool(['test', 'rules', file]);

@@ -38,11 +38,7 @@ export class S3Bucket implements Bucket {
   }
 
   get(key: string): Promise<Versioned | null> {
-    return this.#request('GetObject', key, async (client, options) => {
-      const command = new GetObjectCommand(this.#object(key));
-      const reply = await client.send(command, options).catch(nullIfMissing);
-      return reply && { bytes: await bodyOf(reply), version: required(reply.ETag, 'ETag') };
-    });
+    return this.#request('GetObject', key, this.#reading(key));
   }
 
   getRange(key: string, offset: number, length: number): Promise<Buffer | null> {
@@ -116,9 +112,11 @@ export class S3Bucket implements Bucket {
         const failure = error as S3Failure;
         if (isOutage(failure)) unanswered = failure;
         if (statusOf(failure) !== 412 && failure.name !== 'NoSuchKey') throw failure;
-        // An earlier attempt may have changed the object. Null would blame another writer.
-        if (unanswered !== null) throw unanswered;
-        return null;
+        if (unanswered === null) return null;
+        // An earlier attempt may have taken effect, even if the object has changed again since.
+        const found = await this.#reading(key)(client, options);
+        if (found?.bytes.equals(bytes)) return found.version;
+        throw unanswered;
       }
     });
   }
@@ -153,6 +151,14 @@ export class S3Bucket implements Bucket {
       }
       token = page.next;
     } while (token !== undefined);
+  }
+
+  #reading(key: string): Attempt<Versioned | null> {
+    return async (client, options) => {
+      const command = new GetObjectCommand(this.#object(key));
+      const reply = await client.send(command, options).catch(nullIfMissing);
+      return reply && { bytes: await bodyOf(reply), version: required(reply.ETag, 'ETag') };
+    };
   }
 
   #object(key: string): { Bucket: string; Key: string } {

@@ -47,7 +47,8 @@ export class ObjectStore {
     const Bucket = 'bucket';
     await store.#untilDone(() => store.client.send(new CreateBucketCommand({ Bucket })));
     const first = new PutObjectCommand({ Bucket, Key: 'ready', Body: Buffer.alloc(10_000) });
-    await store.#untilDone(() => store.client.send(first));
+    // SeaweedFS accepts one write, and delays the next until it has run for 15 s.
+    for (const _ of [1, 2]) await store.#untilDone(() => store.client.send(first));
     return store;
   }
 

@@ -4,6 +4,7 @@ export type S3Settings = Readonly<Record<string, string>>;
 
 export const ACCESS_KEY = 'test';
 export const SECRET_KEY = 'testsecret';
+const ORIGINAL = awsVariables();
 
 /** Returns the variables for a store on this machine. The SDK then asks no other address. */
 export function s3Settings(port: number): S3Settings {
@@ -17,10 +18,22 @@ export function s3Settings(port: number): S3Settings {
   };
 }
 
-/** Replaces all AWS variables of this process, so that no test reaches a developer's account. */
-export function useS3Settings(settings: S3Settings): void {
-  for (const name of Object.keys(process.env)) {
-    if (name.startsWith('AWS_')) delete process.env[name];
-  }
-  Object.assign(process.env, settings);
+/**
+ * Replaces all AWS variables of this process, so that no test reaches a developer's account.
+ * Returns a function that restores those with which it has started.
+ */
+export function useS3Settings(settings: S3Settings): () => void {
+  replaceVariables(settings);
+  return () => replaceVariables(ORIGINAL);
+}
+
+function replaceVariables(variables: NodeJS.ProcessEnv): void {
+  for (const name of Object.keys(awsVariables())) delete process.env[name];
+  Object.assign(process.env, variables);
+}
+
+function awsVariables(): NodeJS.ProcessEnv {
+  return Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => name.startsWith('AWS_')),
+  );
 }

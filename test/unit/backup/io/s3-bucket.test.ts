@@ -48,7 +48,7 @@ async function scripted(t: TestContext, replies: readonly Reply[], setup: Setup 
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
-  useS3Settings({ ...s3Settings(port), ...setup.settings?.(port) });
+  t.after(useS3Settings({ ...s3Settings(port), ...setup.settings?.(port) }));
   const place = { url: 's3://bucket/prod', bucket: 'bucket', prefix: 'prod/' };
   const limits = { stallMs: 600_000, attemptMs: 600_000, retryMs: [0, 0], ...setup };
   return { bucket: await S3Bucket.open(place, limits), requests };
@@ -115,7 +115,9 @@ test('a conditional write returns null only if it has certainly not taken effect
   assert.equal(await write(error(404, 'NoSuchKey')), null);
   assert.equal(await write(conflict, failed), null);
   assert.equal(await write(conflict, reset, ok()), '"1"');
-  for (const replies of [[conflict], [reset, failed], [page(504), failed], [page(404)]]) {
+  assert.equal(await write(reset, failed, ok('abc')), '"1"');
+  const overwritten = [page(504), failed, ok('other'), failed, ok('other')];
+  for (const replies of [[conflict], overwritten, [page(404)]]) {
     await assert.rejects(write(...replies), unavailable(/^cannot write/));
   }
 });
@@ -177,8 +179,8 @@ test('without credentials nothing is sent', async (t) => {
   assert.equal(requests.length, 0);
 });
 
-test('an invalid URL or endpoint is an error of the invocation', async () => {
-  useS3Settings({ ...s3Settings(0), AWS_ENDPOINT_URL_S3: 'localhost:0' });
+test('an invalid URL or endpoint is an error of the invocation', async (t) => {
+  t.after(useS3Settings({ ...s3Settings(0), AWS_ENDPOINT_URL_S3: 'localhost:0' }));
   await assert.rejects(openBucket('s3://'), {
     name: 'InvocationError',
     message: /name is missing/,

@@ -1,3 +1,6 @@
+import { RecoveryError } from '../storage/recovery-error.ts';
+import { SnapshotError } from '../storage/snapshot/snapshot-error.ts';
+
 export type BackupErrorCode =
   /** A server or the store does not answer, or denies access. A later attempt can succeed. */
   | 'UNAVAILABLE'
@@ -24,4 +27,15 @@ export class BackupError extends Error {
 
 export function isBackupError(error: unknown, code: BackupErrorCode): error is BackupError {
   return error instanceof BackupError && error.code === code;
+}
+
+/** Resolves with null if reading has failed because a file is missing or damaged. */
+export async function unlessDamaged<T>(reading: Promise<T>): Promise<T | null> {
+  try {
+    return await reading;
+  } catch (error) {
+    const isUnreadable = error instanceof RecoveryError || error instanceof SnapshotError;
+    if (isUnreadable || isBackupError(error, 'DAMAGED')) return null;
+    throw error;
+  }
 }

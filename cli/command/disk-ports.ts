@@ -40,6 +40,7 @@ export type DiskPorts = Omit<Environment, 'readText'> & {
   directoryUser(directory: string): Promise<string | null>;
   /** Returns the process of Apache ZooKeeper that writes a log in a directory, if one is known. */
   javaWriter(directory: string): Promise<number | null>;
+  readonly hostName: string;
   readonly machine: ToolMachine;
   /** Returns the text of a small file in any encoding; null if it does not exist. */
   readText(path: string): Promise<DecodedText | null>;

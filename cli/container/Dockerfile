@@ -15,6 +15,7 @@ COPY lib ./lib
 COPY storage ./storage
 COPY election ./election
 COPY znodes ./znodes
+COPY backup ./backup
 COPY server ./server
 COPY client ./client
 COPY failover ./failover

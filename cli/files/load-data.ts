@@ -67,7 +67,7 @@ function versionDirectory(dir: string): string {
  * with such an id is unlikely.
  */
 export function treeOptionsOf(
-  { config }: DataSource,
+  { config }: Pick<DataSource, 'config'>,
   { hashSeed }: Pick<DiskPorts, 'hashSeed'>,
 ): DataTreeOptions {
   return {

@@ -123,6 +123,12 @@ export class TxnLogReader {
     return this.#end;
   }
 
+  /** Whether `next` has stopped where at least a page of zeros, and nothing else, was read. */
+  get isAtZeros(): boolean {
+    const rest = this.#chunk.subarray(this.#at, this.#chunkBytes);
+    return this.#stop !== null && rest.length >= 4096 && rest.equals(Buffer.alloc(rest.length));
+  }
+
   /** Moves to the next entry. Returns false if the bytes read so far contain no further one. */
   next(): boolean {
     if (this.#stop !== null || this.#end !== null) return false;

@@ -114,8 +114,7 @@ test('comments wrap at 100 columns, except for formats and commands', async () =
 
 test('only mayFollow knows the counter with which an epoch begins', async () => {
   const copies = (await readSources()).filter(
-    ({ path: file, text }) =>
-      !/^(test|cli\/files\/backup)\//.test(file) && /\blo [!=]== 1\b/.test(text),
+    ({ path: file, text }) => !file.startsWith('test/') && /\blo [!=]== 1\b/.test(text),
   );
   assert.deepEqual(
     copies.map((file) => file.path),

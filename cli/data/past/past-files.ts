@@ -1,13 +1,20 @@
+import { readBackup } from '../../../backup/read/backup-reader.ts';
+import { openBackupTimeline } from '../../../backup/read/backup-timeline.ts';
+import type { DataDirectories } from '../../../storage/files/data-directories.ts';
+import type { Disk } from '../../../storage/ports.ts';
 import { AuthorReader } from '../../../storage/timeline/authors.ts';
-import { openTimeline, TimelineCache } from '../../../storage/timeline/timeline.ts';
+import {
+  type FileTimeline,
+  openTimeline,
+  TimelineCache,
+} from '../../../storage/timeline/timeline.ts';
 import type { PastApi } from '../../../znodes/api/api-types.ts';
 import { PastReader } from '../../../znodes/past/past-reader.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Context } from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
-import { readManifest } from '../../files/backup/backup-folder.ts';
-import { newestZxid } from '../../files/backup/backup-manifest.ts';
-import { findDataSource } from '../../files/data-source.ts';
+import { findPastPlace, type PastPlace } from '../../files/backup/backup-place.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
 
 /**
@@ -23,16 +30,11 @@ export async function openPastFiles(
   cache: TimelineCache = new TimelineCache(),
 ): Promise<PastApi> {
   const ports = await context.openDisk();
-  const { systemProperties } = args;
-  const dataLogDir = args.text('log-dir');
-  const source = await findDataSource(place, { systemProperties, dataLogDir }, ports);
-  const directories = dataDirectoriesOf(source);
-  const manifest = source.config === null ? await readManifest(source.dataDir, ports) : null;
-  const ofBackup =
-    manifest === null
-      ? {}
-      : { pieces: manifest.pieces, committedZxid: newestZxid(manifest), nowMs: manifest.asOfMs };
-  const timeline = await openTimeline({ directories, cache, ...ofBackup }, ports);
+  const { timeline, directories, disk } = await openFiles(
+    await findPastPlace(place, args, ports),
+    cache,
+    ports,
+  );
   const { changesFrom, to } = await timeline.reach();
   // A server writes a snapshot of its empty tree before any log.
   if (changesFrom === null && to.zxid.hi === 0 && to.zxid.lo === 0) {
@@ -40,6 +42,27 @@ export async function openPastFiles(
       `cannot read the past from ${place}: ${directories.logDir} has no transactions; if the logs are in a dataLogDir, name zoo.cfg, or add --log-dir`,
     );
   }
-  const authors = new AuthorReader(directories.snapDir, ports.disk);
+  const authors = new AuthorReader(directories.snapDir, disk);
   return new PastReader({ openTimeline: async () => timeline, authors });
+}
+
+async function openFiles(
+  place: PastPlace,
+  cache: TimelineCache,
+  ports: DiskPorts,
+): Promise<{ timeline: FileTimeline; directories: DataDirectories; disk: Disk }> {
+  if (place.kind === 'data') {
+    const directories = dataDirectoriesOf(place.source);
+    return {
+      timeline: await openTimeline({ directories, cache }, ports),
+      directories,
+      disk: ports.disk,
+    };
+  }
+  return readBackup(place.store, async (reader) => ({
+    timeline: await openBackupTimeline(reader, cache, ports),
+    directories: reader.directories,
+    // Only a folder has authors.
+    disk: place.store.isFolder ? ports.disk : reader.disk([]),
+  }));
 }

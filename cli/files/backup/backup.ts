@@ -1,35 +1,47 @@
-import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
+import { backUpAuthors, verifyAuthors } from '../../../backup/authors.ts';
+import { BackupError, isBackupError } from '../../../backup/backup-error.ts';
+import { BackupJob } from '../../../backup/backup-job.ts';
+import { backupMetricsText } from '../../../backup/backup-reports.ts';
+import { verifyBackup } from '../../../backup/read/verify-backup.ts';
+import { FolderStore } from '../../../backup/store/folder-store.ts';
+import {
+  closeFile,
+  createFile,
+  removeIfThere,
+  writeBytes,
+} from '../../../storage/disk/disk-promises.ts';
+import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { Arguments } from '../../command/arguments.ts';
-import { type Command, JSON_OPTION } from '../../command/command.ts';
+import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
-import { toBytesText, toPlural } from '../../output/text-table.ts';
-import { hexText } from '../../output/value-text.ts';
-import { DATA_SOURCE_WORD, findDataSource } from '../data-source.ts';
-import { newestZxid } from './backup-manifest.ts';
-import { type BackupOptions, type BackupRun, runBackup } from './backup-run.ts';
-import { piecesText, verifyBackup } from './backup-verify.ts';
-
-const DAY_MS = 24 * 3_600_000;
-/** Limit of a timer of Node.js; a longer one fires at once. */
-const MAX_EVERY_SECONDS = 2_000_000;
+import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { toPlural } from '../../output/text-table.ts';
+import { DATA_SOURCE_WORD } from '../data-source.ts';
+import { dataDirectoriesOf, treeOptionsOf } from '../load-data.ts';
+import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';
+import { openStore } from './backup-place.ts';
+import { type BackupPlan, planFrom } from './backup-plan.ts';
 
 export const backup: Command = {
   text: {
     name: 'backup',
     description:
-      'Copies what is new in the data directory of a server to a folder: snapshots, and all ' +
-      'transactions since the last run. The server can be Okapi or Apache ZooKeeper, running or ' +
-      'stopped. Each copy is read again. Damaged files of the server are reported, and never ' +
-      'replace a good copy. Run it regularly, or with --every.\n\n' +
-      'The folder is also a data directory; okapi-backup.json describes its content. okapi restore ' +
-      'restores the state after any of its transactions.',
+      'Copies what is new to a folder or to S3: snapshots, and all transactions since the last ' +
+      'run. Run it regularly, or with --every. okapi restore restores the state after any of these ' +
+      'transactions. A server that is empty, behind, or of another ensemble changes nothing.\n\n' +
+      'The source is the data directory of Okapi or Apache ZooKeeper, running or stopped; or, ' +
+      `with --server, a running Okapi ensemble. ${NEEDS_AUTHORIZATION.replace('It', 'That')}\n\n` +
+      'For S3, credentials, region and endpoint come from the usual AWS variables and profiles.',
     operands: [
-      { name: 'data', describe: `${DATA_SOURCE_WORD}; with --verify, the backup folder` },
+      {
+        name: 'data',
+        describe: `${DATA_SOURCE_WORD}; with --server or --verify, the backup folder or URL`,
+      },
       {
         name: 'folder',
-        describe: 'the backup folder; created if it does not exist',
+        describe: 'the backup folder, which is created if it does not exist, or s3://bucket/prefix',
         required: false,
       },
     ],
@@ -62,13 +74,30 @@ export const backup: Command = {
       {
         name: 'verify',
         value: null,
-        describe: 'check all files, checksums and txns of a backup, and copy nothing',
+        describe: 'check all files of a backup, restore it in memory, and copy nothing',
       },
-      JSON_OPTION,
+      {
+        name: 'snapshots-only',
+        value: null,
+        describe: 'with --server: store one snapshot for each run, and no txns',
+      },
+      {
+        name: 'max-age',
+        value: 'seconds',
+        isCount: true,
+        describe:
+          'age from which the metrics show the backup as stale, or 0 for never; default 0, or with --every three intervals and at least 60',
+      },
+      {
+        name: 'metrics-file',
+        value: 'file',
+        describe: 'also write these metrics to a file, for the textfile collector of node_exporter',
+      },
+      ...SERVER_OPTIONS,
     ],
     examples: [
       ['backup /etc/zookeeper/conf/zoo.cfg /backup/zk1 --keep-days 14', 'for cron'],
-      ['backup zoo.cfg /backup/zk1 --every 60', 'as a service, once a minute'],
+      ['backup -s zk1,zk2,zk3 s3://bucket/prod --every 5', 'as a service, off-site'],
       ['backup --verify /backup/zk1', 'check a backup'],
     ],
   },
@@ -77,65 +106,116 @@ export const backup: Command = {
 
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const ports = await context.openDisk();
-  const folder = args.optionalOperand(1);
-  if (args.flag('verify')) {
-    if (folder === null) return verifyBackup(withoutSlash(args.operand(0)), args, ports);
-    throw new InvocationError(
-      '--verify takes only the backup folder, as in okapi backup --verify /backup/zk1',
-    );
-  }
-  if (folder === null) {
-    throw new InvocationError(
-      '<folder> is missing; name the backup folder, as in okapi backup zoo.cfg /backup/zk1',
-    );
-  }
-  const everyMs = everyMsFrom(args);
-  const sourceArgs = { systemProperties: args.systemProperties, dataLogDir: args.text('log-dir') };
-  const options: BackupOptions = {
-    source: await findDataSource(args.operand(0), sourceArgs, ports),
-    folder: withoutSlash(folder),
-    retention: {
-      snapshotCount: atLeastOne(args, 'keep'),
-      keepMs: daysMs(args),
-    },
+  if (args.flag('verify')) return verify(args, ports);
+  const plan = await planFrom(args, context, ports);
+  const job = new BackupJob(plan, ports);
+  const runOnce = async (): Promise<Exit> => {
+    try {
+      return await once(job, plan, args, ports);
+    } finally {
+      // Scripts run further backups of a directory into the folder of a continuous one.
+      if (plan.source !== null && plan.store.isFolder) await job.close();
+    }
   };
-  checkIsOutside(options);
-  if (everyMs === null) return once(options, args, ports);
-  return repeat(options, everyMs, args, ports);
+  try {
+    return await (plan.everyMs === null ? runOnce() : repeat(runOnce, plan.everyMs, ports));
+  } finally {
+    await job.close();
+  }
 }
 
-async function once(options: BackupOptions, args: Arguments, ports: DiskPorts): Promise<Exit> {
-  const done = await runBackup(options, ports);
-  if (args.flag('json')) ports.out.json(runJson(done));
-  else for (const line of report(done)) ports.out.line(line);
-  for (const gap of done.gaps) ports.out.error(`gap: ${gap}`);
-  for (const problem of done.problems) ports.out.error(problem);
-  return done.problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
+async function verify(args: Arguments, ports: DiskPorts): Promise<Exit> {
+  if (args.optionalOperand(1) !== null) {
+    throw new InvocationError(
+      '--verify takes only the backup folder or URL, as in okapi backup --verify /backup/zk1',
+    );
+  }
+  const store = await openStore(args.operand(0), ports);
+  const ofData = await verifyBackup(store, treeOptionsOf({ config: null }, ports), ports);
+  const ofAuthors =
+    store instanceof FolderStore ? await verifyAuthors(store.version, ports.disk) : [];
+  const found = { ...ofData, problems: [...ofData.problems, ...ofAuthors] };
+  if (args.flag('json')) ports.out.json(verificationJson(found));
+  else for (const line of verificationLines(found)) ports.out.line(line);
+  return found.problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
 }
 
-/** Repeats the backup until a signal stops it. Errors of the disk can be gone at the next run. */
-async function repeat(
-  options: BackupOptions,
-  everyMs: number,
+async function once(
+  job: BackupJob,
+  plan: BackupPlan,
   args: Arguments,
   ports: DiskPorts,
 ): Promise<Exit> {
+  const { source, store, report } = plan;
+  const done = await job.run();
+  if (source !== null && store instanceof FolderStore) {
+    await backUpAuthors(dataDirectoriesOf(source), store, done.manifest, ports);
+  }
+  if (args.flag('json')) ports.out.json(runJson(done));
+  else for (const line of runLines(done)) ports.out.line(line);
+  for (const gap of done.gaps) ports.out.error(`gap: ${gap}`);
+  for (const problem of done.problems) ports.out.error(problem);
+  const metricsFile = args.text('metrics-file');
+  if (metricsFile !== null && done.isComplete) {
+    await writeMetrics(
+      metricsFile,
+      backupMetricsText({ ...report, ageMs: 0 }, done.manifest.asOfMs!),
+      ports,
+    );
+  }
+  return done.problems.length === 0 ? Exit.FINE : Exit.FOUND_PROBLEM;
+}
+
+/** The collector reads every file that ends with `.prom`, so the temporary name has another end. */
+async function writeMetrics(path: string, text: string, { disk }: DiskPorts): Promise<void> {
+  const temporary = `${path}.new`;
+  await removeIfThere(disk, temporary);
+  const file = await createFile(disk, temporary, { synchronous: true, isPublic: true });
+  await writeBytes(file, Buffer.from(text), 0).finally(() => closeFile(file));
+  await disk.rename(temporary, path);
+}
+
+/** Repeats the backup until a signal stops it, or until an error that waiting cannot end. */
+async function repeat(
+  runOnce: () => Promise<Exit>,
+  everyMs: number,
+  ports: DiskPorts,
+): Promise<Exit> {
   const stop = ports.stopSignal();
+  let hasRun = false;
+  let retryMs = FIRST_RETRY_MS;
   for (;;) {
     let exit: Exit = Exit.FOUND_PROBLEM;
+    let pauseMs = everyMs;
     try {
-      exit = await once(options, args, ports);
+      exit = await runOnce();
+      hasRun = true;
     } catch (error) {
-      const { code } = error as { code?: unknown };
-      if (typeof code !== 'string' || !PASSING_ERRORS.includes(code)) throw error;
-      const again = `next attempt in ${toPlural(everyMs / 1000, 'second')}`;
-      ports.out.error(`${(error as Error).message}; ${again}`);
+      if (!mayPass(error, { hasRun })) throw error;
+      if (isBackupError(error, 'UNAVAILABLE')) pauseMs = Math.min(everyMs, retryMs);
+      ports.progress.end();
+      ports.out.error(
+        `${(error as Error).message}; next attempt in ${toPlural(pauseMs / 1000, 'second')}`,
+      );
     }
+    retryMs = exit === Exit.FINE ? FIRST_RETRY_MS : 2 * retryMs;
     ports.out.flush();
-    if (stop.aborted || (await isStopped(everyMs, stop, ports))) return exit;
+    if (stop.aborted || (await isStopped(pauseMs, stop, ports))) return exit;
   }
 }
 
+/** A job that was there first outlasts a second writer that has displaced it during an outage. */
+function mayPass(error: unknown, { hasRun }: { readonly hasRun: boolean }): boolean {
+  if (error instanceof RecoveryError) return true;
+  if (error instanceof BackupError)
+    return error.code !== 'UNUSABLE' && (hasRun || error.code !== 'OTHER_WRITER');
+  return PASSING_ERRORS.includes(String((error as { code?: unknown }).code));
+}
+
+/**
+ * Pause after an outage of the servers or the store, so that a failover costs no whole interval.
+ */
+const FIRST_RETRY_MS = 1000;
 const PASSING_ERRORS: readonly string[] = ['ENOSPC', 'EDQUOT', 'EIO', 'ENOENT', 'ESTALE', 'EROFS'];
 
 /** Waits for `ms`. Resolves with whether a signal arrived meanwhile. */
@@ -151,66 +231,4 @@ function isStopped(ms: number, stop: AbortSignal, { clock }: DiskPorts): Promise
     };
     stop.addEventListener('abort', onAbort, { once: true });
   });
-}
-
-function report({ manifest, copied, removed }: BackupRun): string[] {
-  const bytes = copied.reduce((sum, file) => sum + file.bytes, 0);
-  const newest = newestZxid(manifest);
-  const lines = [
-    copied.length === 0
-      ? `nothing new; the backup is at zxid ${hexText(newest!)}`
-      : `backed up to zxid ${hexText(newest!)}: ${toPlural(copied.length, 'file')} written (${toBytesText(bytes)}), ${manifest.files.length} in all`,
-    ...piecesText(manifest),
-  ];
-  if (removed.length > 0) lines.push(`${toPlural(removed.length, 'old file')} removed`);
-  return lines;
-}
-
-function runJson({ manifest, copied, removed, gaps, problems, isComplete }: BackupRun): unknown {
-  const newest = newestZxid(manifest);
-  return {
-    newestZxid: newest === null ? null : hexText(newest),
-    digest: manifest.digest === null ? null : hexText(manifest.digest),
-    pieces: manifest.pieces.map(({ fromZxid, toZxid }) => ({
-      from: hexText(fromZxid),
-      to: hexText(toZxid),
-    })),
-    written: copied.map(({ name, bytes }) => ({ name, bytes })),
-    removed: removed.map(({ name }) => name),
-    gaps,
-    problems,
-    complete: isComplete,
-  };
-}
-
-/**
- * Rejects a folder within the server's directories, where the server would find the copies among
- * its own files.
- */
-function checkIsOutside({ source, folder }: BackupOptions): void {
-  for (const dir of [source.dataDir, source.dataLogDir]) {
-    const own = withoutSlash(dir);
-    if (!withSlashes(`${folder}/`).startsWith(withSlashes(`${own}/`))) continue;
-    throw new InvocationError(
-      `${folder} is within ${own}, a directory of the server; name a folder elsewhere, if possible on another disk`,
-    );
-  }
-}
-
-function everyMsFrom(args: Arguments): number | null {
-  const seconds = atLeastOne(args, 'every');
-  if (seconds === null || seconds <= MAX_EVERY_SECONDS)
-    return seconds === null ? null : seconds * 1000;
-  throw new InvocationError(`--every ${seconds}: the maximum is ${MAX_EVERY_SECONDS}`);
-}
-
-function daysMs(args: Arguments): number | null {
-  const days = atLeastOne(args, 'keep-days');
-  return days === null ? null : days * DAY_MS;
-}
-
-function atLeastOne(args: Arguments, name: string): number | null {
-  const count = args.count(name);
-  if (count === 0) throw new InvocationError(`--${name} 0: the minimum is 1`);
-  return count;
 }

@@ -1,14 +1,15 @@
 import type { Int64 } from 'jute-ts';
+import { digestAfter, timeOf } from '../../../backup/read/txn-facts.ts';
 import {
-  compareInt64,
-  equalInt64,
-  INT64_MINUS_ONE,
-  int64ToNumber,
-} from '../../../protocol/int64.ts';
+  type BackupManifest,
+  newestRestorable,
+  pieceOf,
+  piecesText,
+} from '../../../backup/store/manifest.ts';
+import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
-import { TXN_TIME_OFFSET } from '../../../storage/log/txn-log-format.ts';
 import type { LoggedPoint } from '../../../storage/timeline/time-search.ts';
-import { openTimeline } from '../../../storage/timeline/timeline.ts';
+import type { FileTimeline } from '../../../storage/timeline/timeline.ts';
 import { parseId } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
@@ -17,10 +18,7 @@ import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
-import { decodeEntry } from '../txnlog/txn-view.ts';
 import { scanLog } from '../txnlog/txnlog-scan.ts';
-import { type BackupManifest, newestZxid } from './backup-manifest.ts';
-import { piecesText } from './backup-verify.ts';
 
 /** What `--to` asks for. */
 export type RestoreTarget = { readonly kind: 'newest' } | Moment;
@@ -53,8 +51,11 @@ export function targetFrom(text: string | null, { time }: Pick<DiskPorts, 'time'
 }
 
 export type PointContext = {
-  readonly source: DataSource;
-  /** Manifest of a backup folder; null for any other data directory. */
+  /** Path or URL of the data. */
+  readonly name: string;
+  /** Opens the txns around a time. */
+  readonly openTimeline: (ms: number) => Promise<FileTimeline>;
+  /** Manifest of a backup; null for a data directory. */
   readonly manifest: BackupManifest | null;
   readonly ports: DiskPorts;
 };
@@ -68,37 +69,25 @@ export async function findPoint(
   target: RestoreTarget,
   context: PointContext,
 ): Promise<RestorePoint> {
-  const { manifest } = context;
+  const { manifest, name } = context;
+  const newest = manifest && newestRestorable(manifest);
+  if (manifest !== null && newest === null) {
+    throw new CommandError(`the backup ${name} is empty; run okapi backup first`);
+  }
   switch (target.kind) {
     case 'newest':
-      if (manifest === null) return { zxid: null, notes: [] };
-      return checked({ zxid: newestZxid(manifest), notes: [] }, context);
+      return { zxid: newest, notes: [] };
     case 'zxid':
-      return checked({ zxid: target.zxid, notes: [] }, context);
+      return { zxid: target.zxid, notes: [] };
     case 'time':
-      return checked(await pointAtTime(target.ms, context), context);
+      return pointAtTime(target.ms, context);
   }
-}
-
-function checked(point: RestorePoint, { manifest, source }: PointContext): RestorePoint {
-  const { zxid } = point;
-  if (manifest === null) return point;
-  if (zxid === null)
-    throw new CommandError(`the backup ${source.dataDir} is empty; run okapi backup first`);
-  const isThere = manifest.pieces.some(
-    ({ fromZxid, toZxid }) => compareInt64(fromZxid, zxid) <= 0 && compareInt64(zxid, toZxid) <= 0,
-  );
-  if (isThere) return point;
-  throw new CommandError(
-    `zxid ${hexText(zxid)} is not in the backup ${source.dataDir}; ${piecesText(manifest).join('; ')}`,
-  );
 }
 
 /** Finds the last txn before the first one that is later than a time. */
 async function pointAtTime(ms: number, context: PointContext): Promise<RestorePoint> {
-  const { manifest, ports, source } = context;
-  const options = { directories: dataDirectoriesOf(source), pieces: manifest?.pieces ?? [] };
-  const timeline = await openTimeline(options, ports);
+  const { manifest, ports, name } = context;
+  const timeline = await context.openTimeline(ms);
   const { before, later, gap } = await timeline.searchTime(ms);
   const asked = ports.time.format(ms);
   if (gap?.reason === 'damaged') {
@@ -106,16 +95,35 @@ async function pointAtTime(ms: number, context: PointContext): Promise<RestorePo
       `cannot find the state at ${asked}: ${gap.file} is damaged after ${hexText(gap.after.zxid)}; name an earlier time, or a zxid (okapi txnlog verify shows the damage)`,
     );
   }
+  const piece = manifest && before && pieceOf(manifest, before.zxid);
+  if (
+    gap !== null &&
+    before !== null &&
+    piece !== null &&
+    equalInt64(piece.toZxid, before.zxid) &&
+    ms <= (piece.asOfMs ?? -1)
+  ) {
+    return {
+      zxid: before.zxid,
+      notes: [`the last txn up to this time is ${txnText(before, ports)}`],
+    };
+  }
   if (later === null) {
-    if (before !== null) return newestPoint(ms, before, context);
+    if (before !== null && (gap === null || manifest === null))
+      return newestPoint(ms, before, context);
+    const after = before === null ? '' : ` after ${txnText(before, ports)}, only snapshots`;
+    const choices = manifest === null ? [] : piecesText(manifest);
     throw new CommandError(
-      `cannot find the state at ${asked}: ${source.dataDir} has no txns; name a zxid`,
+      [
+        `cannot find the state at ${asked}: ${name} has no txns${after}; name a zxid`,
+        ...choices,
+      ].join('\n'),
     );
   }
   const laterText = txnText(later, ports);
   if (before === null) {
     throw new CommandError(
-      `${asked} is before the first txn in ${source.dataDir}, ${laterText}; name a later time, or a zxid`,
+      `${asked} is before the first txn in ${name}, ${laterText}; name a later time, or a zxid`,
     );
   }
   const beforeText = txnText(before, ports);
@@ -138,18 +146,18 @@ async function pointAtTime(ms: number, context: PointContext): Promise<RestorePo
 function newestPoint(
   ms: number,
   last: LoggedPoint,
-  { manifest, ports, source }: PointContext,
+  { manifest, ports, name }: PointContext,
 ): RestorePoint {
   const lastText = txnText(last, ports);
   const asOfMs = manifest === null ? null : manifest.asOfMs;
   if (manifest !== null && (asOfMs === null || ms > asOfMs)) {
     const until = asOfMs === null ? lastText : ports.time.format(asOfMs);
     throw new CommandError(
-      `${ports.time.format(ms)} is after the end of the backup ${source.dataDir}, which is complete until ${until}; omit --to for its newest state, ${lastText}`,
+      `${ports.time.format(ms)} is after the end of the backup ${name}, which is complete until ${until}; omit --to for its newest state, ${lastText}`,
     );
   }
   return {
-    zxid: manifest === null ? last.zxid : (newestZxid(manifest) ?? last.zxid),
+    zxid: (manifest && newestRestorable(manifest)) ?? last.zxid,
     notes: [`the last txn up to this time is ${lastText}, which is also the newest of all`],
   };
 }
@@ -164,7 +172,7 @@ export type LoggedFacts = { readonly ms: number; readonly digest: Int64 | null }
 /** Returns the time of a txn and the digest of the tree after it; null if no log has the txn. */
 export async function loggedFacts(
   zxid: Int64,
-  { source, ports }: Pick<PointContext, 'source' | 'ports'>,
+  { source, ports }: { readonly source: DataSource; readonly ports: DiskPorts },
 ): Promise<LoggedFacts | null> {
   const { logs } = await findDataFiles(dataDirectoriesOf(source), ports.disk);
   const log = logs.findLast((file) => compareInt64(file.zxid, zxid) <= 0);
@@ -172,13 +180,7 @@ export async function loggedFacts(
   const found: { facts: LoggedFacts | null } = { facts: null };
   await scanLog(log.path, { afterZxid: INT64_MINUS_ONE }, ports, (entry) => {
     if (found.facts !== null || !equalInt64(entry.zxid, zxid)) return;
-    const decoded = decodeEntry(entry.bytes);
-    const digest = decoded.kind === 'txn' ? (decoded.digest?.treeDigest ?? null) : null;
-    found.facts = { ms: int64ToNumber(longOf(entry.bytes, TXN_TIME_OFFSET)), digest };
+    found.facts = { ms: timeOf(entry.bytes), digest: digestAfter(entry.bytes) };
   });
   return found.facts;
-}
-
-function longOf(bytes: Buffer, at: number): Int64 {
-  return { hi: bytes.readInt32BE(at), lo: bytes.readInt32BE(at + 4) };
 }

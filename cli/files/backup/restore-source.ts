@@ -1,18 +1,24 @@
-import { equalInt64 } from '../../../protocol/int64.ts';
+import { type BackupReader, readBackup } from '../../../backup/read/backup-reader.ts';
+import { openTimelineAround } from '../../../backup/read/backup-timeline.ts';
+import { loadState } from '../../../backup/read/load-state.ts';
+import { type BackupManifest, highestEpoch, pieceOf } from '../../../backup/store/manifest.ts';
+import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
 import { type Epochs, readEpochs } from '../../../storage/recovery/epoch-files.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
+import { openTimeline } from '../../../storage/timeline/timeline.ts';
 import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
-import { type DataSource, findDataSource } from '../data-source.ts';
+import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../load-data.ts';
 import { originText } from '../origin-text.ts';
-import { readManifest } from './backup-folder.ts';
+import { findPastPlace } from './backup-place.ts';
 import {
   findPoint,
   type LoggedFacts,
@@ -35,6 +41,8 @@ export type RestoreSource = {
   readonly epochs: Epochs;
   /** Highest epoch in the whole source, also after the state. */
   readonly highestEpoch: number;
+  /** When the whole source ends, whichever state is restored; null if that is not known. */
+  readonly newestMs: number | null;
   /** Content of the original server's file; null if there is none. */
   readonly myid: string | null;
 };
@@ -45,17 +53,76 @@ export async function loadRestoreSource(
   args: Arguments,
   ports: DiskPorts,
 ): Promise<RestoreSource> {
-  const sourceArgs = { systemProperties: args.systemProperties, dataLogDir: args.text('log-dir') };
-  const source = await findDataSource(args.operand(0), sourceArgs, ports);
-  const manifest = source.config === null ? await readManifest(source.dataDir, ports) : null;
-  const point = await findPoint(target, { source, manifest, ports });
+  const place = await findPastPlace(args.operand(0), args, ports);
+  if (place.kind === 'data') return fromDirectory(place.source, target, ports);
+  return readBackup(place.store, (reader) =>
+    fromBackup(reader, { target, allowsDropped: args.flag('exact') }, ports),
+  );
+}
+
+async function fromBackup(
+  reader: BackupReader,
+  { target, allowsDropped }: { readonly target: RestoreTarget; readonly allowsDropped: boolean },
+  ports: DiskPorts,
+): Promise<RestoreSource> {
+  const { manifest, store } = reader.catalog;
+  const point = await findPoint(target, {
+    name: store.name,
+    manifest,
+    ports,
+    openTimeline: (ms) => openTimelineAround(reader, ms, ports),
+  });
+  const zxid = point.zxid!;
+  const tree = treeOptionsOf({ config: null }, ports);
+  const state = await loadState(reader, { zxid, tree, allowsDropped }, ports);
+  return {
+    ...state,
+    tree,
+    origin: originText({ ...state, mayLackLogs: false }),
+    notes: [...point.notes, ...doubtsOf(manifest, target, zxid)],
+    epochs: manifest.epochs,
+    highestEpoch: highestEpoch(manifest),
+    newestMs: manifest.files.at(-1)?.copiedMs ?? null,
+    myid: manifest.myid,
+  };
+}
+
+function doubtsOf(manifest: BackupManifest, target: RestoreTarget, zxid: Zxid): string[] {
+  const piece = pieceOf(manifest, zxid);
+  if (piece === null) return ['the ensemble has discarded this txn as uncommitted'];
+  const next = manifest.pieces[manifest.pieces.indexOf(piece) + 1];
+  if (target.kind === 'newest' && (manifest.asOfMs === null || next !== undefined)) {
+    return ['the last run of the backup was not completed, so the server may have had later txns'];
+  }
+  // Logs of a data directory can end with proposals, and a gap hides what has become of them.
+  const endsEpoch =
+    zxid.hi > 0 &&
+    zxid.hi === piece.toZxid.hi &&
+    next?.generation === piece.generation &&
+    next.fromZxid.hi > zxid.hi;
+  const isKnown = piece.committedZxid !== null && compareInt64(zxid, piece.committedZxid) <= 0;
+  return endsEpoch && !isKnown ? ['the backup does not show whether this txn was committed'] : [];
+}
+
+async function fromDirectory(
+  source: DataSource,
+  target: RestoreTarget,
+  ports: DiskPorts,
+): Promise<RestoreSource> {
+  const directories = dataDirectoriesOf(source);
+  const point = await findPoint(target, {
+    name: source.dataDir,
+    manifest: null,
+    ports,
+    openTimeline: () => openTimeline({ directories }, ports),
+  });
   const loaded = await load(source, point, ports);
   const { database } = loaded;
   const logged = await loggedFacts(database.lastProcessedZxid, { source, ports });
-  const directories = dataDirectoriesOf(source);
   const epochs = await readEpochs(directories.snapDir, ports.disk);
   const { logs, snapshots } = await findDataFiles(directories, ports.disk);
-  const zxids = [database.lastProcessedZxid, logs.at(-1)?.zxid, snapshots.at(-1)?.zxid];
+  const lastLog = logs.at(-1);
+  const zxids = [database.lastProcessedZxid, lastLog?.zxid, snapshots.at(-1)?.zxid];
   return {
     database,
     tree: treeOptionsOf(source, ports),
@@ -65,6 +132,10 @@ export async function loadRestoreSource(
     notes: point.notes,
     epochs,
     highestEpoch: Math.max(epochs.accepted ?? 0, ...zxids.map((zxid) => zxid?.hi ?? 0)),
+    newestMs:
+      lastLog === undefined
+        ? null
+        : ((await loggedFacts(lastLog.zxid, { source, ports }))?.ms ?? null),
     myid: (await ports.readText(`${source.dataDir}/myid`))?.text ?? null,
   };
 }

@@ -143,7 +143,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const highestEpoch = Math.max(loaded.highestEpoch, afterEpoch ?? 0);
   const history = isExact
     ? ({ kind: 'exact', epochs: loaded.epochs } as const)
-    : ({ kind: 'new', highestEpoch, newestMs: loaded.txnMs } as const);
+    : ({ kind: 'new', highestEpoch, newestMs: loaded.newestMs } as const);
   const options = { ...target, request, originalMyid: loaded.myid, history };
   const written = await writeRestore(part, options, ports);
   report({ ...written, directory, dataLogDir, loaded, part, zxid }, args, ports);

@@ -3,8 +3,8 @@ import { TEMPORARY_PREFIX } from '../../../storage/disk/replace-file.ts';
 import type { DataDirectories } from '../../../storage/files/data-directories.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
 import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
-import type { ClientPlace, DiskPorts } from '../../command/disk-ports.ts';
-import { clientPlaceOf } from '../../connect/tls/client-place.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { clientAddressOf } from '../client-address.ts';
 import { type DataSource, namesIn } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
 import type { Diagnosis } from './diagnosis.ts';
@@ -122,23 +122,6 @@ async function writerOf(logDir: string, ports: DiskPorts): Promise<string | null
   const pid = await ports.javaWriter(logDir);
   if (pid === null) return null;
   return `Apache ZooKeeper writes to ${logDir} (process ${pid}); Okapi cannot start there meanwhile, and this report can be slightly out of date`;
-}
-
-/**
- * Returns the client address of this configuration; null if it is not an address of this machine,
- * which is another finding.
- */
-async function clientAddressOf(
-  { config }: DataSource,
-  { machine }: DiskPorts,
-): Promise<ClientPlace | null> {
-  const place = config === null ? null : clientPlaceOf(config);
-  if (place === null) return null;
-  if (place.host === null) return { ...place, host: '127.0.0.1' };
-  for (const host of await machine.resolve(place.host)) {
-    if ((await machine.tryListening(host, 0)) !== 'not here') return { ...place, host };
-  }
-  return null;
 }
 
 /** Returns the state that a ZooKeeper server reports; null if there is none. */

@@ -1,4 +1,5 @@
 import { randomInt } from 'node:crypto';
+import { hostname } from 'node:os';
 import { openScratchFile } from '../../../lib/io/scratch-file.ts';
 import { setV8Flags } from '../../../lib/io/v8-flags.ts';
 import type { Log } from '../../../lib/log.ts';
@@ -46,6 +47,7 @@ export function systemDiskPorts(environment: Environment): DiskPorts {
         return `perhaps a process; ${error.message}`;
       }),
     javaWriter: findJavaWriter,
+    hostName: hostname(),
     machine: new NodeMachine(),
     readText: readTextFile,
     defaultConfigFile: () => findConfigFile(null),

@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Int64 } from 'jute-ts';
+import { newestZxid } from '../../../../../backup/store/manifest.ts';
 import { Arguments } from '../../../../../cli/command/arguments.ts';
 import { backup } from '../../../../../cli/files/backup/backup.ts';
-import { newestZxid } from '../../../../../cli/files/backup/backup-manifest.ts';
 import { diskError, type SimDisk } from '../../../../sim/disk.ts';
 import { Random } from '../../../../support/random.ts';
 import { KeptOutput, runTool } from '../../../../support/tool-run.ts';

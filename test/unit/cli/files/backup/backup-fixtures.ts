@@ -1,31 +1,29 @@
 import assert from 'node:assert/strict';
-import type { Int64 } from 'jute-ts';
+import { type Int64, JuteWriter } from 'jute-ts';
+import { type BackupManifest, MANIFEST_NAME } from '../../../../../backup/store/manifest.ts';
+import { parseManifest } from '../../../../../backup/store/manifest-codec.ts';
 import type { Arguments } from '../../../../../cli/command/arguments.ts';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
 import { parseCommandLine } from '../../../../../cli/command/io/parse-command-line.ts';
 import { COMMAND_TABLE } from '../../../../../cli/command-table.ts';
 import { backup } from '../../../../../cli/files/backup/backup.ts';
-import {
-  type BackupManifest,
-  MANIFEST_NAME,
-  parseManifest,
-} from '../../../../../cli/files/backup/backup-manifest.ts';
 import { systemDiskPorts } from '../../../../../cli/files/io/system-disk-ports.ts';
-import { SYSTEM_TIME } from '../../../../../cli/output/io/system-time.ts';
 import { decodeText } from '../../../../../lib/decode-text.ts';
-import { compareInt64, int64ToHex } from '../../../../../protocol/int64.ts';
+import { compareInt64, int64FromNumber, int64ToHex } from '../../../../../protocol/int64.ts';
 import { Database } from '../../../../../storage/database.ts';
 import type { CheckpointStore } from '../../../../../storage/ports.ts';
 import { loadDatabase } from '../../../../../storage/recovery/load-database.ts';
+import type { Txn } from '../../../../../storage/txn/txn-codec.ts';
 import { DatabaseState } from '../../../../sim/checkers/database-state.ts';
-import { History } from '../../../../sim/checkers/history.ts';
+import { History, type LoggedTxn } from '../../../../sim/checkers/history.ts';
 import { SimDisk } from '../../../../sim/disk.ts';
 import { SIM_GZIP } from '../../../../sim/sim-gzip.ts';
 import { Workload } from '../../../../sim/storage/workload.ts';
-import { encoded } from '../../../../support/encode-txn.ts';
+import { encoded, encodeTxn } from '../../../../support/encode-txn.ts';
 import { Random } from '../../../../support/random.ts';
 import { contextOf, KeptOutput, runTool, type ToolRun } from '../../../../support/tool-run.ts';
 import { snapshotOf, writeSnapshot } from '../../../storage/snapshot-fixtures.ts';
+import * as make from '../../../storage/tree-txns.ts';
 import { logFileOf, ManualClock, NotedLog } from '../../../storage/txn-log-fixtures.ts';
 
 export const SOURCE = '/server';
@@ -54,11 +52,14 @@ export class SourceServer {
   #logs: { name: string; txns: Buffer[]; last: Int64 }[] = [];
   #snapshots: Int64[] = [];
   #isRolled = true;
+  #first: LoggedTxn | null;
 
   constructor(disk: SimDisk, seed: number) {
     this.disk = disk;
     this.#random = new Random(seed);
-    const start = { zxid: { hi: 0, lo: 0 }, digestEnabled: true, maxValueBytes: 8192 };
+    this.#first = lastingZnode(seed);
+    this.history.append(this.#first);
+    const start = { zxid: { hi: 0, lo: 1 }, digestEnabled: true, maxValueBytes: 8192 };
     this.#workload = new Workload(this.#random.fork(), this.history, start);
   }
 
@@ -69,7 +70,9 @@ export class SourceServer {
   /** Adds txns to the log. */
   write(count: number): void {
     for (let i = 0; i < count; i++) {
-      const { txn, bytes } = this.#workload.next(FIRST_MS + this.history.txns.length * 1000);
+      const { txn, bytes } =
+        this.#first ?? this.#workload.next(FIRST_MS + this.history.txns.length * 1000);
+      this.#first = null;
       this.database.apply(encoded(txn));
       const { zxid } = txn.header;
       if (this.#isRolled)
@@ -132,6 +135,22 @@ export class SourceServer {
     this.#snapshots.push(zxid);
     return path;
   }
+}
+
+/** The workload never deletes this znode. Without any old znode, a server counts as emptied. */
+function lastingZnode(seed: number): LoggedTxn {
+  const made = make.txn(1, make.create(`/zookeeper-app-${seed}`));
+  const txn = { ...made, header: { ...made.header, time: int64FromNumber(FIRST_MS) } };
+  const database = new Database(TREE);
+  database.apply(encoded(txn));
+  return { txn, bytes: withDigest(txn, database) };
+}
+
+/** Encodes the last txn of a database, as a log has it. */
+export function withDigest(txn: Txn, { tree }: Database): Buffer {
+  const writer = new JuteWriter().reset(Buffer.allocUnsafe(32_768));
+  encodeTxn(writer, txn, tree.digest);
+  return Buffer.from(writer.buffer.subarray(0, writer.offset));
 }
 
 /** Executes operations of the disk until the promise is settled. */
@@ -248,5 +267,5 @@ export function manifestOf(disk: SimDisk): BackupManifest | null {
   const path = `${FOLDER}/${MANIFEST_NAME}`;
   const text = disk.contentOf(path)?.toString('utf8');
   if (text === undefined) return null;
-  return parseManifest(text, path, SYSTEM_TIME);
+  return parseManifest(Buffer.from(text), path);
 }

@@ -3,10 +3,10 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { newestZxid } from '../../../../../backup/store/manifest.ts';
 import { Arguments } from '../../../../../cli/command/arguments.ts';
 import type { DiskPorts } from '../../../../../cli/command/disk-ports.ts';
 import { backup } from '../../../../../cli/files/backup/backup.ts';
-import { newestZxid } from '../../../../../cli/files/backup/backup-manifest.ts';
 import { compareInt64, int64ToHex } from '../../../../../protocol/int64.ts';
 import { NOTHING_STORED } from '../../../../../storage/checkpoint/checkpoint-writer.ts';
 import { SimCheckpointStore } from '../../../../sim/checkpoint-store.ts';
@@ -104,7 +104,8 @@ test('okapi backup holds files of an Okapi server only while it runs', async () 
 
 test('okapi backup begins with a snapshot of the checkpoint when there is no other state', async () => {
   const disk = newDisk();
-  const server = new SourceServer(disk, 32);
+  // With this seed no epoch ends at the checkpoint; a server would not start on such files either.
+  const server = new SourceServer(disk, 34);
   server.write(20);
   server.roll();
   server.snapshot();
@@ -136,7 +137,8 @@ test('okapi backup --every continues after an error of the disk until a signal a
     monotonicMs: () => 0,
     wallMs: () => 0,
     setTimer: (delayMs: number, fire: () => void) => {
-      assert.equal(delayMs, 60_000);
+      // The other timer is that of the lock.
+      if (delayMs !== 60_000) return { cancel: () => {} };
       waits.push(fire);
       return { cancel: () => void waits.pop() };
     },

@@ -1,29 +1,36 @@
-import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
-import { writeNewFile } from '../../../storage/disk/new-file.ts';
-import { temporaryPath } from '../../../storage/disk/replace-file.ts';
-import type { Disk } from '../../../storage/ports.ts';
-import { purgeAuthors } from '../../../storage/timeline/author-purge.ts';
+import type { Log } from '../lib/log.ts';
+import { compareInt64, INT64_ZERO } from '../protocol/int64.ts';
+import { removeIfThere } from '../storage/disk/disk-promises.ts';
+import { writeNewFile } from '../storage/disk/new-file.ts';
+import { temporaryPath } from '../storage/disk/replace-file.ts';
+import type { DataDirectories } from '../storage/files/data-directories.ts';
+import type { Disk } from '../storage/ports.ts';
+import { purgeAuthors } from '../storage/timeline/author-purge.ts';
 import {
   AUTHOR_FILE_BYTES,
   authorsDirectory,
   findAuthorFiles,
   firstDamagedLine,
-} from '../../../storage/timeline/authors.ts';
-import type { ShipContext } from './backup-logs.ts';
-import { filesOf } from './backup-manifest.ts';
+} from '../storage/timeline/authors.ts';
+import type { FolderStore } from './store/folder-store.ts';
+import type { BackupManifest } from './store/manifest.ts';
 
 /**
  * Copies the files of authors that are new or have grown, and removes those whose logs the backup
  * no longer has. The manifest does not name them, so earlier releases can read and continue the
  * backup. An error is only a warning, because the data is complete without authors.
  */
-export async function backUpAuthors({ folder, source, ports }: ShipContext): Promise<void> {
-  const { disk, log } = ports;
-  const from = authorsDirectory(source.directories.snapDir);
+export async function backUpAuthors(
+  source: DataDirectories,
+  folder: FolderStore,
+  { pages, files: listed }: BackupManifest,
+  { disk, log }: { readonly disk: Disk; readonly log: Log },
+): Promise<void> {
+  const from = authorsDirectory(source.snapDir);
   const to = authorsDirectory(folder.version);
   try {
-    const firstZxid = filesOf(folder.manifest, 'log')[0]?.firstZxid ?? INT64_ZERO;
+    const firstZxid =
+      (pages[0] ?? listed.find(({ kind }) => kind === 'log'))?.firstZxid ?? INT64_ZERO;
     const copies = await findAuthorFiles(to, disk);
     const files = await findAuthorFiles(from, disk);
     const first = files.findLastIndex(({ zxid }) => compareInt64(zxid, firstZxid) <= 0);

@@ -1,0 +1,146 @@
+import { isAcrossRecovery } from '../../election/history-origin.ts';
+import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
+import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import type { ZxidFile } from '../../storage/files/data-directories.ts';
+import { EMPTY_TREE_DIGEST } from '../../storage/timeline/pieces.ts';
+import { unlessDamaged } from '../backup-error.ts';
+import type { ServerSurvey } from '../ports.ts';
+import { BackupReader } from '../read/backup-reader.ts';
+import { digestAfter, timeOf } from '../read/txn-facts.ts';
+import { checkedChunks } from '../store/checksum.ts';
+import { type BackupFile, newestZxid } from '../store/manifest.ts';
+import { type CopyContext, otherHistory } from './copy-context.ts';
+import { serverTxns } from './server-logs.ts';
+import { ServerSnapshot } from './server-snapshot.ts';
+import { SnapshotInspector } from './snapshot-facts.ts';
+
+/** The zxid and time of a txn, as a znode keeps them. */
+type Mark = { readonly zxid: Zxid; readonly ms: number };
+
+/**
+ * Checks that a server has its history from the backup's, where no txn of both can be compared.
+ * Zxids do not show that, because every ensemble counts from 1. One of these does:
+ *
+ * - It has the same id for the backup's last epoch.
+ * - Its log has the digest with which the backup ends.
+ * - It has the snapshot with which the backup ends.
+ * - A znode has the zxid and the time of a txn of the backup. A restore keeps these, too.
+ *
+ * @param isAhead whether the server is known to have a zxid that is not below the backup's newest
+ * @throws BackupError OTHER_HISTORY
+ */
+export async function checkKinship(
+  survey: ServerSurvey,
+  { isAhead }: { readonly isAhead: boolean },
+  context: CopyContext,
+): Promise<void> {
+  const { manifest } = context.writer;
+  const end = newestZxid(manifest) ?? INT64_ZERO;
+  const isEmpty =
+    equalInt64(manifest.digest ?? INT64_ZERO, EMPTY_TREE_DIGEST) &&
+    manifest.pieces.at(-1)?.generation === 1;
+  if (manifest.files.length === 0 || (isEmpty && equalInt64(end, INT64_ZERO))) return;
+  const later = survey.snapshots.filter(({ zxid }) => compareInt64(zxid, end) >= 0);
+  if (!isAhead && later.length === 0) {
+    throw otherHistory(context, `the server does not have txn ${zxidToString(end)} of the backup`);
+  }
+  // A backup that has never had a znode has nothing to recognize, and nothing to lose.
+  if (isEmpty) return;
+  const [ours, theirs] = [manifest.epochIds.get(end.hi), survey.epochIds.get(end.hi)];
+  if (ours !== undefined && ours === theirs) return;
+  const isRecovered = isAcrossRecovery(end.hi, survey.epochs.current ?? end.hi);
+  if (ours !== undefined && theirs !== undefined && !isRecovered) {
+    throw otherHistory(context, 'the server belongs to another ensemble');
+  }
+  const copy = await context.writer.catalog.newestSnapshot();
+  const original = later.find(({ name }) => name === copy?.name);
+  if (original && (await ServerSnapshot.open(original, context))?.isCopiedAs(copy!)) return;
+  if (await unlessDamaged(hasLoggedDigest(survey, end, context))) return;
+  let isRelated: boolean | null = null;
+  for (const file of later) isRelated ??= await judge(file, end, context);
+  isRelated ??= await judge(await context.files.takeSnapshot(end), end, context);
+  if (isRelated === true) return;
+  throw otherHistory(
+    context,
+    `neither its logs nor its znodes show that it continues zxid ${zxidToString(end)}`,
+  );
+}
+
+async function hasLoggedDigest(
+  survey: ServerSurvey,
+  end: Zxid,
+  { writer, files, ports }: CopyContext,
+): Promise<boolean> {
+  const { digest } = writer.manifest;
+  const { progress } = ports;
+  for await (const { zxid, txn } of serverTxns(
+    survey,
+    { from: end, cursor: null },
+    { files, progress },
+  )) {
+    if (compareInt64(zxid, end) < 0) continue;
+    const logged = equalInt64(zxid, end) ? digestAfter(txn) : null;
+    return digest !== null && logged !== null && equalInt64(digest, logged);
+  }
+  return false;
+}
+
+/** Returns whether a snapshot continues the backup; null if it cannot be read. */
+async function judge(
+  file: ZxidFile | null,
+  end: Zxid,
+  context: CopyContext,
+): Promise<boolean | null> {
+  const snapshot = file && (await ServerSnapshot.open(file, context));
+  if (snapshot === null) return null;
+  if (snapshot.known.isRelated !== undefined) return snapshot.known.isRelated;
+  const marks: { newest?: Mark; oldest?: Mark } = {};
+  const facts = await snapshot.inspect((zxid, ms) => {
+    if (compareInt64(zxid, end) > 0) return;
+    if (compareInt64(zxid, marks.newest?.zxid ?? zxid) >= 0) marks.newest = { zxid, ms };
+    if (compareInt64(zxid, marks.oldest?.zxid ?? zxid) <= 0) marks.oldest = { zxid, ms };
+  });
+  if (facts === null) return null;
+  const { digest } = context.writer.manifest;
+  const isSame = digest !== null && facts.digest !== null && equalInt64(digest, facts.digest);
+  const hasNewest = isSame || (await hasMark(marks.newest, context));
+  // A restore can be of a state that this backup lacks. Any other server must not have branched
+  // off.
+  const takesOldest = hasNewest === null || isAcrossRecovery(end.hi, snapshot.file.zxid.hi);
+  snapshot.known.isRelated =
+    hasNewest === true || (takesOldest && (await hasMark(marks.oldest, context)) === true);
+  return snapshot.known.isRelated;
+}
+
+/**
+ * Returns whether the backup has a txn, in a log or in a znode; null if damage hides the answer.
+ */
+async function hasMark(mark: Mark | undefined, context: CopyContext): Promise<boolean | null> {
+  if (mark === undefined) return false;
+  const { catalog } = context.writer;
+  const logged = await unlessDamaged(new BackupReader(catalog).findTxn(mark.zxid));
+  if (logged) return timeOf(logged.txn) === mark.ms;
+  for await (const file of catalog.snapshots('oldest first')) {
+    if (compareInt64(file.firstZxid, mark.zxid) < 0) continue;
+    const isFound = await unlessDamaged(isInSnapshot(mark, file, context));
+    if (isFound !== null) return isFound;
+  }
+  return (await catalog.files(mark.zxid, mark.zxid)).length > 0 ? null : false;
+}
+
+async function isInSnapshot(
+  mark: Mark,
+  file: BackupFile,
+  { writer, ports }: CopyContext,
+): Promise<boolean> {
+  const { store } = writer.catalog;
+  let isFound = false;
+  const place = { name: file.name, path: store.pathOf(file.key), zxid: file.firstZxid };
+  const inspector = new SnapshotInspector(place, (zxid, ms) => {
+    isFound ||= ms === mark.ms && equalInt64(zxid, mark.zxid);
+  });
+  for await (const _ of inspector.passing(checkedChunks(store, file), ports.gzip)) {
+    if (isFound) break;
+  }
+  return isFound;
+}

@@ -1,0 +1,108 @@
+import type { JobOptions } from '../../../backup/backup-job.ts';
+import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
+import type { Arguments } from '../../command/arguments.ts';
+import type { Context } from '../../command/context.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { InvocationError } from '../../command/exit.ts';
+import { SERVER_OPTIONS } from '../../connect/client-options.ts';
+import { type DataSource, findDataSource } from '../data-source.ts';
+import { isUrl, openStore } from './backup-place.ts';
+import { localServer } from './local-server.ts';
+import { networkServers } from './network-servers.ts';
+
+/** What a command line of `okapi backup` asks for. */
+export type BackupPlan = JobOptions & {
+  /** Null over the network. */
+  readonly source: DataSource | null;
+  readonly report: NonNullable<JobOptions['report']>;
+};
+
+const DAY_MS = 24 * 3_600_000;
+/** Limit of a timer of Node.js; a longer one fires at once. */
+const MAX_EVERY_SECONDS = 2_000_000;
+/** A continuous backup is stale after three intervals, but not within a failover or a restart. */
+const STALE = { intervals: 3, minMs: 60_000 } as const;
+
+/** @throws InvocationError, CommandError, ConfigError */
+export async function planFrom(
+  args: Arguments,
+  context: Context,
+  ports: DiskPorts,
+): Promise<BackupPlan> {
+  const everyMs = everyMsFrom(args);
+  const days = atLeastOne(args, 'keep-days');
+  const retention = {
+    snapshotCount: atLeastOne(args, 'keep'),
+    keepMs: days === null ? null : days * DAY_MS,
+  };
+  const source = await sourceFrom(args, ports);
+  const store = await openStore(args.optionalOperand(1) ?? args.operand(0), ports);
+  if (source !== null) checkIsOutside(source, store.name);
+  const maxAge = args.count('max-age');
+  const staleMs = everyMs === null ? 0 : Math.max(STALE.intervals * everyMs, STALE.minMs);
+  return {
+    source,
+    servers:
+      source === null
+        ? await networkServers(args, context)
+        : async () => [localServer(source, ports)],
+    store,
+    writer: { id: ports.hashSeed.toString(16), host: ports.hostName },
+    retention,
+    everyMs,
+    isSnapshotsOnly: args.flag('snapshots-only'),
+    report: {
+      destination: store.isFolder ? ports.machine.absolutePath(store.name) : store.name,
+      maxAgeMs: maxAge === null ? staleMs : maxAge * 1000,
+    },
+  };
+}
+
+async function sourceFrom(args: Arguments, ports: DiskPorts): Promise<DataSource | null> {
+  const place = args.operand(0);
+  const ofNetwork = [...SERVER_OPTIONS.map(({ name }) => name), 'snapshots-only'].find(
+    (name) => name !== 'json' && (args.text(name) !== null || args.flag(name)),
+  );
+  const dataLogDir = args.text('log-dir');
+  if (args.optionalOperand(1) === null) {
+    if (dataLogDir === null && (ofNetwork !== undefined || isUrl(place))) return null;
+    throw new InvocationError(
+      '<folder> is missing; name a source and a destination, as in okapi backup zoo.cfg /backup/zk1, or okapi backup --server zk1 /backup/zk1',
+    );
+  }
+  if (ofNetwork !== undefined) {
+    throw new InvocationError(
+      `--${ofNetwork} is for a backup over the network, and ${place} names local data; omit one of them`,
+    );
+  }
+  if (isUrl(place))
+    throw new InvocationError(`${place} cannot be a source; name the destination last`);
+  return findDataSource(place, { systemProperties: args.systemProperties, dataLogDir }, ports);
+}
+
+/**
+ * Rejects a folder within the server's directories, where the server would find the copies among
+ * its own files.
+ */
+function checkIsOutside(source: DataSource, folder: string): void {
+  for (const dir of [source.dataDir, source.dataLogDir]) {
+    const own = withoutSlash(dir);
+    if (!withSlashes(`${folder}/`).startsWith(withSlashes(`${own}/`))) continue;
+    throw new InvocationError(
+      `${folder} is within ${own}, a directory of the server; name a folder elsewhere, if possible on another disk`,
+    );
+  }
+}
+
+function everyMsFrom(args: Arguments): number | null {
+  const seconds = atLeastOne(args, 'every');
+  if (seconds === null || seconds <= MAX_EVERY_SECONDS)
+    return seconds === null ? null : seconds * 1000;
+  throw new InvocationError(`--every ${seconds}: the maximum is ${MAX_EVERY_SECONDS}`);
+}
+
+function atLeastOne(args: Arguments, name: string): number | null {
+  const count = args.count(name);
+  if (count === 0) throw new InvocationError(`--${name} 0: the minimum is 1`);
+  return count;
+}

@@ -99,6 +99,14 @@ describe('an ensemble of okapi secure', () => {
     assert.equal((await shell(`${level} ${GUEST}`)).exitCode, 1);
   });
 
+  it('is backed up by the administrator, and by no other client', async () => {
+    const servers = ports.slice(0, 3).map(({ secure }) => `localhost:${secure}`);
+    const backup = `okapi backup --server ${servers} backup`;
+    assert.match((await shell(`${backup} ${GUEST}`)).stderr, /not those of the super user/);
+    await succeed(`${backup} ${ADMIN}; okapi restore backup restored`);
+    assert.match(await succeed('okapi snapshot dump restored'), /\/secret/);
+  });
+
   it('refuses the certificate of a client on the port for elections', async () => {
     await ask(ports[0]!.election, await read('admin/client.pem'));
     const isLogged = async (): Promise<boolean> =>

@@ -36,7 +36,8 @@ export type FileDiskOptions = {
   readonly syncMethod?: SyncMethod;
   /**
    * Whether only their owner can read new files with data. That is for copies outside of a data
-   * directory, whose mode no longer protects them. Files of root get the owner of their directory.
+   * directory, whose mode no longer protects them. Files and directories of root get the owner of
+   * their parent, so that the server's user can use them.
    */
   readonly isPrivate?: boolean;
 };
@@ -74,11 +75,11 @@ export class FileDisk implements Disk {
         else void applyAccess(fd, access).then(() => done(null, opened));
       });
     const isPrivate = options.isPrivate ?? (this.#isPrivate && options.isPublic !== true);
-    if (options.like === undefined && !isPrivate) {
+    if (options.like === undefined && !isPrivate && !this.#isPrivate) {
       create(FILE_MODE, null);
       return;
     }
-    accessForNew(file, { ...options, isPrivate }).then(
+    accessForNew(file, { ...options, isPrivate, inheritsOwner: isPrivate || this.#isPrivate }).then(
       (access) => create(access === null && !isPrivate ? FILE_MODE : PRIVATE_MODE, access),
       (error: Error) => done(error, null),
     );
@@ -92,8 +93,12 @@ export class FileDisk implements Disk {
     const absolute = path.resolve(directory);
     const firstMade = await makeDirectories(absolute, { recursive: true });
     if (firstMade === undefined) return;
+    const isRoot = this.#isPrivate && process.getuid?.() === 0;
+    const parent = isRoot ? await accessOf(path.dirname(firstMade)) : null;
     // Each new directory is a new name in its parent, which must be synced too.
     for (let made = absolute; made.length >= firstMade.length; made = path.dirname(made)) {
+      // Some file systems have no owners.
+      if (parent !== null) await promises.lchown(made, parent.uid, parent.gid).catch(() => {});
       await this.#syncDirectoryOf(made);
     }
   }
@@ -191,15 +196,20 @@ export class FileDisk implements Disk {
   }
 }
 
+type NewFile = Pick<CreateFileOptions, 'like'> & {
+  readonly isPrivate: boolean;
+  readonly inheritsOwner: boolean;
+};
+
 /** Returns the access that a new file gets after its creation; null if it needs no change. */
 async function accessForNew(
   file: string,
-  { like, isPrivate }: Pick<CreateFileOptions, 'like'> & { readonly isPrivate: boolean },
+  { like, isPrivate, inheritsOwner }: NewFile,
 ): Promise<FileAccess | null> {
   const access = like === undefined ? null : await accessOf(like);
-  if (access !== null || !isPrivate || process.getuid?.() !== 0) return access;
+  if (access !== null || !inheritsOwner || process.getuid?.() !== 0) return access;
   const directory = await accessOf(path.dirname(file));
-  return directory === null ? null : { ...directory, mode: PRIVATE_MODE };
+  return directory === null ? null : { ...directory, mode: isPrivate ? PRIVATE_MODE : FILE_MODE };
 }
 
 function kindOf(entry: { isFile(): boolean; isDirectory(): boolean }): DirectoryEntry['kind'] {

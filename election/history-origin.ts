@@ -16,13 +16,13 @@ const MAX_OLDEST = 8;
 const MAX_IDS = 64;
 
 /**
- * Number of epochs that `okapi recover` skips. All zxids of the new ensemble are therefore later
- * than those that clients have seen, whatever the lost servers did before they were lost.
+ * Distance between the epochs at which a restore or `okapi recover` begins a new history. All its
+ * zxids are later than those that clients have seen, whatever the lost servers did in the end.
  */
 export const RECOVERY_EPOCH_STEP = 200_000;
 
 /**
- * Returns whether `okapi recover` has formed a new ensemble between two epochs. No member misses
+ * Returns whether a restore or `okapi recover` lies between two epochs. No member misses
  * that many elections. Unlike ids, epochs are known of Apache's servers, too.
  */
 export function isAcrossRecovery(a: number, b: number): boolean {

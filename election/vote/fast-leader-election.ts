@@ -231,7 +231,7 @@ export class FastLeaderElection {
       this.#onProbe(from);
       return;
     }
-    if (this.#fence.blocks(from, body, [this.#own, this.vote])) return;
+    if (this.#fence.blocks(from, body, [this.#own, this.vote], this.#options.origin?.())) return;
     if (this.#state.kind === 'idle') {
       this.#onMissed(from, body);
       return;
@@ -294,7 +294,12 @@ export class FastLeaderElection {
     }
     state.onNotification(this.#now);
     const vote = this.#toVote(from, body);
-    if (vote !== undefined) this.#onVote(state, from, vote);
+    if (vote !== undefined) {
+      this.#onVote(state, from, vote);
+    } else if (body.state === 'LOOKING' && this.#histories.conflictWith(from) === 'no data') {
+      // Servers without data can elect this one only in their own round.
+      if (state.enterRound(body.electionEpoch)) this.#broadcast(state.poll);
+    }
     if (body.state !== 'LOOKING') {
       this.#settledVoters.add(from);
     } else if (this.#settledVoters.delete(from) && !this.#isNotified(from)) {

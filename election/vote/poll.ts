@@ -97,18 +97,22 @@ export class Poll {
     if (isUnknown(vote.zxid) || (this.#own !== null && isUnknown(this.#own.zxid))) return false;
     const byRound = compareInt64(vote.electionEpoch, this.#round);
     if (byRound < 0) return this.#onEarlierVote(from, vote);
-    const isNewRound = byRound > 0;
-    if (isNewRound) {
-      this.#round = vote.electionEpoch;
-      this.#proposal = this.#own;
-      this.#received.clear();
-    }
+    const isNewRound = this.enterRound(vote.electionEpoch);
     const isBetter = this.#isBetter(vote);
     if (isBetter) {
       this.#proposal = { leader: vote.leader, zxid: vote.zxid, peerEpoch: vote.peerEpoch };
     }
     this.#received.cast(from, vote);
     return isNewRound || isBetter;
+  }
+
+  /** Begins a round with this server's own proposal, if it is later. Returns whether it is. */
+  enterRound(round: Int64): boolean {
+    if (compareInt64(round, this.#round) <= 0) return false;
+    this.#round = round;
+    this.#proposal = this.#own;
+    this.#received.clear();
+    return true;
   }
 
   /**

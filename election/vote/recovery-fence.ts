@@ -1,6 +1,6 @@
 import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { NO_PROPOSAL, type Notification } from '../../protocol/notification.ts';
-import { isAcrossRecovery, parseOrigin } from '../history-origin.ts';
+import { type HistoryOrigin, isAcrossRecovery, parseOrigin } from '../history-origin.ts';
 import type { Trace } from '../ports.ts';
 import type { ServerId } from '../server-id.ts';
 import { parseNotifiedConfig } from './notified-config.ts';
@@ -10,9 +10,9 @@ import type { Candidate } from './vote.ts';
 const MAX_REPORTED = 64;
 
 /**
- * Separates an ensemble that `okapi recover` has formed from the members of the previous one. Their
- * notifications are ignored, and get no reply: a server of Apache ZooKeeper would adopt the members
- * in it, and give up writes that only it has.
+ * Separates an ensemble that a restore or `okapi recover` has formed from the members of the
+ * previous one. Their notifications are ignored, and get no reply: a server of Apache ZooKeeper
+ * would adopt the members in it, and give up writes that only it has.
  */
 export class RecoveryFence {
   readonly #trace: Trace;
@@ -26,17 +26,28 @@ export class RecoveryFence {
    * Returns whether a recovery lies between the history of this server and that of a sender.
    *
    * @param own the histories that this server has or follows; null for those that it does not know
+   * @param origin that of this server
    */
-  blocks(from: ServerId, body: Notification, own: readonly (History | null)[]): boolean {
+  blocks(
+    from: ServerId,
+    body: Notification,
+    own: readonly (History | null)[],
+    origin?: HistoryOrigin,
+  ): boolean {
     const epochs = own.flatMap((history) => (history === null ? [] : (epochOf(history) ?? [])));
     if (epochs.length === 0) return false;
     const [epoch, epochOfServer] = [Math.max(...epochs), epochOfSender(body)];
     if (epochOfServer === null || !isAcrossRecovery(epoch, epochOfServer)) return false;
+    // Members that were restarted on empty disks have held elections, but have nothing to lose.
+    // Behind the fence, a majority of them would serve an empty tree.
+    const ofServer = parseOrigin(body.origin ?? '');
+    const [earlier, later] = epoch < epochOfServer ? [origin, ofServer] : [ofServer, origin];
+    if (earlier?.hasZnodes === false && earlier.epochIds.size > 0 && later?.hasZnodes) return false;
     if (!this.#reported.has(from) && this.#reported.size < MAX_REPORTED) {
       this.#reported.add(from);
       this.#trace.warn(
         { server: from, epoch, epochOfServer },
-        'ignoring a server: okapi recover has formed a new ensemble, and the server with the lower epoch is from the previous one; stop that server, move its version-2 directory away, and add it with okapi member add',
+        'ignoring a server: okapi recover has formed a new ensemble, or okapi restore has, and the server with the lower epoch is from the previous one; stop the server whose data is not wanted, move its version-2 directory away, and start it again; after okapi recover, add it with okapi member add',
       );
     }
     return true;

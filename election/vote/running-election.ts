@@ -78,6 +78,13 @@ export class RunningElection {
     this.#timeoutAtMs = now + this.#waitMs;
   }
 
+  /** Moves to a later round, which voids a pending decision. Returns whether it is later. */
+  enterRound(round: CastVote['electionEpoch']): boolean {
+    const isLater = this.poll.enterRound(round);
+    if (isLater) this.#decideAtMs = undefined;
+    return isLater;
+  }
+
   /** As `Poll.onLookingVote`. */
   onLookingVote(from: ServerId, vote: CastVote): boolean {
     const hasChanged = this.poll.onLookingVote(from, vote);

@@ -183,6 +183,8 @@ export interface LeaderEffects<P extends LeaderProposal> {
    * notifications.
    */
   historyEpochOf(voter: ServerId): number | null;
+  /** Returns whether a server has reported in the election that it never had a znode. */
+  isEmpty(id: ServerId): boolean;
   /**
    * Reports a voter whose history is from another ensemble, because its epoch is later than that of
    * an established leader.

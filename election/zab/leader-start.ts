@@ -16,7 +16,12 @@ export type LeaderStartParts = {
   readonly witnesses: WitnessCalls;
   readonly effects: Pick<
     LeaderEffects<LeaderProposal>,
-    'writeAcceptedEpoch' | 'writeCurrentEpoch' | 'hasZnodes' | 'historyEpochOf' | 'rejected'
+    | 'writeAcceptedEpoch'
+    | 'writeCurrentEpoch'
+    | 'hasZnodes'
+    | 'historyEpochOf'
+    | 'isEmpty'
+    | 'rejected'
   >;
   /** Returns the quorum rule in force. */
   readonly verifier: () => QuorumVerifier;
@@ -128,15 +133,20 @@ export class LeaderStart {
   }
 
   onGreeting(learner: LearnerHandler, greeting: Greeting): void {
-    const { options, learners } = this.#parts;
+    const { options, learners, effects } = this.#parts;
     const { sid, configVersion } = options;
     if (compareInt64(greeting.configVersion, configVersion) > 0) {
       learners.refuse(learner, 'it has seen a later configuration of the ensemble');
       return;
     }
     const epochs = [greeting.acceptedEpoch, options.currentEpoch] as const;
-    if (Math.min(...epochs) > 0 && isAcrossRecovery(...epochs)) {
-      learners.refuse(learner, 'okapi recover has separated its ensemble from this one');
+    const hasNothingToLose =
+      epochs[0] < epochs[1] && greeting.sid !== null && effects.isEmpty(greeting.sid);
+    if (Math.min(...epochs) > 0 && isAcrossRecovery(...epochs) && !hasNothingToLose) {
+      learners.refuse(
+        learner,
+        'okapi restore or okapi recover has separated its ensemble from this one',
+      );
       return;
     }
     if (greeting.sid === sid) {

@@ -23,7 +23,7 @@ export type ForeignDataParts = Pick<
 };
 
 const REMEDY =
-  'check dataDir on both, or move the version-2 directory of the server whose data is not wanted away and restart it to receive the data of the ensemble';
+  'check dataDir on both, or move the version-2 directory of the server whose data is not wanted away and restart it to receive the data of the ensemble; after okapi restore, all members need the same state of the same backup';
 
 /**
  * Prevents data of different ensembles from being mixed, for instance if a volume of an earlier

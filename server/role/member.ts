@@ -280,6 +280,10 @@ export class Member implements RoleHost {
     return Math.max(0, ...(this.#election.originOf(voter)?.epochIds.keys() ?? []));
   }
 
+  isEmpty(id: ServerId): boolean {
+    return this.#election.originOf(id)?.hasZnodes === false;
+  }
+
   isOkapi(id: ServerId): boolean {
     return this.#election.originOf(id) !== undefined;
   }

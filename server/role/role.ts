@@ -103,6 +103,8 @@ export interface RoleHost {
    * unknown.
    */
   historyEpochOf(voter: ServerId): number | null;
+  /** Returns whether a server has reported in the election that it never had a znode. */
+  isEmpty(id: ServerId): boolean;
   /**
    * Called when this server was elected and cannot listen for followers. For some time, it votes
    * only for others.

@@ -56,7 +56,7 @@ export function shakeHands(
         seen: zxidToString(request.lastZxidSeen),
         ours: zxidToString(database.lastProcessedZxid),
       },
-      'rejected a client that has seen a later zxid than this server; it must try another server; if all servers reject it, the ensemble has older data than before, as after a restore, and the client must be restarted',
+      'rejected a client that has seen a later zxid than this server; it must try another server; if all servers reject it, the ensemble has older data than before, as after a restore by copy or with --exact, and the client must be restarted',
     );
     connection.closeAfterReplies();
     return null;

@@ -270,7 +270,7 @@ function whyNotUpToDate(
     return `a server ${id} follows the leader, but does not answer at this address; if it is an old one, stop it`;
   }
   if (instead !== null && instead.config !== null && !answers.includes(instead)) {
-    return `${problem}. Correct the address; or, if the server has its data from before okapi recover, stop it, rename its version-2, and start it`;
+    return `${problem}. Correct the address; or, if the server has its data from before okapi recover or okapi restore, stop it, rename its version-2, and start it`;
   }
   if (state !== 'serves' || sighting === null) return problem;
   if (leader === null) return 'the leader does not answer; name its address in --server';

@@ -345,6 +345,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#late = [];
         for (const run of late) run();
       },
+      isEmpty: (id) => host.isEmpty(id),
       historyEpochOf: (voter) => this.#parts.host.historyEpochOf(voter),
       rejected: (learner, historyEpoch) => {
         log.error(

@@ -96,6 +96,7 @@ export class LeaderScript {
         isIdle: () => this.isIdle,
         handedOver: (next) => this.#note(`handed over to ${next}`),
         handOverCancelled: (why) => this.#note(`leads on: ${why}`),
+        isEmpty: () => false,
         historyEpochOf: (voter) => this.historyEpochs.get(voter) ?? null,
         rejected: ({ sid }, epoch) => this.#note(`reject ${sid}: history of epoch ${epoch}`),
         wake: () => {},

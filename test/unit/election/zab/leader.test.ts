@@ -767,7 +767,7 @@ test('the epoch of a server from the other side of a recovery does not count', (
   const script = new LeaderScript({ history: '1:1' });
   script.greets(3, 1 + RECOVERY_EPOCH_STEP);
   assert.deepEqual(script.take(), [
-    'close ?: okapi recover has separated its ensemble from this one',
+    'close ?: okapi restore or okapi recover has separated its ensemble from this one',
   ]);
   script.greets(2, 1);
   assert.deepEqual(script.take(), ['write acceptedEpoch 2']);

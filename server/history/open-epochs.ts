@@ -1,10 +1,15 @@
 import { epochsForAge, writeNewEpochs } from '../../backup/restore/new-history.ts';
 import { COMPLETE_RESTORE, readRestoreRecord } from '../../backup/restore/restore-record.ts';
 import { newEpochId } from '../../election/history-origin.ts';
-import { epochOf, firstZxidOf } from '../../protocol/zxid.ts';
+import { epochOf, firstZxidOf, zxidToString } from '../../protocol/zxid.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import type { Disk } from '../../storage/ports.ts';
-import { readEpochIds, readEpochs, startEpochs } from '../../storage/recovery/epoch-files.ts';
+import {
+  EpochFileError,
+  readEpochIds,
+  readEpochs,
+  startEpochs,
+} from '../../storage/recovery/epoch-files.ts';
 import type { Recovery } from '../../storage/recovery/recovery.ts';
 import type { Config } from '../config/config-type.ts';
 import type { Clock } from '../ports.ts';
@@ -27,14 +32,17 @@ export async function openEpochs(
   { database, lastZxid }: Pick<Recovery, 'database' | 'lastZxid'>,
   { disk, clock, random }: OpenEpochsPorts,
 ): Promise<OpenedEpochs> {
-  const { snapDir } = dataDirectories(config);
+  const { snapDir, logDir } = dataDirectories(config);
   const stored = await readEpochs(snapDir, disk);
   const restored = (await readRestoreRecord(`${snapDir}/${COMPLETE_RESTORE}`, disk))?.history;
   const isAlone = config.ensemble === null;
-  // The counter of a standalone server carries into an epoch that it has not recorded. But before
-  // the first start on restored data, later txns are those of another history.
-  const mayBeAhead = isAlone && stored.accepted !== restored?.epoch;
-  const start = startEpochs(mayBeAhead ? { ...stored, accepted: null } : stored, lastZxid);
+  if (stored.accepted === restored?.epoch && epochOf(lastZxid) > restored.epoch) {
+    throw new EpochFileError(
+      `cannot start on the restored data: ${logDir} has txns up to ${zxidToString(lastZxid)} from before okapi restore; move its log files away; or, if a standalone Apache ZooKeeper has written them since, remove ${snapDir}/${COMPLETE_RESTORE}`,
+    );
+  }
+  // The counter of a standalone server carries into an epoch that it has not recorded.
+  const start = startEpochs(isAlone ? { ...stored, accepted: null } : stored, lastZxid);
   const epochs = { ...start, ids: await readEpochIds(snapDir, disk) };
   if (restored?.epoch !== epochOf(lastZxid)) return epochs;
   const skipped = restored.epoch + epochsForAge(clock.wallMs() - restored.backupMs);

@@ -1,6 +1,8 @@
 /** The commands `snapshot` and `restore` on a whole server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isAcrossRecovery } from '../../../election/history-origin.ts';
+import { CreateMode } from '../../../protocol/create-mode.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { InProcessServer, simConfig } from '../../sim/in-process-server.ts';
@@ -81,6 +83,29 @@ for (const snapshotCompression of ['none', 'gz', 'snappy'] as const) {
     assert.deepEqual(childrenOf(again.recovery.database.tree), ['a', 'c']);
   });
 }
+
+test('restore starts a new history, also twice, and in an emptied server', async () => {
+  const server = await InProcessServer.start({ config: OFTEN });
+  const owner = server.session();
+  owner.request(create('/a'));
+  owner.request(create('/lock', { flags: CreateMode.EPHEMERAL }));
+  const file = await download(server);
+  const epochAfterRestore = async (target: InProcessServer): Promise<number> => {
+    assert.ok('zxid' in (await restore(target, file)));
+    const { tree, sessions } = target.peer.history.database;
+    assert.deepEqual([childrenOf(tree), sessions.size], [['a'], 0]);
+    assert.equal(target.session().request(create('/b')).err, 0);
+    return target.peer.history.lastZxid.hi;
+  };
+  const first = await epochAfterRestore(server);
+  assert.ok(isAcrossRecovery(0, first));
+  const second = await epochAfterRestore(server);
+  assert.ok(second > first && isAcrossRecovery(first, second));
+
+  const emptied = await InProcessServer.start({ config: OFTEN });
+  emptied.advance(60_000);
+  assert.ok((await epochAfterRestore(emptied)) > first);
+});
 
 test('restore changes nothing when the snapshot does not fit into memory', async () => {
   let [availableBytes, garbageBytes] = [900 << 20, 0];

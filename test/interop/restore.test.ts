@@ -1,0 +1,105 @@
+/** Okapi and Apache ZooKeeper on the result of `okapi restore`, while old clients still run. */
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { it, type TestContext } from 'node:test';
+import { connect } from '../../client/io/connect.ts';
+import { CreateMode } from '../../protocol/create-mode.ts';
+import { skipWithoutApache, startApache } from '../support/apache-server.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import { freePort } from '../support/free-port.ts';
+import { startOkapi } from '../support/okapi-server.ts';
+import { runOkapi } from '../support/run-okapi.ts';
+import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
+
+/** No session may end by its timeout. */
+const SESSION_MS = 600_000;
+const config = { maxSessionTimeout: `${SESSION_MS}` };
+
+async function okapi(...args: string[]): Promise<void> {
+  const { exitCode, stderr } = await runOkapi(args);
+  assert.equal(exitCode, 0, stderr);
+}
+
+async function restore(backup: string, dataDir: string, ...options: string[]): Promise<void> {
+  await rm(`${dataDir}/version-2`, { recursive: true });
+  await okapi('restore', backup, dataDir, ...options);
+}
+
+async function takeLock(t: TestContext, servers: string) {
+  const client = await connect({ servers, sessionTimeoutMs: SESSION_MS });
+  t.after(() => client.close());
+  await client.create('/lock', null, { mode: CreateMode.EPHEMERAL });
+  const expired = () =>
+    until(
+      () => client.state === 'expired',
+      () => `the session is ${client.state}`,
+    );
+  return { client, epoch: client.lastZxidSeen.hi, expired };
+}
+
+async function children(address: string): Promise<string> {
+  const client = await connect(address);
+  const names = await client.getChildren('/');
+  await client.close();
+  return [...names].sort().join(' ');
+}
+
+for (const kind of ['okapi', 'apache'] as const) {
+  const skip = skipWithoutApache();
+
+  it(`three members of ${kind} are restored with one command each`, { skip }, async (t) => {
+    const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, { config });
+    const temp = await makeTempDir('restore');
+    t.after(() => ensemble.remove().then(() => temp.remove()));
+    await ensemble.startAll();
+    const [one, backup] = [ensemble.member(1), `${temp.path}/backup`];
+    const old = await takeLock(t, one.address);
+    await old.client.create('/saved');
+    await ensemble.endAll();
+    await okapi('backup', one.dataDir, backup);
+    for (const { sid, dataDir } of ensemble.members.values()) {
+      // Apache's server knows no epoch ids, and must notice another state by its zxid.
+      const isOther = kind === 'apache' && sid === 3;
+      await restore(backup, dataDir, ...(isOther ? ['--path', '/zookeeper'] : []));
+    }
+    await ensemble.startAll([1, 2]);
+    await ensemble.start(3);
+    await old.expired();
+    for (const { address } of ensemble.running)
+      assert.equal(await children(address), 'saved zookeeper');
+    const next = await takeLock(t, one.address);
+    assert.ok(next.epoch > old.epoch + 100_000);
+    await next.client.close();
+  });
+
+  it(`a standalone server of ${kind} is restored twice from one backup`, { skip }, async (t) => {
+    const temp = await makeTempDir('restore');
+    const [dataDir, backup, port] = [`${temp.path}/data`, `${temp.path}/backup`, await freePort()];
+    const [start, startOther] =
+      kind === 'okapi' ? [startOkapi, startApache] : [startApache, startOkapi];
+    const address = `127.0.0.1:${port}`;
+    let server = await start({ dataDir, port, config });
+    t.after(() => server.stop().then(() => temp.remove()));
+    let holder = await takeLock(t, address);
+    await okapi('backup', dataDir, backup);
+    assert.match((await runOkapi(['restore', backup, dataDir])).stderr, /is in use by .*; stop/);
+    for (const round of [1, 2]) {
+      const old = holder;
+      await old.client.create('/lost');
+      await server.stop();
+      await restore(backup, dataDir, ...(round === 2 ? ['--after-epoch', `${old.epoch}`] : []));
+      server = await start({ dataDir, port, config });
+      await old.expired();
+      holder = await takeLock(t, address);
+      assert.ok(holder.epoch > old.epoch + 100_000);
+    }
+    await holder.client.create('/new');
+    await holder.client.close();
+    for (const again of [start, startOther]) {
+      await server.stop();
+      server = await again({ dataDir, port, config });
+      assert.equal(await children(address), 'new zookeeper');
+    }
+  });
+}

@@ -1,0 +1,135 @@
+/** Members that are restored independently, beside empty and forgotten ones. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Zxid } from '../../../../protocol/zxid.ts';
+import { SimCheckpointStore } from '../../../sim/checkpoint-store.ts';
+import { SimDisk } from '../../../sim/disk.ts';
+import { Random } from '../../../support/random.ts';
+import { create } from '../../../vectors/requests.ts';
+import { EnsembleScript } from '../../server/ensemble-script.ts';
+import { line, SETTINGS, serve } from '../../server/role/reconfig-script.ts';
+import { BACKUP_MS, restoring, stateWith } from './restore-fixtures.ts';
+
+const ALL = [1, 2, 3];
+
+/** Gives members new disks with a restored state, and starts them. */
+async function restore(
+  { ensemble }: EnsembleScript,
+  sids: readonly number[],
+  { state = () => stateWith('/saved'), highestEpoch = 1 } = {},
+): Promise<void> {
+  for (const sid of sids) {
+    const disk = new SimDisk({ random: new Random(sid) });
+    const history = { kind: 'new', highestEpoch, newestMs: BACKUP_MS } as const;
+    await disk.run(restoring(disk, state(), { history }));
+    ensemble.member(sid).stop('kill');
+    ensemble.member(sid).mount({ disk, checkpoints: new SimCheckpointStore(new Random(sid)) });
+  }
+  for (const sid of sids) ensemble.member(sid).start();
+}
+
+async function write(script: EnsembleScript, sid: number, path: string): Promise<Zxid> {
+  await serve(script, [sid]);
+  const reply = await (await script.session(sid)).ask(create(path));
+  assert.equal(reply?.err, 0);
+  return reply.zxid;
+}
+
+/** Waits until members serve exactly these children of the root. */
+function untilServed(
+  script: EnsembleScript,
+  sids: readonly number[],
+  names: string,
+): Promise<void> {
+  return script.until(() =>
+    sids.every((sid) => {
+      if (script.modeOf(sid) === null) return false;
+      const { tree } = script.ensemble.member(sid).peer!.history.database;
+      return [...tree.children(tree.find('/'))].sort().join(' ') === `${names} zookeeper`;
+    }),
+  );
+}
+
+test('a member that is restored late receives the writes, even if its backup has later epochs', async () => {
+  const script = EnsembleScript.make();
+  await restore(script, [1, 2]);
+  await write(script, 1, '/new');
+  await script.run(60_000);
+  script.ensemble.member(2).stop('kill');
+  await restore(script, [3], { highestEpoch: 900 });
+  await untilServed(script, [1, 3], 'new saved');
+});
+
+test('a member that is restored to another state of the same zxid does not serve', async () => {
+  const script = EnsembleScript.make();
+  await restore(script, [3], { state: () => stateWith('/other') });
+  await restore(script, [1, 2]);
+  await untilServed(script, [1, 2], 'saved');
+  assert.match(script.narrative.join('\n'), /after okapi restore, all members need the same state/);
+  await script.run(30_000);
+  assert.equal(script.modeOf(3), null);
+});
+
+for (const restored of [[1], [1, 2]]) {
+  test(`members that have run empty receive the data of ${restored.length} restored`, async () => {
+    for (let seed = 1; seed <= 5; seed++) {
+      const script = await EnsembleScript.start({}, seed);
+      if (seed % 2 === 0) await script.session(3);
+      await restore(script, restored);
+      await untilServed(script, ALL, 'saved');
+      await write(script, 3, '/new');
+      await untilServed(script, ALL, 'new saved');
+    }
+  });
+}
+
+test('forgotten members do not give their history to restored ones, even as a majority', async () => {
+  const script = await EnsembleScript.start();
+  await write(script, 3, '/old');
+  await restore(script, [1]);
+  await script.run(30_000);
+  assert.equal(script.modeOf(1), null);
+  await restore(script, [2]);
+  await script.run(30_000);
+  await untilServed(script, [1, 2], 'saved');
+  assert.equal(script.modeOf(3), null);
+});
+
+test('zxids jump and sessions expire when the same backup is restored again', async () => {
+  const script = EnsembleScript.make();
+  await restore(script, ALL);
+  await serve(script, ALL);
+  const { credentials } = await script.session(1);
+  const lastZxidSeen = await write(script, 1, '/first');
+  await script.run(5000);
+  await restore(script, ALL);
+  await untilServed(script, ALL, 'saved');
+  assert.equal((await script.client(1).handshake({ ...credentials, lastZxidSeen }))?.timeOut, 0);
+  assert.ok((await write(script, 1, '/second')).hi > lastZxidSeen.hi);
+});
+
+test('the members of a reconfig in the backup have no vote', async () => {
+  const script = EnsembleScript.make({ settings: SETTINGS, configVersions: [1, 1, 1] });
+  const state = () => {
+    const database = stateWith('/saved');
+    const lines = [line(7), line(8), line(9), 'version=500000005'];
+    database.tree.setConfig(lines.join('\n'), { hi: 5, lo: 5 }, BACKUP_MS);
+    return database;
+  };
+  await restore(script, ALL, { state });
+  await untilServed(script, ALL, 'saved');
+});
+
+for (const isRestored of [true, false]) {
+  test(`a witness that is ${isRestored ? 'restored' : 'empty'} votes for restored members`, async () => {
+    const script = EnsembleScript.make({ settings: { witness: 3 } });
+    await restore(script, isRestored ? ALL : [1, 2]);
+    script.ensemble.member(3).start();
+    await serve(script, ALL);
+    assert.equal(script.modeOf(3), 'witness');
+    await write(script, 1, '/new');
+    script.ensemble.member(2).stop('kill');
+    await script.run(10_000);
+    await untilServed(script, [1], 'new saved');
+  });
+}

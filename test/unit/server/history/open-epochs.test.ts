@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { openEpochs } from '../../../../server/history/open-epochs.ts';
+import { readEpochIds } from '../../../../storage/recovery/epoch-files.ts';
+import { SimDisk } from '../../../sim/disk.ts';
+import { simConfig } from '../../../sim/in-process-server.ts';
+import { Random } from '../../../support/random.ts';
+import { BACKUP_MS, restoring, stateWith } from '../../backup/restore/restore-fixtures.ts';
+
+/** Restores a standalone server. `start` returns the epoch of its next txn. */
+async function restored() {
+  const disk = new SimDisk({ random: new Random(1) });
+  const { file } = await disk.run(restoring(disk, stateWith('/a')));
+  const start = async (ageMs: number, lastZxid = file.zxid): Promise<number> => {
+    const database = Object.assign(stateWith(), { lastProcessedZxid: lastZxid });
+    const ports = { disk, clock: { wallMs: () => BACKUP_MS + ageMs }, random: () => 0.5 };
+    await disk.run(openEpochs(simConfig(), { database, lastZxid }, ports));
+    return database.lastProcessedZxid.hi;
+  };
+  return { disk, start };
+}
+
+test('a standalone server skips epochs by the age of its backup, until its first txn', async () => {
+  assert.equal(await (await restored()).start(0), 200_001);
+  const { disk, start } = await restored();
+  assert.equal(await start(60_000), 200_118);
+  assert.equal(await readEpochIds('/data/version-2', disk), '200000:80000000 200118:80000000');
+  assert.equal(await start(-60_000), 200_119, 'the clock was set back');
+  assert.equal(await start(1e9, { hi: 200_119, lo: 1 }), 200_119);
+  assert.equal(await start(1e9, { hi: 200_120, lo: 1 }), 200_120, 'the counter has carried');
+});
+
+test('a server does not start on restored data with the logs of an earlier restore', async () => {
+  const { start } = await restored();
+  await assert.rejects(start(0, { hi: 200_118, lo: 5 }), /from before okapi restore; move/);
+});

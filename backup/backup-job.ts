@@ -198,8 +198,7 @@ export class BackupJob {
     // A snapshot of Apache's server is of no use until the logs complete it.
     const isComplete = hasAll && newestRestorable(writer.manifest) === newestZxid(writer.manifest);
     if (isComplete) await this.#report(files, writer.manifest.asOfMs!);
-    await this.#collectGarbage(shipment);
-    const { manifest } = writer;
+    const manifest = await this.#collectGarbage(shipment, problems);
     this.#hint = { sequence: manifest.sequence, cursor: manifest.cursor };
     this.#preferred = context.serverName;
     const copied = [...writer.written.values()];
@@ -260,13 +259,22 @@ export class BackupJob {
     this.#isUntidy = false;
   }
 
-  async #collectGarbage(shipment: Shipment): Promise<void> {
+  /** Returns the last committed manifest. */
+  async #collectGarbage(shipment: Shipment, problems: Set<string>): Promise<BackupManifest> {
     const writer = this.#writer;
-    const isMuch =
-      writer.hasCommitted && writer.manifest.garbage.length > this.#limits.manifestFiles;
-    await writer.collectGarbage(() => shipment.keepUp());
-    // Otherwise the next job would remove it all again.
-    if (isMuch) await writer.commit();
+    const { manifest, hasCommitted } = writer;
+    try {
+      await writer.collectGarbage(() => shipment.keepUp());
+      // Otherwise the next job would remove it all again.
+      if (hasCommitted && manifest.garbage.length > this.#limits.manifestFiles)
+        await writer.commit();
+      return writer.manifest;
+    } catch (error) {
+      // Another server would have nothing to add, and its idle run would hide the error.
+      if (!isBackupError(error, 'UNAVAILABLE')) throw error;
+      problems.add(`the backup is up to date, but old files remain: ${error.message}`);
+      return manifest;
+    }
   }
 
   async #report(files: ServerFiles, asOfMs: number): Promise<void> {

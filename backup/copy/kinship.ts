@@ -1,12 +1,12 @@
 import { isAcrossRecovery } from '../../election/history-origin.ts';
-import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
-import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
+import { mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { EMPTY_TREE_DIGEST } from '../../storage/timeline/pieces.ts';
 import { unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { BackupReader } from '../read/backup-reader.ts';
-import { digestAfter, timeOf } from '../read/txn-facts.ts';
+import { digestAfter, digestBefore, isSameDigest, timeOf } from '../read/txn-facts.ts';
 import { checkedChunks } from '../store/checksum.ts';
 import { type BackupFile, newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
@@ -47,15 +47,21 @@ export async function checkKinship(
   // A backup that has never had a znode has nothing to recognize, and nothing to lose.
   if (isEmpty) return;
   const [ours, theirs] = [manifest.epochIds.get(end.hi), survey.epochIds.get(end.hi)];
-  if (ours !== undefined && ours === theirs) return;
   const isRecovered = isAcrossRecovery(end.hi, survey.epochs.current ?? end.hi);
-  if (ours !== undefined && theirs !== undefined && !isRecovered) {
+  if (ours !== undefined && theirs !== undefined && ours !== theirs && !isRecovered) {
     throw otherHistory(context, 'the server belongs to another ensemble');
   }
   const copy = await context.writer.catalog.newestSnapshot();
   const original = later.find(({ name }) => name === copy?.name);
   if (original && (await ServerSnapshot.open(original, context))?.isCopiedAs(copy!)) return;
-  if (await unlessDamaged(hasLoggedDigest(survey, end, context))) return;
+  const logs = await unlessDamaged(compareLogs(survey, context));
+  if (logs === 'branched off') {
+    throw otherHistory(
+      context,
+      `the server has continued from a state before ${zxidToString(end)}`,
+    );
+  }
+  if (logs === 'same' || (ours !== undefined && ours === theirs)) return;
   let isRelated: boolean | null = null;
   for (const file of later) isRelated ??= await judge(file, end, context);
   isRelated ??= await judge(await context.files.takeSnapshot(end), end, context);
@@ -66,23 +72,44 @@ export async function checkKinship(
   );
 }
 
-async function hasLoggedDigest(
+/**
+ * Returns whether the server's logs pass through the backup's newest state, or leave out committed
+ * txns before it; null if they show neither.
+ */
+async function compareLogs(
   survey: ServerSurvey,
-  end: Zxid,
-  { writer, files, ports }: CopyContext,
-): Promise<boolean> {
-  const { digest } = writer.manifest;
-  const { progress } = ports;
+  context: CopyContext,
+): Promise<'same' | 'branched off' | null> {
+  const { files, ports, writer } = context;
+  const { digest, pieces } = writer.manifest;
+  const { toZxid: end, committedZxid } = pieces.at(-1)!;
+  let previous = INT64_MINUS_ONE;
   for await (const { zxid, txn } of serverTxns(
     survey,
     { from: end, cursor: null },
-    { files, progress },
+    { ...ports, files },
   )) {
-    if (compareInt64(zxid, end) < 0) continue;
-    const logged = equalInt64(zxid, end) ? digestAfter(txn) : null;
-    return digest !== null && logged !== null && equalInt64(digest, logged);
+    if (compareInt64(zxid, end) < 0) {
+      previous = zxid;
+      continue;
+    }
+    const logged = equalInt64(zxid, end) ? digestAfter(txn) : digestBefore(txn);
+    if (isSameDigest(logged, digest)) return 'same';
+    if (committedZxid === null || committedZxid.lo === 0 || isAcrossRecovery(end.hi, zxid.hi))
+      return null;
+    const differs = logged !== null && digest !== null && equalInt64(committedZxid, end);
+    if (equalInt64(zxid, end)) return differs ? 'branched off' : null;
+    const file = survey.snapshots.findLast((it) => compareInt64(it.zxid, zxid) < 0);
+    if (file === undefined || compareInt64(file.zxid, previous) <= 0) {
+      const isDirect = previous !== INT64_MINUS_ONE && mayFollow(previous, zxid);
+      return isDirect && compareInt64(previous, committedZxid) < 0 ? 'branched off' : null;
+    }
+    if (!differs || compareInt64(file.zxid, end) >= 0) return null;
+    // The logs after this snapshot may have been removed, so only its digest shows a direct step.
+    const facts = await (await ServerSnapshot.open(file, context))?.inspect();
+    return isSameDigest(facts?.digest ?? null, logged) ? 'branched off' : null;
   }
-  return false;
+  return null;
 }
 
 /** Returns whether a snapshot continues the backup; null if it cannot be read. */
@@ -102,7 +129,7 @@ async function judge(
   });
   if (facts === null) return null;
   const { digest } = context.writer.manifest;
-  const isSame = digest !== null && facts.digest !== null && equalInt64(digest, facts.digest);
+  const isSame = isSameDigest(digest, facts.digest);
   const hasNewest = isSame || (await hasMark(marks.newest, context));
   // A restore can be of a state that this backup lacks. Any other server must not have branched
   // off.

@@ -5,7 +5,7 @@ import { isSuccessor, mayFollow, type Zxid, zxidToString } from '../../protocol/
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import type { ServerSurvey } from '../ports.ts';
-import { checksumOf, digestAfter, digestBefore } from '../read/txn-facts.ts';
+import { checksumOf, digestAfter, digestBefore, isSameDigest } from '../read/txn-facts.ts';
 import { newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
 import { dropTail, type Fork } from './drop-tail.ts';
@@ -248,7 +248,6 @@ export class LogCopier {
   }
 
   #hasDigest(digest: Int64 | null): boolean {
-    const own = this.#context.writer.manifest.digest;
-    return digest !== null && own !== null && equalInt64(digest, own);
+    return isSameDigest(digest, this.#context.writer.manifest.digest);
   }
 }

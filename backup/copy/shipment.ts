@@ -13,6 +13,7 @@ import { previousZxid } from '../../storage/timeline/old-values.ts';
 import { EMPTY_TREE_DIGEST } from '../../storage/timeline/pieces.ts';
 import { BackupError } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
+import { isSameDigest } from '../read/txn-facts.ts';
 import { newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
 import { checkKinship } from './kinship.ts';
@@ -83,7 +84,7 @@ export class Shipment {
     const { zxid, digest } = this.#survey.committed!;
     const order = compareInt64(zxid, this.#newest ?? INT64_MINUS_ONE);
     const own = context.writer.manifest.digest;
-    const isSame = digest !== null && own !== null && equalInt64(digest, own);
+    const isSame = isSameDigest(digest, own);
     // A snapshot can be named after the start of an epoch, which is above the last txn.
     if (!isSame || order > 0 || (order < 0 && this.#newest?.lo !== 0)) {
       await checkKinship(this.#survey, { isAhead: order >= 0 }, context);

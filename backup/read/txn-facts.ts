@@ -1,5 +1,5 @@
 import { type Int64, JuteError } from 'jute-ts';
-import { int64ToNumber } from '../../protocol/int64.ts';
+import { equalInt64, int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { adler32 } from '../../storage/adler32.ts';
 import { TXN_TIME_OFFSET, TXN_TYPE_OFFSET } from '../../storage/log/txn-log-format.ts';
@@ -32,4 +32,9 @@ export function digestAfter(txn: Buffer): Int64 | null {
 /** Returns the digest of the tree before a txn; null if it does not show it. */
 export function digestBefore(txn: Buffer): Int64 | null {
   return txn.readInt32BE(TXN_TYPE_OFFSET) === OpCode.createSession ? digestAfter(txn) : null;
+}
+
+/** Returns whether two digests are known, and equal. */
+export function isSameDigest(a: Int64 | null, b: Int64 | null): boolean {
+  return a !== null && b !== null && equalInt64(a, b);
 }

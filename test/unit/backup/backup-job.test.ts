@@ -38,7 +38,8 @@ test('frequent small runs leave few objects, and upload each txn only a few time
   }
   assert.ok(site.keys(/log\./).length <= 6, site.keys(/log\./).join());
   assert.ok(site.bucket.bytes.put < 10 * 200 * 4000, `${site.bucket.bytes.put}`);
-  assert.ok(site.bucket.requests.list <= 5, `${site.bucket.requests.list}`);
+  // Three at the start, and one for every 64 commits.
+  assert.ok(site.bucket.requests.list <= 6, `${site.bucket.requests.list}`);
   await site.assertSound(member);
 });
 
@@ -66,6 +67,8 @@ const OTHER_SERVERS: Readonly<Record<string, () => Member>> = {
   'was emptied, and has purged its logs': () => foreign().elect().elect().write(30).purge(),
   'is behind': () => new Member().write(5),
   'has continued from an older copy': () => new Member().write(5).elect().write(30),
+  'has continued from an older snapshot': () =>
+    new Member().write(5).purge().elect().connect().write(30),
   'has other txns with the same zxids': () => foreign().write(10),
   'has other txns, and more': () => foreign().write(30),
   'has other txns, and only the next ones': () => foreign().write(10).purge().write(5),
@@ -214,7 +217,7 @@ test('a job does not begin again when only the manifest has vanished', async () 
 for (const takesEffect of [false, true]) {
   test(`a run can fail at each request, which ${takesEffect ? 'takes' : 'has no'} effect`, async () => {
     let failAt = 0;
-    for (let count = 1; count > failAt++; ) {
+    for (let count = 1; count >= failAt++; ) {
       const [site, member] = [new Site(), new Member().write(2).roll().write(2).roll().write(2)];
       const options = { ...SMALL_INDEX, ...KEEP_ONE };
       await site.backUp(member, options);

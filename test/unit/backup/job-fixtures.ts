@@ -8,12 +8,13 @@ import { MemorySnapshot } from '../../../backup/source/memory-snapshot.ts';
 import { BucketStore } from '../../../backup/store/bucket-store.ts';
 import { newestRestorable } from '../../../backup/store/manifest.ts';
 import { compareInt64, incrementInt64, int64FromNumber } from '../../../protocol/int64.ts';
+import { OpCode } from '../../../protocol/op-code.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { Database } from '../../../storage/database.ts';
 import type { ZxidFile } from '../../../storage/files/data-directories.ts';
 import { logFileName } from '../../../storage/files/log-file-name.ts';
 import { type ReadableFile, SILENT_PROGRESS } from '../../../storage/ports.ts';
-import type { Txn } from '../../../storage/txn/txn-codec.ts';
+import type { Txn, TxnOp } from '../../../storage/txn/txn-codec.ts';
 import { SimBucket } from '../../sim/backup/sim-bucket.ts';
 import { DatabaseState } from '../../sim/checkers/database-state.ts';
 import { SIM_GZIP } from '../../sim/sim-gzip.ts';
@@ -58,21 +59,27 @@ export class Member implements SourceServer {
 
   /** Creates znodes, one each second. */
   write(count: number, dataBytes = 10): this {
-    for (let i = 0; i < count; i++) {
-      const zxid =
-        this.last.hi < this.#epoch ? { hi: this.#epoch, lo: 1 } : incrementInt64(this.last);
-      const made = make.txn(
-        1,
-        make.create(`/${zxid.hi}-${zxid.lo}`, { data: Buffer.alloc(dataBytes, 1) }),
-      );
-      const time = int64FromNumber((this.#options.firstMs ?? FIRST_MS) + 1000 * this.#count++);
-      const txn: Txn = { ...made, header: { ...made.header, zxid, time } };
-      this.database.apply(encoded(txn));
-      const name = logFileName(zxid);
-      if (this.#isRolled) this.logs.push({ file: { name, path: name, zxid }, txns: [] });
-      this.#isRolled = false;
-      this.logs.at(-1)!.txns.push(withDigest(txn, this.database));
-    }
+    const data = Buffer.alloc(dataBytes, 1);
+    for (let i = 0; i < count; i++)
+      this.#add(({ hi, lo }) => make.create(`/${hi}-${lo}`, { data }));
+    return this;
+  }
+
+  connect(): this {
+    return this.#add(() => ({ type: OpCode.createSession, body: { timeOut: 4000 } }));
+  }
+
+  #add(opOf: (zxid: Zxid) => TxnOp): this {
+    const zxid =
+      this.last.hi < this.#epoch ? { hi: this.#epoch, lo: 1 } : incrementInt64(this.last);
+    const made = make.txn(1, opOf(zxid));
+    const time = int64FromNumber((this.#options.firstMs ?? FIRST_MS) + 1000 * this.#count++);
+    const txn: Txn = { ...made, header: { ...made.header, zxid, time } };
+    this.database.apply(encoded(txn));
+    const name = logFileName(zxid);
+    if (this.#isRolled) this.logs.push({ file: { name, path: name, zxid }, txns: [] });
+    this.#isRolled = false;
+    this.logs.at(-1)!.txns.push(withDigest(txn, this.database));
     return this;
   }
 

@@ -142,6 +142,20 @@ for (const { version, directory, states } of VECTORS.filter(({ name }) => name =
       }
     });
 
+    test('can be continued', async () => {
+      const [copy, source] = ['continued', 'source'].map((it) => path.join(temp.path, version, it));
+      await cp(directory, copy!, { recursive: true });
+      await cp(path.join(directory, '../stopped'), source!, { recursive: true });
+      for (const first of [source!, '--verify']) {
+        const { exitCode, errors, out } = await runOkapiTool(['backup', first, copy!]);
+        assert.deepEqual([exitCode, errors], [0, []]);
+        assert.match(
+          out.filter((it) => it.startsWith('restorable')).join(),
+          /^[^,]* from 0x0 [^,]*$/,
+        );
+      }
+    });
+
     test('can be restored to txns in between, with equal digests', async () => {
       for (const zxid of ['1', '14', '15', '30', '44']) {
         const target = path.join(temp.path, version, `between-${zxid}`);

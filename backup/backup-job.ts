@@ -25,7 +25,7 @@ export type JobOptions = {
   /** Interval of the runs of a continuous job; null for a single run. */
   readonly everyMs: number | null;
   /** What the servers are told for their metrics; null for nothing. */
-  readonly report: { readonly destination: string; readonly maxAgeMs: number } | null;
+  readonly report: { readonly destination: string; readonly maxAgeMs: number | null } | null;
   /**
    * Whether each run stores a fresh snapshot, and no logs; only over the network. Default false.
    */

@@ -6,7 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { INTEGER, objectOf, parseShaped, TEXT } from '../lib/json-shape.ts';
+import { INTEGER, nullable, objectOf, parseShaped, TEXT } from '../lib/json-shape.ts';
 import { removeIfThere } from '../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../storage/disk/read-small-file.ts';
 import { replaceFile } from '../storage/disk/replace-file.ts';
@@ -17,14 +17,14 @@ export type BackupRecord = {
   readonly destination: string;
   /** The backup has all that was committed until this time, in ms since 1970. */
   readonly timeMs: number;
-  /** 0 if the backup never counts as stale. */
-  readonly maxAgeMs: number;
+  /** 0 if the backup never counts as stale; null if no report has had a limit. */
+  readonly maxAgeMs: number | null;
 };
 
 export type BackupGauge = {
   readonly name: string;
   readonly help: string;
-  readonly secondsOf: (record: BackupRecord) => number;
+  readonly secondsOf: (record: BackupRecord) => number | null;
 };
 
 /** The metrics of a record. Their label is `destination`. */
@@ -37,7 +37,7 @@ export const BACKUP_GAUGES: readonly BackupGauge[] = [
   {
     name: 'okapi_backup_max_age_seconds',
     help: 'Age from which a backup is stale; 0 if it never is.',
-    secondsOf: ({ maxAgeMs }) => maxAgeMs / 1000,
+    secondsOf: ({ maxAgeMs }) => (maxAgeMs === null ? null : maxAgeMs / 1000),
   },
 ];
 
@@ -51,7 +51,7 @@ const STORED = objectOf<BackupRecord & { readonly version: number }>({
   version: INTEGER,
   destination: TEXT,
   timeMs: INTEGER,
-  maxAgeMs: INTEGER,
+  maxAgeMs: nullable(INTEGER),
 });
 
 /**
@@ -66,15 +66,17 @@ export async function recordBackup(
   { disk, nowMs }: { readonly disk: Disk; readonly nowMs: number },
 ): Promise<void> {
   const path = `${snapDir}/${fileNameOf(report)}`;
-  const isNew = (await readSmallFile(disk, path, 1)) === null;
-  const text = JSON.stringify({ version: VERSION, ...toRecord(report, nowMs) });
+  const last = await readRecord(path, disk);
+  // A backup by hand must not switch off the alert for a job that is dead.
+  const maxAgeMs = report.maxAgeMs ?? last?.maxAgeMs ?? null;
+  const text = JSON.stringify({ version: VERSION, ...toRecord({ ...report, maxAgeMs }, nowMs) });
   // With the directory's owner and mode, the server can read it whatever the job's user and umask.
   await replaceFile(disk, path, Buffer.from(`${text}\n`), snapDir);
-  if (!isNew) return;
+  if (last !== null) return;
   // Backups without a limit go first: they must not displace one that an alert watches.
   const others = (await readBackupRecords(snapDir, disk))
     .filter(({ destination }) => destination !== report.destination)
-    .sort((a, b) => Math.sign(b.maxAgeMs) - Math.sign(a.maxAgeMs) || b.timeMs - a.timeMs);
+    .sort((a, b) => Math.sign(b.maxAgeMs ?? 0) - Math.sign(a.maxAgeMs ?? 0) || b.timeMs - a.timeMs);
   for (const record of others.slice(MAX_DESTINATIONS - 1)) {
     await removeIfThere(disk, `${snapDir}/${fileNameOf(record)}`);
   }
@@ -89,11 +91,8 @@ export async function readBackupRecords(snapDir: string, disk: Disk): Promise<Ba
   const records: BackupRecord[] = [];
   for (const { name, kind } of (await disk.listDirectory(snapDir)) ?? []) {
     if (kind !== 'file' || !name.startsWith(PREFIX)) continue;
-    const bytes = await readSmallFile(disk, `${snapDir}/${name}`, MAX_FILE_BYTES).catch(() => null);
-    const stored = parseShaped(bytes?.toString() ?? '', STORED);
-    if (stored?.version !== VERSION || name !== fileNameOf(stored)) continue;
-    const { destination, timeMs, maxAgeMs } = stored;
-    records.push({ destination, timeMs, maxAgeMs });
+    const record = await readRecord(`${snapDir}/${name}`, disk);
+    if (record !== null && name === fileNameOf(record)) records.push(record);
   }
   return records;
 }
@@ -102,15 +101,29 @@ export async function readBackupRecords(snapDir: string, disk: Disk): Promise<Ba
 export function backupMetricsText(report: BackupReport, nowMs: number): string {
   const record = toRecord(report, nowMs);
   const label = record.destination.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
-  return BACKUP_GAUGES.flatMap(({ name, help, secondsOf }) => [
-    `# HELP ${name} ${help}\n`,
-    `# TYPE ${name} gauge\n`,
-    `${name}{destination="${label}"} ${secondsOf(record)}\n`,
-  ]).join('');
+  return BACKUP_GAUGES.filter(({ secondsOf }) => secondsOf(record) !== null)
+    .flatMap(({ name, help, secondsOf }) => [
+      `# HELP ${name} ${help}\n`,
+      `# TYPE ${name} gauge\n`,
+      `${name}{destination="${label}"} ${secondsOf(record)}\n`,
+    ])
+    .join('');
+}
+
+async function readRecord(path: string, disk: Disk): Promise<BackupRecord | null> {
+  const bytes = await readSmallFile(disk, path, MAX_FILE_BYTES).catch(() => null);
+  const stored = parseShaped(bytes?.toString() ?? '', STORED);
+  if (stored?.version !== VERSION) return null;
+  const { destination, timeMs, maxAgeMs } = stored;
+  return { destination, timeMs, maxAgeMs };
 }
 
 function toRecord({ destination, ageMs, maxAgeMs }: BackupReport, nowMs: number): BackupRecord {
-  return { destination, timeMs: Math.floor(nowMs - ageMs), maxAgeMs: Math.ceil(maxAgeMs) };
+  return {
+    destination,
+    timeMs: Math.floor(nowMs - ageMs),
+    maxAgeMs: maxAgeMs && Math.ceil(maxAgeMs),
+  };
 }
 
 function fileNameOf({ destination }: { readonly destination: string }): string {

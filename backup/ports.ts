@@ -66,8 +66,8 @@ export type BackupReport = {
   readonly destination: string;
   /** The backup has all that was committed this long ago. No two clocks are compared. */
   readonly ageMs: number;
-  /** Age from which the backup counts as stale. */
-  readonly maxAgeMs: number;
+  /** Age from which the backup counts as stale; 0 for never, null to keep the last limit. */
+  readonly maxAgeMs: number | null;
 };
 
 /** A small object, and a token that changes with its content. */

@@ -107,8 +107,8 @@ class NetworkFiles implements ServerFiles {
   }
 
   async report({ destination, ageMs, maxAgeMs }: BackupReport): Promise<void> {
-    const ages = { ageMs: `${Math.ceil(ageMs)}`, maxAgeMs: `${Math.ceil(maxAgeMs)}` };
-    await this.#ask('report', { destination, ...ages });
+    const limit = maxAgeMs === null ? {} : { maxAgeMs: `${Math.ceil(maxAgeMs)}` };
+    await this.#ask('report', { destination, ageMs: `${Math.ceil(ageMs)}`, ...limit });
   }
 
   async close(): Promise<void> {}

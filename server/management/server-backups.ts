@@ -229,7 +229,8 @@ export class ServerBackups implements BackupBackend {
       throw new InvalidRequestError('destination must be the folder or URL of a backup');
     }
     const ageMs = numberOf(query, 'ageMs');
-    const report = { destination, ageMs, maxAgeMs: numberOf(query, 'maxAgeMs') };
+    const maxAgeMs = 'maxAgeMs' in query ? numberOf(query, 'maxAgeMs') : null;
+    const report = { destination, ageMs, maxAgeMs };
     const nowMs = clock.wallMs();
     const { snapDir } = this.#directories;
     const record = (): Promise<void> => recordBackup(snapDir, report, { disk, nowMs });

@@ -30,15 +30,13 @@ export class BackupFamilies {
   async read(): Promise<readonly MetricFamily[]> {
     this.#loading ??= settledInTime(this.#load(), DISK_WAIT_MS, this.#ports.clock);
     await this.#loading;
-    const records = this.#records;
-    if (records.length === 0) return [];
-    return BACKUP_GAUGES.map(({ name, help, secondsOf }) =>
-      labelledGauge(
-        name,
-        help,
-        records.map((it) => [{ destination: it.destination }, secondsOf(it)]),
-      ),
-    );
+    return BACKUP_GAUGES.flatMap(({ name, help, secondsOf }) => {
+      const values = this.#records.flatMap((record) => {
+        const seconds = secondsOf(record);
+        return seconds === null ? [] : [[{ destination: record.destination }, seconds] as const];
+      });
+      return values.length === 0 ? [] : labelledGauge(name, help, values);
+    });
   }
 
   async #load(): Promise<void> {

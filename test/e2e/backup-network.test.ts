@@ -75,6 +75,7 @@ test('a backup needs admin rights, is audited once, and causes no transaction', 
   await okapiOutput([...backup, '--token-file', at('token')]);
   await okapiOutput([...backup, '--auth', 'digest:super:secret']);
   assert.equal(await zxid(), before);
+  assert.equal(await secondsOf(server.port, 'max_age'), Number.NaN);
   await until(() => server.log().includes('user=super'));
   assert.deepEqual(
     server
@@ -95,9 +96,12 @@ test('the metrics show a backup of either source, also after a restart, until it
   const address = ['--server', `127.0.0.1:${first.port}`];
   await okapiOutput(['create', '/a', ...address]);
   let time = 0;
-  for (const source of [[at('data')], [...address, '--token-file', at('token')]]) {
+  for (const source of [
+    [at('data'), '--max-age', '600'],
+    [...address, '--token-file', at('token')],
+  ]) {
     const startMs = Date.now();
-    await okapiOutput(['backup', ...source, at('backup'), '--max-age', '600']);
+    await okapiOutput(['backup', ...source, at('backup')]);
     time = await secondsOf(first.port, TIME);
     assert(startMs <= time * 1000 && time * 1000 <= Date.now(), `${source}: ${time}`);
   }

@@ -278,6 +278,8 @@ const BACKUPS: Readonly<Record<string, readonly ['fires' | 'is silent', ...Backu
   'the only member that knew is gone': ['fires', LOST],
   'only another destination is current': ['fires', ENDED, [CURRENT[0], CURRENT[1], '/other']],
   'an earlier report has permitted more': ['fires', ENDED, ['0+0x60', '86400+0x60']],
+  'a backup by hand has followed the job': ['fires', ENDED, ['_x11 610+0x49', '_x60']],
+  'there was only a backup by hand': ['is silent', ['0+0x60', '_x60']],
   'the destination is retired': ['is silent', LOST, ['_x11 660+0x49', '_x11 0+0x49']],
 };
 

@@ -39,7 +39,7 @@ export async function planFrom(
   const store = await openStore(args.optionalOperand(1) ?? args.operand(0), ports);
   if (source !== null) checkIsOutside(source, store.name);
   const maxAge = args.count('max-age');
-  const staleMs = everyMs === null ? 0 : Math.max(STALE.intervals * everyMs, STALE.minMs);
+  const staleMs = everyMs === null ? null : Math.max(STALE.intervals * everyMs, STALE.minMs);
   return {
     source,
     servers:

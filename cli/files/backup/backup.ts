@@ -86,7 +86,7 @@ export const backup: Command = {
         value: 'seconds',
         isCount: true,
         describe:
-          'age from which the metrics show the backup as stale, or 0 for never; default 0, or with --every three intervals and at least 60',
+          'age from which the metrics show the backup as stale, or 0 for never; default: unchanged, or with --every three intervals and at least 60',
       },
       {
         name: 'metrics-file',

@@ -207,11 +207,15 @@ groups:
 
       - alert: OkapiBackupStale
         # A job reports to one member. The newest report counts, also if that member is down or has
-        # lost its disk since. 120 s allow for the scrape interval.
+        # lost its disk since. The limit is that of the newest report that has one. 120 s allow for
+        # the scrape interval.
         expr: >-
-          max by (job, destination) (time() - 120 - topk by (job, destination)
-          (1, last_over_time(okapi_backup_last_success_timestamp_seconds{job="okapi"}[30d]))
-          > (last_over_time(okapi_backup_max_age_seconds{job="okapi"}[30d]) > 0))
+          time() - 120 - max by (job, destination)
+          (last_over_time(okapi_backup_last_success_timestamp_seconds{job="okapi"}[30d]))
+          > max by (job, destination) (last_over_time(okapi_backup_max_age_seconds{job="okapi"}[30d])
+          > 0 and topk by (job, destination)
+          (1, last_over_time(okapi_backup_last_success_timestamp_seconds{job="okapi"}[30d])
+          and last_over_time(okapi_backup_max_age_seconds{job="okapi"}[30d])))
         for: 1m
         labels: { severity: critical }
         annotations:

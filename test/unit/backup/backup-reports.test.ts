@@ -6,6 +6,7 @@ import {
   readBackupRecords,
   recordBackup,
 } from '../../../backup/backup-reports.ts';
+import type { BackupReport } from '../../../backup/ports.ts';
 import { BackupFamilies } from '../../../server/metrics/backup-families.ts';
 import { renderFamilies } from '../../../server/metrics/render-families.ts';
 import { SimClock } from '../../sim/clock.ts';
@@ -15,7 +16,7 @@ import { mutateBytes } from '../../support/mutate-bytes.ts';
 import { Random } from '../../support/random.ts';
 
 const DIR = '/data';
-const REPORT = { destination: 'abc', ageMs: 499.5, maxAgeMs: 60_000 };
+const REPORT: BackupReport = { destination: 'abc', ageMs: 499.5, maxAgeMs: 60_000 };
 const FILE = `${DIR}/lastBackup.ba7816bf8f01cfea`;
 const STORED = '{"version":1,"destination":"abc","timeMs":1500,"maxAgeMs":60000}\n';
 
@@ -23,10 +24,10 @@ const newDisk = (): SimDisk => new SimDisk({ random: new Random(1) }, [DIR]);
 const record = (disk: SimDisk, report = REPORT, nowMs = 2000): Promise<void> =>
   disk.run(recordBackup(DIR, report, { disk, nowMs }));
 
-test('a report replaces the last one of its destination, and survives a power failure', async () => {
+test('a report keeps the last limit if it has none, and survives a power failure', async () => {
   const disk = newDisk();
   await record(disk, REPORT, 1000);
-  await record(disk);
+  await record(disk, { ...REPORT, maxAgeMs: null });
   assert.equal(String(disk.contentOf(FILE)), STORED);
   assert.deepEqual(await readBackupRecords(DIR, disk.crash()), [
     { destination: 'abc', timeMs: 1500, maxAgeMs: 60_000 },
@@ -51,7 +52,7 @@ test('a later version, a copy and a damaged file are skipped', async () => {
   for (let seed = 1; seed <= 500; seed++) {
     disk.putFile(FILE, mutateBytes(Buffer.from(STORED), new Random(seed)));
     for (const { destination, timeMs, maxAgeMs } of await readBackupRecords(DIR, disk)) {
-      assert(destination === 'abc' && Number.isInteger(timeMs + maxAgeMs), `seed ${seed}`);
+      assert(destination === 'abc' && Number.isInteger(timeMs + (maxAgeMs ?? 0)), `seed ${seed}`);
     }
   }
 });

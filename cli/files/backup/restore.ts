@@ -35,7 +35,7 @@ export const restore: Command = {
     operands: [
       {
         name: 'backup',
-        describe: `the backup folder; a folder version-2/replaced-<time>; or ${DATA_SOURCE_WORD}`,
+        describe: `the backup folder or s3://bucket/prefix; a folder version-2/replaced-<time>; or ${DATA_SOURCE_WORD}`,
       },
       {
         name: 'directory',

@@ -53,6 +53,7 @@ export class Database {
    * is the zxid of a transaction.
    */
   #epochStart: { readonly zxid: Int64; readonly lastTxnZxid: Int64 } | null = null;
+  #lastHeader: EncodedTxn['header'] | null = null;
   readonly #digestLog: ZxidDigest[] = [];
   readonly #sessionChanges: SessionChanges = new SessionChanges(this.sessions);
 
@@ -91,6 +92,12 @@ export class Database {
     return isStart ? start.lastTxnZxid : lastProcessedZxid;
   }
 
+  /** Time of the transaction of `lastTxnZxid`; null if this object has not applied it. */
+  get lastTxnTime(): Int64 | null {
+    const header = this.#lastHeader;
+    return header !== null && equalInt64(header.zxid, this.lastTxnZxid) ? header.time : null;
+  }
+
   /**
    * Records that the server is leading or following in the epoch that begins with `zxid`. From now
    * on, clients receive no earlier zxid.
@@ -124,7 +131,10 @@ export class Database {
       this.sessions.delete(key);
     }
     const result = this.tree.apply(txn);
-    if (compareInt64(zxid, this.lastProcessedZxid) > 0) this.lastProcessedZxid = zxid;
+    if (compareInt64(zxid, this.lastProcessedZxid) > 0) {
+      this.lastProcessedZxid = zxid;
+      this.#lastHeader = txn.header;
+    }
     if (this.isConsistent && zxid.lo % DIGEST_LOG_INTERVAL === 0) this.#logDigest(zxid);
     return result;
   }

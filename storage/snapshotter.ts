@@ -7,6 +7,7 @@ import { drawLimit } from './draw-limit.ts';
 import type { DataDirectories } from './files/data-directories.ts';
 import type { Disk, LogClock } from './ports.ts';
 import { lastSnapshotOf, surveyFiles } from './retention/file-survey.ts';
+import { NeededFiles } from './retention/needed-files.ts';
 import {
   expectedSnapshotBytes,
   removeUnfinishedSnapshots,
@@ -64,7 +65,7 @@ export interface SnapshotterEvents {
    * the last snapshot.
    */
   hasCheckpoints(): boolean;
-  /** Called at each cut: later transactions belong in a new log file. */
+  /** Called when later transactions belong in a new log file. */
   onCut(): void;
   /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
   logged(zxid: Int64): Promise<void>;
@@ -88,11 +89,23 @@ const MIN_LOG_BYTES = 64 << 20;
  */
 const REST = { fromBytes: 8 << 20, factor: 9, maxMs: 20_000 } as const;
 /**
+ * Rate to which snapshots for new logs are limited: one in 4 s for a tree of 1 MiB, one in about
+ * ten minutes for a million znodes.
+ */
+const NEW_LOG_BYTES_PER_MS = 256;
+/** Interval between checks that no other program has removed a needed file. */
+const WATCH_MS = 2000;
+/**
  * Delay after a failure. It doubles after each further failure, because each attempt may write much
  * data for nothing.
  */
 const FIRST_RETRY_MS = 30_000;
 const MAX_RETRY_MS = 16 * 60_000;
+const CANNOT_REPAIR =
+  'cannot write a snapshot in place of the removed files; keep the checkpoint, which may be the only copy of the data';
+
+/** Where the transactions after a cut are written. */
+type NextLog = 'new log' | 'same log';
 
 /** The last snapshot file: not determined yet, none, or its size. */
 type LastSnapshot = 'unknown' | 'none' | { readonly bytes: number };
@@ -101,23 +114,34 @@ type LastSnapshot = 'unknown' | 'none' | { readonly bytes: number };
  * Decides when to write a snapshot file, and writes it in the background (see SnapshotFileWriter).
  * It writes one if there is none from which the logs continue, and later whenever the logs since
  * the last one are larger than it. So there is always a snapshot from which Apache's server can
- * start, and snapshots never cause more writes than the logs do. Without checkpoints, it also
- * writes one when a start would have to replay `snapCount` transactions.
+ * start. Without checkpoints, it also writes one when a start would have to replay `snapCount`
+ * transactions.
+ *
+ * Cleanup jobs assume that each log has a snapshot, as with Apache's server. So a new log gets one,
+ * as far as that is cheap, and a needed file that disappears is replaced by one at once.
  *
  * A failure loses nothing: the earlier files, the checkpoint and the logs remain.
  */
 export class Snapshotter {
+  readonly files: NeededFiles = new NeededFiles();
   readonly #options: SnapshotterOptions;
   readonly #ports: SnapshotterPorts;
   #last: LastSnapshot = 'unknown';
   /** Number of bytes logged since the cut of the last snapshot. */
   #logBytes = 0;
-  /** Number of transactions logged since then, and their limit if there are no checkpoints. */
+  /** Number of transactions since the last snapshot, and their limit without checkpoints. */
   #txnCount: number;
   #txnLimit: number;
   #retryMs: number = FIRST_RETRY_MS;
   #retry: { cancel(): void } | null = null;
   #rest: { cancel(): void } | null = null;
+  #watch: { cancel(): void } | null = null;
+  /** Time of the last snapshot, or of the start. */
+  #lastMs: number;
+  /** zxid of the last snapshot if that has ended a log, so that the next log needs no other. */
+  #rolledAt: Int64 | null = null;
+  /** Whether a needed file is gone. */
+  #hasLoss = false;
   #isNeeded: boolean;
   #isStopping = false;
   #work: Promise<void> | null = null;
@@ -128,6 +152,7 @@ export class Snapshotter {
     this.#options = options;
     this.#isNeeded = options.isNeeded ?? false;
     this.#ports = ports;
+    this.#lastMs = ports.clock.monotonicMs();
     this.#txnCount = options.replayedTxnCount ?? 0;
     this.#txnLimit = drawLimit(options.snapCount, ports.random);
   }
@@ -138,6 +163,7 @@ export class Snapshotter {
    */
   start(): void {
     this.#begin(() => this.#look());
+    if (this.#watch === null) this.#watchLater();
   }
 
   /** Resolves when there is a snapshot from which the logs continue, or after a stop. */
@@ -161,8 +187,10 @@ export class Snapshotter {
 
   /** Starts a snapshot if one is due and nothing prevents it. */
   snapshotIfDue(): void {
-    if (!this.#isDue || this.#work !== null || this.#retry !== null || this.#isStopping) return;
-    if (!this.#ports.events.mustWait()) this.#beginToWrite();
+    if (this.#work !== null || this.#retry !== null || this.#isStopping) return;
+    const isDue = this.#isDue;
+    if (!(isDue || this.#isDueForNewLog) || this.#ports.events.mustWait()) return;
+    this.#beginToWrite(isDue ? 'new log' : 'same log');
   }
 
   /**
@@ -206,10 +234,62 @@ export class Snapshotter {
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#retry?.cancel();
+    this.#watch?.cancel();
     this.#writer?.cancel();
     await this.#work;
     this.#rest?.cancel();
     for (const resolve of this.#whenWorked.splice(0)) resolve();
+  }
+
+  /** Writes a last snapshot after `stop`, if a needed file is gone. Never rejects. */
+  async repair(): Promise<void> {
+    await this.#findLoss();
+    if (!this.#hasLoss) return;
+    await this.#write('same log').catch((error: unknown) =>
+      this.#ports.log.error({ error: String(error) }, CANNOT_REPAIR),
+    );
+    this.#rest?.cancel();
+  }
+
+  #watchLater(): void {
+    this.#watch = this.#ports.clock.setTimer(WATCH_MS, async () => {
+      if (this.#work === null) await this.#findLoss();
+      if (this.#isStopping) return;
+      this.#watchLater();
+      this.snapshotIfDue();
+    });
+  }
+
+  async #findLoss(): Promise<void> {
+    if (this.#hasLoss) return;
+    const { database, disk, events, log } = this.#ports;
+    const files = await this.files
+      .findMissing(
+        this.#options.directories,
+        this.#rolledAt === null ? null : database.lastTxnZxid,
+        disk,
+      )
+      // The log and the purge report a directory that cannot be used.
+      .catch(() => []);
+    if (files.length === 0) return;
+    this.#hasLoss = true;
+    // The open log may be among them.
+    events.onCut();
+    log.warn(
+      { files },
+      'another program has removed files that the data needs, so the server writes a snapshot; replace cleanup jobs with autopurge, and stop the server before a restore',
+    );
+  }
+
+  get #isDueForNewLog(): boolean {
+    const { logs } = this.files;
+    if (logs.length < 2 || typeof this.#last === 'string') return false;
+    const { database, clock } = this.#ports;
+    if (this.#rolledAt !== null && compareInt64(logs.at(-2)!.zxid, this.#rolledAt) <= 0)
+      return false;
+    if (compareInt64(database.lastTxnZxid, logs.at(-1)!.zxid) < 0) return false;
+    const allowedBytes = (clock.monotonicMs() - this.#lastMs) * NEW_LOG_BYTES_PER_MS;
+    return expectedSnapshotBytes(database) <= allowedBytes;
   }
 
   get #isDue(): boolean {
@@ -217,14 +297,15 @@ export class Snapshotter {
     // A server without data that must not assume that it never had any has nothing to write.
     if (compareInt64(lastProcessedZxid, INT64_ZERO) < 0) return false;
     if (this.#last === 'unknown' || this.#last === 'none') return this.#last === 'none';
+    if (this.#hasLoss) return true;
     if (this.#txnCount > this.#txnLimit && !this.#ports.events.hasCheckpoints()) return true;
     const { minLogBytes = MIN_LOG_BYTES } = this.#options;
     return this.#rest === null && this.#logBytes > Math.max(this.#last.bytes, minLogBytes);
   }
 
-  #beginToWrite(): void {
+  #beginToWrite(next: NextLog = 'new log'): void {
     this.#begin(async () => {
-      await this.#write();
+      await this.#write(next);
     });
   }
 
@@ -244,17 +325,20 @@ export class Snapshotter {
     const { lastTxnZxid } = database;
     const removed = await removeUnfinishedSnapshots(directories.snapDir, disk);
     if (removed.length > 0) log.info({ files: removed }, 'removed unfinished snapshots');
-    const found = lastSnapshotOf(await surveyFiles(directories, disk), lastTxnZxid);
+    const survey = await surveyFiles(directories, disk);
+    const found = lastSnapshotOf(survey, lastTxnZxid);
+    if (found !== null) this.files.setSnapshot(found.snapshot);
+    this.files.addEarlierLogs(survey.logs);
     const last = this.#isNeeded ? null : found;
     this.#last = last === null ? 'none' : { bytes: last.snapshot.bytes };
     this.#logBytes = last?.logBytes ?? 0;
   }
 
-  async #write(): Promise<SnapshotFile> {
+  async #write(next: NextLog = 'new log'): Promise<SnapshotFile> {
     const { directories, ...options } = this.#options;
     const { database, clock, events, log } = this.#ports;
     const startMs = clock.monotonicMs();
-    events.onCut();
+    if (next === 'new log') events.onCut();
     const writer = new SnapshotFileWriter(
       database,
       { ...options, dir: directories.snapDir },
@@ -271,6 +355,10 @@ export class Snapshotter {
     const ms = clock.monotonicMs() - startMs;
     const { path, zxid, nodeCount, bytes } = file;
     this.#last = { bytes };
+    this.#lastMs = clock.monotonicMs();
+    this.#rolledAt = next === 'new log' ? zxid : null;
+    this.files.setSnapshot(file);
+    this.#hasLoss = false;
     this.#isNeeded = false;
     this.#logBytes -= loggedBefore;
     this.#txnCount -= txnsBefore;
@@ -300,7 +388,9 @@ export class Snapshotter {
     const retryMs = this.#retryMs;
     log.error(
       { error: problem.message, retryMs },
-      'cannot write a snapshot; no data is lost, because the previous one and the logs are complete; the server retries',
+      this.#hasLoss
+        ? CANNOT_REPAIR
+        : 'cannot write a snapshot; no data is lost, because the previous one and the logs are complete; the server retries',
     );
     this.#retryMs = Math.min(retryMs * 2, MAX_RETRY_MS);
     this.#retry?.cancel();

@@ -10,6 +10,7 @@ import type { Database } from './database.ts';
 import { unlockDirectory } from './disk/disk-promises.ts';
 import type { DataDirectories } from './files/data-directories.ts';
 import type { CheckpointStore, Disk, LogClock } from './ports.ts';
+import type { NeededFiles } from './retention/needed-files.ts';
 import { type Purged, Purger } from './retention/purge.ts';
 import { MINIMUM_RULE, type RetentionRule } from './retention/retention.ts';
 import type { SnapshotFile } from './snapshot/snapshot-file.ts';
@@ -46,7 +47,7 @@ export interface StorageKeeperEvents {
    * of it is written to disk.
    */
   isUncertain(): boolean;
-  /** Called when a checkpoint or a snapshot begins: later transactions belong in a new log file. */
+  /** Called when later transactions belong in a new log file. */
   onCut(): void;
   /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
   logged(zxid: Int64): Promise<void>;
@@ -89,6 +90,11 @@ export class StorageKeeper {
     this.checkpointer = this.#makeCheckpointer(checkpoint);
     this.#snapshotter = this.#makeSnapshotter(checkpoint.txnCount);
     this.#purger = new Purger(options.directories, ports, options);
+  }
+
+  /** The files that have the data. The owner of the log reports its changes to them. */
+  get neededFiles(): NeededFiles {
+    return this.#snapshotter.files;
   }
 
   /** Starts checkpoints, snapshots and purges. */
@@ -178,6 +184,7 @@ export class StorageKeeper {
     const purged = this.#purger.stop();
     await this.#snapshotter.stop();
     await this.checkpointer?.stop(database);
+    if (!database.isDiscarded) await this.#snapshotter.repair();
     await purged;
   }
 

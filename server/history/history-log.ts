@@ -45,7 +45,10 @@ export interface HistoryLogEvents {
    * Called when everything up to `zxid` is on disk; `added` counts the transactions and bytes since
    * the last call.
    */
-  onDurable(zxid: Zxid, added: { readonly txnCount: number; readonly byteCount: number }): void;
+  onDurable(
+    zxid: Zxid,
+    added: { readonly txnCount: number; readonly byteCount: number; readonly file: Zxid },
+  ): void;
   /** Called at the end of a turn that has added to a queue above `maxQueuedBytes`. */
   onBehind(): void;
   /** Called when the log cannot be written. */
@@ -235,13 +238,17 @@ export class HistoryLog {
   }
 
   #onDurable(zxid: Zxid): void {
-    const { lastSyncMs, lastBatchTxnCount, lastBatchByteCount } = this.#txnLog.stats;
+    const { lastSyncMs, lastBatchTxnCount, lastBatchByteCount, lastBatchFile } = this.#txnLog.stats;
     const { metrics, events } = this.#ports;
     this.#lastDurable = zxid;
     metrics.fsyncTime.add(lastSyncMs);
     metrics.okapi.fsyncSeconds.add(lastSyncMs / 1000);
     metrics.syncProcessorBatchSize.add(lastBatchTxnCount);
-    events.onDurable(zxid, { txnCount: lastBatchTxnCount, byteCount: lastBatchByteCount });
+    events.onDurable(zxid, {
+      txnCount: lastBatchTxnCount,
+      byteCount: lastBatchByteCount,
+      file: lastBatchFile,
+    });
     this.diskSpace.monitor.onLogged(lastBatchByteCount);
     this.#reportProgress();
   }

@@ -426,6 +426,7 @@ export class History {
       this.#begin(startOf(loaded));
     } else {
       const checkpoint = this.#storage.checkpointer?.zxid ?? null;
+      this.#storage.neededFiles.forgetAbove(zxid);
       await this.#files.truncateLog(zxid, lastZxid, checkpoint, progress);
       this.#log.resume(zxid);
     }
@@ -510,9 +511,10 @@ export class History {
       {
         ...this.#ports,
         events: {
-          onDurable: (zxid, { txnCount, byteCount }) => {
+          onDurable: (zxid, { txnCount, byteCount, file }) => {
             this.#ports.stats.syncTimes.add(zxid, this.#ports.clock.monotonicMs());
             this.#listener?.onDurable(zxid);
+            this.#storage.neededFiles.addLog(file);
             this.#storage.onLogged(txnCount, byteCount);
             // Each logged byte has passed through buffers, and may have replaced one of the tree.
             garbage.add(byteCount);

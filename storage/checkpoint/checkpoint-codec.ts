@@ -11,12 +11,13 @@ import { CRC_BYTES, isRecordIntact, sealRecord } from './record-checksum.ts';
  *
  *     record  = crc:int body           crc: CRC-32 of table:int, key:long and body
  *     meta    = version:int zxid:long lastNodeId:long nodeCount:long sessionCount:int flags:int digest:long
+ *               [time:long]            with HAS_TIME; earlier releases ignore it
  *     acl     = vector<ACL>            by the id that nodes refer to
  *     session = timeoutMs:int
  *     node    = contentCrc:int digest:int acl:int pathBytes:int path data:buffer StatPersisted
  *
- * contentCrc and digest are those of the tree's digest: 0 if the node does not count, or with
- * `flags` 0.
+ * contentCrc and digest are those of the tree's digest: 0 if the node does not count, or
+ * without HAS_DIGEST.
  */
 export const CHECKPOINT_VERSION = 1;
 
@@ -24,6 +25,8 @@ export const CHECKPOINT_VERSION = 1;
 const NODE_HEAD_BYTES = CRC_BYTES + 16;
 /** `flags`: the checkpoint contains digests. */
 const HAS_DIGEST = 1;
+/** `flags`: the meta record ends with the time of the last transaction. */
+const HAS_TIME = 2;
 /** Table and key of the meta record in its CRC; it has none of its own. */
 const META_TABLE = 0;
 
@@ -36,6 +39,8 @@ export type CheckpointMeta = {
   readonly sessionCount: number;
   /** Tree digest; null if digests were disabled. */
   readonly digest: Int64 | null;
+  /** Time of the last transaction, if known. It identifies the history where no digest does. */
+  readonly time?: Int64;
 };
 
 /** A record that differs from what was written. */
@@ -49,15 +54,17 @@ export class UnknownVersionError extends Error {
 }
 
 export function encodeMeta(meta: CheckpointMeta): Buffer {
-  const record = Buffer.alloc(CRC_BYTES + 44);
+  const { time } = meta;
+  const record = Buffer.alloc(CRC_BYTES + (time === undefined ? 44 : 52));
   const writer = new JuteWriter().reset(record, CRC_BYTES);
   writer.writeInt(CHECKPOINT_VERSION);
   writer.writeLong(meta.zxid);
   writer.writeLongParts(Math.floor(meta.lastNodeId / 0x1_0000_0000), meta.lastNodeId | 0);
   writer.writeLongParts(Math.floor(meta.nodeCount / 0x1_0000_0000), meta.nodeCount | 0);
   writer.writeInt(meta.sessionCount);
-  writer.writeInt(meta.digest === null ? 0 : HAS_DIGEST);
+  writer.writeInt((meta.digest === null ? 0 : HAS_DIGEST) | (time === undefined ? 0 : HAS_TIME));
   writer.writeLong(meta.digest ?? { hi: 0, lo: 0 });
+  if (time !== undefined) writer.writeLong(time);
   sealRecord(META_TABLE, 0, 0, record, record.length);
   return record;
 }
@@ -74,9 +81,11 @@ export function decodeMeta(record: Buffer): CheckpointMeta {
   const lastNodeId = readNumber(reader);
   const nodeCount = readNumber(reader);
   const sessionCount = reader.readInt();
-  const hasDigest = (reader.readInt() & HAS_DIGEST) !== 0;
+  const flags = reader.readInt();
+  const hasDigest = (flags & HAS_DIGEST) !== 0;
   const digest = reader.readLong();
-  return { zxid, lastNodeId, nodeCount, sessionCount, digest: hasDigest ? digest : null };
+  const meta = { zxid, lastNodeId, nodeCount, sessionCount, digest: hasDigest ? digest : null };
+  return (flags & HAS_TIME) === 0 ? meta : { ...meta, time: reader.readLong() };
 }
 
 function readNumber(reader: JuteReader): number {

@@ -160,7 +160,7 @@ export function damagedCheckpoint(path: string, problem: string, cause?: unknown
     offset: null,
     problem: `the checkpoint is damaged: ${problem}`,
     remedy:
-      'restore a backup; or, if the logs begin with the first txn, move the directory away to start from the logs',
+      'restore a backup; or, if the snapshots and logs are the data that you want, move the checkpoint away',
     cause,
   });
 }

@@ -54,7 +54,9 @@ export class CheckpointWriter implements DatabaseSink {
     const { zxid, digest, sessionCount } = this.cut.facts;
     const { lastNodeId, nodeCount } = this.cut;
     const kept = options.digestEnabled ? digest : null;
-    this.#meta = encodeMeta({ zxid, lastNodeId, nodeCount, sessionCount, digest: kept });
+    const meta = { zxid, lastNodeId, nodeCount, sessionCount, digest: kept };
+    const time = database.lastTxnTime;
+    this.#meta = encodeMeta(time === null ? meta : { ...meta, time });
   }
 
   /** Bytes that are queued for the disk. */

@@ -43,7 +43,7 @@ export interface CheckpointerEvents {
    * reports the end of it.
    */
   mustWait(): boolean;
-  /** Called at each cut: later transactions belong into a new log file. */
+  /** Called when later transactions belong in a new log file. */
   onCut(): void;
   /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
   logged(zxid: Int64): Promise<void>;
@@ -119,7 +119,7 @@ export class Checkpointer {
   #stored: StoredCheckpoint;
   /** Time of the last checkpoint; null if there is none. */
   #zxid: Int64 | null;
-  /** Transactions and bytes logged since the last cut, and their limits. */
+  /** Transactions and bytes logged since the last cut that ended a log, and their limits. */
   #txnCount: number;
   #byteCount = 0;
   #txnLimit = 0;
@@ -175,9 +175,9 @@ export class Checkpointer {
   cutIfDue(): void {
     if (this.#run !== null || this.#timer === null || this.#isRetryPending) return;
     if (!this.#mayCut) return;
-    const isDue =
-      this.#isOld || this.#txnCount > this.#txnLimit || this.#byteCount > this.#byteLimit;
-    if (isDue && !this.#ports.events.mustWait()) void this.#cut();
+    const isFull = this.#txnCount > this.#txnLimit || this.#byteCount > this.#byteLimit;
+    const isDue = isFull || this.#isOld;
+    if (isDue && !this.#ports.events.mustWait()) void this.#cut(isFull ? 'new log' : 'same log');
   }
 
   /** Whether a checkpoint is in progress. */
@@ -260,13 +260,16 @@ export class Checkpointer {
 
   #ended: Promise<void> = Promise.resolve();
 
-  #cut(): Promise<void> {
+  /** A quiet server keeps its log, as Apache's does: cleanup jobs count these files. */
+  #cut(log: 'new log' | 'same log' = 'new log'): Promise<void> {
     const { database, store, clock, events } = this.#ports;
-    this.#txnCount = 0;
-    this.#byteCount = 0;
     this.#isOld = false;
-    this.#drawLimits();
-    events.onCut();
+    if (log === 'new log') {
+      this.#txnCount = 0;
+      this.#byteCount = 0;
+      this.#drawLimits();
+      events.onCut();
+    }
     const startMs = clock.monotonicMs();
     const { digestEnabled, sliceNodes } = this.#options;
     const options = { digestEnabled, records: this.#records };

@@ -6,7 +6,7 @@ import { syncDirectoryOf } from '../disk/disk-promises.ts';
 import type { ZxidFile } from '../files/data-directories.ts';
 import type { Disk, Progress } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { TXN_ZXID_OFFSET } from './txn-log-format.ts';
+import { LOG_HEADER_BYTES, TXN_ZXID_OFFSET } from './txn-log-format.ts';
 import { type LogFileEnd, TxnLogReader } from './txn-log-reader.ts';
 
 export type LogReplayOptions = {
@@ -38,9 +38,17 @@ export type LogReplayOptions = {
   readonly mayEpochFollow?: (last: Int64, next: Int64) => boolean;
   /** Last zxid to read. If null or absent, everything is read. */
   readonly upTo?: Int64 | null;
+  /**
+   * Called before a file is applied that begins a new epoch. The zxids do not show whether files
+   * before it are missing.
+   */
+  readonly onSeam?: (seam: Seam) => void;
   /** Called with the transaction of `afterZxid`, if the log contains it. */
   readonly onLastPassed?: (txn: Buffer) => void;
 };
+
+/** The beginning of a file, `next`, which does not directly continue `last`. */
+export type Seam = { readonly file: string; readonly last: Int64; readonly next: Int64 };
 
 /**
  * Applies the transaction of a log entry. `txn` is a view that is valid until the function returns.
@@ -249,6 +257,9 @@ export class LogReplay {
       return;
     }
     this.#checkNothingMissing(zxid, reader);
+    if (reader.offset === LOG_HEADER_BYTES && !isSuccessor(this.lastZxid, zxid)) {
+      this.#options.onSeam?.({ file: reader.path, last: this.lastZxid, next: zxid });
+    }
     this.#applyEntry(zxid, reader);
     this.lastZxid = zxid;
     this.txnCount++;

@@ -93,6 +93,8 @@ export class TxnLogStats {
   byteCount: number = 0;
   lastBatchTxnCount: number = 0;
   lastBatchByteCount: number = 0;
+  /** zxid in the name of the file that has the last batch. */
+  lastBatchFile: Int64 = INT64_MINUS_ONE;
   maxBatchTxnCount: number = 0;
   /**
    * Time from the start of a write until the batch was durable, in ms. Write and sync are one
@@ -154,6 +156,7 @@ export class TxnLog {
   #lastZxid: Int64 = INT64_MINUS_ONE;
   #rollRequested = false;
   #file: TxnLogFile | null = null;
+  #fileZxid: Int64 = INT64_MINUS_ONE;
 
   #writeStartMs = 0;
   #lastFlushMs: number;
@@ -348,6 +351,7 @@ export class TxnLog {
 
   #startFile(batch: TxnLogBatch): void {
     this.#file = new TxnLogFile(this.#options, { disk: this.#disk, hold: this.#hold });
+    this.#fileZxid = batch.firstZxid;
     this.stats.fileCount++;
     this.#file.write(batch, this.#onWritten);
     this.#events.onRoll(logFileName(batch.firstZxid));
@@ -384,6 +388,7 @@ export class TxnLog {
     stats.byteCount += batch.entryBytes;
     stats.lastBatchTxnCount = batch.count;
     stats.lastBatchByteCount = batch.entryBytes;
+    stats.lastBatchFile = this.#fileZxid;
     stats.maxBatchTxnCount = Math.max(stats.maxBatchTxnCount, batch.count);
     stats.lastSyncMs = syncMs;
     stats.syncMsSum += syncMs;

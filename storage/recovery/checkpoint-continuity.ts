@@ -1,11 +1,21 @@
-import { JuteError, JuteReader } from 'jute-ts';
-import { compareInt64, equalInt64, incrementInt64 } from '../../protocol/int64.ts';
-import { mayFollow, zxidToString } from '../../protocol/zxid.ts';
+import { type Int64, JuteError, JuteReader } from 'jute-ts';
+import { viewOf } from '../../lib/view-of.ts';
+import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
+import { isSuccessor, mayFollow, zxidToString } from '../../protocol/zxid.ts';
 import type { CheckpointMeta } from '../checkpoint/checkpoint-codec.ts';
+import type { DataDirectories } from '../files/data-directories.ts';
 import type { LogReplay } from '../log/log-replay.ts';
+import { TXN_TIME_OFFSET } from '../log/txn-log-format.ts';
 import type { CheckpointStore } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
+import { longAt } from '../txn/long-view.ts';
 import { DIGEST_VERSION, decodeTxn, UnsupportedTxnError } from '../txn/txn-codec.ts';
+
+/**
+ * A file beside the checkpoint with which the operator confirms, for one start, that the logs are
+ * lost. The files alone do not distinguish that from a restore of older ones.
+ */
+export const USE_CHECKPOINT_FILE = 'use-checkpoint';
 
 /**
  * Checks that the log continues from the checkpoint: it contains the checkpoint's last transaction,
@@ -16,7 +26,7 @@ import { DIGEST_VERSION, decodeTxn, UnsupportedTxnError } from '../txn/txn-codec
  * If there is a snapshot of the same zxid, no log before it is needed, because a learner receives
  * its history as a snapshot. The next transaction may then be of a later epoch.
  *
- * @param isTrusted whether the operator confirms that nothing is missing (`snapshot.trust.empty`).
+ * @param isTrusted whether there is a USE_CHECKPOINT_FILE.
  * @param hasSnapshot whether there is a snapshot of the checkpoint's zxid.
  * @throws RecoveryError CHECKPOINT_MISMATCH
  */
@@ -28,48 +38,58 @@ export function checkContinuity(
     isTrusted,
     hasSnapshot,
     logDir,
-  }: { readonly isTrusted: boolean; readonly hasSnapshot: boolean; readonly logDir: string },
+    snapDir,
+  }: { readonly isTrusted: boolean; readonly hasSnapshot: boolean } & DataDirectories,
 ): void {
   const { firstReadZxid, lastReadZxid } = replay;
-  const next = incrementInt64(zxid);
-  if (replay.hasPassedLast || (firstReadZxid !== null && equalInt64(firstReadZxid, next))) return;
+  if (replay.hasPassedLast || (firstReadZxid !== null && isSuccessor(zxid, firstReadZxid))) return;
   if (hasSnapshot && firstReadZxid !== null && mayFollow(zxid, firstReadZxid)) return;
   const ends = compareInt64(lastReadZxid, zxid) < 0;
   if (ends && (isTrusted || hasSnapshot)) return;
-  const facts = { code: 'CHECKPOINT_MISMATCH', file: store.path, offset: null } as const;
   if (!ends) {
-    throw new RecoveryError({
-      ...facts,
-      problem: `the checkpoint ends at zxid ${zxidToString(zxid)}, which the logs in ${logDir} do not contain, although they continue to ${zxidToString(lastReadZxid)}: they have another history`,
-      remedy:
-        'restore the logs that belong to it; or, if the logs are correct, move the checkpoint away to start from a snapshot or from the first log',
-    });
+    throw checkpointMismatch(
+      store,
+      `the checkpoint ends at zxid ${zxidToString(zxid)}, which the logs in ${logDir} do not contain, although they continue to ${zxidToString(lastReadZxid)}: they have another history`,
+    );
   }
   const end = firstReadZxid === null ? 'are empty' : `end at zxid ${zxidToString(lastReadZxid)}`;
-  throw new RecoveryError({
-    ...facts,
-    problem: `the checkpoint ends at zxid ${zxidToString(zxid)}, but the logs in ${logDir} ${end}: files are missing`,
-    remedy:
-      'restore the newest log files; or, if they are lost, and all writes after the checkpoint with them, start once with snapshot.trust.empty=true',
-  });
+  throw checkpointMismatch(
+    store,
+    `the checkpoint ends at zxid ${zxidToString(zxid)}, but the logs in ${logDir} ${end}: files are missing`,
+    `restore the newest log files; if they are lost, and all writes after the checkpoint with them, create the file ${snapDir}/${USE_CHECKPOINT_FILE}`,
+  );
 }
 
 /**
- * Compares the digest of a checkpoint with the one that the log contains for its last transaction.
+ * Compares a checkpoint with the entry that the log has for its last transaction.
  *
  * @throws RecoveryError CHECKPOINT_MISMATCH
  */
-export function compareDigests(store: CheckpointStore, meta: CheckpointMeta, txn: Buffer): void {
-  const logged = digestOf(txn);
-  if (meta.digest === null || logged === null || equalInt64(logged, meta.digest)) return;
-  const [ours, theirs] = [zxidToString(meta.digest), zxidToString(logged)];
-  throw new RecoveryError({
+export function compareLastTxn(store: CheckpointStore, meta: CheckpointMeta, txn: Buffer): void {
+  const compare = (what: string, own: Int64 | null, logged: Int64 | null): void => {
+    if (own === null || logged === null || equalInt64(own, logged)) return;
+    throw checkpointMismatch(
+      store,
+      `at zxid ${zxidToString(meta.zxid)} the ${what} of the checkpoint is ${zxidToString(own)}, but that of the log is ${zxidToString(logged)}`,
+    );
+  };
+  compare('digest', meta.digest, digestOf(txn));
+  compare('timestamp', meta.time ?? null, longAt(viewOf(txn), TXN_TIME_OFFSET));
+}
+
+/** Returns the error for a checkpoint that the snapshots and logs contradict. */
+export function checkpointMismatch(
+  { path }: CheckpointStore,
+  problem: string,
+  otherwise: string = 'restore the logs that belong to it',
+): RecoveryError {
+  const remedy = `if you have restored or removed snapshots and logs on purpose, remove the directory ${path}, which still has the previous data; otherwise ${otherwise}`;
+  return new RecoveryError({
     code: 'CHECKPOINT_MISMATCH',
-    file: store.path,
+    file: path,
     offset: null,
-    problem: `at zxid ${zxidToString(meta.zxid)} the digest of the checkpoint is ${ours}, but that of the log is ${theirs}`,
-    remedy:
-      'restore the logs that belong to it; or, if the logs are correct, move the checkpoint away to start from a snapshot or from the first log',
+    problem,
+    remedy,
   });
 }
 

@@ -33,6 +33,8 @@ export class DatabaseReplayer {
   #expectation: DigestExpectation;
   /** Number of digests that differed before the first match. */
   #unmatchedCount = 0;
+  /** See `requireNextDigest`. */
+  #refusal: (() => Error | null) | null = null;
   readonly #scanner: TxnScanner = new TxnScanner();
 
   constructor(database: Database, expectation: DigestExpectation, log: Log) {
@@ -45,7 +47,7 @@ export class DatabaseReplayer {
   /**
    * Applies a transaction of the log.
    *
-   * @throws TxnError
+   * @throws TxnError; the error of `requireNextDigest`
    */
   apply(bytes: Buffer): void {
     const txn = this.#scan(bytes);
@@ -54,8 +56,23 @@ export class DatabaseReplayer {
     if (!tree.digestEnabled) return;
     const { zxid } = txn.header;
     const logged = txn.digest;
+    if (this.#refusal !== null && logged !== null) {
+      const error = tree.hasDigest(logged) ? null : this.#refusal();
+      if (error !== null) throw error;
+      this.#refusal = null;
+    }
     if (this.#isWaiting(zxid, logged)) return;
     if (logged !== null && !equalInt64(logged, tree.digest)) this.#onMismatch(zxid, txn.type);
+  }
+
+  /**
+   * Makes `apply` throw the result of `refusal`, unless that is null, if the next digest in the log
+   * differs. Has no effect if the digest can differ for another reason.
+   */
+  requireNextDigest(refusal: () => Error | null): void {
+    const { isConsistent, hasZnodes } = this.#database;
+    // The snapshot of an empty tree has no digest, but no parts of later transactions either.
+    if ((isConsistent || !hasZnodes) && this.mismatchCount === 0) this.#refusal = refusal;
   }
 
   /** Records that the digest of the state that the replay begins with is wrong. */

@@ -4,15 +4,22 @@ import { zxidToString } from '../../protocol/zxid.ts';
 import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts';
 import type { Database } from '../database.ts';
 import { type DataDirectories, type DataFiles, findDataFiles } from '../files/data-directories.ts';
+import { namesIn } from '../files/newest-data.ts';
 import { GarbageBudget } from '../garbage-budget.ts';
-import { LogReplay, type LogReplayOptions } from '../log/log-replay.ts';
+import { LogReplay, type LogReplayOptions, type Seam } from '../log/log-replay.ts';
 import type { Disk, Garbage } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { findUnresolvedAcl } from '../snapshot/snapshot-loader.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
-import { checkContinuity, compareDigests } from './checkpoint-continuity.ts';
+import {
+  checkContinuity,
+  checkpointMismatch,
+  compareLastTxn,
+  USE_CHECKPOINT_FILE,
+} from './checkpoint-continuity.ts';
 import { DatabaseReplayer } from './database-replayer.ts';
 import { findLaterNode } from './node-ahead.ts';
+import { hasOtherState } from './same-state.ts';
 import {
   IncompleteSnapshotError,
   isDamage,
@@ -72,6 +79,9 @@ export type LoadedDatabase = {
  * without a gap, to the zxid of the damaged one. So either all acknowledged transactions are
  * loaded, or the load fails.
  *
+ * The checkpoint is a cache. If snapshots and logs contradict it, a snapshot that is not older
+ * replaces it. Without one the load fails, because the checkpoint may be the only copy.
+ *
  * @throws RecoveryError; the disk's errors
  */
 export async function loadDatabase(
@@ -119,27 +129,42 @@ async function loadFrom(
   context: LoadContext,
   ports: LoadPorts,
 ): Promise<LoadedDatabase> {
-  const { files, skipped, directories, trustEmptySnapshot } = context;
+  const { files, skipped, directories } = context;
   const logsFollow = files.logs.length > 0;
   const startMs = ports.clock.monotonicMs();
   const state = await loadCandidate(start, { tree: context.tree, logsFollow }, ports);
   const loadMs = ports.clock.monotonicMs() - startMs;
   const { database } = state;
+  if (start.kind === 'checkpoint') await checkSameState(start, database, files, ports);
   const replayer = new DatabaseReplayer(database, state.expectation, ports.log);
   if (state.snapshot?.digest.kind === 'different') replayer.onDifferentSnapshot(start.zxid);
   const garbage = new GarbageBudget(() => ports.memory?.collectGarbage('always'), GARBAGE_BYTES);
-  const replay = new LogReplay(replayOptions(start, context), ports, (txn) => {
+  const options = replayOptions(start, context);
+  const onSeam = (seam: Seam): void => {
+    if (options.mayBeginWith === 'anything' && replay.txnCount === 0) return;
+    replayer.requireNextDigest(() => missingAt(seam));
+  };
+  const replay: LogReplay = new LogReplay({ ...options, onSeam }, ports, (txn) => {
     const { freedBytes } = database.tree;
     replayer.apply(txn);
     garbage.add(database.tree.freedBytes - freedBytes);
   });
+  if (start.kind === 'checkpoint') {
+    const problem = `the logs after zxid ${zxidToString(start.zxid)} have other digests than the checkpoint leads to`;
+    replayer.requireNextDigest(() =>
+      replay.hasPassedLast ? null : checkpointMismatch(start.store, problem),
+    );
+  }
   await replay.run();
   replayer.end();
   if (start.kind === 'checkpoint') {
-    const { logDir } = directories;
-    const hasSnapshot = files.snapshots.some(({ zxid }) => equalInt64(zxid, start.zxid));
-    const trust = { isTrusted: trustEmptySnapshot, hasSnapshot, logDir };
-    checkContinuity(start.store, start.meta, replay, trust);
+    const isTrusted = (await namesIn(directories.snapDir, ports.disk)).includes(
+      USE_CHECKPOINT_FILE,
+    );
+    // Without digests, only a later snapshot is certain to have what removed logs had.
+    const snapshots = start.meta.digest === null ? files.snapshots.slice(-1) : files.snapshots;
+    const hasSnapshot = snapshots.some(({ zxid }) => equalInt64(zxid, start.zxid));
+    checkContinuity(start.store, start.meta, replay, { isTrusted, hasSnapshot, ...directories });
     checkNotOutdated(start, replay, context);
   }
   checkWhole(start, state, replay);
@@ -167,8 +192,11 @@ function replayOptions(start: StartCandidate, context: LoadContext): LogReplayOp
   };
   if (start.kind === 'checkpoint') {
     const { store, meta } = start;
-    const onLastPassed = (txn: Buffer): void => compareDigests(store, meta, txn);
-    return { ...common, mayBeginWith: 'the next txn', onLastPassed };
+    const onLastPassed = (txn: Buffer): void => compareLastTxn(store, meta, txn);
+    // A snapshot between two epochs can have transactions that no log has.
+    const mayEpochFollow = (last: Int64, next: Int64): boolean =>
+      !files.snapshots.some(({ zxid }) => isBetween(zxid, last, next));
+    return { ...common, mayBeginWith: 'the next txn', onLastPassed, mayEpochFollow };
   }
   if (compareInt64(start.zxid, INT64_ZERO) > 0) return { ...common, mayBeginWith: 'the next txn' };
   // Members of an ensemble write snapshot.0, an empty tree, before their first transaction.
@@ -188,8 +216,35 @@ function isGapEmpty(skipped: readonly SkippedFile[], last: Int64, next: Int64): 
   return skipped.every(
     ({ kind, zxid }) =>
       (kind !== 'damaged' && kind !== 'unavailable') ||
-      (zxid !== null && (compareInt64(zxid, last) <= 0 || compareInt64(zxid, next) >= 0)),
+      (zxid !== null && !isBetween(zxid, last, next)),
   );
+}
+
+function isBetween(zxid: Int64, last: Int64, next: Int64): boolean {
+  return compareInt64(zxid, last) > 0 && compareInt64(zxid, next) < 0;
+}
+
+function missingAt({ file, last, next }: Seam): RecoveryError {
+  return new RecoveryError({
+    code: 'MISSING_TXNS',
+    file,
+    offset: null,
+    problem: `txns are missing between zxid ${zxidToString(last)} and ${zxidToString(next)}: the digest in this log is that of another tree`,
+    remedy:
+      'restore the log files before it, or a later snapshot; or, to accept the loss, start with digest.enabled=false',
+  });
+}
+
+/** Checks that no snapshot of the checkpoint's zxid contradicts it. */
+async function checkSameState(
+  { zxid, store }: StartCandidate & { readonly kind: 'checkpoint' },
+  database: Database,
+  { snapshots, logs }: DataFiles,
+  ports: LoadPorts,
+): Promise<void> {
+  const same = snapshots.findLast((file) => equalInt64(file.zxid, zxid));
+  if (same === undefined || !(await hasOtherState(same, database, logs, ports))) return;
+  throw checkpointMismatch(store, `${same.path} has the same zxid, but other znodes`);
 }
 
 /** Checks that the loaded database contains everything that was in the skipped states. */
@@ -301,10 +356,10 @@ function skipReason(
   if (error instanceof CheckpointsUnavailableError) return 'unavailable';
   if (start.kind !== 'checkpoint' || !(error instanceof RecoveryError)) return null;
   if (error.code !== 'CHECKPOINT_MISMATCH' && error.code !== 'MISSING_TXNS') return null;
-  const hasNewer = candidates.some(
-    ({ kind, zxid }) => kind === 'snapshot' && compareInt64(zxid, start.zxid) > 0,
+  const hasReplacement = candidates.some(
+    ({ kind, zxid }) => kind === 'snapshot' && compareInt64(zxid, start.zxid) >= 0,
   );
-  return hasNewer ? 'outdated' : null;
+  return hasReplacement ? 'outdated' : null;
 }
 
 /**
@@ -330,7 +385,10 @@ function refusal(
     file: best.error.file,
     offset: best.error.offset,
     problem: `${best.error.problem}, and no other state can replace it (${reasons.join('; ')})`,
-    remedy: best.error.remedy,
+    remedy:
+      best.kind === 'unavailable'
+        ? `${best.error.remedy}; or, if the snapshots and logs are the data that you want, move the checkpoint away`
+        : best.error.remedy,
     cause: error ?? best.error,
   });
 }
@@ -357,7 +415,7 @@ function warn(skipped: readonly SkippedFile[], start: StartCandidate, { log }: L
     } else {
       log.warn(
         fields,
-        'the checkpoint is outdated: another server has used this directory since it was written',
+        'the checkpoint is outdated: snapshots or logs were changed since it was written, by another server or by hand',
       );
     }
   }

@@ -1,6 +1,6 @@
 import type { Int64 } from 'jute-ts';
 import type { Log } from '../../lib/log.ts';
-import { compareInt64, INT64_MINUS_ONE, incrementInt64 } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_MINUS_ONE, incrementInt64 } from '../../protocol/int64.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import type { StoredCheckpoint } from '../checkpoint/checkpoint-writer.ts';
 import type { Database } from '../database.ts';
@@ -11,6 +11,7 @@ import {
   makeDataDirectories,
 } from '../files/data-directories.ts';
 import { logFileName } from '../files/log-file-name.ts';
+import { namesIn } from '../files/newest-data.ts';
 import type { TornTail } from '../log/log-replay.ts';
 import {
   type CheckpointStore,
@@ -21,8 +22,10 @@ import {
   SILENT_PROGRESS,
 } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
+import { writeSnapshotFile } from '../snapshot/snapshot-file.ts';
 import type { CompressionPorts } from '../snapshot/snapshot-stream.ts';
 import type { DataTreeOptions } from '../tree/data-tree.ts';
+import { USE_CHECKPOINT_FILE } from './checkpoint-continuity.ts';
 import { type LoadedDatabase, loadDatabase } from './load-database.ts';
 import { completeReplacement } from './replace-history.ts';
 import { setAside } from './set-aside.ts';
@@ -68,9 +71,8 @@ export type RecoveredCheckpoint = {
   readonly zxid: Int64;
   readonly stored: StoredCheckpoint;
   /**
-   * Whether neither logs nor snapshots lead to the checkpoint, because the logs before it are lost
-   * (`snapshot.trust.empty`). A snapshot must then be written. Otherwise the next start, and a
-   * start of Apache's server, would find a gap.
+   * Whether the start has not seen that logs or a snapshot lead to the checkpoint. A snapshot must
+   * then be written. Otherwise a start without the checkpoint could find a gap.
    */
   readonly needsSnapshot: boolean;
 };
@@ -170,6 +172,7 @@ async function recoverFrom(
   const { database, start, replay } = loaded;
   const tornTail = await replay.cleanEnd();
   await setAside(loaded.skipped, directories, ports);
+  await adoptCheckpoint(loaded, directories, ports);
   const mayBeEmpty = (await removeInitialize(options, disk)) || options.dbAutocreate;
   if (replay.txnCount === 0 && start.kind === 'nothing' && !mayBeEmpty) {
     log.warn(
@@ -217,6 +220,26 @@ function needsSnapshot({ start, files, replay }: LoadedDatabase): boolean {
     !replay.hasPassedLast &&
     !files.snapshots.some(({ zxid }) => compareInt64(zxid, start.zxid) >= 0)
   );
+}
+
+/**
+ * Writes a checkpoint that the operator has confirmed as a snapshot. Then removes the confirmation,
+ * which would overrule a later restore.
+ */
+async function adoptCheckpoint(
+  { start, database }: LoadedDatabase,
+  { snapDir }: DataDirectories,
+  ports: RecoveryPorts,
+): Promise<void> {
+  const { disk, log } = ports;
+  if (!(await namesIn(snapDir, disk)).includes(USE_CHECKPOINT_FILE)) return;
+  // Transactions after the checkpoint need not be committed, and show that no log is missing.
+  if (start.kind === 'checkpoint' && equalInt64(start.zxid, database.lastTxnZxid)) {
+    const options = { dir: snapDir, compression: 'none', namesLastZxid: false } as const;
+    const { path } = await writeSnapshotFile(database, options, ports);
+    log.warn({ snapshot: path }, 'using the checkpoint as requested; any later writes are lost');
+  }
+  await disk.remove(`${snapDir}/${USE_CHECKPOINT_FILE}`);
 }
 
 /** Removes the file `initialize`, so that it is used only once. Returns whether it existed. */

@@ -45,7 +45,7 @@ export type SkippedFile = {
   /**
    * - 'damaged': it was complete once, so its content must be found elsewhere.
    * - 'incomplete': it was never written completely.
-   * - 'outdated': there is a newer state, from which the logs continue.
+   * - 'outdated': there is a snapshot that is not older, from which the logs continue.
    * - 'unavailable': it may be intact, but cannot be opened here.
    */
   readonly kind: 'damaged' | 'incomplete' | 'outdated' | 'unavailable';

@@ -1,5 +1,5 @@
 import { equal, match, ok } from 'node:assert/strict';
-import { readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
@@ -42,6 +42,10 @@ test('okapi server does not start with damaged or missing logs, and serves again
   const checkpoint = path.join(logDir, 'checkpoint');
   const checkpointAway = path.join(temp.path, 'checkpoint');
   await rename(checkpoint, checkpointAway);
+  // So would the snapshots of the later logs.
+  for (const name of await readdir(logDir)) {
+    if (/^snapshot\.[^0]/.test(name)) await rm(path.join(logDir, name));
+  }
 
   const refused = async (): Promise<string> => {
     const run = await OkapiRun.start(t, place);

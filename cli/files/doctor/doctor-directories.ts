@@ -42,7 +42,7 @@ async function examineNames(
           topic: 'files',
           what: `${path} was moved aside by version 0.1, and may be the only copy of data that the data of a leader has replaced`,
           remedy:
-            'to examine it, copy it to version-2/checkpoint in a new directory, and start a server there with -Dsnapshot.trust.empty=true; remove it if you do not need it',
+            'to examine it, copy it to version-2/checkpoint in a new directory, create the file version-2/use-checkpoint, and start a server there; remove it if you do not need it',
         });
       } else if (isSetAside(name)) {
         diagnosis.note({

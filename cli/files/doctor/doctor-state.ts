@@ -7,6 +7,7 @@ import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData } from '../load-data.ts';
 import { NO_LOGS_TEXT, orphansText } from '../origin-text.ts';
 import type { Diagnosis } from './diagnosis.ts';
+import { examineCompleteness } from './doctor-completeness.ts';
 import { examineStoredKeeper } from './doctor-keeper.ts';
 import { examineLimits } from './doctor-limits.ts';
 import { examineDisk, examineMemory } from './doctor-needs.ts';
@@ -39,7 +40,9 @@ export async function examineState(
   diagnosis: Diagnosis,
 ): Promise<ExaminedState | null> {
   const startMs = ports.clock.monotonicMs();
-  const loaded = await load(source, ports, diagnosis);
+  // The diagnosis contains everything that a load logs as a warning.
+  const quiet = { ...ports, log: { debug() {}, info() {}, warn() {}, error() {} } };
+  const loaded = await load(source, quiet, diagnosis);
   if (loaded === null) return null;
   const loadMs = ports.clock.monotonicMs() - startMs;
   examineStart(loaded, source, diagnosis);
@@ -48,6 +51,7 @@ export async function examineState(
   const epochs = await examineEpochs(loaded, source, ports, diagnosis);
   await examinePurge(loaded, source, ports, diagnosis);
   const memoryBytes = examineMemory(loaded, source, ports, diagnosis);
+  await examineCompleteness(loaded, source, quiet, diagnosis);
   const disk = await examineDisk(loaded, source, ports, diagnosis);
   const history = await historyText(source, ports);
   return { loaded, loadMs, memoryBytes, ...disk, epochs, history };
@@ -58,10 +62,8 @@ async function load(
   ports: DiskPorts,
   diagnosis: Diagnosis,
 ): Promise<LoadedData | null> {
-  // The returned value contains everything that the load logs as a warning.
-  const quiet = { ...ports, log: { debug() {}, info() {}, warn() {}, error() {} } };
   try {
-    return await loadData(source, quiet, { placesHold: false });
+    return await loadData(source, ports, { placesHold: false });
   } catch (error) {
     const topic = 'data';
     if (error instanceof RecoveryError) {

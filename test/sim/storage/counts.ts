@@ -34,6 +34,10 @@ export class Counts {
   refusedForRot = 0;
   /** Runs that ended because the result of torn sectors cannot be distinguished from damage. */
   refusedForSectors = 0;
+  /** Files that cleanup jobs have removed, restores by copy, and starts rejected after them. */
+  cleaned = 0;
+  restores = 0;
+  refusedForRestore = 0;
   /** Comparisons with `apacheView`. */
   apacheViews = 0;
   /** Simulated starts by StopAnywhere. */

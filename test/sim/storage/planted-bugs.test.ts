@@ -11,6 +11,7 @@ import { CheckpointTable } from '../../../storage/ports.ts';
 import type { Faults } from './profile.ts';
 import type { Sabotage } from './sabotage.ts';
 import { StorageRun, StorageRunFailure } from './storage-run.ts';
+import { LOG_DIR } from './storage-stack.ts';
 
 /**
  * Tests whether the simulation can find bugs. Each test injects a bug into the storage, and some
@@ -30,6 +31,44 @@ type PlantedBug = {
 const MAX_SEEDS = 150;
 
 const BUGS: readonly PlantedBug[] = [
+  {
+    name: 'the checkpoint overrules a restore by copy',
+    faults: 'operator',
+    sabotage: () => ({
+      disk: withMethods<Disk>((disk) => ({
+        listDirectory: async (path) => {
+          const entries = await disk.listDirectory(path);
+          return entries && [...entries, { name: 'use-checkpoint', kind: 'other' }];
+        },
+        remove: async (path) => (path.endsWith('/use-checkpoint') ? undefined : disk.remove(path)),
+      })),
+    }),
+    found: /snapshots and logs are the data.*after a restore/,
+  },
+  {
+    name: 'new logs get no snapshot',
+    faults: 'operator',
+    sabotage: () => ({ hidesLogs: true }),
+    found: /snapshots and logs are the data.*after a cleanup/,
+  },
+  {
+    name: 'files that a cleanup job has removed are not missed',
+    faults: 'operator',
+    sabotage: () => ({
+      disk: withMethods<Disk>((disk) => {
+        const seen = new Set<string>();
+        return {
+          listDirectory: async (path) => {
+            const entries = await disk.listDirectory(path);
+            if (entries === null || path !== LOG_DIR) return entries;
+            for (const { name } of entries) seen.add(name);
+            return [...entries, ...[...seen].map((name) => ({ name, kind: 'other' as const }))];
+          },
+        };
+      }),
+    }),
+    found: /snapshots and logs are the data.*after a cleanup by age/,
+  },
   {
     name: 'clients are answered before the log is durable',
     faults: 'power',

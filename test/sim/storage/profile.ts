@@ -4,7 +4,7 @@ import { drawMaxValueBytes } from '../../support/shapes.ts';
 import type { TearMode } from '../disk.ts';
 
 /** Kinds of faults in a run, besides the power failures and kills that end each life. */
-export const FAULTS = ['power', 'errors', 'full', 'rot', 'sectors', 'all'] as const;
+export const FAULTS = ['power', 'errors', 'full', 'rot', 'sectors', 'operator', 'all'] as const;
 
 /**
  * - 'power': no other faults; writes are torn at any byte.
@@ -12,6 +12,7 @@ export const FAULTS = ['power', 'errors', 'full', 'rot', 'sectors', 'all'] as co
  * - 'full': other programs fill the disk and free space again.
  * - 'rot': bits change on a disk at rest.
  * - 'sectors': writes are torn by sectors, each of them complete or lost.
+ * - 'operator': cleanup jobs run, and the directory is emptied or restored by copy.
  * - 'all': errors, full disks and rot together.
  */
 export type Faults = (typeof FAULTS)[number];
@@ -22,6 +23,7 @@ export type Profile = {
   readonly tearMode: TearMode;
   readonly lives: number;
   readonly digestEnabled: boolean;
+  readonly trustEmptySnapshot: boolean;
   readonly maxValueBytes: number;
   readonly preAllocBytes: number;
   readonly sizeLimitBytes: number | null;
@@ -56,7 +58,7 @@ export function drawProfile(random: Random, faults: Faults = random.pick(FAULTS)
   return {
     faults,
     tearMode: faults === 'sectors' ? 'sectors' : 'prefix',
-    lives: random.between(3, 5),
+    lives: random.between(3, 5) + (faults === 'operator' ? 3 : 0),
     digestEnabled: random.chance(85),
     preAllocBytes: random.pick([0, 1024, 8192, 16_384]),
     sizeLimitBytes: random.pick([null, null, 4000]),
@@ -74,5 +76,6 @@ export function drawProfile(random: Random, faults: Faults = random.pick(FAULTS)
     fullPercent: hasFullDisk ? 30 : 0,
     rotPercent: hasRot ? 60 : 0,
     maxValueBytes: drawMaxValueBytes(random),
+    trustEmptySnapshot: faults === 'operator' && random.chance(50),
   };
 }

@@ -12,6 +12,8 @@ export type Sabotage = {
   readonly store?: (store: CheckpointStore) => CheckpointStore;
   /** Acknowledges transactions before the log is durable. */
   readonly acknowledgeAt?: 'append';
+  /** Keeps new logs from the component that writes snapshots. */
+  readonly hidesLogs?: true;
   /** Called for each transaction in order to apply it. */
   readonly aroundApply?: (txn: Txn, apply: () => void) => void;
 };

@@ -18,6 +18,7 @@ import { SimClock } from '../clock.ts';
 import { diskError, SimDisk } from '../disk.ts';
 import { Counts } from './counts.ts';
 import { NarratedLog, Narrative, narratedDisk, narratedStore } from './narrative.ts';
+import { Operator } from './operator.ts';
 import { drawProfile, type Faults, type Profile } from './profile.ts';
 import { Rot } from './rot.ts';
 import type { Sabotage } from './sabotage.ts';
@@ -78,6 +79,7 @@ export class StorageRun {
   readonly #clock: SimClock = new SimClock();
   readonly #sabotage: Sabotage;
   readonly #stopAnywhere: StopAnywhere | null;
+  readonly #operator: Operator | null;
   #disk: SimDisk;
   #store: SimCheckpointStore;
   #isRefused = false;
@@ -91,7 +93,11 @@ export class StorageRun {
       options.stopsAnywhere === true ? new StopAnywhere(this.profile, options.seed) : null;
     this.narrative = new Narrative(() => this.#clock.monotonicMs());
     this.history = new History(treeOptions(this.profile));
-    const { tearMode } = this.profile;
+    const { tearMode, faults } = this.profile;
+    this.#operator =
+      faults === 'operator'
+        ? new Operator(this.#random.fork(), this.history, this.narrative)
+        : null;
     this.#disk = new SimDisk({ random: this.#random.fork(), tearMode }, ['', DATA_DIR, LOG_DIR]);
     this.#store = new SimCheckpointStore(this.#random.fork());
   }
@@ -119,7 +125,9 @@ export class StorageRun {
     });
     stack.start();
     await this.#work(stack, recovery);
-    await this.#end(stack);
+    if (this.#operator !== null && this.#random.chance(60))
+      await this.#cleanUp(this.#operator, stack);
+    else await this.#end(stack);
   }
 
   #ports(): StackPorts {
@@ -139,6 +147,7 @@ export class StorageRun {
    * Recovers and checks the data. Returns null if the server rejected the data for a valid reason.
    */
   async #begin(): Promise<Recovery | null> {
+    if (this.#operator !== null) return this.#beginWith(this.#operator);
     const rot = new Rot(this.#disk, this.#store, this.#random, this.narrative);
     if (this.#random.chance(this.profile.rotPercent)) this.counts.rotted += rot.strike(LOG_DIR);
     while (this.#random.chance(15)) await this.#dieInRecovery();
@@ -210,6 +219,65 @@ export class StorageRun {
     const options = { dataDir: DATA_DIR, dataLogDir: DATA_DIR, tree: treeOptions(this.profile) };
     const isThere = await checkApacheView(this.#disk, this.history, { ...options, mayBeTorn });
     if (isThere) this.counts.apacheViews++;
+  }
+
+  // --- the operator ---
+
+  async #beginWith(operator: Operator): Promise<Recovery> {
+    this.#pass(1000);
+    const isRestored = this.#random.chance(40);
+    if (isRestored) {
+      this.counts.restores++;
+      await this.#drive(operator.restore(this.#disk));
+    }
+    while (this.#random.chance(15)) await this.#dieInRecovery();
+    const start = (): Promise<Recovery> => this.#drive(recoverStack(this.profile, this.#ports()));
+    const recovery = await start().catch((error: Error) => {
+      if (!isRestored || !/remove the directory \S+checkpoint/.test(error.message)) throw error;
+      this.counts.refusedForRestore++;
+      this.#store = new SimCheckpointStore(this.#random.fork());
+      return start();
+    });
+    await asFilesRule(isRestored ? 'after a restore' : 'after a start', async () => {
+      await this.#check(recovery);
+      await this.#checkApacheView(false);
+    });
+    await operator.backUp(this.#disk);
+    return recovery;
+  }
+
+  /** Runs a cleanup job beside the server, and ends the life. */
+  async #cleanUp(operator: Operator, stack: StorageStack): Promise<void> {
+    const random = this.#random;
+    // Keeping two of each kind is harmless. Removing by age can take any number, at any time.
+    const isByAge = random.chance(50);
+    if (!isByAge) await this.#comeToRest(stack);
+    const count = (): number => (isByAge ? random.below(3) : 2);
+    const keep = { logs: count(), snapshots: count() };
+    this.counts.cleaned += await this.#drive(operator.cleanUp(this.#disk, keep));
+    if (isByAge) await this.#comeToRest(stack);
+    await asFilesRule(`after a cleanup by ${isByAge ? 'age' : 'count'}`, async () => {
+      const before = this.counts.apacheViews;
+      await this.#checkApacheView(false);
+      if (this.counts.apacheViews === before) throw new Error('there is no snapshot');
+    });
+    await this.#end(stack);
+  }
+
+  /** Lets time pass until the server has done nothing for ten seconds. */
+  async #comeToRest(stack: StorageStack): Promise<void> {
+    stack.txnLog.flush();
+    for (let quietMs = 0; quietMs < 10_000; ) {
+      await settle();
+      if (this.#step()) {
+        quietMs = 0;
+        continue;
+      }
+      const nextMs = (this.#clock.nextTimerMs ?? Infinity) - this.#clock.monotonicMs();
+      const ms = Math.max(0, Math.min(nextMs, 1000));
+      this.#pass(ms);
+      quietMs += ms;
+    }
   }
 
   // --- work ---
@@ -393,6 +461,13 @@ const ACTIONS = {
   Mood,
   readonly (readonly [number, 'append' | 'disk' | 'store' | 'slice' | 'second' | 'minutes'])[]
 >;
+
+/** Reports the failure of a check as a violation of the rule for snapshots and logs. */
+async function asFilesRule(when: string, check: () => Promise<void>): Promise<void> {
+  await check().catch((error: Error) => {
+    throw new Violation('snapshots and logs are the data', `${when}: ${error.message}`, error);
+  });
+}
 
 /** Checks that recovery used the newest data, because only damage may prevent that. */
 function checkWhole({ skipped }: Recovery): void {

@@ -40,7 +40,7 @@ export function recoverStack(profile: Profile, ports: StackPorts): Promise<Recov
       dataLogDir: DATA_DIR,
       autocreate: true,
       dbAutocreate: true,
-      trustEmptySnapshot: false,
+      trustEmptySnapshot: profile.trustEmptySnapshot,
       tree: treeOptions(profile),
     },
     {
@@ -124,7 +124,8 @@ export class StorageStack {
         events: {
           onDurable: (zxid) => {
             this.#acknowledge(zxid);
-            const { lastBatchTxnCount, lastBatchByteCount } = this.txnLog.stats;
+            const { lastBatchTxnCount, lastBatchByteCount, lastBatchFile } = this.txnLog.stats;
+            if (!this.#sabotage.hidesLogs) this.keeper.neededFiles.addLog(lastBatchFile);
             this.keeper.onLogged(lastBatchTxnCount, lastBatchByteCount);
           },
           onFailed: (error) => {
@@ -174,6 +175,7 @@ export class StorageStack {
         snapshots: {
           compression: profile.compression,
           namesLastZxid: true,
+          isNeeded: checkpoint?.needsSnapshot ?? false,
           minLogBytes: profile.minLogBytes,
           sliceNodes,
         },

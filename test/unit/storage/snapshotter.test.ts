@@ -355,3 +355,30 @@ test('stop cancels a snapshot at any moment, and no other follows', async () => 
     deepEqual(scene.log.notes, []);
   }
 });
+
+test('Snapshotter gives a new log a snapshot, the later the larger the tree is', async () => {
+  const scene = new Scene();
+  const addLog = (lo: number): void => {
+    scene.putLog(`log.${lo}`, 100);
+    scene.snapshotter.files.addLog({ hi: 0, lo });
+  };
+  const notesAfter = async (ms: number): Promise<string[]> => {
+    scene.clock.advance(ms);
+    for (let i = 0; i < 5; i++) await scene.settle();
+    return scene.takeNotes();
+  };
+  scene.snapshotter.start();
+  deepEqual(await notesAfter(0), ['cut', 'snapshot 0']);
+  addLog(1);
+  scene.write(1, 0);
+  deepEqual(await notesAfter(5000), []);
+  addLog(2);
+  scene.write(1, 0);
+  deepEqual(await notesAfter(0), ['snapshot 2']);
+  scene.write(1, 0, 'x'.repeat(1 << 20));
+  addLog(4);
+  scene.write(1, 0);
+  deepEqual(await notesAfter(2000), []);
+  deepEqual(await notesAfter(3000), ['snapshot 4']);
+  deepEqual(await notesAfter(60_000), []);
+});

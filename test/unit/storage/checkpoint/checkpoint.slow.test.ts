@@ -217,6 +217,8 @@ describe('The meta record', () => {
 
   it('contains the facts about its database', () => {
     assert.deepEqual(decodeMeta(encodeMeta(meta)), meta);
+    const timed = { ...meta, time: int64FromNumber(1_800_000_000_000) };
+    assert.deepEqual(decodeMeta(encodeMeta(timed)), timed);
     assert.deepEqual(decodeMeta(encodeMeta({ ...meta, digest: null })), { ...meta, digest: null });
     assert.deepEqual(decodeMeta(encodeMeta({ ...meta, zxid: int64FromNumber(9) })).zxid.lo, 9);
   });

@@ -124,7 +124,7 @@ test('Checkpointer writes a checkpoint after ten minutes when anything has chang
   scene.write(1);
   for (let minute = 0; minute < 10; minute++) scene.clock.advance(MINUTE_MS);
   await scene.settle();
-  deepEqual(scene.takeNotes(), ['cut', 'checkpoint 1']);
+  deepEqual(scene.takeNotes(), ['checkpoint 1']);
   for (let minute = 0; minute < 30; minute++) scene.clock.advance(MINUTE_MS);
   await scene.settle();
   deepEqual(scene.takeNotes(), []);
@@ -140,7 +140,7 @@ test('Checkpointer writes a checkpoint at the start when many txns were replayed
 test('Checkpointer writes a checkpoint at the start when there is data without a checkpoint', async () => {
   const scene = new Scene({}, 0.5, 0, 3);
   await scene.settle();
-  deepEqual(scene.takeNotes(), ['cut', 'checkpoint 3']);
+  deepEqual(scene.takeNotes(), ['checkpoint 3']);
 });
 
 test('Checkpointer writes one checkpoint at a time, and counts later txns for the next', async () => {
@@ -189,7 +189,7 @@ test('Checkpointer retries a failed checkpoint after half a minute with all its 
   deepEqual(scene.takeNotes(), []);
   scene.clock.advance(1000);
   await scene.settle();
-  deepEqual(scene.takeNotes(), ['cut', 'checkpoint 70']);
+  deepEqual(scene.takeNotes(), ['checkpoint 70']);
   deepEqual(scene.checkpointer.zxid, zxid(70));
   equal(scene.database.tree.changedCount, 0);
 });
@@ -222,7 +222,7 @@ test('Checkpointer aborts a checkpoint when too much is queued, and adds its cha
   scene.store.queuedBytes = 0;
   scene.clock.advance(30_000);
   await scene.settle();
-  deepEqual(scene.takeNotes(), ['cut', 'checkpoint 76']);
+  deepEqual(scene.takeNotes(), ['checkpoint 76']);
   equal(scene.database.tree.changedCount, 0);
 });
 
@@ -251,7 +251,7 @@ test('Checkpointer delays a due checkpoint while it must wait', async () => {
     scene.mustWait = false;
     scene.checkpointer.cutIfDue();
     await scene.settle();
-    deepEqual(scene.takeNotes(), ['cut', `checkpoint ${isDueByTime ? 1 : 90}`]);
+    deepEqual(scene.takeNotes(), isDueByTime ? ['checkpoint 1'] : ['cut', 'checkpoint 90']);
     scene.checkpointer.cutIfDue();
     await scene.settle();
     deepEqual(scene.takeNotes(), []);
@@ -294,7 +294,7 @@ test('Checkpointer replaces a checkpoint that could not be opened at the start w
   old.store.unavailable = null;
   scene.clock.advance(MINUTE_MS);
   await scene.settle();
-  deepEqual(scene.takeNotes(), ['cut', 'checkpoint 9']);
+  deepEqual(scene.takeNotes(), ['checkpoint 9']);
 });
 
 function deferred(): {

@@ -169,25 +169,97 @@ for (const [what, files] of [
       store.lose();
       const error = await refusal(diskWith(files), store, { trustEmptySnapshot });
       deepEqual([error.code, error.file], ['DAMAGED_CHECKPOINT', store.path]);
-      match(error.message, /restore a backup; or, if the logs begin with the first txn/);
+      match(error.message, /restore a backup; or, if .* move the checkpoint away/);
     }
   });
 }
 
-test('recovery fails when the logs end before the checkpoint, unless snapshot.trust.empty is set', async () => {
+test('logs that end before the checkpoint are refused, until the operator chooses it', async () => {
   for (const [files, text] of [
     [{ 'log.1': logFileOf(LOG.slice(0, 12)) }, /end at zxid 0xc: files are missing/],
-    [{}, /are empty: files are missing.*snapshot.trust.empty=true/],
+    [{}, /are empty: files are missing/],
   ] as const) {
-    const error = await refusal(diskWith(files), await storeAt(15));
-    equal(error.code, 'CHECKPOINT_MISMATCH');
-    match(error.message, text);
-    const disk = diskWith(files);
-    const recovery = await recoverFrom(disk, await storeAt(15), { trustEmptySnapshot: true });
+    for (const trustEmptySnapshot of [false, true]) {
+      const error = await refusal(diskWith(files), await storeAt(15), { trustEmptySnapshot });
+      equal(error.code, 'CHECKPOINT_MISMATCH');
+      match(error.problem, text);
+      match(
+        error.remedy,
+        /remove the directory \S+checkpoint, .* create the file \S+use-checkpoint/,
+      );
+    }
+    const disk = diskWith({ ...files, 'use-checkpoint': Buffer.alloc(0) });
+    const recovery = await recoverFrom(disk, await storeAt(15));
     equal(recovery.nextLogFile, 'log.10');
-    equal(recovery.checkpoint!.needsSnapshot, true);
-    deepEqual(describeDatabase(recovery.database), describeDatabase(databaseAt(15)));
+    equal(disk.contentOf(`${DIR}/use-checkpoint`), undefined);
+    const next = await recoverFrom(disk.crash(), new SimCheckpointStore(new Random(1)));
+    deepEqual(describeDatabase(next.database), describeDatabase(databaseAt(15)));
   }
+});
+
+function putSnapshot(
+  disk: SimDisk,
+  database: Database,
+  compression: 'none' | 'snappy' = 'none',
+): Promise<unknown> {
+  const options = { dir: DIR, compression, namesLastZxid: true };
+  return disk.run(writeSnapshotFile(database, options, { disk, gzip: SIM_GZIP }));
+}
+
+for (const compression of ['none', 'snappy'] as const) {
+  test(`a snapshot of the same zxid replaces the checkpoint only if it differs (${compression})`, async () => {
+    for (const [salt, kind, asideCount] of [
+      ['', 'checkpoint', 0],
+      ['other', 'snapshot', 1],
+    ] as const) {
+      const database = new Database(TREE);
+      for (const txn of history(15, salt).txns) database.apply(encoded(txn));
+      const [disk, store] = [diskWith({}), await storeAt(15)];
+      await putSnapshot(disk, database, compression);
+      const recovery = await recoverFrom(disk, store);
+      deepEqual([recovery.start.kind, store.asideCount], [kind, asideCount]);
+      deepEqual(describeDatabase(recovery.database), describeDatabase(database));
+    }
+  });
+}
+
+test('foreign logs are refused if they begin after the checkpoint, or have no digests', async () => {
+  const time = { hi: 7, lo: 7 };
+  const plain = TXNS.map((txn) => bytesOfTxn({ ...txn, header: { ...txn.header, time } }, null));
+  for (const files of [
+    { 'log.10': logFileOf(history(30, 'other').encoded.slice(15)) },
+    { 'log.1': logFileOf(plain) },
+  ]) {
+    equal((await refusal(diskWith(files), await storeAt(15))).code, 'CHECKPOINT_MISMATCH');
+  }
+});
+
+/** Returns a log that begins epoch 2 after txn 20. */
+function nextEpoch({ hasDigest }: { readonly hasDigest: boolean }): Record<string, Buffer> {
+  const txn = { ...TXNS[20]!, header: { ...TXNS[20]!.header, zxid: { hi: 2, lo: 1 } } };
+  const database = databaseAt(20);
+  database.apply(encoded(txn));
+  return { 'log.200000001': logFileOf([bytesOfTxn(txn, hasDigest ? database.tree.digest : null)]) };
+}
+
+test('the digest shows logs that are missing before a new epoch', async () => {
+  for (const zxid of [0, 10, 20]) {
+    const disk = diskWith(nextEpoch({ hasDigest: true }));
+    const store = new SimCheckpointStore(new Random(1));
+    await putSnapshot(disk, databaseAt(zxid));
+    if (zxid === 20) equal((await recoverFrom(disk, store)).txnCount, 1);
+    else equal((await refusal(disk, store)).code, 'MISSING_TXNS');
+  }
+});
+
+test('a snapshot between two epochs replaces the checkpoint before them', async () => {
+  const disk = diskWith({
+    'log.1': logFileOf(LOG.slice(0, 15)),
+    ...nextEpoch({ hasDigest: false }),
+  });
+  await putSnapshot(disk, databaseAt(20));
+  const { database } = await recoverFrom(disk, await storeAt(15));
+  equal(database.tree.nodeCount, databaseAt(21).tree.nodeCount);
 });
 
 test('a checkpoint needs a snapshot when the logs do not contain its last txn', async () => {

@@ -3,7 +3,7 @@
  * and backups.
  */
 import assert from 'node:assert/strict';
-import { cp, readFile } from 'node:fs/promises';
+import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
 import { membersFileOf, parseStoredMembers } from '../../../../server/config/stored-members.ts';
@@ -34,16 +34,16 @@ const DIRECTORIES = VECTORS.filter(({ name }) => ['stopped', 'killed', 'member']
 /** Starts from a data directory, like a server. */
 async function start(
   dataDir: string,
-  options: { readonly trustEmptySnapshot?: boolean; readonly withCheckpoints?: boolean } = {},
+  options: { readonly withCheckpoints?: boolean } = {},
 ): Promise<Recovery> {
-  const { trustEmptySnapshot = false, withCheckpoints = true } = options;
+  const { withCheckpoints = true } = options;
   const disk = new FileDisk();
   const store = new LmdbCheckpointStore(path.join(dataDir, 'version-2/checkpoint'));
   const checkpoints = withCheckpoints ? store : null;
   const log = new NotedLog();
   const ports = { disk, clock: new SystemClock(), log, gzip: new NodeGzip(), checkpoints };
   const where = { dataDir, dataLogDir: dataDir, autocreate: true, dbAutocreate: false };
-  const recovery = await recover({ ...where, trustEmptySnapshot, tree: TREE }, ports);
+  const recovery = await recover({ ...where, trustEmptySnapshot: false, tree: TREE }, ports);
   await store.close();
   assert.deepEqual([recovery.skipped, recovery.digestMismatchCount], [[], 0], `${log.notes}`);
   return recovery;
@@ -94,7 +94,8 @@ for (const vector of DIRECTORIES.filter(({ name }) => name !== 'killed')) {
     const dataDir = path.join(temp.path, version, name, 'checkpoint');
     const checkpoint = 'version-2/checkpoint/data.mdb';
     await cp(path.join(directory, checkpoint), path.join(dataDir, checkpoint));
-    const recovery = await start(dataDir, { trustEmptySnapshot: true });
+    await writeFile(path.join(dataDir, 'version-2/use-checkpoint'), '');
+    const recovery = await start(dataDir);
     assert.equal(recovery.txnCount, 0);
     checkRecordedState(recovery.database, stateOf(vector));
   });

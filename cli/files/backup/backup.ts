@@ -63,8 +63,7 @@ export const backup: Command = {
         name: 'every',
         value: 'seconds',
         isCount: true,
-        describe:
-          'repeat the backup after a pause of this number of seconds, until SIGTERM or Ctrl-C',
+        describe: 'repeat the backup at this interval, until SIGTERM or Ctrl-C',
       },
       {
         name: 'log-dir',
@@ -188,7 +187,10 @@ async function repeat(
     let exit: Exit = Exit.FOUND_PROBLEM;
     let pauseMs = everyMs;
     try {
+      const startMs = ports.clock.monotonicMs();
       exit = await runOnce();
+      // A whole pause after a long run would let the backup fall two intervals behind.
+      pauseMs = Math.max(MIN_PAUSE_MS, everyMs - (ports.clock.monotonicMs() - startMs));
       hasRun = true;
     } catch (error) {
       if (!mayPass(error, { hasRun })) throw error;
@@ -216,6 +218,8 @@ function mayPass(error: unknown, { hasRun }: { readonly hasRun: boolean }): bool
  * Pause after an outage of the servers or the store, so that a failover costs no whole interval.
  */
 const FIRST_RETRY_MS = 1000;
+/** Keeps runs that outlast their interval from taking a whole CPU. */
+const MIN_PAUSE_MS = 1000;
 const PASSING_ERRORS: readonly string[] = ['ENOSPC', 'EDQUOT', 'EIO', 'ENOENT', 'ESTALE', 'EROFS'];
 
 /** Waits for `ms`. Resolves with whether a signal arrived meanwhile. */

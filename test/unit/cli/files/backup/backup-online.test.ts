@@ -166,3 +166,31 @@ test('okapi backup --every continues after an error of the disk until a signal a
   assert.equal(out.lines.filter((line) => line.startsWith('backed up to')).length, 2);
   assert.deepEqual(newestZxid(manifestOf(disk)!), server.last);
 });
+
+for (const [runMs, pauseMs] of [
+  [20_000, 40_000],
+  [90_000, 1000],
+] as const) {
+  test(`okapi backup --every 60 pauses for ${pauseMs} ms after a run of ${runMs} ms`, async () => {
+    const disk = newDisk();
+    new SourceServer(disk, 34).write(5);
+    const stop = new AbortController();
+    const out = new KeptOutput();
+    const pauses: number[] = [];
+    const clock = {
+      monotonicMs: () => (out.lines.length === 0 ? 0 : runMs),
+      wallMs: () => 0,
+      setTimer: (delayMs: number) => {
+        if (out.lines.length > 0) {
+          pauses.push(delayMs);
+          queueMicrotask(() => stop.abort());
+        }
+        return { cancel: () => {} };
+      },
+    };
+    const args = new Arguments([SOURCE, FOLDER], new Map([['every', '60']]));
+    const ports = simPorts(disk, out, { clock, stopSignal: () => stop.signal });
+    assert.equal(await drive(disk, runTool(backup, args, ports)), 0);
+    assert.deepEqual(pauses, [pauseMs]);
+  });
+}

@@ -1,4 +1,5 @@
 import {
+  type EpochIds,
   formatEpochIds,
   NO_EPOCH_IDS,
   newEpochId,
@@ -73,21 +74,33 @@ export function beginNewHistory(database: Database, options: NewHistoryOptions):
   };
 }
 
-/**
- * Writes the epoch files of a history that begins with `epoch`.
- *
- * @param earlier ascending epochs that get the same id, so that servers which know them by another
- *   one find that the histories differ
- */
+type NewEpochs = Pick<NewHistory, 'epoch' | 'id'> & {
+  /** Epochs that get the same id, so that servers which have another for them find a conflict. */
+  readonly earlier?: readonly number[];
+  /** Ids that remain valid for all other epochs. */
+  readonly kept?: EpochIds;
+};
+
+/** Writes the epoch files of a history that begins with `epoch`. */
 export async function writeNewEpochs(
   snapDir: string,
-  { epoch, id, earlier = [] }: Pick<NewHistory, 'epoch' | 'id'> & { earlier?: readonly number[] },
+  { epoch, id, earlier = [], kept = NO_EPOCH_IDS }: NewEpochs,
   disk: Disk,
 ): Promise<void> {
-  const ids = [...earlier, epoch].reduce((all, it) => withEpochId(all, it, id), NO_EPOCH_IDS);
+  const before = new Map([...kept, ...earlier.map((it) => [it, id] as const)]);
+  const ids = withEpochId(before, epoch, id);
   await writeEpochIds(snapDir, formatEpochIds(ids), disk);
   await writeEpoch(snapDir, 'acceptedEpoch', epoch, disk);
   await writeEpoch(snapDir, 'currentEpoch', epoch, disk);
+}
+
+/**
+ * Returns an epoch without txns that a restore also gives its id. A standalone server changes that
+ * id, because its history then differs from that of members which were restored to the same state.
+ * The id of `epoch` must stay: a backup may have recorded it before the server's first start.
+ */
+export function branchEpochOf(epoch: number): number {
+  return epoch - 1;
 }
 
 /**

@@ -6,7 +6,7 @@ import { type Epochs, writeEpoch } from '../../storage/recovery/epoch-files.ts';
 import type { SnapshotFile } from '../../storage/snapshot/snapshot-file.ts';
 import { snapshotFileName } from '../../storage/snapshot/snapshot-format.ts';
 import { type WritePorts, writeCheckedSnapshot } from './checked-snapshot.ts';
-import { beginNewHistory, type NewHistory, writeNewEpochs } from './new-history.ts';
+import { beginNewHistory, branchEpochOf, type NewHistory, writeNewEpochs } from './new-history.ts';
 import { COMPLETE_RESTORE, formatRestoreRecord, PENDING_RESTORE } from './restore-record.ts';
 import { type RestoreTarget, withFreeTarget } from './restore-target.ts';
 
@@ -73,7 +73,8 @@ export async function writeRestore(
     }
     // Apache's server ignores the record. With epochs but no data, it could win an election.
     const file = await writeCheckedSnapshot(database, { dir, compression: 'none' }, ports);
-    if (history !== null) await writeNewEpochs(dir, history, disk);
+    if (history !== null)
+      await writeNewEpochs(dir, { ...history, earlier: [branchEpochOf(history.epoch)] }, disk);
     if (wanted.kind === 'exact')
       copied.push(...(await copyEpochs(dir, wanted.epochs, zxid.hi, disk)));
     await disk.rename(`${dir}/${PENDING_RESTORE}`, `${dir}/${COMPLETE_RESTORE}`);

@@ -1,6 +1,6 @@
-import { epochsForAge, writeNewEpochs } from '../../backup/restore/new-history.ts';
+import { branchEpochOf, epochsForAge, writeNewEpochs } from '../../backup/restore/new-history.ts';
 import { COMPLETE_RESTORE, readRestoreRecord } from '../../backup/restore/restore-record.ts';
-import { newEpochId } from '../../election/history-origin.ts';
+import { NO_EPOCH_IDS, newEpochId, parseEpochIds } from '../../election/history-origin.ts';
 import { epochOf, firstZxidOf, zxidToString } from '../../protocol/zxid.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import type { Disk } from '../../storage/ports.ts';
@@ -48,9 +48,13 @@ export async function openEpochs(
   const skipped = restored.epoch + epochsForAge(clock.wallMs() - restored.backupMs);
   if (!isAlone) return { ...epochs, skipped };
   const epoch = Math.max(skipped, start.accepted) + 1;
-  // From here on, this history differs from that of members which were restored to the same state.
+  const kept = parseEpochIds(epochs.ids) ?? NO_EPOCH_IDS;
   const id = newEpochId(random());
-  await writeNewEpochs(snapDir, { epoch, id, earlier: [restored.epoch] }, disk);
+  await writeNewEpochs(
+    snapDir,
+    { epoch, id, earlier: [branchEpochOf(restored.epoch)], kept },
+    disk,
+  );
   database.beginEpoch(firstZxidOf(epoch));
   return { accepted: epoch, current: epoch };
 }

@@ -82,6 +82,7 @@ for (const kind of ['okapi', 'apache'] as const) {
     let server = await start({ dataDir, port, config });
     t.after(() => server.stop().then(() => temp.remove()));
     let holder = await takeLock(t, address);
+    await holder.client.create('/saved');
     await okapi('backup', dataDir, backup);
     assert.match((await runOkapi(['restore', backup, dataDir])).stderr, /is in use by .*; stop/);
     for (const round of [1, 2]) {
@@ -89,6 +90,8 @@ for (const kind of ['okapi', 'apache'] as const) {
       await old.client.create('/lost');
       await server.stop();
       await restore(backup, dataDir, ...(round === 2 ? ['--after-epoch', `${old.epoch}`] : []));
+      // A scheduled backup can run before the server starts.
+      if (round === 2) await okapi('backup', dataDir, backup);
       server = await start({ dataDir, port, config });
       await old.expired();
       holder = await takeLock(t, address);
@@ -96,10 +99,11 @@ for (const kind of ['okapi', 'apache'] as const) {
     }
     await holder.client.create('/new');
     await holder.client.close();
+    await okapi('backup', dataDir, backup);
     for (const again of [start, startOther]) {
       await server.stop();
       server = await again({ dataDir, port, config });
-      assert.equal(await children(address), 'new zookeeper');
+      assert.equal(await children(address), 'new saved zookeeper');
     }
   });
 }

@@ -23,8 +23,12 @@ async function restored() {
 test('a standalone server skips epochs by the age of its backup, until its first txn', async () => {
   assert.equal(await (await restored()).start(0), 200_001);
   const { disk, start } = await restored();
+  const [, id] = /^199999:(\w+) 200000:\1$/.exec(await readEpochIds('/data/version-2', disk))!;
   assert.equal(await start(60_000), 200_118);
-  assert.equal(await readEpochIds('/data/version-2', disk), '200000:80000000 200118:80000000');
+  assert.equal(
+    await readEpochIds('/data/version-2', disk),
+    `199999:80000000 200000:${id} 200118:80000000`,
+  );
   assert.equal(await start(-60_000), 200_119, 'the clock was set back');
   assert.equal(await start(1e9, { hi: 200_119, lo: 1 }), 200_119);
   assert.equal(await start(1e9, { hi: 200_120, lo: 1 }), 200_120, 'the counter has carried');

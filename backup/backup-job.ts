@@ -14,7 +14,7 @@ import {
 } from './store/manifest.ts';
 import type { BackupStore } from './store/store.ts';
 import type { WriterName } from './store/writer-lock.ts';
-import { findDamage, newestChain, sweep } from './upkeep.ts';
+import { findDamage, needsRepair, sweep } from './upkeep.ts';
 
 export type JobOptions = {
   /** Returns the servers, any of which has the history. */
@@ -212,33 +212,28 @@ export class BackupJob {
   ): Promise<readonly BackupFile[]> {
     const { catalog } = this.#writer;
     const { time, clock } = this.#ports;
-    const expiry = await findExpired(catalog, this.#options.retention, time.nowMs()).catch(
-      (error: unknown) => {
-        // A damaged index of old files must not keep new txns from the backup.
-        if (!isBackupError(error, 'DAMAGED')) throw error;
-        problems.add(error.message);
-        return null;
-      },
-    );
+    const expiry = await findExpired(catalog, this.#options.retention, time.nowMs());
     if (expiry !== null || clock.monotonicMs() - this.#checkedMs >= CHECK_MS) {
       const readsAll = expiry !== null && catalog.store.isFolder;
       if (readsAll && this.#writer.hasNewFiles) await this.#writer.commit();
       this.#damage.push(...(await findDamage(catalog, readsAll ? 'content' : 'sizes')));
       this.#checkedMs = clock.monotonicMs();
     }
-    if (this.#damage.length === 0) {
-      if (expiry !== null) await expire(expiry, this.#writer);
-      return expiry?.files ?? [];
-    }
-    const chain = new Set((await newestChain(catalog)).map(({ key }) => key));
-    if (this.#damage.some(({ file }) => chain.has(file.key))) {
+    const isBroken = await needsRepair(catalog, this.#damage);
+    if (isBroken) {
       await repair();
       await this.#writer.commit();
-      for (const { problem } of this.#damage)
-        problems.add(`${problem}. A new snapshot has the newest state`);
+    } else if (expiry !== null) {
+      await expire(expiry, this.#writer);
     }
-    this.#damage.length = 0;
-    return [];
+    const found = [
+      ...this.#damage.splice(0).map(({ problem }) => problem),
+      ...catalog.lostPages.values(),
+    ];
+    for (const problem of found) {
+      problems.add(isBroken ? `${problem}. A new snapshot has the newest state` : problem);
+    }
+    return isBroken ? [] : (expiry?.files ?? []);
   }
 
   /**

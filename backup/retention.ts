@@ -41,6 +41,17 @@ export async function findExpired(
 /** Takes the files out of the manifest. The caller commits. */
 export async function expire({ floor, files }: Expiry, writer: BackupWriter): Promise<void> {
   await writer.replace(files, []);
+  for (const page of writer.catalog.lostPages.keys()) {
+    if (compareInt64(page.lastZxid, floor.firstZxid) >= 0) continue;
+    const { pages, garbage } = writer.manifest;
+    // Only a sweep of the whole store finds its files.
+    writer.set({
+      pages: pages.filter((it) => it !== page),
+      garbage: [...garbage, page.key],
+      sweptSequence: 0,
+    });
+    writer.catalog.lostPages.delete(page);
+  }
   const [first, ...others] = writer.manifest.pieces.filter(
     ({ toZxid }) => compareInt64(toZxid, floor.firstZxid) >= 0,
   );
@@ -59,7 +70,8 @@ async function findFloor(
   if (snapshotCount !== null && left <= snapshotCount) return null;
   let floor: BackupFile | null = null;
   for await (const snapshot of catalog.snapshots('oldest first')) {
-    if (snapshotCount !== null && left-- < snapshotCount) break;
+    const lost = [...catalog.lostPages.keys()].reduce((sum, page) => sum + page.snapshotCount, 0);
+    if (snapshotCount !== null && left-- - lost < snapshotCount) break;
     if (keepMs !== null && snapshot.copiedMs > nowMs - keepMs) break;
     const piece = pieceOf(manifest, snapshot.lastZxid);
     // The logs do not complete this snapshot yet.
@@ -69,7 +81,7 @@ async function findFloor(
     const first = manifest.pieces.find(({ generation }) => generation === piece.generation)!;
     const beginsGeneration =
       first !== manifest.pieces[0] && equalInt64(first.fromZxid, snapshot.lastZxid);
-    if (!beginsGeneration || keepMs !== null || left > 0) floor = snapshot;
+    if (!beginsGeneration || keepMs !== null || left > lost) floor = snapshot;
   }
   return floor;
 }

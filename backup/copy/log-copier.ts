@@ -4,6 +4,7 @@ import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { isSuccessor, mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
+import { unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
 import { checksumOf, digestAfter, digestBefore, isSameDigest } from '../read/txn-facts.ts';
 import { newestZxid } from '../store/manifest.ts';
@@ -205,7 +206,10 @@ export class LogCopier {
     )
       return;
     if (next !== null && !mayFollow(fork.zxid, next)) return;
-    if (await dropTail(fork, this.#context)) {
+    const isDropped = await unlessDamaged(dropTail(fork, this.#context));
+    // A damaged log cannot be split, so the backup continues after a gap.
+    if (isDropped === null) return;
+    if (isDropped) {
       this.#last = fork.zxid;
       this.#isLogged = true;
       this.#isRelated = true;

@@ -1,3 +1,4 @@
+import { compareInt64 } from '../../protocol/int64.ts';
 import { isSuccessor, type Zxid } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { logFileName } from '../../storage/files/log-file-name.ts';
@@ -100,7 +101,10 @@ export class LogSegment {
   }: CopyContext): Promise<{ file: BackupFile; entries: Buffer }[]> {
     const merged = [];
     let [bytes, firstZxid] = [this.#bytes, this.#firstZxid];
+    const snapshot = catalog.manifest.files.findLast(({ kind }) => kind === 'snapshot');
     for (const file of shortLogs(catalog.manifest)) {
+      // The log before a snapshot is not needed, and its loss can be the reason for the snapshot.
+      if (snapshot !== undefined && compareInt64(file.lastZxid, snapshot.firstZxid) <= 0) break;
       if (file.source !== this.log.path || !isSuccessor(file.lastZxid, firstZxid)) break;
       if (file.bytes > Math.max(2 * bytes, TINY_LOG_BYTES)) break;
       try {

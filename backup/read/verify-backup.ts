@@ -57,6 +57,7 @@ class Verifier {
   async run(): Promise<Verification> {
     const { catalog } = this.#reader;
     const { manifest } = catalog;
+    catalog.skipsLostPages = true;
     const files = await catalog.files();
     if (newestRestorable(manifest) === null || files.length === 0) {
       this.#problems.push('the backup is empty: no run has completed; run okapi backup');
@@ -64,6 +65,7 @@ class Verifier {
     // The oldest files come first, because retention may remove them meanwhile.
     for (const piece of manifest.pieces) await this.#checkPiece(piece, files);
     for (const file of files) await this.#isIntact(file);
+    this.#problems.unshift(...catalog.lostPages.values());
     const pieces = this.#problems.length === 0 ? manifest.pieces : this.#loaded;
     return { manifest: { ...manifest, pieces }, files, problems: this.#problems };
   }
@@ -98,6 +100,7 @@ class Verifier {
     end: Zxid,
     files: readonly BackupFile[],
   ): Promise<void> {
+    if (this.#reader.catalog.hasLost(base?.firstZxid ?? INT64_ZERO, end)) return;
     const fromZxid = base?.lastZxid ?? INT64_ZERO;
     const chain = base === null ? [] : [base];
     let isWhole = true;

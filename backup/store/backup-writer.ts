@@ -51,6 +51,8 @@ export class BackupWriter {
 
   constructor(store: BackupStore, name: WriterName, limits: IndexLimits, clock: MonotonicClock) {
     this.catalog = new Catalog(store);
+    // A damaged index must not keep new txns from the backup.
+    this.catalog.skipsLostPages = true;
     this.lock = new WriterLock(store, name, clock);
     this.#store = store;
     this.#id = name.id;
@@ -134,7 +136,8 @@ export class BackupWriter {
     const paged = removed.filter((file) => !this.manifest.files.includes(file));
     const pages: IndexPage[] = [];
     for (const page of this.manifest.pages) {
-      if (paged.some((file) => overlaps(page, file.firstZxid, file.lastZxid))) {
+      const isAffected = paged.some((file) => overlaps(page, file.firstZxid, file.lastZxid));
+      if (isAffected && !this.catalog.lostPages.has(page)) {
         pages.push(...(await this.#writePages((await this.catalog.filesIn(page)).filter(stays))));
         gone.add(page.key);
       } else {

@@ -1,5 +1,6 @@
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import { isBackupError } from '../backup-error.ts';
 import { readWhole } from './checksum.ts';
 import {
   type BackupFile,
@@ -21,6 +22,13 @@ export class Catalog {
   readonly store: BackupStore;
   /** Only a `BackupWriter` sets it. */
   manifest: BackupManifest = EMPTY_MANIFEST;
+  /**
+   * Whether answers leave out the files of a damaged page, instead of failing. Whoever sets this
+   * must consult `lostPages`.
+   */
+  skipsLostPages = false;
+  /** The pages that were skipped since `load`, with the problem of each. */
+  readonly lostPages: Map<IndexPage, string> = new Map();
   readonly #pages: Map<string, readonly BackupFile[]> = new Map();
 
   constructor(store: BackupStore) {
@@ -30,6 +38,7 @@ export class Catalog {
   /** Reads the manifest. Returns its version; null if there is none. @throws BackupError */
   async load(): Promise<string | null> {
     const { store } = this;
+    this.lostPages.clear();
     const record = await store.readRecord(MANIFEST_NAME);
     if (record === null) {
       this.manifest = EMPTY_MANIFEST;
@@ -45,7 +54,7 @@ export class Catalog {
     const isWanted = (object: StoredObject): boolean => overlaps(object, from, to);
     const { pages, files } = this.manifest;
     const lists = [files];
-    for (const page of pages.filter(isWanted)) lists.push(await this.filesIn(page));
+    for (const page of pages.filter(isWanted)) lists.push(await this.#filesUnlessLost(page));
     return lists.flat().filter(isWanted).sort(byZxid);
   }
 
@@ -59,7 +68,7 @@ export class Catalog {
     const { pages, files } = this.manifest;
     const withSnapshots = pages.filter((page) => page.snapshotCount > 0 && isWanted(page));
     for (const page of inOrder([...withSnapshots, null])) {
-      const list = page === null ? files : await this.filesIn(page);
+      const list = page === null ? files : await this.#filesUnlessLost(page);
       yield* inOrder(list.filter((file) => file.kind === 'snapshot' && isWanted(file)));
     }
   }
@@ -97,6 +106,26 @@ export class Catalog {
     this.#pages.set(page.key, files);
     if (this.#pages.size > CACHED_PAGES) this.#pages.delete(this.#pages.keys().next().value!);
     return files;
+  }
+
+  /** Returns whether a skipped page may name a file with a zxid from `from` to `to`. */
+  hasLost(from: Zxid, to: Zxid | null): boolean {
+    return [...this.lostPages.keys()].some((page) => overlaps(page, from, to));
+  }
+
+  /** Makes the next questions read their pages from the store. */
+  forgetPages(): void {
+    this.#pages.clear();
+  }
+
+  async #filesUnlessLost(page: IndexPage): Promise<readonly BackupFile[]> {
+    try {
+      return this.lostPages.has(page) ? [] : await this.filesIn(page);
+    } catch (error) {
+      if (!this.skipsLostPages || !isBackupError(error, 'DAMAGED')) throw error;
+      this.lostPages.set(page, error.message);
+      return [];
+    }
   }
 }
 

@@ -17,7 +17,7 @@ import { BackupError } from '../backup-error.ts';
 import { type BackupFile, type BackupManifest, newestZxid, type StoredObject } from './manifest.ts';
 
 /** Only such keys are accepted, because their objects are opened and can be removed. */
-const KEY = /^(\d+-[0-9a-f]+-\d+\/)?(log|snapshot|dropped|index)\.[0-9a-zA-F.-]+$/;
+export const KEY: RegExp = /^(\d+-[0-9a-f]+-\d+\/)?(log|snapshot|dropped|index)\.[0-9a-zA-F.-]+$/;
 
 export function formatManifest(manifest: BackupManifest): Buffer {
   const isPlain = ({ key, name, kind }: BackupFile): boolean => key === name && kind !== 'dropped';

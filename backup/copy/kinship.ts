@@ -8,7 +8,7 @@ import type { ServerSurvey } from '../ports.ts';
 import { BackupReader } from '../read/backup-reader.ts';
 import { digestAfter, digestBefore, isSameDigest, timeOf } from '../read/txn-facts.ts';
 import { checkedChunks } from '../store/checksum.ts';
-import { type BackupFile, newestZxid } from '../store/manifest.ts';
+import { type BackupFile, fileCount, newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
 import { serverTxns } from './server-logs.ts';
 import { ServerSnapshot } from './server-snapshot.ts';
@@ -39,7 +39,9 @@ export async function checkKinship(
   const isEmpty =
     equalInt64(manifest.digest ?? INT64_ZERO, EMPTY_TREE_DIGEST) &&
     manifest.pieces.at(-1)?.generation === 1;
-  if (manifest.files.length === 0 || (isEmpty && equalInt64(end, INT64_ZERO))) return;
+  // Earlier releases have recorded no digest for a snapshot.
+  const isUnused = equalInt64(end, INT64_ZERO) && (isEmpty || manifest.digest === null);
+  if (fileCount(manifest) === 0 || isUnused) return;
   const later = survey.snapshots.filter(({ zxid }) => compareInt64(zxid, end) >= 0);
   if (!isAhead && later.length === 0) {
     throw otherHistory(context, `the server does not have txn ${zxidToString(end)} of the backup`);

@@ -132,6 +132,9 @@ export class LogCopier {
     this.#isLogged = true;
     this.#isRelated ||= copy !== undefined || this.#hasDigest(digestAfter(txn));
     writer.set({ cursor: { name: log.name, offset } });
+    // The run that copied it may not have known that it is committed.
+    const { committedZxid } = writer.manifest.pieces.at(-1)!;
+    if (this.#isRelated && !equalInt64(committedZxid ?? INT64_ZERO, zxid)) await this.#confirm(log);
   }
 
   /** Returns false if txns are missing before this one. */
@@ -240,9 +243,14 @@ export class LogCopier {
     const segment = this.#segment;
     if (segment === null) return;
     this.#segment = null;
-    const { files, writer } = this.#context;
-    const confirmed = await files.confirm(segment.log, this.#last);
+    await this.#confirm(segment.log);
     await segment.store(this.#context);
+  }
+
+  /** Makes `#last` durable on the server, and records how much of the backup is committed. */
+  async #confirm(log: ZxidFile): Promise<void> {
+    const { files, writer } = this.#context;
+    const confirmed = await files.confirm(log, this.#last);
     // Without a survey's limit, a commit of another epoch says nothing about the txns of this one.
     if (confirmed === null || (this.#survey.committed === null && confirmed.hi !== this.#last.hi))
       return;

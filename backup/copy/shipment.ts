@@ -10,14 +10,15 @@ import { mayFollow, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { ZxidFile } from '../../storage/files/data-directories.ts';
 import { SILENT_PROGRESS } from '../../storage/ports.ts';
 import { previousZxid } from '../../storage/timeline/old-values.ts';
-import { EMPTY_TREE_DIGEST } from '../../storage/timeline/pieces.ts';
-import { BackupError } from '../backup-error.ts';
+import { beginsHistory, EMPTY_TREE_DIGEST } from '../../storage/timeline/pieces.ts';
+import { BackupError, unlessDamaged } from '../backup-error.ts';
 import type { ServerSurvey } from '../ports.ts';
-import { isSameDigest } from '../read/txn-facts.ts';
+import { digestBefore, isSameDigest } from '../read/txn-facts.ts';
 import { newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
 import { checkKinship } from './kinship.ts';
 import { type LogBreak, LogCopier } from './log-copier.ts';
+import { serverTxns } from './server-logs.ts';
 import { ServerSnapshot, type SnapshotCopy } from './server-snapshot.ts';
 
 export type ShipmentOptions = {
@@ -206,13 +207,7 @@ export class Shipment {
     const newest = this.#newest;
     const { snapshots } = this.#survey;
     const isBefore = ({ zxid }: ZxidFile): boolean => next !== null && compareInt64(zxid, next) < 0;
-    if (
-      newest === null &&
-      next !== null &&
-      next.hi <= 1 &&
-      mayFollow(INT64_ZERO, next) &&
-      !snapshots.some(isBefore)
-    ) {
+    if (newest === null && !snapshots.some(isBefore) && (await this.#hasFirstTxn())) {
       await this.#commitPiece(null);
       return true;
     }
@@ -241,6 +236,19 @@ export class Shipment {
     await this.#commitPiece(copy);
     await this.#look();
     return true;
+  }
+
+  /** Whether the logs begin with the empty tree. */
+  async #hasFirstTxn(): Promise<boolean> {
+    const { logs, snapshots } = this.#survey;
+    const first = logs[0]?.zxid;
+    if (first === undefined || first.hi > 1) return false;
+    const ports = { files: this.#context.files, progress: SILENT_PROGRESS };
+    const txns = serverTxns(this.#survey, { from: first, cursor: null }, ports);
+    const read = await unlessDamaged(txns.next());
+    const digest = read?.done === false ? digestBefore(read.value.txn) : null;
+    await txns.return(null);
+    return beginsHistory({ first, digestBefore: digest }, snapshots.length > 0);
   }
 
   /** @param base null for the beginning of history */

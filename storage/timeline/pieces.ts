@@ -157,7 +157,10 @@ const EMPTY_BASE: Base = { zxid: INT64_ZERO, file: null };
  * Whether the tree was empty before a block. Epoch 1 can also follow the transactions of a
  * standalone server. There is then a snapshot, because no server starts without one.
  */
-function beginsHistory({ first, digestBefore }: LogBlock, hasSnapshots: boolean): boolean {
+export function beginsHistory(
+  { first, digestBefore }: Pick<LogBlock, 'first' | 'digestBefore'>,
+  hasSnapshots: boolean,
+): boolean {
   if (!mayFollow(INT64_ZERO, first)) return false;
   if (first.hi === 0) return true;
   if (digestBefore === null) return first.hi === 1 && !hasSnapshots;

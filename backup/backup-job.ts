@@ -2,10 +2,12 @@ import { INT64_ZERO } from '../protocol/int64.ts';
 import { RecoveryError } from '../storage/recovery-error.ts';
 import { BackupError, isBackupError } from './backup-error.ts';
 import type { CopyContext, Damage, JobPorts, KnownSnapshot } from './copy/copy-context.ts';
+import { checkDatedKinship } from './copy/dated-kinship.ts';
 import { Shipment } from './copy/shipment.ts';
 import type { ServerFiles, SourceServer } from './ports.ts';
 import { expire, findExpired, type RetentionOptions } from './retention.ts';
 import { BackupWriter, type IndexLimits } from './store/backup-writer.ts';
+import { FolderStore } from './store/folder-store.ts';
 import {
   type BackupFile,
   type BackupManifest,
@@ -180,6 +182,9 @@ export class BackupJob {
     wish: { readonly mayLeaveGap: boolean },
   ): Promise<BackupRun | null> {
     const { writer, files, gaps, notes, problems } = context;
+    const { store, retention } = this.#options;
+    const dated = store instanceof FolderStore ? store.dated : null;
+    if (dated !== null) await checkDatedKinship(dated, context);
     const withLogs = this.#options.isSnapshotsOnly !== true;
     const shipment = new Shipment(context, {
       everyMs: withLogs ? this.#options.everyMs : null,
@@ -199,6 +204,9 @@ export class BackupJob {
     const isComplete = hasAll && newestRestorable(writer.manifest) === newestZxid(writer.manifest);
     if (isComplete) await this.#report(files, writer.manifest.asOfMs!);
     const manifest = await this.#collectGarbage(shipment, problems);
+    if (isComplete && problems.size === 0) {
+      await dated?.expire(writer.catalog, retention, this.#ports.time.nowMs());
+    }
     this.#hint = { sequence: manifest.sequence, cursor: manifest.cursor };
     this.#preferred = context.serverName;
     const copied = [...writer.written.values()];

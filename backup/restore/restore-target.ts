@@ -1,14 +1,18 @@
 import { decodeText } from '../../lib/decode-text.ts';
+import { withoutSlash } from '../../lib/file-path.ts';
 import { shellWord } from '../../lib/text/shell-word.ts';
 import { unlockDirectory } from '../../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../../storage/disk/read-small-file.ts';
-import { temporaryPath } from '../../storage/disk/replace-file.ts';
+import { replaceFile, temporaryPath } from '../../storage/disk/replace-file.ts';
 import { dataDirectories, zxidOfDataFile } from '../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../storage/files/newest-data.ts';
 import type { Disk } from '../../storage/ports.ts';
 import { EPOCH_FILES, EPOCH_IDS_FILE } from '../../storage/recovery/epoch-files.ts';
 import { BackupError } from '../backup-error.ts';
 import { COMPLETE_RESTORE, PENDING_RESTORE, readRestoreRecord } from './restore-record.ts';
+
+/** A file in `dataDir` with only the request, as Helm chart 0.3.0 and `recordJoin` write it. */
+const REQUEST_FILE = 'restored-from';
 
 /** The server that a restore is for. */
 export type RestoreTarget = {
@@ -69,8 +73,14 @@ export async function wasRestored(dataDir: string, request: string, disk: Disk):
   if ((await list(snapDir, disk))?.includes(PENDING_RESTORE)) return false;
   const record = await readRestoreRecord(`${snapDir}/${COMPLETE_RESTORE}`, disk);
   if (record !== null) return record.request === request;
-  // The Helm chart of earlier releases wrote this file. It names a volume claim, not a path.
-  return (await readSmallFile(disk, `${dataDir}/restored-from`, 1)) !== null;
+  const bytes = await readSmallFile(disk, `${dataDir}/${REQUEST_FILE}`);
+  return bytes !== null && withoutSlash(bytes.toString().trim()) === request;
+}
+
+/** Records for `wasRestored` that a member gets the result of a request from its ensemble. */
+export async function recordJoin(dataDir: string, request: string, disk: Disk): Promise<void> {
+  await disk.makeDirectory(dataDir);
+  await replaceFile(disk, `${dataDir}/${REQUEST_FILE}`, Buffer.from(`${request}\n`));
 }
 
 /** Refuses a `version-2` in place of its parent, where no server would find the result. */

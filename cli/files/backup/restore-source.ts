@@ -19,6 +19,7 @@ import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../load-data.ts';
 import { originText } from '../origin-text.ts';
 import { findPastPlace } from './backup-place.ts';
+import { findDatedSource } from './dated-source.ts';
 import {
   findPoint,
   type LoggedFacts,
@@ -53,7 +54,22 @@ export async function loadRestoreSource(
   args: Arguments,
   ports: DiskPorts,
 ): Promise<RestoreSource> {
-  const place = await findPastPlace(args.operand(0), args, ports);
+  const dated = await findDatedSource(args.operand(0), target, ports);
+  const loaded = await loadPlace(dated?.place ?? args.operand(0), target, args, ports);
+  if (dated === null) return loaded;
+  const highestEpoch = Math.max(loaded.highestEpoch, dated.highestEpoch);
+  const origin = `${loaded.origin}, in ${dated.place}`;
+  return { ...loaded, origin, highestEpoch, newestMs: dated.newestMs };
+}
+
+/** Loads a state from one backup or data directory. */
+export async function loadPlace(
+  name: string,
+  target: RestoreTarget,
+  args: Arguments,
+  ports: DiskPorts,
+): Promise<RestoreSource> {
+  const place = await findPastPlace(name, args, ports);
   if (place.kind === 'data') return fromDirectory(place.source, target, ports);
   return readBackup(place.store, (reader) =>
     fromBackup(reader, { target, allowsDropped: args.flag('exact') }, ports),

@@ -1,5 +1,5 @@
 import type { NewHistory } from '../../../backup/restore/new-history.ts';
-import { checkTarget, wasRestored } from '../../../backup/restore/restore-target.ts';
+import { checkTarget, recordJoin, wasRestored } from '../../../backup/restore/restore-target.ts';
 import { type WrittenRestore, writeRestore } from '../../../backup/restore/write-restore.ts';
 import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
@@ -14,6 +14,8 @@ import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
+import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
+import { firstWithQuorum } from '../../connect/with-quorum.ts';
 import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { DATA_SOURCE_WORD } from '../data-source.ts';
@@ -66,6 +68,13 @@ export const restore: Command = {
         describe:
           'succeed without a change if <directory> was already restored from this backup with these options',
       },
+      {
+        name: 'server',
+        value: 'host:port',
+        describe:
+          'with --once: the members of the new ensemble; if they have a quorum already, leave <directory> empty for their data. No myid is written',
+      },
+      CLIENT_CONFIGURATION,
       {
         name: 'after-epoch',
         value: 'epoch',
@@ -121,6 +130,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       '--after-epoch cannot be used with --exact, which keeps the epochs; omit one of them',
     );
   }
+  const hasMembers = args.text('server') !== null;
+  if (hasMembers && (!args.flag('once') || args.count('myid') !== null)) {
+    throw new InvocationError(
+      '--server is for a command that all members run before each start; use it with --once and without --myid, or omit it',
+    );
+  }
   const directory = args.operand(1);
   const dataLogDir = args.text('data-log-dir');
   const target = {
@@ -135,6 +150,16 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     return Exit.FINE;
   }
   await checkTarget(target, ports.disk);
+  // A member that has lost its disk must not bring another history to the running ensemble.
+  const running = hasMembers
+    ? (await firstWithQuorum(await context.openTarget(args))).server
+    : null;
+  if (running !== null) {
+    await recordJoin(directory, request, ports.disk);
+    if (args.flag('json')) ports.out.json({ directory, joins: running });
+    else ports.out.line(`nothing was restored: ${running} has a quorum, which will send its data`);
+    return Exit.FINE;
+  }
   const loaded = await loadRestoreSource(to, args, ports);
   // A new history removes them itself, with the same result on members with and without the option.
   const withEphemerals = !(isExact && args.flag('without-ephemerals'));
@@ -144,7 +169,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const history = isExact
     ? ({ kind: 'exact', epochs: loaded.epochs } as const)
     : ({ kind: 'new', highestEpoch, newestMs: loaded.newestMs } as const);
-  const options = { ...target, request, originalMyid: loaded.myid, history };
+  const options = { ...target, request, originalMyid: hasMembers ? null : loaded.myid, history };
   const written = await writeRestore(part, options, ports);
   report({ ...written, directory, dataLogDir, loaded, part, zxid }, args, ports);
   return Exit.FINE;

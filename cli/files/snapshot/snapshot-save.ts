@@ -1,9 +1,5 @@
-import { parseConnectString } from '../../../client/connect-string.ts';
 import { compareInt64, int64FromHex } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
-import { addressText } from '../../../server/ensemble/address.ts';
-import { examineMember } from '../../../server/ensemble/member-answer.ts';
-import { namedServers } from '../../../server/ensemble/named-servers.ts';
 import { removeIfThere, syncDirectoryOf } from '../../../storage/disk/disk-promises.ts';
 import { writeNewFile } from '../../../storage/disk/new-file.ts';
 import { temporaryPath } from '../../../storage/disk/replace-file.ts';
@@ -11,17 +7,12 @@ import { snapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
 import { type SnapshotScan, scanSnapshotFile } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
-import {
-  type Context,
-  DEFAULT_SERVER,
-  type Download,
-  openTargetPorts,
-  type Target,
-} from '../../command/context.ts';
+import { type Context, type Download, openTargetPorts } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { refusalText } from '../../connect/server-command.ts';
+import { firstWithQuorum } from '../../connect/with-quorum.ts';
 import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { checkIsFree } from './new-data-directory.ts';
@@ -51,7 +42,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const directory = args.operand(0);
   await checkIsFree(directory, ports);
   const target = await openTargetPorts(args, context);
-  const server = await firstWithQuorum(target);
+  const { server, reasons } = await firstWithQuorum(target);
+  if (server === null) {
+    throw new CommandError(
+      `cannot save a snapshot: ${reasons.join(', ')}; name a server with data and a quorum`,
+    );
+  }
   const { zxid, file, scan } = await target.download(
     '/commands/snapshot',
     server,
@@ -74,22 +70,6 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   ports.out.line(`saved zxid ${hexText(zxid)} of ${server}: ${content}, ${toBytesText(bytes!)}`);
   ports.out.line(`verified: checksums${hasDigest ? ' and digest' : '; it has no digest'}`);
   return Exit.FINE;
-}
-
-/** A read-only server would send an old state, and a witness an empty one. */
-async function firstWithQuorum({ connectString, servers }: Target): Promise<string> {
-  const named = parseConnectString(connectString ?? DEFAULT_SERVER).endpoints;
-  const reasons: string[] = [];
-  for (const address of await namedServers(named, servers)) {
-    const answer = await examineMember((word) => servers.askWord(address, word));
-    const role = answer.kind === 'serves' ? answer.facts.role : null;
-    if (role !== null && role !== 'read-only' && role !== 'witness') return addressText(address);
-    const reason = answer.kind === 'serves' ? `has the mode ${role}` : answer.why;
-    reasons.push(`${addressText(address)} ${reason}`);
-  }
-  throw new CommandError(
-    `cannot save a snapshot: ${reasons.join(', ')}; name a server with data and a quorum`,
-  );
 }
 
 /** Writes a snapshot, which gets its name when it is verified. Leaves no file after an error. */

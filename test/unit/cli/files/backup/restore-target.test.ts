@@ -54,7 +54,8 @@ test('okapi restore --once accepts only its own result, and then needs no backup
 
   // As the Helm chart of earlier releases has left it.
   await rm(`${dir}/version-2/restore.done`);
-  await writeFile(`${dir}/restored-from`, 'claim/\n');
+  await writeFile(`${dir}/restored-from`, `${backup}/\n`);
+  assert.match(await okapi('restore', SOURCE, dir, '--once'), /^1 .*it has data/);
   assert.match(await okapi('restore', backup, dir, '--once'), /^0 .* already restored/);
   await rename(`${dir}/version-2`, `${dir}/version-2.old`);
   assert.match(await okapi('restore', SOURCE, dir, '--once'), /^0 restored zxid 0x45/);

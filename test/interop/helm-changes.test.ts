@@ -185,6 +185,16 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     await assertBoth(sized('1'), /set dataLogDir/);
   });
 
+  test('continues a restore, but begins no other one', async () => {
+    const values = 'restore.url=s3://a,restore.to=0x5';
+    objects = [(await renderOnce(values)).set];
+    await assertBoth(values, ACCEPTED);
+    await assertBoth('replicaCount=3', ACCEPTED);
+    for (const other of ['restore.url=s3://a', 'restore.url=s3://b,restore.to=0x5']) {
+      assert.match(await byTemplates(other), /cannot restore over/);
+    }
+  });
+
   test('does not count the claims of removed members', async () => {
     const record = (await renderOnce(sized('1'))).all.find((it) => it.kind === 'ConfigMap');
     objects = [...(await clusterOf('none: - - -')), record];

@@ -2,7 +2,17 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { chmod, cp, mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  cp,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { get } from 'node:http';
 import { describe, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
@@ -41,17 +51,25 @@ async function mountSecret(source: string, target: string, version: number, mode
   for (const name of names) await symlink(`..data/${name}`, `${target}/${name}`);
 }
 
-/** Runs the script of a container below a root, with one server. Returns its output. */
-async function runJob(container: Manifest, { root, server }: { root: string; server: string }) {
-  const adapted = (text: string): string =>
-    text
-      .replace(/\/(secrets|conf|backup|data|datalog)\b/g, `${root}$&`)
-      .replace(/(okapi.servers=).*/, `$1${server}`);
+type JobPlace = { readonly root: string; readonly server: string };
+
+function adaptedTo({ root, server }: JobPlace, text: string): string {
+  return text
+    .replace(/(?<!\w)\/(secrets|conf|client|backup|data|datalog)\b/g, `${root}$&`)
+    .replace('s3://bucket', `${root}/backup`)
+    .replace(/(okapi.servers=|--server=).*/, `$1${server}`);
+}
+
+/** Runs the command of a container below a root, with one server. Returns its output. */
+async function runJob(container: Manifest, place: JobPlace) {
+  const adapted = (text: string): string => adaptedTo(place, text);
   const program = `okapi() { '${process.execPath}' '${OKAPI_MAIN}' "$@"; }\n`;
+  const { command, args, env = [], workingDir = '.' } = container;
+  const script = command[0] === 'bash' ? args[0] : `cd ${workingDir} && "$@"`;
   const { exitCode, stdout, stderr } = await runProgram({
-    command: container.command[0],
-    args: [...container.command.slice(1), program + adapted(container.args[0])],
-    env: Object.fromEntries(container.env.map((it: Manifest) => [it.name, adapted(it.value)])),
+    command: 'bash',
+    args: ['-c', program + adapted(script), 'job', ...command, ...args.map(adapted)],
+    env: Object.fromEntries(env.map((it: Manifest) => [it.name, adapted(it.value)])),
     timeoutMs: 60_000,
   });
   return exitCode === 0 ? stdout : `failed: ${stderr}`;
@@ -203,23 +221,49 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
     assert.match(status, /leader|follower/);
 
     const jobs = { root: temp.path, server: `localhost:${secure}` };
-    for (const folder of ['conf', 'backup/20200101T000000Z', 'backup/20210101T000000Z']) {
+    for (const folder of ['conf', 'client', 'backup']) {
       await mkdir(`${temp.path}/${folder}`, { recursive: true });
     }
     assert.match(await runJob(named('Pod', 'zookeeper-test').spec.containers[0], jobs), /^wrote/);
     await okapi('create', '/kept', '-s', jobs.server, ...client, '--auth', 'sasl:bob:pw');
-    const { jobTemplate } = named('CronJob', 'zookeeper-backup').spec;
-    assert.match(
-      await runJob(jobTemplate.spec.template.spec.containers[0], jobs),
-      /verified: checksums and digest\nbackups:\n20210101T000000Z\n\w+\n$/,
+    const { metadata, spec } = named('CronJob', 'zookeeper-backup').spec.jobTemplate.spec.template;
+    const configuration = metadata.annotations['okapi/client-configuration'];
+    await writeFile(`${temp.path}/client/client.cfg`, adaptedTo(jobs, configuration));
+    assert.match(await runJob(spec.containers[0], jobs), /^backed up .* 1 in all\nrestorable/);
+    assert.equal(
+      await runJob(named('Job', 'zookeeper-image').spec.template.spec.containers[0], jobs),
+      '',
     );
-    const restore = async (claim: string) =>
-      runJob((await render(`replicaCount=1,restore.claim=${claim}`)).pod.initContainers[0], jobs);
-    assert.match(await restore('saved'), /^restored \w+Z$/m);
-    const restored = await okapi('snapshot', 'dump', `${temp.path}/data`);
-    assert.match(restored, /\/kept/);
-    assert.equal(await restore('saved'), '');
-    assert.match(await restore('other'), /^failed: cannot restore: .* have data/);
+
+    const data = `${temp.path}/data`;
+    const restore = async (source: string, place = jobs) =>
+      runJob(
+        (await render(`${SECURE},replicaCount=1,restore.${source}`)).pod.initContainers[0],
+        place,
+      );
+    await symlink('.', `${temp.path}/backup/saved`);
+    assert.match(await restore('claim=saved'), /^restored zxid/m);
+    assert.match(await okapi('snapshot', 'dump', data), /\/kept/);
+    const assertOnly = async (source: string): Promise<void> => {
+      assert.match(await restore(source), /already restored/);
+      assert.match(await restore('claim=other'), /^failed: .* has data/);
+    };
+    await assertOnly('claim=saved');
+    // As chart 0.3.0 has left a restored volume.
+    await rm(`${data}/version-2/restore.done`);
+    await writeFile(`${data}/restored-from`, 'saved/\n');
+    await assertOnly('claim=saved');
+
+    // A member without data restores only until the ensemble runs.
+    assert.match(await restore('url=s3://bucket'), /^failed: .* has data/);
+    await rename(data, `${data}-lost`);
+    assert.match(await restore('url=s3://bucket'), /^nothing was restored: .* has a quorum/);
+    assert.deepEqual(await readdir(data), ['restored-from']);
+    await rename(`${data}-lost/version-2`, `${data}/version-2`);
+    await assertOnly('url=s3://bucket');
+    await rm(data, { recursive: true });
+    const alone = { ...jobs, server: `localhost:${await freePort()}` };
+    assert.match(await restore('url=s3://bucket', alone), /^restored zxid/m);
 
     await okapi('secure', 'renew', 'server-1', '--dir', made);
     const token = 'a-new-token-of-the-operator-0123456789';

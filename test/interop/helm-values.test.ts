@@ -105,15 +105,81 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
       ['tls.certManager.enabled=true,tls.certManager.issuerRef.kind=Issuer', /issuerRef.*name/],
       ['tls.certManager.dnsNames={zk}', /dnsNames has no effect/],
       [`jaas.secret=users,${variable}.name=flags`, /jaas.secret has no effect/],
-      ['backup.enabled=true,config.admin\\.serverPort=8080', /only if config.admin.enableServer/],
-      ['backup.enabled=true,config.admin\\.needClientAuth=true', /client port sends no snapshots/],
-      [
-        'backup.enabled=true,config.admin\\.enableServer=true,config.admin\\.forceHttps=true',
-        /only over TLS/,
-      ],
-      ['backup.enabled=true,config.admin\\.enableServer=true,config.admin\\.serverPort=8080', /^$/],
+      ['backup.enabled=true,config.admin\\.snapshot\\.enabled=false', /send no data/],
+      ['backup.enabled=true,config.admin\\.enableServer=false', /^$/],
+      ['backup.url=s3://a,backup.existingClaim=b', /existingClaim has no effect/],
+      ['restore.url=s3://a,restore.claim=b', /one source/],
+      ['restore.url=s3://a,restore.folder=b', /folder has no effect/],
+      ['restore.to=0x5', /restore.to has no effect/],
+      ['restore.claim=a', /several members/],
+      // Each member would restore another state.
+      ['restore.url=s3://a,restore.to=1h', /restore.to/],
     ] as const) {
       assert.match((await helm(values)).stderr, refusal);
+    }
+  });
+
+  test('a scheduled backup has only snapshots, and is stale after two intervals', async () => {
+    for (const [backup, hours] of [
+      [{}, 12],
+      [{ schedule: '*/5 * * * *' }, 2],
+      [{ schedule: '0 9-17 * * ?' }, 48],
+      [{ schedule: '0 */2 * * MON-FRI' }, 14 * 24],
+      [{ schedule: '@monthly' }, 62 * 24],
+      [{ schedule: '@every 90m' }, 4],
+      [{ maxAge: 3_600_000 }, 1000],
+    ] as const) {
+      const { named } = await render({ backup: { ...ON, ...backup } });
+      const [{ args }] = podsOf([named('CronJob', 'zookeeper-backup')])[0].spec.containers;
+      assert.deepEqual(args.slice(-3), [
+        '--keep=28',
+        '--snapshots-only',
+        `--max-age=${hours * 3600}`,
+      ]);
+    }
+  });
+
+  test('a continuous backup has one writer, and none during a restore', async () => {
+    const url = 's3://a/b';
+    const extraEnvVars = [{ name: 'AWS_REGION', value: 'other' }];
+    const s3 = {
+      secret: 'keys',
+      endpoint: 'https://s3',
+      region: 'r',
+      caSecret: 'ca',
+      extraEnvVars,
+    };
+    const values = {
+      ...EXTRAS,
+      s3,
+      backup: { ...ON, every: 5, url },
+      networkPolicy: { allowExternal: false },
+    };
+    const { all, named, pod } = await render(values);
+    const { replicas, strategy, template } = named('Deployment', 'zookeeper-backup').spec;
+    assert.deepEqual(
+      [replicas, strategy.type, template.spec.restartPolicy],
+      [1, 'Recreate', undefined],
+    );
+    assert.ok(!all.some(({ kind }) => /CronJob|Claim/.test(kind)));
+    assert.doesNotMatch(JSON.stringify(pod), /keys|AWS/);
+    const { labels } = template.metadata;
+    const allowed = named('NetworkPolicy').spec.ingress[0].from.at(-1).podSelector.matchLabels;
+    assert.deepEqual({ ...labels, ...allowed }, labels);
+    assert.equal(named('PrometheusRule').spec.groups[0].rules.at(-1).for, '1805s');
+
+    const restoring = await render({ ...values, restore: { url } });
+    assert.equal(restoring.named('Deployment', 'zookeeper-backup').spec.replicas, 0);
+    for (const spec of [template.spec, restoring.pod]) {
+      const [{ env, envFrom, volumeMounts }] = spec.initContainers ?? spec.containers;
+      assert.equal(spec.serviceAccountName, 'zookeeper');
+      assert.deepEqual(envFrom, [{ secretRef: { name: 'keys' } }]);
+      assert.deepEqual(
+        env.map((it: Manifest) => it.value),
+        ['other', 'true', 'https://s3', '/secrets/s3-ca/ca.crt'],
+      );
+      const { name } = volumeMounts.find((it: Manifest) => it.mountPath === '/secrets/s3-ca');
+      assert.equal(spec.volumes.find((it: Manifest) => it.name === name).secret.secretName, 'ca');
     }
   });
 
@@ -121,7 +187,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     const schema = JSON.parse(await readFile(`${DEPLOY}/helm/values.schema.json`, 'utf8'));
     // Other names, and values that exclude others.
     const apart =
-      /^\.(global|auth|storage|serviceMonitor|imagePullSecrets|extraObjects|extraDeploy|backup.existingClaim|image.digest|logLevel|tls.(?!certManager).*)$/;
+      /^\.(global|auth|s3|storage|serviceMonitor|imagePullSecrets|extraObjects|extraDeploy|backup.existingClaim|image.digest|logLevel|tls.(?!certManager).*)$/;
     const marks = new Map<string, string>();
     const fill = (node: Manifest, at: string, given: Manifest): unknown => {
       const kind = node.$ref?.split('/').at(-1) ?? node.type;

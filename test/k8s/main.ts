@@ -45,13 +45,15 @@ async function workOn(cluster: string, invocation: Invocation, signal: AbortSign
   };
   const current = await load(invocation);
   if (mode === 'load') return;
-  const old = await load({ clone: await oldSources(signal), tag: OLD_RELEASE });
+  const loadRelease = async (commit: string): Promise<Version> =>
+    load({ clone: await oldSources(commit, signal), tag: commit });
+  const old = await loadRelease(OLD_RELEASE);
   if (mode === 'keep') {
     print(`The cluster runs until Ctrl-C, or kill ${process.pid}. For kubectl and helm:`);
     print(`  export PATH=${cluster}/bin:$PATH`);
     return untilAborted(signal);
   }
-  const options = { cluster, current, old, settings, print };
+  const options = { cluster, current, old, loadRelease, settings, print };
   const failed: string[] = [];
   for (const scenario of scenarios) {
     if (!(await runScenario(scenario, options, signal))) failed.push(scenario.name);

@@ -154,7 +154,7 @@ const OTHER_KEYS = [
   /^(okapi|zookeeper)\./, // The client configuration.
   /^(user_\w+|username|password|principal)$/, // JAAS.
   /^(net\.|arp_)/, // sysctl.
-  /^(tls|global|prometheus|config|backup|persistence|changeCheck)\./, // Values of Helm charts.
+  /^(tls|global|prometheus|config|backup|restore|s3|serviceAccount|persistence|changeCheck)\./, // Values of Helm charts.
   /^(podAntiAffinityPreset|minServerId|fullnameOverride)$/,
   /^area$/, // A label of Prometheus.
 ];

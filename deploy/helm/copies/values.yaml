@@ -9,7 +9,8 @@ replicaCount:
 # Number of the first member, as in its file myid.
 minServerId: 1
 # A Job that refuses a rollback, or a sync of Argo CD, with an unsafe change of the members. It
-# comes with a Role that reads pods, StatefulSets, claims and one ConfigMap.
+# comes with a Role that reads pods, StatefulSets, claims and one ConfigMap. Another Job refuses an
+# upgrade whose image is too old for the backups.
 changeCheck:
   enabled: true
 
@@ -68,23 +69,51 @@ persistence:
 # /datalog gives the transaction log a volume of its own.
 dataLogDir: ""
 
-# A CronJob that saves a snapshot on a volume, and verifies it.
+# -- Backup and restore ----------------------------------------------------------------------------
+
 backup:
   enabled: false
+  # When a CronJob saves and verifies a snapshot.
   schedule: "17 */6 * * *"
-  # Number of backups that are kept.
+  # Seconds between the runs of a continuous backup, which has every transaction. It replaces the
+  # CronJob; 0 for none.
+  every: 0
+  # Number of snapshots that are kept, with the transactions after them.
   keep: 28
+  # Also keeps all that is needed for the states of so many days.
+  keepDays: 0
+  # Age in seconds at which the backup counts as stale. Default: it follows schedule or every.
+  maxAge: 0
+  # As in s3://bucket/prod, in place of a claim.
+  url: ""
   # Default: a new claim <name>-backup, which stays when the release is uninstalled.
   existingClaim: ""
   size: 10Gi
   storageClass: ""
 
-# Starts a new ensemble of one member from a backup.
+# Starts a new ensemble from a backup. No backups are made until these values are removed.
 restore:
-  # The claim with the backups.
+  # As in s3://bucket/prod.
+  url: ""
+  # Or the claim with the backups, for an ensemble of one member.
   claim: ""
-  # A folder in it; default: the newest.
+  # A dated folder that chart 0.3.0 has written to the claim.
   folder: ""
+  # A zxid or a time, in quotes: "0x10000a3b", "2026-03-01T12:00:00Z". Default: the newest state.
+  to: ""
+
+# Access to backup.url and restore.url.
+s3:
+  # Name of a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without one, the pods use the
+  # role of their serviceAccount.
+  secret: ""
+  region: ""
+  # For another store than Amazon's, as in https://s3.example.org.
+  endpoint: ""
+  # Name of a Secret with ca.crt, if a private authority has issued the certificate of the store.
+  caSecret: ""
+  # Further variables for AWS's SDK.
+  extraEnvVars: []
 
 # -- Security --------------------------------------------------------------------------------------
 
@@ -240,7 +269,7 @@ resources:
 jobResources:
   requests:
     cpu: 50m
-    memory: 128Mi
+    memory: 256Mi
   limits:
     memory: 512Mi
 

@@ -62,11 +62,9 @@ Takes the root and the values. Returns the annotations of the StatefulSet.
 
 {{- $present := first $members | default dict }}
 {{- $size := int $present.size }}
-{{- $restores := empty $v.restore.claim | ternary "" (print $v.restore.claim "/" $v.restore.folder) }}
-{{- if and $restores (ne $wanted 1) }}
+{{- $restores := print $v.restore.source " " $v.restore.to | trim }}
+{{- if and $v.restore.claim (ne $wanted 1) }}
 {{- fail "cannot restore into several members: they cannot all mount the backup; install with replicaCount=1, then upgrade without the values of restore to 2 members, and then to 3" }}
-{{- else if and $v.restore.folder (not $restores) }}
-{{- fail "restore.folder has no effect: the volume of the backups is unknown; set restore.claim, or remove restore.folder" }}
 {{- else if and $restores (or $members $volumeCount) (ne $restores ($present.restores | default "")) }}
 {{- fail (printf "cannot restore over the data of %s: a restore begins a new ensemble; install it under another name, or uninstall this one and delete its claims data-%[1]s-N" $v.name) }}
 {{- end }}
@@ -173,6 +171,13 @@ okapi/unchecked: {{ quote $unchecked }}
 {{- $ids := regexFindAll "server\\.[0-9]+=" (get $variables "ZOO_SERVERS") -1 }}
 {{- $member := dict "size" (len $ids) "firstId" (first $ids | default "" | regexFind "[0-9]+") }}
 {{- $_ := set $member "mayStandAlone" (ne (get $variables "ZOO_CFG_standaloneEnabled") "false") }}
+{{- range .spec.initContainers }}
+{{- if eq (join " " .command) "okapi restore" }}
+{{- $to := join " " .args | regexFind " --to=\\S+" | replace "--to=" "" }}
+{{- $_ := set $member "restores" (print (first .args) $to) }}
+{{- end }}
+{{- end }}
+{{- /* Chart 0.3.0 names the source in variables. */}}
 {{- with $variables.CLAIM }}{{ $_ := set $member "restores" (print . "/" ($variables.FOLDER | default "")) }}{{ end }}
 {{- range dig "status" "conditions" list . }}
 {{- if and (eq .type "Ready") (eq .status "True") (not $.metadata.deletionTimestamp) }}{{ $_ := set $member "isReady" true }}{{ end }}

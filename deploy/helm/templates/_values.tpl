@@ -85,6 +85,20 @@ and with what follows from them, such as `name`.
 {{- end }}
 {{- end }}
 {{- end }}
+{{- $_ := set $v.backup "name" (include "okapi.shortName" (print $name "-backup")) }}
+{{- if and $v.backup.url $v.backup.existingClaim }}
+{{- fail "backup.existingClaim has no effect: the backups go to backup.url; remove one of them" }}
+{{- end }}
+{{- with $v.restore }}
+{{- $_ := set . "source" (empty .claim | ternary .url (print .claim "/" .folder)) }}
+{{- if and .claim .url }}
+{{- fail "restore.url contradicts restore.claim: a restore has one source; remove one of them" }}
+{{- else if and .folder (not .claim) }}
+{{- fail "restore.folder has no effect: the volume of the backups is unknown; set restore.claim, or remove restore.folder" }}
+{{- else if and .to (not .source) }}
+{{- fail "restore.to has no effect: the backup is unknown; set restore.url or restore.claim, or remove restore.to" }}
+{{- end }}
+{{- end }}
 {{- if and $v.backup.enabled (not $v.token.secret) }}
 {{- $_ := set $v.token "secret" (print $name "-token") }}
 {{- $_ := set $v.token "isOwn" true }}

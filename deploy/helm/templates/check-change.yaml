@@ -5,9 +5,9 @@
 {{- $hooks := lookup "apps/v1" "StatefulSet" .Release.Namespace $v.name | empty | ternary "pre-upgrade,pre-rollback" "pre-rollback" }}
 {{- $hook := dict "helm.sh/hook" $hooks "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $metadata := include "okapi.metadata" (dict "v" $v "name" $name "annotations" (merge (dict "helm.sh/hook-weight" "-101") $hook)) }}
-{{- $mayStandAlone := and (not $v.restore.claim) (ne (toString $v.config.standaloneEnabled) "false") }}
+{{- $mayStandAlone := and (not $v.restore.source) (ne (toString $v.config.standaloneEnabled) "false") }}
 {{- $wanted := dict "name" $v.name "release" .Release.Name "chart" .Chart.Name "path" .Template.BasePath "size" $v.replicaCount "firstId" $v.minServerId "mayStandAlone" $mayStandAlone "hasLogVolume" (not (empty $v.dataLogDir)) }}
-{{- $_ := merge $wanted (dict "headless" $v.headless "app" (get $v.selector "app.kubernetes.io/name") "mayBeSecond" (or $v.fullnameOverride $v.restore.claim | empty | not)) }}
+{{- $_ := merge $wanted (dict "headless" $v.headless "app" (get $v.selector "app.kubernetes.io/name") "mayBeSecond" (or $v.fullnameOverride $v.restore.source | empty | not)) }}
 apiVersion: v1
 kind: ServiceAccount
 {{ $metadata }}

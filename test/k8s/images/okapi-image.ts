@@ -12,12 +12,12 @@ import { IMAGE_PATH, mountStage, parseCopy, stageScript } from './stage-script.t
 /** The commit of the release from which the upgrade is tested, and the tag of its image. */
 export const OLD_RELEASE: string = LAST_RELEASE.commit;
 
-/** Returns a folder with the files of `OLD_RELEASE`. */
-export async function oldSources(signal: AbortSignal): Promise<string> {
+/** Returns a folder with the files of a commit. */
+export async function oldSources(commit: string, signal: AbortSignal): Promise<string> {
   // The same for all work trees of a repository.
   const command = ['git', 'rev-parse', '--path-format=absolute', '--git-common-dir'];
   const gitDir = (await runProgram(command, { cwd: CLONE })).trim();
-  const script = sh`git --git-dir ${gitDir} -c tar.umask=022 archive ${OLD_RELEASE} | tar -x`;
+  const script = sh`git --git-dir ${gitDir} -c tar.umask=022 archive ${commit} | tar -x`;
   return cached({ name: 'sources', script }, signal);
 }
 

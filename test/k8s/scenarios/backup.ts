@@ -1,29 +1,26 @@
 import assert from 'node:assert/strict';
+import { withBucket } from '../stage/bucket.ts';
 import type { Namespace } from '../stage/namespace.ts';
-import { NAME } from '../stage/release.ts';
+import { NAME, type Version } from '../stage/release.ts';
 import type { Stage } from '../stage/stage.ts';
 
 const BACKUP = `${NAME}-backup`;
+/** A scheduled run would make a newer backup. */
+const ON_DEMAND = ['backup.enabled=true', 'backup.schedule=0 0 29 2 *'];
+const FROM_CLAIM = ['replicaCount=1', `restore.claim=${BACKUP}`];
+/** Chart 0.3.0, whose scripts write dated folders. */
+const DATED_RELEASE = '2522031c';
 
 /** The restored ensemble has each record from before the backup, and none from after it. */
 export async function backUpAndRestore(stage: Stage, more: readonly string[] = []): Promise<void> {
   const { namespace, release, writer, current } = stage;
-  // A scheduled run would make a newer backup.
-  const settings = ['backup.enabled=true', 'backup.schedule=0 0 29 2 *', ...more];
+  const settings = [...ON_DEMAND, ...more];
   await stage.install(current, ...settings);
   const present = await writer.acks();
   await stage.step('back up', () => backUp(namespace, 'before-restore'));
-  const absent = (await writer.acks()).slice(-1);
+  stage.restored = { present, absent: (await writer.acks()).slice(-1) };
 
-  const restore = async (): Promise<void> => {
-    await writer.stop();
-    await namespace.helm(['uninstall', NAME, '--wait']);
-    const labels = `app.kubernetes.io/instance=${NAME},app.kubernetes.io/name=okapi`;
-    await namespace.kubectl(['delete', 'pvc', '-l', labels]);
-    await release.install(current, ...settings, 'replicaCount=1', `restore.claim=${BACKUP}`);
-    stage.restored = { present, absent };
-    await writer.start();
-  };
+  const restore = (): Promise<void> => reinstall(stage, current, [...settings, ...FROM_CLAIM]);
   await stage.step('delete the ensemble, and restore one member', restore, { size: 1 });
   for (const size of [2, 3]) {
     const grow = (): Promise<void> =>
@@ -33,14 +30,105 @@ export async function backUpAndRestore(stage: Stage, more: readonly string[] = [
   await stage.step('back up again', () => backUp(namespace, 'after-restore'));
 }
 
-async function backUp(namespace: Namespace, job: string): Promise<void> {
+/** What the scripts of an earlier chart have stored and restored stays usable. */
+export async function datedBackups(stage: Stage): Promise<void> {
+  const { namespace, release, writer, current } = stage;
+  const old = await stage.loadRelease(DATED_RELEASE);
+  const settings = [...ON_DEMAND, 'backup.keep=3', 'config.readyDelayMs=0'];
+  const step = (title: string, act: () => Promise<unknown>): Promise<void> =>
+    stage.step(title, act, { size: 1, kind: 'quorumLoss' });
+  const datedIn = (log: string): string[] => log.match(/\b\d{8}T\d{6}Z$/gm) ?? [];
+  await stage.install(old, ...settings);
+  const early = await writer.acks();
+  await backUp(namespace, 'first');
+  const late = await writer.acks();
+  const [first, second] = datedIn(await backUp(namespace, 'second'));
+
+  stage.restored = { present: late, absent: [] };
+  const restoring = [...settings, ...FROM_CLAIM];
+  await step('restore with the earlier chart', () => reinstall(stage, old, restoring));
+  await assert.rejects(release.upgrade({ ...current, tag: old.tag }), /older than the chart/);
+  await step('upgrade the restored member', () => release.upgrade(current));
+  assert.deepEqual(datedIn(await backUp(namespace, 'third')), [first, second]);
+
+  stage.restored = { present: early, absent: late.slice(-1) };
+  await step('restore the oldest folder', () =>
+    reinstall(stage, current, [...restoring, `restore.folder=${first}`]),
+  );
+  assert.deepEqual(datedIn(await backUp(namespace, 'fourth')), [second]);
+}
+
+/** A continuous backup to S3 follows a failover, and all members start from it at once. */
+export function continuousBackup(stage: Stage): Promise<void> {
+  const { namespace, release, writer, current } = stage;
+  const url = 's3://bucket/prod';
+  const inJob = (...command: string[]): Promise<string> =>
+    release.exec(`deployment/${BACKUP}`, command);
+  const untilBackedUp = async (): Promise<void> => {
+    const script = 'okapi restore "$0" /conf/copy --exact --json || echo {}; rm -rf /conf/copy';
+    const { epochMs } = (await writer.acks()).at(-1)!;
+    await namespace.until('the bucket has the last record', async () => {
+      const { time } = JSON.parse(await inJob('bash', '-c', script, url));
+      return Date.parse(time) > epochMs;
+    });
+  };
+  return withBucket(namespace, async (access) => {
+    const settings = [...access, 'backup.enabled=true', 'backup.every=2', `backup.url=${url}`];
+    await stage.install(current, ...settings);
+    await stage.step("delete the leader's pod, and the backup's", async () => {
+      await untilBackedUp();
+      await namespace.kubectl(['delete', 'pod', (await release.roles()).leader]);
+      await namespace.kubectl(['delete', 'pod', '-l', 'okapi/task=backup']);
+      await namespace.kubectl(['rollout', 'status', `deployment/${BACKUP}`]);
+    });
+    const present = await writer.acks();
+    const to = new Date().toISOString();
+    await writer.acks();
+    stage.restored = { present, absent: (await writer.acks()).slice(-1) };
+    await untilBackedUp();
+
+    await stage.step('delete the ensemble, and restore all members', () =>
+      reinstall(stage, current, [...settings, `restore.url=${url}`, `restore.to=${to}`]),
+    );
+    await stage.step('delete a volume, which is not restored again', async () => {
+      const [pod] = (await release.roles()).followers;
+      await namespace.kubectl(['delete', `pvc/data-${pod}`, `pod/${pod}`, '--wait=false']);
+      await release.untilReady();
+      assert.match(await namespace.kubectl(['logs', pod!, '-c', 'restore']), /has a quorum/);
+    });
+    await stage.step('continue the backup', async () => {
+      await release.upgrade(current, 'restore.url=', 'restore.to=');
+      await untilBackedUp();
+      await inJob('okapi', 'backup', '--verify', url);
+    });
+  });
+}
+
+/** Deletes the release with the volumes of its members, and installs it again. */
+async function reinstall(
+  { namespace, release, writer }: Stage,
+  version: Version,
+  settings: readonly string[],
+): Promise<void> {
+  await writer.stop();
+  await namespace.helm(['uninstall', NAME, '--wait']);
+  const labels = `app.kubernetes.io/instance=${NAME},app.kubernetes.io/name=okapi`;
+  await namespace.kubectl(['delete', 'pvc', '-l', labels]);
+  await release.install(version, ...settings);
+  await writer.start();
+}
+
+/** Runs the CronJob once, and returns its log. */
+async function backUp(namespace: Namespace, job: string): Promise<string> {
+  const log = (): Promise<string> => namespace.kubectl(['logs', `job/${job}`]);
   await namespace.kubectl(['create', 'job', `--from=cronjob/${BACKUP}`, job]);
   await namespace.until('the backup has ended', async () => {
     const { status } = await namespace.get<{ status: { failed?: number; succeeded?: number } }>(
       'job',
       job,
     );
-    if (status.failed) assert.fail(await namespace.kubectl(['logs', `job/${job}`]));
+    if (status.failed) assert.fail(await log());
     return status.succeeded === 1;
   });
+  return log();
 }

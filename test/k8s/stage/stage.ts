@@ -17,6 +17,8 @@ export type StageOptions = {
   readonly current: Version;
   /** The release from which the upgrade is tested. */
   readonly old: Version;
+  /** Builds and loads the image of another release. */
+  readonly loadRelease: (commit: string) => Promise<Version>;
   readonly print: (line: string) => void;
 };
 
@@ -34,6 +36,7 @@ export class Stage {
   readonly writer: Writer;
   readonly current: Version;
   readonly old: Version;
+  readonly loadRelease: StageOptions['loadRelease'];
   /** Steps with too long a pause. They fail the scenario, but it continues. */
   readonly slowSteps: string[] = [];
   /** Records of an earlier writer that a restore must bring back, and that it must not. */
@@ -51,6 +54,7 @@ export class Stage {
     this.writer = new Writer(namespace, options.current.tag);
     this.current = options.current;
     this.old = options.old;
+    this.loadRelease = options.loadRelease;
     this.#print = options.print;
   }
 

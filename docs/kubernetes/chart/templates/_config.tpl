@@ -45,7 +45,7 @@ http.tokenFile: /secrets/token/{{ .token.key }}
 {{- if .hasMetricsPort }}
 metricsProvider.httpPort: 7000
 {{- end }}
-{{- if .restore.claim }}
+{{- if .restore.source }}
 standaloneEnabled: false
 {{- end }}
 {{- end }}

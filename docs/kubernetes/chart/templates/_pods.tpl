@@ -22,12 +22,12 @@ imagePullPolicy: {{ .image.pullPolicy }}
 {{- include "okapi.fields" (dict "securityContext" .containerSecurityContext) }}
 {{- end }}
 
-{{- /* Labels and annotations of a pod. Takes the values and the labels that select it. */}}
+{{- /* Labels and annotations of a pod. Takes the values, the labels that select it, and any annotations. */}}
 {{- define "okapi.podMetadata" -}}
 {{- $v := first . -}}
 metadata:
-  labels: {{- merge dict (last .) $v.podLabels $v.commonLabels | toYaml | nindent 4 }}
-  {{- with $v.podAnnotations }}
+  labels: {{- merge dict (index . 1) $v.podLabels $v.commonLabels | toYaml | nindent 4 }}
+  {{- with merge dict (slice . 2 | first | default dict) $v.podAnnotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 {{- end }}

@@ -23,6 +23,10 @@ spec:
 {{- /* Several releases can have one job. The operator adds the other two labels to each target. */}}
 {{- $targets := printf "job=%q,namespace=%q,service=%q" $v.metrics.serviceMonitor.job $.Release.Namespace $v.headless }}
 {{- $groups := ($.Files.Get "copies/okapi-alerts.yml" | replace "job=\"okapi\"" $targets | fromYaml).groups }}
+{{- if $v.backup.enabled }}
+{{- $first := first $groups }}
+{{- $_ := set $first "rules" (append $first.rules (include "okapi.missingBackup" (list $v.backup $targets) | fromYaml)) }}
+{{- end }}
 {{- range $groups }}
 {{- range .rules }}{{ $_ := merge .labels (dict "namespace" $.Release.Namespace "service" $v.headless) }}{{ end }}
 {{- end }}

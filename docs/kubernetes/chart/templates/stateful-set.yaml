@@ -19,31 +19,20 @@ spec:
   selector:
     matchLabels: {{- toYaml $v.selector | nindent 6 }}
   template:
-    {{- include "okapi.podMetadata" (list $v $v.selector) | nindent 4 }}
+    {{- $client := empty $v.restore.url | ternary dict (include "okapi.clientAnnotation" $v | fromYaml) }}
+    {{- include "okapi.podMetadata" (list $v $v.selector $client) | nindent 4 }}
     spec:
       terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
       {{- include "okapi.account" $v | nindent 6 }}
       {{- include "okapi.podFields" $v | nindent 6 }}
       {{- include "okapi.placement" $v | nindent 6 }}
-      {{- if or $v.initContainers $v.restore.claim }}
+      {{- if or $v.initContainers $v.restore.source }}
       initContainers:
         {{- with $v.initContainers }}
         {{- tpl (toYaml .) $ | nindent 8 }}
         {{- end }}
-        {{- if $v.restore.claim }}
-        - name: restore
-          {{- include "okapi.containerFields" $v | nindent 10 }}
-          command: [bash, -c]
-          args:
-            - {{ .Files.Get "scripts/restore.sh" | toYaml | indent 12 | trim }}
-          env:
-            - { name: CLAIM, value: {{ quote $v.restore.claim }} }
-            - { name: FOLDER, value: {{ quote $v.restore.folder }} }
-            - { name: DATA, value: {{ $v.persistence.dataDir }} }
-          resources: {{ $v.resources | default dict | toJson }}
-          volumeMounts:
-            {{- toYaml $mounts | nindent 12 }}
-            - { name: backup, mountPath: /backup, readOnly: true }
+        {{- if $v.restore.source }}
+        {{- include "okapi.restoreContainer" (list $v $mounts) | nindent 8 }}
         {{- end }}
       {{- end }}
       containers:
@@ -95,6 +84,10 @@ spec:
         {{- tpl (toYaml .) $ | nindent 8 }}
         {{- end }}
       volumes:
+        {{- if $v.restore.url }}
+        {{- $_ := set $secrets "s3-ca" (dict "secret" $v.s3.caSecret) }}
+        {{- include "okapi.clientVolume" . | nindent 8 }}
+        {{- end }}
         {{- include "okapi.volumes" $secrets | nindent 8 }}
         {{- if not $v.persistence.enabled }}
         {{- range $mounts }}

@@ -1,0 +1,156 @@
+{{- /* The pod of `okapi backup`. Takes the values and its labels. */}}
+{{- define "okapi.backupPod" -}}
+{{- $v := first . }}
+{{- $backup := $v.backup }}
+{{- $secrets := pick $v "tls" "token" }}
+{{- if $backup.url }}{{ $_ := set $secrets "s3-ca" (dict "secret" $v.s3.caSecret) }}{{ end }}
+{{- include "okapi.podMetadata" (append . (include "okapi.clientAnnotation" $v | fromYaml)) }}
+spec:
+  {{- include "okapi.account" $v | nindent 2 }}
+  {{- $fields := include "okapi.jobFields" $v }}
+  {{- if $backup.every }}{{ $fields = trimPrefix "restartPolicy: Never\n" $fields }}{{ end }}
+  {{- $fields | nindent 2 }}
+  containers:
+    - name: backup
+      {{- include "okapi.containerFields" $v | nindent 6 }}
+      command: [okapi, backup]
+      args:
+        - {{ $backup.url | default "/backup" | quote }}
+        {{- include "okapi.clientArguments" $v | nindent 8 }}
+        - --token-file=/secrets/token/{{ $v.token.key }}
+        - --keep={{ int $backup.keep }}
+        {{- with $backup.keepDays }}
+        - --keep-days={{ int . }}
+        {{- end }}
+        {{- if $backup.every }}
+        - --every={{ int $backup.every }}
+        {{- else }}
+        - --snapshots-only
+        {{- end }}
+        {{- if $backup.maxAge }}
+        - --max-age={{ int $backup.maxAge }}
+        {{- else if not $backup.every }}
+        - --max-age={{ include "okapi.interval" $backup.schedule | mul 2 }}
+        {{- end }}
+      {{- if $backup.url }}
+      {{- include "okapi.s3Fields" $v.s3 | nindent 6 }}
+      {{- end }}
+      resources: {{ toJson $v.jobResources }}
+      terminationMessagePolicy: FallbackToLogsOnError
+      volumeMounts:
+        {{- include "okapi.mounts" $secrets | nindent 8 }}
+        - { name: okapi-client, mountPath: /client }
+        {{- if not $backup.url }}
+        - { name: backup, mountPath: /backup }
+        {{- end }}
+  volumes:
+    {{- include "okapi.volumes" $secrets | nindent 4 }}
+    {{- include "okapi.clientVolume" . | nindent 4 }}
+    {{- if not $backup.url }}
+    - name: backup
+      persistentVolumeClaim: { claimName: {{ $backup.existingClaim | default $backup.name | quote }} }
+    {{- end }}
+{{- end }}
+
+{{- /* The init container of `okapi restore`. Takes the values and the mounts of a member's data. */}}
+{{- define "okapi.restoreContainer" -}}
+{{- $v := first . -}}
+- name: restore
+  {{- include "okapi.containerFields" $v | nindent 2 }}
+  command: [okapi, restore]
+  args:
+    - {{ quote $v.restore.source }}
+    - {{ $v.persistence.dataDir }}
+    - --once
+    - --without-ephemerals
+    {{- with $v.restore.to }}
+    - {{ print "--to=" . | quote }}
+    {{- end }}
+    {{- with $v.dataLogDir }}
+    - --data-log-dir={{ . }}
+    {{- end }}
+  {{- if $v.restore.url }}
+    {{- include "okapi.clientArguments" $v | nindent 4 }}
+  {{- include "okapi.s3Fields" $v.s3 | nindent 2 }}
+  {{- else }}
+  {{- /* So the source is <claim>/<folder>, which chart 0.3.0 has recorded in restored volumes. */}}
+  workingDir: /backup
+  {{- end }}
+  resources: {{ $v.resources | default dict | toJson }}
+  terminationMessagePolicy: FallbackToLogsOnError
+  volumeMounts:
+    {{- toYaml (last .) | nindent 4 }}
+    {{- if $v.restore.url }}
+    {{- include "okapi.mounts" (dict "tls" $v.tls "s3-ca" (dict "secret" $v.s3.caSecret)) | nindent 4 }}
+    - { name: okapi-client, mountPath: /client }
+    {{- else }}
+    - { name: backup, mountPath: /backup/{{ $v.restore.claim }}, readOnly: true }
+    {{- end }}
+{{- end }}
+
+{{- /* The client configuration is an annotation, so that a change of it replaces the pod. */}}
+{{- define "okapi.clientAnnotation" -}}
+okapi/client-configuration: {{ include "okapi.clientConfig" . | trim | quote }}
+{{- end }}
+
+{{- define "okapi.clientVolume" -}}
+- name: okapi-client
+  downwardAPI:
+    items:
+      - path: client.cfg
+        fieldRef: { fieldPath: "metadata.annotations['okapi/client-configuration']" }
+{{- end }}
+
+{{- /* Names each member: the Service would send the requests of one transfer to several. */}}
+{{- define "okapi.clientArguments" -}}
+{{- $port := empty .tls.secret | ternary ":2181" ":2281" -}}
+- --server={{ join (print $port ",") .hosts }}{{ $port }}
+- --client-configuration=/client/client.cfg
+{{- end }}
+
+{{- /* The variables of a container for AWS's SDK. Takes the value `s3`. */}}
+{{- define "okapi.s3Fields" -}}
+{{- $own := dict "AWS_ENDPOINT_URL_S3" .endpoint "AWS_REGION" .region }}
+{{- if .caSecret }}{{ $_ := set $own "NODE_EXTRA_CA_CERTS" "/secrets/s3-ca/ca.crt" }}{{ end }}
+{{- /* With a misspelled key in the Secret, the SDK would use the role of the node. */}}
+{{- if .secret }}{{ $_ := set $own "AWS_EC2_METADATA_DISABLED" "true" }}{{ end }}
+{{- $variables := .extraEnvVars }}
+{{- range $variables }}{{ $_ := unset $own .name }}{{ end }}
+{{- range $name, $value := $own }}
+{{- if $value }}{{ $variables = append $variables (dict "name" $name "value" $value) }}{{ end }}
+{{- end -}}
+env: {{ toJson $variables }}
+{{- with .secret }}
+envFrom: [{ secretRef: { name: {{ quote . }} } }]
+{{- end }}
+{{- end }}
+
+{{- /* The usual interval of a cron schedule in seconds, rounded up to an hour, day, week and so on. */}}
+{{- define "okapi.interval" -}}
+{{- $named := dict "@hourly" "0 * * * *" "@daily" "0 0 * * *" "@midnight" "0 0 * * *" "@weekly" "0 0 * * 0" "@monthly" "0 0 1 * *" }}
+{{- $schedule := regexReplaceAll "^(CRON_)?TZ=\\S+\\s+" (trim .) "" }}
+{{- $fields := regexSplit "\\s+" (get $named $schedule | default $schedule | replace "?" "*") -1 }}
+{{- $hours := 1 }}
+{{- if eq (first $fields) "@every" }}
+{{- $hours = div (toDate "2006-01-02Z07" "1970-01-01Z" | dateModify (last $fields) | unixEpoch | add 3599) 3600 }}
+{{- else if ne (len $fields) 5 }}{{ $hours = mul 366 24 }}
+{{- else if ne (index $fields 3) "*" }}{{ $hours = mul 366 24 }}
+{{- else if ne (index $fields 2) "*" }}{{ $hours = mul 31 24 }}
+{{- else if ne (index $fields 4) "*" }}{{ $hours = mul 7 24 }}
+{{- else if ne (index $fields 1) "*" }}
+{{- $hours = index $fields 1 | regexFind "^\\*/[0-9]+$" | trimPrefix "*/" | atoi | default 24 }}
+{{- end }}
+{{- mul $hours 3600 }}
+{{- end }}
+
+{{- /* A job that has never succeeded has no age. Takes the value `backup`, and labels of metrics. */}}
+{{- define "okapi.missingBackup" -}}
+{{- $backup := first . -}}
+alert: OkapiBackupMissing
+expr: {{ printf "absent(okapi_backup_max_age_seconds{%s} > 0)" (last .) | quote }}
+for: {{ $backup.every | default (include "okapi.interval" $backup.schedule) | add 1800 }}s
+labels: { severity: critical }
+annotations:
+  summary: No member knows of a backup
+  description: Read the log of {{ $backup.name }}. After a restore, upgrade without the values of restore.
+{{- end }}

@@ -87,6 +87,7 @@ export class BackupJob {
   /** Whether an earlier run may have been interrupted. */
   #isUntidy = true;
   #hasWarned = false;
+  #isDoubted = false;
   /** The cursor of an idle run, which is not worth a commit. */
   #hint: Pick<BackupManifest, 'sequence' | 'cursor'> | null = null;
 
@@ -100,9 +101,11 @@ export class BackupJob {
   /**
    * Updates the backup from the first server that can continue it; if possible, without a gap.
    *
+   * @param isDoubted whether the source may lack committed txns, so that no age is reported
    * @throws BackupError; RecoveryError; the disk's errors
    */
-  async run(): Promise<BackupRun> {
+  async run({ isDoubted = false }: { readonly isDoubted?: boolean } = {}): Promise<BackupRun> {
+    this.#isDoubted = isDoubted;
     const servers = await this.#options.servers();
     const start = Math.max(
       0,
@@ -282,7 +285,7 @@ export class BackupJob {
 
   async #report(files: ServerFiles, asOfMs: number): Promise<void> {
     const { report } = this.#options;
-    if (report === null) return;
+    if (report === null || this.#isDoubted) return;
     try {
       await files.report({ ...report, ageMs: Math.max(0, this.#ports.time.nowMs() - asOfMs) });
       this.#hasWarned = false;

@@ -313,7 +313,7 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         row(
           'backup',
-          'copy what is new in a data directory',
+          'back up a server to a folder or to S3',
           () => import('./files/backup/backup.ts'),
         ),
         row(

@@ -159,7 +159,12 @@ export class Shipment {
     const survey = await files.survey();
     const limit = survey.committed?.zxid;
     const snapshots = survey.snapshots.filter(({ zxid }) => compareInt64(zxid, limit ?? zxid) <= 0);
-    this.#survey = { ...survey, snapshots };
+    // A restore can have missed a dataLogDir, whose logs are then of another history.
+    const epoch = snapshots.at(-1)?.zxid.hi ?? 0;
+    const logs = survey.logs.filter(
+      ({ zxid }) => zxid.hi > epoch || !isAcrossRecovery(zxid.hi, epoch),
+    );
+    this.#survey = { ...survey, snapshots, logs };
   }
 
   async #copyLogs(

@@ -142,13 +142,14 @@ export function byZxid(a: BackupFile, b: BackupFile): number {
 
 /** Returns a line for each piece of history. */
 export function piecesText({ pieces }: BackupManifest): string[] {
+  const loneCount = pieces.filter((it) => equalInt64(it.fromZxid, it.toZxid)).length;
   return pieces.map(({ fromZxid, toZxid, generation, asOfMs }) => {
     const [from, to] = [zxidToString(fromZxid), zxidToString(toZxid)];
     if (compareInt64(fromZxid, toZxid) > 0) {
       return `not yet restorable: zxid ${to}, because the snapshot contains parts of txns up to ${from}`;
     }
     // No txn tells the time of a lone snapshot.
-    const showsTime = pieces.length > 1 && equalInt64(fromZxid, toZxid) && asOfMs !== null;
+    const showsTime = loneCount > 1 && equalInt64(fromZxid, toZxid) && asOfMs !== null;
     const time = showsTime ? `, the state at ${isoUtcTime(asOfMs)}` : '';
     const label = generation > 1 ? ` (generation ${generation})` : '';
     return `restorable: every zxid from ${from} to ${to}${time}${label}`;

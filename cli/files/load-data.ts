@@ -108,7 +108,7 @@ export async function loadData(
 /**
  * Whether nothing names the directory of the logs, so that they are expected beside the snapshots.
  */
-function isLogDirUnknown({ config, dataDir, dataLogDir }: DataSource): boolean {
+export function isLogDirUnknown({ config, dataDir, dataLogDir }: DataSource): boolean {
   return config === null && dataLogDir === dataDir;
 }
 

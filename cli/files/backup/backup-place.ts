@@ -18,6 +18,11 @@ export function isUrl(place: string): boolean {
   return /^(s3:|[a-z][a-z0-9+]+:\/\/)/i.test(place);
 }
 
+/** Whether a place is a URL, or a folder with a manifest. */
+export async function isBackup(place: string, ports: DiskPorts): Promise<boolean> {
+  return isUrl(place) || (await namesIn(place, ports))?.includes(MANIFEST_NAME) === true;
+}
+
 /** Returns the store of a folder or URL, which need not have a backup. @throws InvocationError */
 export async function openStore(place: string, ports: DiskPorts): Promise<BackupStore> {
   if (!isUrl(place)) return new FolderStore(withoutSlash(place), ports.disk);
@@ -33,11 +38,10 @@ export async function findPastPlace(
   args: Arguments,
   ports: DiskPorts,
 ): Promise<PastPlace> {
-  const isBackup = async (path: string): Promise<boolean> =>
-    isUrl(path) || (await namesIn(path, ports))?.includes(MANIFEST_NAME) === true;
-  if (await isBackup(place)) return { kind: 'backup', store: await openStore(place, ports) };
+  if (await isBackup(place, ports)) return { kind: 'backup', store: await openStore(place, ports) };
   const options = { systemProperties: args.systemProperties, dataLogDir: args.text('log-dir') };
   const source = await findDataSource(place, options, ports);
-  if (source.config !== null || !(await isBackup(source.dataDir))) return { kind: 'data', source };
+  if (source.config !== null || !(await isBackup(source.dataDir, ports)))
+    return { kind: 'data', source };
   return { kind: 'backup', store: await openStore(source.dataDir, ports) };
 }

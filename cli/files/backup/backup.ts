@@ -24,6 +24,7 @@ import { dataDirectoriesOf, treeOptionsOf } from '../load-data.ts';
 import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';
 import { openStore } from './backup-place.ts';
 import { type BackupPlan, planFrom } from './backup-plan.ts';
+import { findDoubt } from './local-server.ts';
 import { loadPlace } from './restore-source.ts';
 
 export const backup: Command = {
@@ -153,7 +154,9 @@ async function once(
   ports: DiskPorts,
 ): Promise<Exit> {
   const { source, store, report } = plan;
-  const done = await job.run();
+  const doubt = source && (await findDoubt(source, ports));
+  const done = await job.run({ isDoubted: doubt !== null });
+  if (doubt !== null) ports.log.warn({}, `${doubt}; this run does not renew the backup's age`);
   if (source !== null && store instanceof FolderStore) {
     await backUpAuthors(dataDirectoriesOf(source), store, done.manifest, ports);
   }
@@ -165,7 +168,7 @@ async function once(
   for (const gap of done.gaps) ports.out.error(`gap: ${gap}`);
   for (const problem of done.problems) ports.out.error(problem);
   const metricsFile = args.text('metrics-file');
-  if (metricsFile !== null && done.isComplete) {
+  if (metricsFile !== null && done.isComplete && doubt === null) {
     await writeMetrics(
       metricsFile,
       backupMetricsText({ ...report, ageMs: 0 }, done.manifest.asOfMs!),

@@ -6,6 +6,7 @@ import {
   pieceOf,
   piecesText,
 } from '../../../backup/store/manifest.ts';
+import { isAcrossRecovery } from '../../../election/history-origin.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
 import type { LoggedPoint } from '../../../storage/timeline/time-search.ts';
@@ -128,8 +129,12 @@ async function pointAtTime(ms: number, context: PointContext): Promise<RestorePo
   }
   const beforeText = txnText(before, ports);
   if (gap !== null) {
+    const between = `between ${beforeText} and ${laterText}`;
+    const why = isAcrossRecovery(before.zxid.hi, later.zxid.hi)
+      ? `the data was restored or recovered ${between}`
+      : `the txns ${between} are missing`;
     throw new CommandError(
-      `cannot find the state at ${asked}: the txns between ${beforeText} and ${laterText} are missing; name one of these two, or another time`,
+      `cannot find the state at ${asked}: ${why}; name one of these two, or another time`,
     );
   }
   const notes = [`the last txn up to this time is ${beforeText}; the next one is ${laterText}`];

@@ -20,6 +20,7 @@ import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { pathFrom } from '../path-option.ts';
+import { directoriesFrom } from './restore-directories.ts';
 import { targetFrom } from './restore-point.ts';
 import { loadRestoreSource, type RestoreSource } from './restore-source.ts';
 
@@ -41,7 +42,8 @@ export const restore: Command = {
       },
       {
         name: 'directory',
-        describe: 'the dataDir to write; it must have no data, and keeps its myid',
+        describe:
+          'the dataDir to write, or the zoo.cfg that names it; it must have no data, and keeps its myid',
       },
     ],
     options: [
@@ -136,8 +138,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       '--server is for a command that all members run before each start; use it with --once and without --myid, or omit it',
     );
   }
-  const directory = args.operand(1);
-  const dataLogDir = args.text('data-log-dir');
+  const { directory, dataLogDir } = await directoriesFrom(args, ports);
   const target = {
     dataDir: directory,
     dataLogDir: dataLogDir ?? directory,
@@ -306,8 +307,9 @@ function historyLines(history: NewHistory): readonly string[] {
   ];
 }
 
-function myidLine({ myid, copied }: Restored): string {
-  if (myid === null) return 'there is no myid; a member of an ensemble needs one (--myid)';
+function myidLine({ myid, copied, directory }: Restored): string {
+  if (myid === null)
+    return `there is no myid; for a member of an ensemble, write its id into ${directory}/myid`;
   if (!copied.includes('myid')) return `myid is ${myid}`;
   return 'myid is that of the original server; change it for another one';
 }

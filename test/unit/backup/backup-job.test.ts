@@ -152,6 +152,8 @@ test('after a restore the job begins a generation, which does not displace the o
   const { database } = await site.load({ hi: 1, lo: 4 });
   beginNewHistory(database, { highestEpoch: 1 });
   const restored = new Member({ database }).write(2);
+  // These are from a dataLogDir that the restore was not told of.
+  restored.logs.unshift(...foreign().write(12).logs);
   servers[0] = restored;
   const { notes, gaps } = await job.run();
   assert.match(notes.join(), /generation 2 begins/);

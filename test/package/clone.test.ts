@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { runProgram } from '../support/program.ts';
 import { REPOSITORY } from '../support/repository.ts';
 import { makeFolder } from '../support/temp-dir.ts';
-import { npm, run, VERSION } from './installation.ts';
+import { assertLoadsS3, npm, run, VERSION } from './installation.ts';
 
 async function clone(): Promise<string> {
   const folder = realpathSync(makeFolder('clone'));
@@ -87,5 +87,9 @@ for (const major of [9, 12]) {
     await run(`${tools}/node_modules/.bin/pnpm`, args, { cwd });
     assert.equal(realpathSync(`${cwd}/node_modules/jute-ts`), `${cwd}/protocol/jute-ts`);
     assert.match(await versionIn(cwd), VERSION);
+    const sdkIn = (root: string) =>
+      readFileSync(`${root}/dist/cli/bundle/LICENSES.txt`, 'utf8').match(/^== @(aws|smithy).*/gm);
+    assert.deepEqual(sdkIn(cwd)!.sort(), sdkIn(REPOSITORY)!.sort());
+    await assertLoadsS3(process.execPath, `${cwd}/dist/cli/main.js`);
   });
 }

@@ -8,6 +8,7 @@ import { ChildHandle } from '../support/child-handle.ts';
 import { assertServesConsole } from '../support/console-check.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
+import { s3Settings } from '../support/s3-settings.ts';
 import type { TempDir } from '../support/temp-dir.ts';
 
 export const REPOSITORY: string = path.resolve(import.meta.dirname, '../../..');
@@ -72,7 +73,17 @@ export async function tryWith(node: string, project: string): Promise<void> {
     // Only this command loads the library for certificates.
     const secure = await run(node, [main, 'secure', 'zk1', '--dir', `${dataDir}-secure`]);
     assert.match(secure.stdout, /made: .*server.pem/);
+    await assertLoadsS3(node, main);
   } finally {
     await server.end();
   }
+}
+
+/** Asserts that the command gets as far as a connection to S3, without a warning of the SDK. */
+export async function assertLoadsS3(node: string, main: string): Promise<void> {
+  const env = s3Settings(await freePort());
+  await assert.rejects(run(node, [main, 'backup', '--verify', 's3://bucket/prod'], { env }), {
+    code: 1,
+    stderr: /^okapi backup: .*ECONNREFUSED.*\n$/,
+  });
 }

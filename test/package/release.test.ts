@@ -12,7 +12,7 @@ import { ChildHandle } from '../support/child-handle.ts';
 import { assertServesConsole } from '../support/console-check.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
-import { REPOSITORY, run, VERSION } from './installation.ts';
+import { assertLoadsS3, REPOSITORY, run, VERSION } from './installation.ts';
 
 /** All that the scripts may take from the machine. */
 const PROGRAMS = ['bash', 'dirname', 'readlink'];
@@ -80,7 +80,9 @@ describe('a release', { skip }, () => {
     const files = await readdir(`${home}/licenses`);
     const texts = (await Promise.all(files.map((it) => read(`${home}/licenses/${it}`)))).join();
     const packages = Object.keys(manifest.dependencies).filter((it) => it !== 'jute-ts');
-    const headings = [...packages, 'diff', 'preact', 'msgpackr'].map((it) => `== ${it} `);
+    const headings = [...packages, 'diff', 'preact', 'msgpackr', '@aws-sdk/client-s3'].map(
+      (it) => `== ${it} `,
+    );
     for (const part of [...headings, 'Node.js is licensed', 'OpenLDAP Public License']) {
       assert(texts.includes(part), part);
     }
@@ -90,6 +92,9 @@ describe('a release', { skip }, () => {
     const bundleOf = (root: string): Promise<string[]> => readdir(`${root}/dist/cli/bundle`);
     assert.deepEqual(await bundleOf(`${home}/lib`), await bundleOf(REPOSITORY));
   });
+
+  test('has the client for S3', () =>
+    assertLoadsS3(`${home}/lib/node`, `${home}/lib/dist/cli/main.js`));
 
   test('is made only for the architecture of --node, whose version must be right', async () => {
     const releaseWith = async (name: string, binary: string): Promise<{ stdout: string }> => {

@@ -18,6 +18,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['steps', 'long-steps', "a client's longest wait behind another's large request"],
   ['clickhouse', 'clickhouse', 'a KeeperMap, with and without clickhouse.enabled'],
   ['undo', 'undo-copy', 'copy, delete and undo of a large subtree under load'],
+  ['backup', 'backup', 'lag, memory and cost of a backup to S3, and the time of a restore'],
   ['recipes', 'recipes', 'locks and caches, beside Curator and kazoo'],
   ['commands', 'commands', 'whole processes of okapi and of zkCli'],
   ['vip', 'vip', 'failover of a virtual address, beside keepalived; needs root'],

@@ -23,6 +23,8 @@ export type ServiceFields = {
 export type RecipeCommands = {
   /** Replaces all sessions by `count` new ones. Returns the id of the first, in hex. */
   open(args: { count: number }): string | null;
+  /** Returns the states that the library has announced to its listeners, such as `LOST`. */
+  states(args: Record<string, never>): string[];
   /** Answers when the first session has the lock, or is the leader. */
   acquire(args: { key: string; recipe: string; path: string }): null;
   /** Ends what `acquire`, `register` or `fill` has begun under `key`. */

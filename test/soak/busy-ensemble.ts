@@ -99,6 +99,7 @@ export class BusyEnsemble {
   readonly #incidentCounts: Record<string, number> = {};
   /** Names of the workloads that have not returned. */
   readonly #working = new Set<string>();
+  #hasCrashed = false;
   #members!: Members;
   #filesAtStart: readonly OpenFiles[] = [];
   #incidents: Promise<void> = Promise.resolve();
@@ -161,6 +162,18 @@ export class BusyEnsemble {
     return this.#guard('a kill', () => member.kill());
   }
 
+  /**
+   * Kills all members at once, for a test that then loses writes. The workloads would rightly
+   * object, so they end without their last checks. The members are still watched.
+   */
+  async crash(): Promise<void> {
+    this.#hasCrashed = true;
+    await Promise.all(this.members.map((member) => this.kill(member)));
+    this.#stopping.abort();
+    this.#working.clear();
+    await Promise.all(this.#clients.map((client) => client.close()));
+  }
+
   /** Starts the members that were killed, and resolves when all three serve. */
   restart(): Promise<void> {
     return this.#guard('a restart', () => this.#members.startAll());
@@ -195,13 +208,13 @@ export class BusyEnsemble {
       this.#calming.abort();
       await this.#incidents;
       await members.startAll();
-      await this.#untilProgress();
+      if (!this.#hasCrashed) await this.#untilProgress();
       this.#stopping.abort();
       await members.until('Progress', () =>
         this.#working.size === 0 ? null : `${[...this.#working].join(', ')} cannot finish`,
       );
       const threadReads = await countThreadReads(members, this.#socketThreads);
-      if (this.#socketThreads > 0 && threadReads === 0) {
+      if (this.#socketThreads > 0 && threadReads === 0 && !this.#hasCrashed) {
         throw new Violation('Progress', 'no socket thread has answered a read');
       }
       const memory = members.all.map((member) => this.#judgeMemoryOf(member));
@@ -245,7 +258,7 @@ export class BusyEnsemble {
       this.#working.add(name);
       workload(stage).then(
         () => this.#working.delete(name),
-        (error) => this.#fail(violationAt(name, error)),
+        (error) => this.#hasCrashed || this.#fail(violationAt(name, error)),
       );
     }
     await this.#untilProgress();

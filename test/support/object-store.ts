@@ -32,6 +32,8 @@ export class ObjectStore {
   static async start(program: StoreProgram): Promise<ObjectStore> {
     const [port, cwd] = [await freePort(), makeFolder(program)];
     useS3Settings(s3Settings(port));
+    // Each process of a test has a listener for the exit.
+    process.setMaxListeners(30);
     const args =
       program === 'weed'
         ? await seaweedArguments(port, cwd)
@@ -76,12 +78,16 @@ export function skipWithoutStore(program: StoreProgram): string | false {
 async function seaweedArguments(port: number, folder: string): Promise<string[]> {
   const args = ['server', `-dir=${folder}`, '-ip=127.0.0.1', '-master.telemetry=false'];
   args.push('-master.volumeSizeLimitMB=256', '-volume.max=50', '-s3', '-s3.port.iceberg=0');
+  const sockets: string[] = [];
   for (const part of ['master', 'volume', 'filer', 's3']) {
     args.push(`-${part}.port=${part === 's3' ? port : await freePort()}`);
     const grpc = await freePort();
     args.push(`-${part}.port.grpc=${grpc}`);
-    // No option moves this socket.
-    process.on('exit', () => rmSync(`/tmp/seaweedfs-${part}-grpc-${grpc}.sock`, { force: true }));
+    sockets.push(`/tmp/seaweedfs-${part}-grpc-${grpc}.sock`);
   }
+  // No option moves these into its folder.
+  process.on('exit', () => {
+    for (const socket of sockets) rmSync(socket, { force: true });
+  });
   return [...args, '-filer.localSocket=filer.sock', '-s3.localSocket=s3.sock'];
 }

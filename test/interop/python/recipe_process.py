@@ -27,6 +27,7 @@ FOREVER = {"max_tries": -1, "delay": 0.05, "max_delay": 0.5}
 ID = "kazoo"
 
 clients = []
+states = []
 # The function that `release` calls, by key.
 held = {}
 output = threading.Lock()
@@ -81,9 +82,14 @@ def op_open(count):
     clients.clear()
     for _ in range(count):
         client = KazooClient(sys.argv[1], SESSION_SECONDS, connection_retry=FOREVER, command_retry=FOREVER)
+        client.add_listener(states.append)
         client.start(SESSION_SECONDS)
         clients.append(client)
     return hex(clients[0].client_id[0]) if clients else None
+
+
+def op_states():
+    return states
 
 
 def op_acquire(key, recipe, path):

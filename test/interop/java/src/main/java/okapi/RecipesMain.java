@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,6 +45,7 @@ public final class RecipesMain {
 
     private final String servers;
     private final List<CuratorFramework> clients = new ArrayList<>();
+    private final List<String> states = new CopyOnWriteArrayList<>();
     /** What `release` closes, by key. */
     private final Map<String, AutoCloseable> held = new ConcurrentHashMap<>();
 
@@ -80,6 +82,8 @@ public final class RecipesMain {
         switch (command.get("op").asText()) {
             case "open":
                 return open(command.get("count").asInt());
+            case "states":
+                return states;
             case "acquire":
                 held.put(key, acquire(command.get("recipe").asText(), path));
                 return null;
@@ -115,6 +119,7 @@ public final class RecipesMain {
         for (int i = 0; i < count; i++) {
             CuratorFramework client =
                     CuratorFrameworkFactory.newClient(servers, SESSION_MS, SESSION_MS, new RetryForever(50));
+            client.getConnectionStateListenable().addListener((ignored, state) -> states.add(state.name()));
             client.start();
             clients.add(client);
         }

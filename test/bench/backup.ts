@@ -1,0 +1,198 @@
+/**
+ * `okapi backup --every 5` from three servers to SeaweedFS, all on this machine.
+ *
+ *   npm run bench -- backup --nodes 1000000 --rate 2000 --rounds 5 --seconds 10
+ *
+ * A round measures the servers for `--seconds` with the job running, and as long with it suspended.
+ * The lag is the age of the oldest acknowledged write that the bucket cannot restore. It needs
+ * Linux, and `weed` of conda-forge's seaweedfs. It takes about four minutes and 4 GB of disk.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import type { BackupManifest } from '../../backup/store/manifest.ts';
+import { openBucket } from '../../cli/files/io/open-bucket.ts';
+import { connect } from '../../client/index.ts';
+import { Ensemble } from '../support/ensemble.ts';
+import { ObjectStore } from '../support/object-store.ts';
+import { okapiOutput } from '../support/run-okapi.ts';
+import { makeTokenFile, manifestIn, reachOf, startJob, toBigInt } from '../support/s3-backup.ts';
+import { makeFolder } from '../support/temp-dir.ts';
+import { fillTree } from './at-size/fill.ts';
+import { cpuMs } from './at-size/process-facts.ts';
+import { quantile } from './at-size/report.ts';
+import { PacedWriter } from './backup/paced-writer.ts';
+
+const BACKUP = 's3://bucket/prod';
+const POLL_MS = 250;
+const PHASE_LIMIT_MS = 300_000;
+
+const { values } = parseArgs({
+  options: {
+    nodes: { type: 'string', default: '1000000' },
+    rate: { type: 'string', default: '2000' },
+    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '10' },
+  },
+});
+const [nodes, windowMs] = [Number(values.nodes), 1000 * Number(values.seconds)];
+process.on('SIGINT', () => process.exit(1));
+
+const token = makeTokenFile();
+const okapi = { kind: 'okapi' } as const;
+const config = {
+  'http.tokenFile': token,
+  'admin.enableServer': 'true',
+  'admin.serverPort': '0',
+  'admin.serverAddress': '127.0.0.1',
+};
+const ensemble = await Ensemble.make({ 1: okapi, 2: okapi, 3: okapi }, { config });
+await ensemble.startAll();
+const leader = await ensemble.leader();
+const [store] = await Promise.all([
+  ObjectStore.start('weed'),
+  fillTree(leader.ports.client, nodes),
+]);
+const bucket = await openBucket(BACKUP);
+const client = await connect({ servers: leader.address, sessionTimeoutMs: PHASE_LIMIT_MS });
+const writer = new PacedWriter(client, { nodes, rate: Number(values.rate) });
+const source = ['--server', ensemble.connectString, '--token-file', token];
+const job = startJob(['backup', ...source, BACKUP, '--every', '5']);
+
+row('Measure', 'Result');
+row('---', '---');
+await timed('first backup', untilCurrent);
+await untilCurrent();
+await measureRounds();
+await measureRestore('restore, with the log of all rounds');
+await measureSnapshot();
+const peakKb = /^VmHWM:\s*(\d+)/m.exec(readFileSync(`/proc/${job.pid}/status`, 'utf8'))![1];
+row('peak resident memory of the job', `${Math.round((Number(peakKb) * 1024) / 1e6)} MB`);
+writer.stop();
+await client.sync('/');
+await Promise.all([client.close(), job.end()]);
+await ensemble.remove();
+await measureRestore('restore from that snapshot');
+await store.stop();
+
+async function measureRounds(): Promise<void> {
+  const rounds = [];
+  for (let round = 0; round < Number(values.rounds); round += 1) {
+    const on = await measureWindow();
+    await job.kill('SIGSTOP');
+    rounds.push({ on, off: await measureWindow() });
+    await job.kill('SIGCONT');
+    await untilCurrent();
+  }
+  row(
+    'writes a second',
+    spread(
+      rounds.map(({ on }) => on.rate),
+      0,
+    ),
+  );
+  row('longest lag', seconds(Math.max(...rounds.map(({ on }) => on.lagMs))));
+  row(
+    "servers' CPU time for a write, with / without the job",
+    spread(
+      rounds.map(({ on, off }) => on.cpuMs / off.cpuMs),
+      3,
+    ),
+  );
+  row(
+    'median latency of a write, with / without the job',
+    spread(
+      rounds.map(({ on, off }) => on.latencyMs / off.latencyMs),
+      3,
+    ),
+  );
+  row(
+    'cores that the job uses',
+    spread(
+      rounds.map(({ on }) => on.jobCores),
+      3,
+    ),
+  );
+}
+
+async function measureWindow() {
+  const serversMs = () => ensemble.running.reduce((sum, it) => sum + cpuMs(it.server.pid), 0);
+  const start = { ms: performance.now(), servers: serversMs(), job: cpuMs(job.pid) };
+  const first = writer.writes.length;
+  const lagMs = await longestLagUntil(() => performance.now() - start.ms >= windowMs);
+  const elapsedMs = performance.now() - start.ms;
+  const latencies = Float64Array.from(writer.writes.slice(first), (it) => it.latencyMs).sort();
+  return {
+    lagMs,
+    rate: (1000 * latencies.length) / elapsedMs,
+    cpuMs: (serversMs() - start.servers) / latencies.length,
+    latencyMs: quantile(latencies, 0.5),
+    jobCores: (cpuMs(job.pid) - start.job) / elapsedMs,
+  };
+}
+
+/** Lets the member from which the job reads write a snapshot. */
+async function measureSnapshot(): Promise<void> {
+  const before = await manifestIn(bucket);
+  const url = `http://${before.dataDir}/commands/snapshot?streaming=false`;
+  const headers = { authorization: `Bearer ${readFileSync(token, 'utf8')}` };
+  const [lagMs] = await Promise.all([
+    longestLagUntil(({ files }) =>
+      files.some((it) => it.kind === 'snapshot' && toBigInt(it.firstZxid) >= reachOf(before)),
+    ),
+    fetch(url, { headers }).then(async (reply) => assert(reply.ok, await reply.text())),
+  ]);
+  const longestMs = Math.max(lagMs, await untilCurrent());
+  row('longest lag while a snapshot is uploaded', seconds(longestMs));
+}
+
+function measureRestore(name: string): Promise<void> {
+  return timed(name, async () => {
+    const line = ['restore', BACKUP, makeFolder('restored'), '--json'];
+    const { verified, znodes } = JSON.parse(await okapiOutput(line));
+    assert(verified && znodes > nodes);
+  });
+}
+
+function untilCurrent(): Promise<number> {
+  const zxid = toBigInt(client.lastZxidSeen);
+  return longestLagUntil(
+    (it) => reachOf(it) > zxid && reachOf(it) >= (writer.writes[0]?.zxid ?? Infinity),
+  );
+}
+
+/** An upper bound: each state of the bucket counts until the next one is seen. */
+async function longestLagUntil(isDone: (manifest: BackupManifest) => boolean): Promise<number> {
+  const endMs = performance.now() + windowMs + PHASE_LIMIT_MS;
+  let longestMs = 0;
+  for (let manifest = await manifestIn(bucket); !isDone(manifest); ) {
+    assert(!job.ended && performance.now() < endMs, `the job does not keep up: ${job.log}`);
+    const reach = reachOf(manifest);
+    await delay(POLL_MS);
+    manifest = await manifestIn(bucket);
+    longestMs = Math.max(longestMs, writer.lagMs(reach));
+  }
+  return longestMs;
+}
+
+async function timed(name: string, work: () => Promise<unknown>): Promise<void> {
+  const startMs = performance.now();
+  await work();
+  row(name, seconds(performance.now() - startMs));
+}
+
+/** Returns the median and the range. */
+function spread(samples: readonly number[], digits: number): string {
+  const sorted = Float64Array.from(samples).sort();
+  const [median, low, high] = [quantile(sorted, 0.5), sorted[0]!, sorted.at(-1)!];
+  return `${median.toFixed(digits)} (${low.toFixed(digits)}–${high.toFixed(digits)})`;
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
+
+function row(name: string, value: string): void {
+  process.stdout.write(`| ${name} | ${value} |\n`);
+}

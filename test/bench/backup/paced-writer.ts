@@ -1,0 +1,40 @@
+import type { OkapiClient } from '../../../client/index.ts';
+import { toBigInt } from '../../support/s3-backup.ts';
+import { dataOf, nodePath, scatteredNode } from '../at-size/tree.ts';
+
+type Write = { readonly zxid: bigint; readonly doneMs: number; readonly latencyMs: number };
+
+const TICK_MS = 5;
+
+/** Changes znodes anywhere in the tree at a fixed rate, whether or not replies come. */
+export class PacedWriter {
+  /** The acknowledged writes, by ascending zxid. */
+  readonly writes: Write[] = [];
+  readonly #timer: NodeJS.Timeout;
+
+  constructor(client: OkapiClient, { nodes, rate }: { nodes: number; rate: number }) {
+    const startMs = performance.now();
+    let count = 0;
+    this.#timer = setInterval(() => {
+      const sentMs = performance.now();
+      for (; count < ((sentMs - startMs) * rate) / 1000; count += 1) {
+        const node = scatteredNode(count, nodes);
+        // A failed write ends the benchmark.
+        void client.setData(nodePath(node), dataOf(node, count)).then(({ mzxid }) => {
+          const doneMs = performance.now();
+          this.writes.push({ zxid: toBigInt(mzxid), doneMs, latencyMs: doneMs - sentMs });
+        });
+      }
+    }, TICK_MS);
+  }
+
+  /** Returns the age of the oldest acknowledged write after a zxid. */
+  lagMs(zxid: bigint): number {
+    const missing = this.writes[this.writes.findLastIndex((it) => it.zxid <= zxid) + 1];
+    return missing === undefined ? 0 : performance.now() - missing.doneMs;
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+}

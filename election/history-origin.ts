@@ -86,6 +86,13 @@ export function conflictingEpoch(a: HistoryOrigin, b: HistoryOrigin): number | n
   return null;
 }
 
+/** Returns whether the ids show two ensembles, or a restore or recovery between the two. */
+export function areOtherHistories(a: HistoryOrigin, b: HistoryOrigin): boolean {
+  if (a.epochIds.size === 0 || b.epochIds.size === 0) return false;
+  const lastOf = ({ epochIds }: HistoryOrigin): number => Math.max(...epochIds.keys());
+  return conflictingEpoch(a, b) !== null || isAcrossRecovery(lastOf(a), lastOf(b));
+}
+
 /** Reason for which a member must not replace its history with that of a leader. */
 export type OriginConflict =
   /** Both have znodes, and they are from different ensembles. */
@@ -99,7 +106,7 @@ export type OriginConflict =
  */
 export function originConflict(own: HistoryOrigin, leader: HistoryOrigin): OriginConflict | null {
   if (!own.hasZnodes) return null;
-  const isOther = conflictingEpoch(own, leader) !== null;
+  const isOther = areOtherHistories(own, leader);
   if (leader.hasZnodes) return isOther ? 'another ensemble' : null;
   return isOther || !hasCommonEpoch(own, leader) ? 'no data' : null;
 }

@@ -42,7 +42,7 @@ export class RecoveryFence {
     // Behind the fence, a majority of them would serve an empty tree.
     const ofServer = parseOrigin(body.origin ?? '');
     const [earlier, later] = epoch < epochOfServer ? [origin, ofServer] : [ofServer, origin];
-    if (earlier?.hasZnodes === false && earlier.epochIds.size > 0 && later?.hasZnodes) return false;
+    if (earlier?.hasZnodes === false && later?.hasZnodes) return false;
     if (!this.#reported.has(from) && this.#reported.size < MAX_REPORTED) {
       this.#reported.add(from);
       this.#trace.warn(

@@ -1,5 +1,5 @@
 import {
-  conflictingEpoch,
+  areOtherHistories,
   type EpochIds,
   type HistoryOrigin,
   NO_EPOCH_IDS,
@@ -33,7 +33,7 @@ export class LeaderOrigin {
     if (leader === null) return;
     const { origin } = this.#own;
     this.conflict = originConflict(origin, leader);
-    this.discardsHistory = this.conflict === null && conflictingEpoch(origin, leader) !== null;
+    this.discardsHistory = this.conflict === null && areOtherHistories(origin, leader);
   }
 
   /** Ids of the epochs in the leader's history. */

@@ -133,3 +133,38 @@ for (const isRestored of [true, false]) {
     await untilServed(script, [1], 'new saved');
   });
 }
+
+test('a forgotten member keeps its data, although its first votes were those of an empty one', async () => {
+  const script = await EnsembleScript.start();
+  await write(script, 3, '/old');
+  const late = script.ensemble.member(2);
+  late.stop('kill');
+  await restore(script, [1]);
+  await script.run(5000);
+  // The empty member passes the vote for the restored one on.
+  const random = new Random(2);
+  late.mount({ disk: new SimDisk({ random }), checkpoints: new SimCheckpointStore(random) });
+  late.start();
+  await untilServed(script, [1, 2], 'saved');
+  await script.run(5000);
+  assert.equal(script.modeOf(3), null);
+  assert.ok(script.ensemble.member(3).peer!.history.database.tree.find('/old') >= 0);
+});
+
+for (const step of ['receiving a snapshot', 'replaced the history']) {
+  test(`a member that has run empty joins restored ones after a crash at "${step}"`, async () => {
+    const script = await EnsembleScript.start();
+    await script.session(3);
+    const member = script.ensemble.member(3);
+    member.stop('kill');
+    await restore(script, [1, 2]);
+    await write(script, 1, '/new');
+    member.start();
+    await script.until(() =>
+      script.narrative.some((it) => it.includes('zk3') && it.includes(step)),
+    );
+    member.stop('kill');
+    member.start();
+    await untilServed(script, ALL, 'new saved');
+  });
+}

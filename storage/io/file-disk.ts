@@ -94,11 +94,9 @@ export class FileDisk implements Disk {
     const firstMade = await makeDirectories(absolute, { recursive: true });
     if (firstMade === undefined) return;
     const isRoot = this.#isPrivate && process.getuid?.() === 0;
-    const parent = isRoot ? await accessOf(path.dirname(firstMade)) : null;
+    if (isRoot) await inheritOwners(absolute, firstMade);
     // Each new directory is a new name in its parent, which must be synced too.
     for (let made = absolute; made.length >= firstMade.length; made = path.dirname(made)) {
-      // Some file systems have no owners.
-      if (parent !== null) await promises.lchown(made, parent.uid, parent.gid).catch(() => {});
       await this.#syncDirectoryOf(made);
     }
   }
@@ -193,6 +191,23 @@ export class FileDisk implements Disk {
         error === null ? resolve() : reject(error),
       );
     });
+  }
+}
+
+/**
+ * Gives the new directories from `first` down to `last` the owner of their parent. That user can
+ * replace a part of the path by a link meanwhile, so on Linux the open directory names its parent.
+ */
+async function inheritOwners(last: string, first: string): Promise<void> {
+  if (last.length > first.length) await inheritOwners(path.dirname(last), first);
+  const handle = await promises.open(last, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  try {
+    const opened = process.platform === 'linux' ? `/proc/self/fd/${handle.fd}` : last;
+    const parent = await accessOf(`${opened}/..`);
+    // Some file systems have no owners.
+    if (parent !== null) await handle.chown(parent.uid, parent.gid).catch(() => {});
+  } finally {
+    await handle.close();
   }
 }
 

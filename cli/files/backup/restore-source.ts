@@ -18,6 +18,7 @@ import { hexText } from '../../output/value-text.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../load-data.ts';
 import { originText } from '../origin-text.ts';
+import { readReplacedFacts } from '../replaced-facts.ts';
 import { findPastPlace } from './backup-place.ts';
 import { findDatedSource } from './dated-source.ts';
 import {
@@ -138,6 +139,9 @@ async function fromDirectory(
   const epochs = await readEpochs(directories.snapDir, ports.disk);
   const { logs, snapshots } = await findDataFiles(directories, ports.disk);
   const lastLog = logs.at(-1);
+  // Replaced files lie beside the epochs of the history that clients have seen since.
+  const isReplaced = (await readReplacedFacts(source.dataDir, ports)) !== null;
+  const { accepted } = isReplaced ? await readEpochs(`${source.dataDir}/..`, ports.disk) : epochs;
   const zxids = [database.lastProcessedZxid, lastLog?.zxid, snapshots.at(-1)?.zxid];
   return {
     database,
@@ -147,7 +151,11 @@ async function fromDirectory(
     isVerified: checkDigest(loaded, logged) === 'verified',
     notes: point.notes,
     epochs,
-    highestEpoch: Math.max(epochs.accepted ?? 0, ...zxids.map((zxid) => zxid?.hi ?? 0)),
+    highestEpoch: Math.max(
+      epochs.accepted ?? 0,
+      accepted ?? 0,
+      ...zxids.map((zxid) => zxid?.hi ?? 0),
+    ),
     newestMs:
       lastLog === undefined
         ? null

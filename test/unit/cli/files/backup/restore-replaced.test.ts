@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path/posix';
 import { after, test } from 'node:test';
 import { SystemClock } from '../../../../../server/io/system-clock.ts';
@@ -74,6 +74,14 @@ test('okapi restore finds the logs of replaced files that had a separate dataLog
   await mkdir(path.join(logs, 'version-2'), { recursive: true });
   await rename(path.join(data, 'version-2/log.1'), path.join(logs, 'version-2/log.1'));
   await isRestored(await replace(data, logs), original, at('from-both'));
+});
+
+test('a restore of replaced files jumps past the history that has replaced them', async () => {
+  await apacheData(at('undone'));
+  const folder = await replace(at('undone'), at('undone'));
+  await writeFile(at('undone/version-2/acceptedEpoch'), '212000');
+  const { out } = await runOkapiTool(['restore', folder, at('again')]);
+  assert.match(out.join('\n'), /epoch 400000/);
 });
 
 test('okapi doctor reports a folder of replaced files with its age, size and reason', async () => {

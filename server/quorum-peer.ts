@@ -4,6 +4,7 @@ import {
   beginNewHistory,
   epochsForAge,
   type NewHistory,
+  tokenWarningOf,
   writeNewEpochs,
 } from '../backup/restore/new-history.ts';
 import { newEpochId } from '../election/history-origin.ts';
@@ -455,6 +456,8 @@ export class QuorumPeer {
     // This server may have been emptied since it last received the same snapshot.
     const epoch = begun.epoch + epochsForAge(clock.wallMs() - begun.changedMs);
     database.lastProcessedZxid = { ...begun.zxid, hi: epoch };
+    const warning = tokenWarningOf(epoch);
+    if (warning !== null) this.#ports.log.warn({ epoch }, warning);
     this.#clients.disconnectClients();
     try {
       await this.history.replaceByOperator(database);

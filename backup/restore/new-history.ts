@@ -115,6 +115,13 @@ export function epochsForAge(ageMs: number): number {
   return Math.min(count, RECOVERY_EPOCH_STEP / 5);
 }
 
+/** Returns a warning if zxids of this history or the next one exceed 2^53; else null. */
+export function tokenWarningOf(epoch: number): string | null {
+  if (epoch + RECOVERY_EPOCH_STEP < 2 ** 21) return null;
+  const when = epoch < 2 ** 21 ? 'after the next restore' : 'from now on';
+  return `locks of Okapi's client fail ${when}: their fencing tokens are zxids, which must stay below 2^53; copy the znodes to a new ensemble with okapi cp, and reset stored tokens`;
+}
+
 /** Epochs are the upper half of a signed 64-bit number. */
 const MAX_EPOCH = 0x7fff_ffff;
 

@@ -33,17 +33,16 @@ export type RestorePoint = {
 };
 
 /**
- * Least number of digits of a time in ms (since 2001). As a zxid it would have an epoch that no
- * ensemble reaches.
+ * A time in ms, until 2065. Higher numbers can be zxids after a restore, such as 3101200000001 from
+ * the name of a log.
  */
-const TIME_DIGITS = 12;
+const TIME_MS = /^[12]?\d{12}$/;
 
 /** @throws InvocationError */
 export function targetFrom(text: string | null, { time }: Pick<DiskPorts, 'time'>): RestoreTarget {
   if (text === null) return { kind: 'newest' };
   // A zxid needs no 0x here, so `1d` is a zxid, and `1d ago` a time.
-  const isMs = /^\d+$/.test(text) && text.length >= TIME_DIGITS;
-  if (isMs) return { kind: 'time', ms: Number(text) };
+  if (TIME_MS.test(text)) return { kind: 'time', ms: Number(text) };
   if (/^[0-9a-f]{1,16}$/i.test(text)) {
     return { kind: 'zxid', zxid: parseId(text, `--to ${text}`, 'zxid') };
   }

@@ -1,4 +1,4 @@
-import type { NewHistory } from '../../../backup/restore/new-history.ts';
+import { type NewHistory, tokenWarningOf } from '../../../backup/restore/new-history.ts';
 import { checkTarget, recordJoin, wasRestored } from '../../../backup/restore/restore-target.ts';
 import { type WrittenRestore, writeRestore } from '../../../backup/restore/write-restore.ts';
 import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
@@ -252,7 +252,7 @@ const EXACT_WARNING =
 
 function report(restored: Restored, args: Arguments, { out, time }: DiskPorts): void {
   const { directory, dataLogDir, loaded, part, file, copied, zxid, history, myid } = restored;
-  const { notes } = loaded;
+  const notes = loaded.notes.concat(tokenWarningOf(history?.epoch ?? 0) ?? []);
   const txnTime = loaded.txnMs === null ? null : time.format(loaded.txnMs);
   const warning = history === null ? EXACT_WARNING : REPEAT_WARNING;
   if (args.flag('json')) {

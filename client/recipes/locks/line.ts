@@ -205,7 +205,7 @@ export async function readContenders(
 /**
  * Returns the fencing token of a contender: the zxid of its creation.
  *
- * @throws RangeError after two million elections of the ensemble, where a number is not exact
+ * @throws RangeError after two million elections or eleven restores, where a number is not exact
  */
 export function tokenOf(stat: NodeStat): number {
   const token = int64ToNumber(stat.czxid);

@@ -61,6 +61,19 @@ test('okapi restore --once accepts only its own result, and then needs no backup
   assert.match(await okapi('restore', SOURCE, dir, '--once'), /^0 restored zxid 0x45/);
 });
 
+test('a zxid of a restored history is no time, even if it has only decimal digits', async () => {
+  const said = await okapi('restore', SOURCE, `${temp.path}/digits`, '--to', '3101200000001');
+  assert.match(said, /^1 .*has no txn 0x3101200000001/);
+});
+
+test('okapi restore warns before zxids are too large for fencing tokens', async () => {
+  const past = (epoch: string): Promise<string> =>
+    okapi('restore', SOURCE, `${temp.path}/${epoch}`, '--after-epoch', epoch);
+  assert.doesNotMatch(await past('1600000'), /locks/);
+  assert.match(await past('1800000'), /^0 locks .* fail after the next restore/);
+  assert.match(await past('2000000'), /^0 locks .* fail from now on/);
+});
+
 test('okapi restore as root writes files for the owner of the directory', {
   skip: process.getuid?.() !== 0 && 'needs root',
 }, async () => {

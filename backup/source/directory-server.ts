@@ -20,9 +20,10 @@ import {
 } from '../../storage/recovery/starting-point.ts';
 import { DEFAULT_HOLD_MS, RetentionHold } from '../../storage/retention/retention-hold.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
-import { unlessDamaged } from '../backup-error.ts';
+import { BackupError, unlessDamaged } from '../backup-error.ts';
 import { recordBackup } from '../backup-reports.ts';
 import type { BackupReport, ServerFiles, ServerSurvey, SourceServer } from '../ports.ts';
+import { COMPLETE_RESTORE, pendingRestore, readRestoreRecord } from '../restore/restore-record.ts';
 import { MemorySnapshot } from './memory-snapshot.ts';
 
 export type DirectoryOptions = {
@@ -111,6 +112,11 @@ class DirectoryFiles implements ServerFiles {
     const { snapshots } = await findDataFiles(this.#directories, disk);
     const later = await findDataFiles(this.#directories, disk);
     if (later.snapshots.at(-1)?.name !== snapshots.at(-1)?.name) return this.survey();
+    await this.#checkRestore(
+      (myid !== null || epochs.current === null) && later.logs.length === 0
+        ? (epochs.current ?? 0)
+        : null,
+    );
     this.#isMember = epochs.current !== null;
     this.#committed = null;
     return {
@@ -184,6 +190,26 @@ class DirectoryFiles implements ServerFiles {
   async close(): Promise<void> {
     // A hold that cannot be removed expires.
     await this.#hold?.release().catch(() => {});
+  }
+
+  /**
+   * Members are restored one by one. If the first one began a generation in the backup, the others
+   * would be restored from that, and could not join it.
+   *
+   * @param unusedEpoch the current epoch of a member that has logged nothing; otherwise null
+   */
+  async #checkRestore(unusedEpoch: number | null): Promise<void> {
+    const { disk } = this.#ports;
+    const { snapDir } = this.#directories;
+    if ((await pendingRestore(snapDir, disk)) === null) {
+      if (unusedEpoch === null) return;
+      const record = await readRestoreRecord(`${snapDir}/${COMPLETE_RESTORE}`, disk);
+      if (record?.history == null || unusedEpoch > record.history.epoch) return;
+    }
+    throw new BackupError(
+      'UNAVAILABLE',
+      `cannot back up ${this.#options.dataDir} yet: no server has used it since okapi restore; complete the restore on all members, and start them`,
+    );
   }
 
   async #findCommitted(): Promise<Zxid | null> {

@@ -251,6 +251,8 @@ export class LogCopier {
   async #confirm(log: ZxidFile): Promise<void> {
     const { files, writer } = this.#context;
     const confirmed = await files.confirm(log, this.#last);
+    // A new leader reports the start of its epoch, which is no txn, and above those that it has.
+    if (confirmed?.lo === 0 && this.#last.lo !== 0) return;
     // Without a survey's limit, a commit of another epoch says nothing about the txns of this one.
     if (confirmed === null || (this.#survey.committed === null && confirmed.hi !== this.#last.hi))
       return;

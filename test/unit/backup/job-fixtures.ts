@@ -38,6 +38,9 @@ export class Member implements SourceServer {
   readonly reports: BackupReport[] = [];
   logs: { file: ZxidFile; txns: Buffer[] }[] = [];
   snapshots: MemorySnapshot[] = [];
+  epochIds: ReadonlyMap<number, string> = new Map();
+  /** What the server of a directory reports as committed. */
+  confirmed: Zxid | null = null;
   bytesRead = 0;
   onRead: (path: string) => void = () => {};
   readonly #options: MemberOptions;
@@ -60,9 +63,16 @@ export class Member implements SourceServer {
   /** Creates znodes, one each second. */
   write(count: number, dataBytes = 10): this {
     const data = Buffer.alloc(dataBytes, 1);
+    const { tree } = this.database;
     for (let i = 0; i < count; i++)
-      this.#add(({ hi, lo }) => make.create(`/${hi}-${lo}`, { data }));
+      this.#add(({ hi, lo }) =>
+        make.create(`/${hi}-${lo}`, { data, parentCVersion: tree.cversion(tree.find('/')) + 1 }),
+      );
     return this;
+  }
+
+  change(op: TxnOp): this {
+    return this.#add(() => op);
   }
 
   connect(): this {
@@ -114,7 +124,7 @@ export class Member implements SourceServer {
         snapshots: this.snapshots.map(({ file }) => file),
         committed: isDirectory ? null : { zxid: this.last, digest: this.database.tree.digest },
         epochs: { accepted: this.#epoch, current: this.#epoch },
-        epochIds: new Map(),
+        epochIds: this.epochIds,
         directory: null,
       }),
       openForReading: async (path) => {
@@ -127,7 +137,7 @@ export class Member implements SourceServer {
         };
         return { bytes: file.bytes, read, close: async () => {} };
       },
-      confirm: async (_log, zxid) => (isDirectory ? null : zxid),
+      confirm: async (_log, zxid) => (isDirectory ? this.confirmed : zxid),
       takeSnapshot: async (atLeast) =>
         compareInt64(this.last, atLeast) < 0 ? null : this.snapshot().snapshots.at(-1)!.file,
       report: async (done) => void this.reports.push(done),

@@ -10,6 +10,7 @@ import { digestAfter, digestBefore, isSameDigest, timeOf } from '../read/txn-fac
 import { checkedChunks } from '../store/checksum.ts';
 import { type BackupFile, fileCount, newestZxid } from '../store/manifest.ts';
 import { type CopyContext, otherHistory } from './copy-context.ts';
+import { RecentWrites } from './recent-writes.ts';
 import { serverTxns } from './server-logs.ts';
 import { ServerSnapshot } from './server-snapshot.ts';
 import { SnapshotInspector } from './snapshot-facts.ts';
@@ -25,6 +26,8 @@ type Mark = { readonly zxid: Zxid; readonly ms: number };
  * - Its log has the digest with which the backup ends.
  * - It has the snapshot with which the backup ends.
  * - A znode has the zxid and the time of a txn of the backup. A restore keeps these, too.
+ *
+ * An older copy of the server has the id and such znodes, too; `RecentWrites` tells it apart.
  *
  * @param isAhead whether the server is known to have a zxid that is not below the backup's newest
  * @throws BackupError OTHER_HISTORY
@@ -63,11 +66,13 @@ export async function checkKinship(
       `the server has continued from a state before ${zxidToString(end)}`,
     );
   }
-  if (logs === 'same' || (ours !== undefined && ours === theirs)) return;
+  const isSameEnsemble = ours !== undefined && ours === theirs;
+  if (logs === 'same') return;
+  const known = { end, isSameEnsemble };
   let isRelated: boolean | null = null;
-  for (const file of later) isRelated ??= await judge(file, end, context);
-  isRelated ??= await judge(await context.files.takeSnapshot(end), end, context);
-  if (isRelated === true) return;
+  for (const file of later) isRelated ??= await judge(file, known, context);
+  isRelated ??= await judge(await context.files.takeSnapshot(end), known, context);
+  if (isRelated ?? isSameEnsemble) return;
   throw otherHistory(
     context,
     `neither its logs nor its znodes show that it continues zxid ${zxidToString(end)}`,
@@ -117,25 +122,34 @@ async function compareLogs(
 /** Returns whether a snapshot continues the backup; null if it cannot be read. */
 async function judge(
   file: ZxidFile | null,
-  end: Zxid,
+  { end, isSameEnsemble }: { readonly end: Zxid; readonly isSameEnsemble: boolean },
   context: CopyContext,
 ): Promise<boolean | null> {
   const snapshot = file && (await ServerSnapshot.open(file, context));
   if (snapshot === null) return null;
   if (snapshot.known.isRelated !== undefined) return snapshot.known.isRelated;
   const marks: { newest?: Mark; oldest?: Mark } = {};
-  const facts = await snapshot.inspect((zxid, ms) => {
+  const isRecovered = isAcrossRecovery(end.hi, snapshot.file.zxid.hi);
+  const writes = isRecovered ? null : await unlessDamaged(RecentWrites.read(context));
+  const addMark = (zxid: Zxid, ms: number): void => {
     if (compareInt64(zxid, end) > 0) return;
     if (compareInt64(zxid, marks.newest?.zxid ?? zxid) >= 0) marks.newest = { zxid, ms };
     if (compareInt64(zxid, marks.oldest?.zxid ?? zxid) <= 0) marks.oldest = { zxid, ms };
-  });
+  };
+  const facts = await snapshot.inspect(addMark, (node) => writes?.visit(node));
   if (facts === null) return null;
+  // The counters of a fuzzy snapshot do not match its znodes.
+  const hasLoss = writes?.hasLoss === true && facts.digest !== null;
+  if (hasLoss || isSameEnsemble) {
+    snapshot.known.isRelated = !hasLoss;
+    return !hasLoss;
+  }
   const { digest } = context.writer.manifest;
   const isSame = isSameDigest(digest, facts.digest);
   const hasNewest = isSame || (await hasMark(marks.newest, context));
   // A restore can be of a state that this backup lacks. Any other server must not have branched
   // off.
-  const takesOldest = hasNewest === null || isAcrossRecovery(end.hi, snapshot.file.zxid.hi);
+  const takesOldest = hasNewest === null || isRecovered;
   snapshot.known.isRelated =
     hasNewest === true || (takesOldest && (await hasMark(marks.oldest, context)) === true);
   return snapshot.known.isRelated;

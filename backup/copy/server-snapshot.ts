@@ -9,7 +9,12 @@ import {
 } from '../../storage/snapshot/snapshot-format.ts';
 import type { BackupFile } from '../store/manifest.ts';
 import type { CopyContext, KnownSnapshot } from './copy-context.ts';
-import { type SnapshotFacts, SnapshotInspector, type VisitMark } from './snapshot-facts.ts';
+import {
+  type SnapshotFacts,
+  SnapshotInspector,
+  type VisitMark,
+  type VisitNode,
+} from './snapshot-facts.ts';
 
 export type SnapshotCopy = SnapshotFacts & { readonly file: BackupFile };
 
@@ -59,9 +64,12 @@ export class ServerSnapshot {
     return name === this.file.name && bytes === own.bytes && lastEntry === own.lastEntry;
   }
 
-  async inspect(visit: VisitMark | null = null): Promise<SnapshotFacts | null> {
+  async inspect(
+    visit: VisitMark | null = null,
+    visitNode?: VisitNode,
+  ): Promise<SnapshotFacts | null> {
     if (visit === null && this.known.facts !== undefined) return this.known.facts;
-    const inspector = new SnapshotInspector(this.file, visit);
+    const inspector = new SnapshotInspector(this.file, visit, visitNode);
     return this.#unlessDamaged(async () => {
       for await (const _ of this.#chunks('reading', inspector, async () => {}));
       return inspector.facts;

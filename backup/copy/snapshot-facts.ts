@@ -22,6 +22,8 @@ export type SnapshotFacts = {
 /** Receives the zxid and time of each txn that has created a znode, or last set its data. */
 export type VisitMark = (zxid: Zxid, ms: number) => void;
 
+export type VisitNode = (node: SnapshotNode) => void;
+
 /** Offsets of czxid and mzxid in a Stat. Their times are 16 bytes later. */
 const MARK_OFFSETS: readonly number[] = [0, 8];
 
@@ -29,12 +31,14 @@ const MARK_OFFSETS: readonly number[] = [0, 8];
 export class SnapshotInspector implements SnapshotSink {
   readonly #file: ZxidFile;
   readonly #visit: VisitMark | null;
+  readonly #visitNode: VisitNode | undefined;
   #lastZxid: Zxid;
   #digest: Int64 | null = null;
 
-  constructor(file: ZxidFile, visit: VisitMark | null) {
+  constructor(file: ZxidFile, visit: VisitMark | null, visitNode?: VisitNode) {
     this.#file = file;
     this.#visit = visit;
+    this.#visitNode = visitNode;
     this.#lastZxid = file.zxid;
   }
 
@@ -76,6 +80,7 @@ export class SnapshotInspector implements SnapshotSink {
   acl(): void {}
 
   node(node: SnapshotNode): void {
+    this.#visitNode?.(node);
     const { stat, statAt } = node;
     this.#see(longAt(stat, statAt + PersistedOffset.PZXID));
     for (const offset of MARK_OFFSETS) {

@@ -167,13 +167,18 @@ export class BackupReader {
   async findTxn(zxid: Zxid): Promise<StoredTxn | null> {
     const file = (await this.catalog.files(zxid, zxid)).find(({ kind }) => kind === 'log');
     if (file === undefined) return null;
+    return this.searchLog(file, (txn) => compareInt64(zxidOf(txn), zxid) === 0);
+  }
+
+  /** Returns the first txn of a log that is wanted; null if none is. */
+  async searchLog(file: BackupFile, isWanted: (txn: Buffer) => boolean): Promise<StoredTxn | null> {
     const disk = { openForReading: async () => this.open(file, { isChecked: false }) };
     const path = this.catalog.store.pathOf(file.key);
     const log = await TxnLogReader.open(path, disk, { afterZxid: INT64_MINUS_ONE });
     do {
       while (log.next()) {
         const { txn, offset } = log;
-        if (compareInt64(zxidOf(txn), zxid) !== 0) continue;
+        if (!isWanted(txn)) continue;
         return { txn, file, endOffset: offset + txn.length + ENTRY_OVERHEAD_BYTES };
       }
     } while (await log.fill());

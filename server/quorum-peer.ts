@@ -7,7 +7,7 @@ import {
   tokenWarningOf,
   writeNewEpochs,
 } from '../backup/restore/new-history.ts';
-import { newEpochId } from '../election/history-origin.ts';
+import { newEpochId, RECOVERY_EPOCH_STEP } from '../election/history-origin.ts';
 import type { Network } from '../election/ports.ts';
 import { hostsOfMembers } from '../election/sasl/peer-admission.ts';
 import { SaslNetwork } from '../election/sasl/sasl-network.ts';
@@ -448,13 +448,14 @@ export class QuorumPeer {
     const highestEpoch = Math.max(this.history.lastZxid.hi, epochs.accepted);
     let begun: NewHistory;
     try {
-      begun = beginNewHistory(database, { highestEpoch });
+      begun = beginNewHistory(database, { highestEpoch, isAlone: true });
     } catch (error) {
       if (error instanceof BackupError) return error.message;
       throw error;
     }
     // This server may have been emptied since it last received the same snapshot.
-    const epoch = begun.epoch + epochsForAge(clock.wallMs() - begun.changedMs);
+    const first = begun.epoch - (begun.epoch % RECOVERY_EPOCH_STEP);
+    const epoch = Math.max(begun.epoch, first + epochsForAge(clock.wallMs() - begun.changedMs));
     database.lastProcessedZxid = { ...begun.zxid, hi: epoch };
     const warning = tokenWarningOf(epoch);
     if (warning !== null) this.#ports.log.warn({ epoch }, warning);

@@ -36,6 +36,11 @@ export type NewHistoryOptions = {
   readonly highestEpoch: number;
   /** Present if no write is lost, so that clients can continue their sessions. */
   readonly keepsSessions?: boolean;
+  /**
+   * Present for a running standalone server, which has no members to fence off. Scripts reset its
+   * data any number of times, so it skips only one epoch where more would break fencing tokens.
+   */
+  readonly isAlone?: boolean;
 };
 
 /**
@@ -49,7 +54,9 @@ export type NewHistoryOptions = {
  */
 export function beginNewHistory(database: Database, options: NewHistoryOptions): NewHistory {
   const { tree, sessions } = database;
-  const epoch = epochAfter(Math.max(options.highestEpoch, database.lastProcessedZxid.hi));
+  const highest = Math.max(options.highestEpoch, database.lastProcessedZxid.hi);
+  const fenced = epochAfter(highest);
+  const epoch = options.isAlone === true && fenced >= TOKEN_EPOCHS ? highest + 1 : fenced;
   const { fingerprint, changedMs } = survey(database);
   // Counter 0 has a special meaning in synchronization, and a standalone server needs room above.
   const zxid = { hi: epoch, lo: (fingerprint >>> 4) + 1 };
@@ -117,10 +124,13 @@ export function epochsForAge(ageMs: number): number {
 
 /** Returns a warning if zxids of this history or the next one exceed 2^53; else null. */
 export function tokenWarningOf(epoch: number): string | null {
-  if (epoch + RECOVERY_EPOCH_STEP < 2 ** 21) return null;
-  const when = epoch < 2 ** 21 ? 'after the next restore' : 'from now on';
+  if (epoch + RECOVERY_EPOCH_STEP < TOKEN_EPOCHS) return null;
+  const when = epoch < TOKEN_EPOCHS ? 'after the next okapi restore' : 'from now on';
   return `locks of Okapi's client fail ${when}: their fencing tokens are zxids, which must stay below 2^53; copy the znodes to a new ensemble with okapi cp, and reset stored tokens`;
 }
+
+/** Number of epochs whose zxids are exact as a `number`. */
+const TOKEN_EPOCHS = 2 ** 21;
 
 /** Epochs are the upper half of a signed 64-bit number. */
 const MAX_EPOCH = 0x7fff_ffff;

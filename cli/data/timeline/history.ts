@@ -1,3 +1,4 @@
+import { isAcrossRecovery } from '../../../election/history-origin.ts';
 import { isFolded } from '../../../storage/timeline/rows.ts';
 import { KINDS, MAX_ROWS, parseKinds } from '../../../znodes/api/api-query.ts';
 import type { ApiGap, ApiReach } from '../../../znodes/api/api-types.ts';
@@ -209,7 +210,10 @@ function printRow(
 
 function printGap(gap: ApiGap, isJson: boolean, { out, style, time }: Context): void {
   if (isJson) out.json(gap);
-  else out.line(paint(wrapped(`Gap: ${gapText(gap, time)}.`, style), 'yellow', style));
+  else
+    out.line(
+      paint(wrapped(`Gap: ${restoreText(gap) ?? gapText(gap, time)}.`, style), 'yellow', style),
+    );
 }
 
 /** Tells a znode without changes from a mistyped path, and from one that may not be read. */
@@ -228,4 +232,11 @@ async function checkExists(
       `${pathText(path)} has no history: it does not exist, and no change of it was found; check the path, ${remedy}. ${reachText(reach, { past, time })}`,
     );
   }
+}
+
+/** Describes the gap between two generations of a backup; null for any other gap. */
+function restoreText({ after, before }: ApiGap): string | null {
+  const epochOf = (zxid: string): number => Number(BigInt(zxid) >> 32n);
+  if (!isAcrossRecovery(epochOf(after.zxid), epochOf(before.zxid))) return null;
+  return `the data was restored or recovered at ${before.zxid}, which may have reverted changes up to ${after.zxid}`;
 }

@@ -349,4 +349,11 @@ test('okapi restore --to a time reads only the logs around it, and never takes a
   assert.ok(site.bucket.requests.getRange < 10, `${site.bucket.requests.getRange}`);
   assert.match(await restore(90_000), /restored zxid 0x100000028 /);
   assert.match(await restore(150_000), /cannot find the state at .* has no txns after 0x100000028/);
+  await site.backUp(new Member({ database, firstMs: FIRST_MS + 160_000 }).write(1));
+  assert.match(await restore(150_000), /was restored or recovered between 0x100000028/);
+  const history = ['history', '/', '-r', '--from', site.bucket.url];
+  const { out, errors } = await runOnSim(history, newDisk(), {
+    openBucket: async () => site.bucket,
+  });
+  assert.match([...out, ...errors].join(' '), /Gap: the data was restored or recovered at/);
 });

@@ -101,6 +101,11 @@ test('restore starts a new history, also twice, and in an emptied server', async
   assert.ok(isAcrossRecovery(0, first));
   const second = await epochAfterRestore(server);
   assert.ok(second > first && isAcrossRecovery(first, second));
+  for (let [count, last] = [2, second]; count < 15; count++) {
+    const next = await epochAfterRestore(server);
+    assert.ok(next > last && Number.isSafeInteger(next * 2 ** 32), `restore ${count}: ${next}`);
+    last = next;
+  }
 
   const emptied = await InProcessServer.start({ config: OFTEN });
   emptied.advance(60_000);

@@ -70,7 +70,7 @@ test('okapi restore warns before zxids are too large for fencing tokens', async 
   const past = (epoch: string): Promise<string> =>
     okapi('restore', SOURCE, `${temp.path}/${epoch}`, '--after-epoch', epoch);
   assert.doesNotMatch(await past('1600000'), /locks/);
-  assert.match(await past('1800000'), /^0 locks .* fail after the next restore/);
+  assert.match(await past('1800000'), /^0 locks .* fail after the next okapi restore/);
   assert.match(await past('2000000'), /^0 locks .* fail from now on/);
 });
 

@@ -210,6 +210,11 @@ export class SimDisk implements Disk {
     return true;
   }
 
+  /** Executes the operation that was requested last, for a second process on this disk. */
+  stepNewest(): void {
+    this.#pending.pop()?.complete();
+  }
+
   /** Executes operations until `promise` is settled. */
   async run<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
@@ -458,6 +463,7 @@ export class SimDisk implements Disk {
 
   rename(from: string, to: string): Promise<void> {
     return this.#operation(() => {
+      if (this.#directories.has(from)) return this.#renameDirectory(from, to);
       const inode = this.#inode(from);
       this.#checkDirectoryOf(to);
       for (const names of [this.#names, this.#durableNames]) {
@@ -465,6 +471,21 @@ export class SimDisk implements Disk {
         names.set(to, inode);
       }
     });
+  }
+
+  #renameDirectory(from: string, to: string): void {
+    this.#checkDirectoryOf(to);
+    const directories = [...this.#directories];
+    if ([...this.#names.keys(), ...directories].some((path) => directoryOf(path) === to)) {
+      throw diskError('ENOTEMPTY', to);
+    }
+    const moved = (path: string): string =>
+      `${path}/`.startsWith(`${from}/`) ? to + path.slice(from.length) : path;
+    for (const names of [this.#names, this.#durableNames]) {
+      replace(names, new Map([...names].map(([path, inode]) => [moved(path), inode])));
+    }
+    this.#directories.clear();
+    for (const path of directories) this.#directories.add(moved(path));
   }
 
   link(from: string, to: string): Promise<void> {

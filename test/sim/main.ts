@@ -5,11 +5,12 @@
  * Runs N seeds, starting with S (both default to 1). The filter selects a kind of faults or a
  * simulation: `ensemble` simulates whole ensembles, `zab` those with wrong elections,
  * `keeper` those with the requests of ClickHouse Keeper, `election-all` and similar ones elections,
- * `failover` leases of virtual addresses, `recipes` the client's recipes, and `threads` a server
- * with socket threads. Stops at the first failure, prints how to reproduce it, and exits with code
- * 1.
+ * `failover` leases of virtual addresses, `recipes` the client's recipes, `backup` an operator with
+ * backups and accidents, and `threads` a server with socket threads. Stops at the first failure,
+ * prints how to reproduce it, and exits with code 1.
  */
 import { parseArgs } from 'node:util';
+import { BackupRun } from './backup/backup-run.ts';
 import { FAULTS as ELECTION_FAULTS } from './election/election-profile.ts';
 import { ElectionRun, ElectionRunFailure } from './election/election-run.ts';
 import { EnsembleRun, EnsembleRunFailure } from './ensemble/ensemble-run.ts';
@@ -43,6 +44,7 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
     async (seed) => Object.entries(await new EnsembleRun({ seed, profile: KEEPER }).run()),
   ],
   ['recipes', async (seed) => Object.entries(await recipesRun({ seed }).run())],
+  ['backup', async (seed) => Object.entries(await new BackupRun({ seed }).run())],
   ['failover', (seed) => new FailoverRun({ seed }).run()],
   ['threads', async (seed) => (await threads.run(seed)).counts],
   ...ELECTION_FAULTS.map(

@@ -77,7 +77,7 @@ export async function loadPlace(
   );
 }
 
-async function fromBackup(
+export async function fromBackup(
   reader: BackupReader,
   { target, allowsDropped }: { readonly target: RestoreTarget; readonly allowsDropped: boolean },
   ports: DiskPorts,

@@ -11,7 +11,7 @@ import type { World } from './world.ts';
 export type FaultsParts = {
   readonly world: World;
   readonly ensemble: Ensemble;
-  readonly profile: Profile;
+  readonly profile: Pick<Profile, 'ensemble' | 'faults' | 'faultMs'>;
   readonly isLeading: (member: SimMember) => boolean;
   readonly onProposal: (listener: ProposalListener) => void;
   readonly clients: () => readonly { readonly name: string }[];

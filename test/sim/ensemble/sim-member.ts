@@ -72,6 +72,10 @@ export class SimMember implements Actor {
   memory: MemorySource | null = null;
   /** Called when the server cannot start with its zoo.cfg; by default, the run fails. */
   onUnconfigured: (() => void) | null = null;
+  /** Whether an operator keeps the server from starting. */
+  isDisabled = false;
+  /** Called when the machine loses its power, for its other processes. */
+  readonly onPowerCut: Set<() => void> = new Set();
   /** Whether this server votes without data. */
   readonly isWitness: boolean;
   readonly #options: SimMemberOptions;
@@ -166,7 +170,7 @@ export class SimMember implements Actor {
   /** Starts the server. If it is stopping, it restarts after that. */
   start(): void {
     this.#isWanted = true;
-    if (this.#process !== null) return;
+    if (this.#process !== null || this.isDisabled) return;
     this.#hasDiskFailed = false;
     const process = new SimProcess(
       {
@@ -212,6 +216,12 @@ export class SimMember implements Actor {
     this.#world.tell(this.name, how === 'kill' ? 'is killed' : 'loses its power');
     this.#process.end();
     this.#over(how);
+  }
+
+  /** Cuts the power, also if the server is not running. */
+  cutPower(): void {
+    if (this.#process === null) this.#over('crash');
+    else this.stop('crash');
   }
 
   /** Starts an orderly stop, as SIGTERM does. */
@@ -296,6 +306,7 @@ export class SimMember implements Actor {
     this.#process = null;
     this.#disk = how === 'kill' ? this.#disk.kill() : this.#disk.crash();
     this.#checkpoints = this.#checkpoints.crash();
+    if (how === 'crash') for (const end of this.onPowerCut) end();
     this.#observer.onEnded(this);
   }
 

@@ -80,12 +80,9 @@ export class ReferenceTree {
           this.#sessions.set(key, { timeoutMs: txn.body.timeOut, paths: new Set() });
         }
         break;
-      case OpCode.closeSession: {
-        const paths = [...(this.#sessions.get(key)?.paths ?? [])];
-        for (const path of paths) this.#delete(path, zxid);
-        this.#sessions.delete(key);
+      case OpCode.closeSession:
+        this.endSession(key, zxid);
         break;
-      }
       case OpCode.multi:
         if (txn.body.ops.some(({ type }) => type === OpCode.error)) break;
         for (const op of txn.body.ops) this.#apply(op, txn.header);
@@ -98,6 +95,11 @@ export class ReferenceTree {
       default:
         this.#apply(txn, txn.header);
     }
+  }
+
+  endSession(key: string, zxid: Zxid): void {
+    for (const path of [...(this.#sessions.get(key)?.paths ?? [])]) this.#delete(path, zxid);
+    this.#sessions.delete(key);
   }
 
   /** Returns the node as it was after the first `count` transactions; null if it did not exist. */

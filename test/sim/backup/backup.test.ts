@@ -1,0 +1,59 @@
+import { deepEqual, ok } from 'node:assert/strict';
+import { test } from 'node:test';
+import { usualOrFull } from '../../support/full-run.ts';
+import { ACCIDENTS } from './backup-profile.ts';
+import { BackupRun } from './backup-run.ts';
+
+const SEEDS = usualOrFull(20, 150);
+
+/** Events without which the seeds would prove little. */
+const FREQUENT: readonly string[] = [
+  ...ACCIDENTS,
+  'ensemble restored',
+  'standalone server restored',
+  'earlier point restored',
+  'restore interrupted',
+  'old session expired',
+  'new generation',
+  'stranger refused',
+  'gap',
+  'retention',
+  'job killed',
+  'job without power',
+  'job paused',
+  'run failed: OTHER_WRITER',
+  'outage of the bucket',
+  'run failed: ENOSPC',
+  'lost reply',
+  'late write',
+  'file cleaned up',
+  'damage found',
+  'verified beside the job',
+];
+const RARE: readonly string[] = [
+  'tail set aside',
+  'forgotten member',
+  'recover interrupted',
+  'same backup restored twice',
+  'volumes found again',
+  'counter near its end',
+];
+
+test(`backups and restores keep their rules through faults and accidents (${SEEDS} seeds)`, async () => {
+  const missing = new Set([...FREQUENT, ...usualOrFull([], RARE)]);
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const event of Object.keys(await new BackupRun({ seed }).run())) missing.delete(event);
+  }
+  deepEqual([...missing], []);
+});
+
+test('the same seed produces the same events', async () => {
+  const tell = async (): Promise<readonly string[]> => {
+    const run = new BackupRun({ seed: 1, narrativeLines: 100_000 });
+    await run.run();
+    return run.site.world.narrative.lines;
+  };
+  const first = await tell();
+  ok(first.length > 500);
+  deepEqual(await tell(), first);
+});

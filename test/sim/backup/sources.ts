@@ -1,0 +1,50 @@
+import {
+  type BackupReply,
+  type BackupRequest,
+  SILENCE_MS,
+} from '../../../backup/network/messages.ts';
+import { NetworkServer } from '../../../backup/network/network-server.ts';
+import type { SourceServer } from '../../../backup/ports.ts';
+import { directoryServer } from '../../../backup/source/directory-server.ts';
+import type { SimMember } from '../ensemble/sim-member.ts';
+import { DATA_DIRS, type Site } from './site.ts';
+import { toolDisk } from './tool-disk.ts';
+import type { ToolProcess } from './tool-process.ts';
+
+/** Returns a member as the source of a job. */
+export function sourceOf(member: SimMember, process: ToolProcess, site: Site): SourceServer {
+  if (site.profile.source !== 'directory') {
+    return new NetworkServer(member.name, (request) =>
+      process.step(() => send(request, member, site)),
+    );
+  }
+  return directoryServer(
+    { ...DATA_DIRS, tree: site.tree, readerId: process.name },
+    {
+      ...site.ports,
+      clock: process.clock,
+      disk: toolDisk(process, () => member.disk),
+      isInUse: () => process.step(() => member.isUp),
+      openCheckpoints: () =>
+        process.step(() => member.checkpoints.storeAt(member.checkpoints.path)),
+      askCommitted: () =>
+        process.step(() => {
+          const { peer, isPaused } = member;
+          return peer?.mode == null || isPaused ? null : peer.history.database.lastProcessedZxid;
+        }),
+    },
+  );
+}
+
+/** Stands for HTTP. */
+function send(request: BackupRequest, member: SimMember, site: Site): Promise<BackupReply> {
+  const { peer } = member;
+  return new Promise((resolve, reject) => {
+    if (peer === null) throw new Error('the connection was refused');
+    site.world.in(SILENCE_MS, () => reject(new Error('it does not answer')));
+    if (member.isPaused || site.ensemble.network.isBlocked('job', member.name)) return;
+    void peer.http.backups!.answer(request, { ip: '10.0.1.1', user: 'super' }).then((reply) => {
+      if (member.peer === peer) resolve(reply);
+    });
+  });
+}

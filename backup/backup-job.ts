@@ -278,7 +278,7 @@ export class BackupJob {
     } catch (error) {
       // Another server would have nothing to add, and its idle run would hide the error.
       if (!isBackupError(error, 'UNAVAILABLE')) throw error;
-      problems.add(`the backup is up to date, but old files remain: ${error.message}`);
+      problems.add(`the new txns are stored, but old files remain until a later run: ${error.message}`);
       return manifest;
     }
   }

@@ -93,6 +93,8 @@ const REST = { fromBytes: 8 << 20, factor: 9, maxMs: 20_000 } as const;
  * ten minutes for a million znodes.
  */
 const NEW_LOG_BYTES_PER_MS = 256;
+/** A tree of up to 15 MB does not wait after a start, because each crash leaves another log. */
+const START_CREDIT_MS = 60_000;
 /** Interval between checks that no other program has removed a needed file. */
 const WATCH_MS = 2000;
 /**
@@ -152,7 +154,7 @@ export class Snapshotter {
     this.#options = options;
     this.#isNeeded = options.isNeeded ?? false;
     this.#ports = ports;
-    this.#lastMs = ports.clock.monotonicMs();
+    this.#lastMs = ports.clock.monotonicMs() - START_CREDIT_MS;
     this.#txnCount = options.replayedTxnCount ?? 0;
     this.#txnLimit = drawLimit(options.snapCount, ports.random);
   }

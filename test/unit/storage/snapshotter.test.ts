@@ -195,7 +195,8 @@ test('Snapshotter counts the logs after the newest usable snapshot when it start
     }
     scene.snapshotter.start();
     await scene.settle();
-    equal(scene.takeNotes().length > 0, isDue, what);
+    // A snapshot that only the number of logs has caused makes no cut.
+    equal(scene.takeNotes().includes('cut'), isDue, what);
   }
 });
 
@@ -381,4 +382,14 @@ test('Snapshotter gives a new log a snapshot, the later the larger the tree is',
   deepEqual(await notesAfter(2000), []);
   deepEqual(await notesAfter(3000), ['snapshot 4']);
   deepEqual(await notesAfter(60_000), []);
+});
+
+test('Snapshotter gives the logs of earlier starts a snapshot before the next txn', async () => {
+  const scene = new Scene();
+  scene.putSnapshot('snapshot.0');
+  for (const name of ['log.1', 'log.2']) scene.putLog(name, 100);
+  scene.write(2, 0, 'x'.repeat(50_000));
+  scene.snapshotter.start();
+  await scene.settle();
+  deepEqual(scene.takeNotes(), ['snapshot 2']);
 });

@@ -27,7 +27,7 @@ export const USE_CHECKPOINT_FILE = 'use-checkpoint';
  * its history as a snapshot. The next transaction may then be of a later epoch.
  *
  * @param isTrusted whether there is a USE_CHECKPOINT_FILE.
- * @param hasSnapshot whether there is a snapshot of the checkpoint's zxid.
+ * @param hasSnapshot whether the newest snapshot has the checkpoint's zxid.
  * @throws RecoveryError CHECKPOINT_MISMATCH
  */
 export function checkContinuity(

@@ -161,9 +161,8 @@ async function loadFrom(
     const isTrusted = (await namesIn(directories.snapDir, ports.disk)).includes(
       USE_CHECKPOINT_FILE,
     );
-    // Without digests, only a later snapshot is certain to have what removed logs had.
-    const snapshots = start.meta.digest === null ? files.snapshots.slice(-1) : files.snapshots;
-    const hasSnapshot = snapshots.some(({ zxid }) => equalInt64(zxid, start.zxid));
+    // Only the newest snapshot is certain to have what removed logs had: no digest shows sessions.
+    const hasSnapshot = files.snapshots.slice(-1).some(({ zxid }) => equalInt64(zxid, start.zxid));
     checkContinuity(start.store, start.meta, replay, { isTrusted, hasSnapshot, ...directories });
     checkNotOutdated(start, replay, context);
   }
@@ -415,7 +414,7 @@ function warn(skipped: readonly SkippedFile[], start: StartCandidate, { log }: L
     } else {
       log.warn(
         fields,
-        'the checkpoint is outdated: snapshots or logs were changed since it was written, by another server or by hand',
+        'the checkpoint is outdated: the logs do not prove that they continue it, as after a run of another server or a change by hand',
       );
     }
   }

@@ -1,6 +1,7 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
 import { NOTHING_STORED } from '../../../../storage/checkpoint/checkpoint-writer.ts';
 import { Database } from '../../../../storage/database.ts';
 import {
@@ -250,6 +251,18 @@ test('the digest shows logs that are missing before a new epoch', async () => {
     if (zxid === 20) equal((await recoverFrom(disk, store)).txnCount, 1);
     else equal((await refusal(disk, store)).code, 'MISSING_TXNS');
   }
+});
+
+test('a later snapshot has the sessions of a removed log, which no digest shows', async () => {
+  const disk = diskWith(nextEpoch({ hasDigest: true }));
+  await putSnapshot(disk, databaseAt(20));
+  const later = databaseAt(20);
+  const opened = { type: OpCode.createSession, body: { timeOut: 4000 } } as const;
+  later.apply(encoded(make.txn(21, opened, { hi: 9, lo: 9 })));
+  later.apply(encoded({ ...TXNS[20]!, header: { ...TXNS[20]!.header, zxid: { hi: 2, lo: 1 } } }));
+  await putSnapshot(disk, later);
+  const { database } = await recoverFrom(disk, await storeAt(20));
+  equal(database.sessions.size, later.sessions.size);
 });
 
 test('a snapshot between two epochs replaces the checkpoint before them', async () => {

@@ -34,9 +34,16 @@ export async function backUpAndRestore(stage: Stage, more: readonly string[] = [
 export async function datedBackups(stage: Stage): Promise<void> {
   const { namespace, release, writer, current } = stage;
   const old = await stage.loadRelease(DATED_RELEASE);
-  const settings = [...ON_DEMAND, 'backup.keep=3', 'config.readyDelayMs=0'];
-  const step = (title: string, act: () => Promise<unknown>): Promise<void> =>
-    stage.step(title, act, { size: 1, kind: 'quorumLoss' });
+  const settings = [...ON_DEMAND, 'backup.keep=3'];
+  const step = async (title: string, act: () => Promise<unknown>): Promise<void> => {
+    await stage.step(title, act, { size: 1, kind: 'quorumLoss' });
+    // A single member is ready at once, but DNS keeps the address of its previous pod for 30 s.
+    const { podIP } = (await release.members())[0]!.status;
+    const lookUp = ['sh', '-c', `getent ahosts ${NAME}-0.${NAME}-members || true`];
+    await namespace.until('DNS has the address of the member', async () =>
+      (await release.exec('writer', lookUp)).startsWith(`${podIP} `),
+    );
+  };
   const datedIn = (log: string): string[] => log.match(/\b\d{8}T\d{6}Z$/gm) ?? [];
   await stage.install(old, ...settings);
   const early = await writer.acks();

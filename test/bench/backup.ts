@@ -1,16 +1,18 @@
 /**
  * `okapi backup --every 5` from three servers to SeaweedFS, all on this machine.
  *
- *   npm run bench -- backup --nodes 1000000 --rate 2000 --rounds 5 --seconds 10
+ *   npm run bench -- backup --nodes 1000000 --rate 2000 --rounds 11 --seconds 10
  *
  * A round measures the servers for `--seconds` with the job running, and as long with it suspended.
  * The lag is the age of the oldest acknowledged write that the bucket cannot restore. It needs
- * Linux, and `weed` of conda-forge's seaweedfs. It takes about four minutes and 4 GB of disk.
+ * Linux, and `weed` of conda-forge's seaweedfs. It takes about six minutes and 4 GB of disk.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { BACKUP_PATH } from '../../backup/network/messages.ts';
+import { NetworkServer } from '../../backup/network/network-server.ts';
 import type { BackupManifest } from '../../backup/store/manifest.ts';
 import { openBucket } from '../../cli/files/io/open-bucket.ts';
 import { connect } from '../../client/index.ts';
@@ -32,7 +34,7 @@ const { values } = parseArgs({
   options: {
     nodes: { type: 'string', default: '1000000' },
     rate: { type: 'string', default: '2000' },
-    rounds: { type: 'string', default: '5' },
+    rounds: { type: 'string', default: '11' },
     seconds: { type: 'string', default: '10' },
   },
 });
@@ -41,12 +43,7 @@ process.on('SIGINT', () => process.exit(1));
 
 const token = makeTokenFile();
 const okapi = { kind: 'okapi' } as const;
-const config = {
-  'http.tokenFile': token,
-  'admin.enableServer': 'true',
-  'admin.serverPort': '0',
-  'admin.serverAddress': '127.0.0.1',
-};
+const config = { 'http.tokenFile': token };
 const ensemble = await Ensemble.make({ 1: okapi, 2: okapi, 3: okapi }, { config });
 await ensemble.startAll();
 const leader = await ensemble.leader();
@@ -135,13 +132,17 @@ async function measureWindow() {
 /** Lets the member from which the job reads write a snapshot. */
 async function measureSnapshot(): Promise<void> {
   const before = await manifestIn(bucket);
-  const url = `http://${before.dataDir}/commands/snapshot?streaming=false`;
   const headers = { authorization: `Bearer ${readFileSync(token, 'utf8')}` };
+  const member = new NetworkServer(before.dataDir, async ({ action, query }) => {
+    const url = `http://${before.dataDir}${BACKUP_PATH}${action}?${new URLSearchParams(query)}`;
+    const reply = await fetch(url, { method: 'POST', headers });
+    return { status: reply.status, body: Buffer.from(await reply.arrayBuffer()) };
+  });
   const [lagMs] = await Promise.all([
     longestLagUntil(({ files }) =>
       files.some((it) => it.kind === 'snapshot' && toBigInt(it.firstZxid) >= reachOf(before)),
     ),
-    fetch(url, { headers }).then(async (reply) => assert(reply.ok, await reply.text())),
+    member.open().then((files) => files.takeSnapshot(client.lastZxidSeen)),
   ]);
   const longestMs = Math.max(lagMs, await untilCurrent());
   row('longest lag while a snapshot is uploaded', seconds(longestMs));

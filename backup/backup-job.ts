@@ -278,7 +278,9 @@ export class BackupJob {
     } catch (error) {
       // Another server would have nothing to add, and its idle run would hide the error.
       if (!isBackupError(error, 'UNAVAILABLE')) throw error;
-      problems.add(`the new txns are stored, but old files remain until a later run: ${error.message}`);
+      problems.add(
+        `the new txns are stored, but old files remain until a later run: ${error.message}`,
+      );
       return manifest;
     }
   }

@@ -115,6 +115,7 @@ test('the loss of every machine loses at most ten seconds', { skip }, async (t) 
     const lossMs = Math.round(disasterMs - journal.firstLostMs(zxid));
     note(`the writes of ${lossMs} ms are lost`);
     assert(lossMs <= MAX_LOSS_MS, `the writes of ${lossMs} ms are lost`);
+    await holders.untilLeasesEnd();
     await busy.restart();
     const client = await open(t, servers);
     note('the ensemble serves');

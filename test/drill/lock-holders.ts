@@ -3,11 +3,13 @@ import { type OkapiClient, openClient } from '../../client/index.ts';
 import { type Held, Lock } from '../../client/recipes/index.ts';
 import { SMALL_JVM } from '../interop/java-side.ts';
 import { RecipeProcess } from '../interop/recipe-process.ts';
-import { PATIENCE_MS } from '../soak/members.ts';
 import { toBigInt } from '../support/s3-backup.ts';
 import { until } from '../support/until.ts';
 
-/** Curator, kazoo and Okapi's client, with sessions that are long enough to outlast a restore. */
+/** The default of `maxSessionTimeout`. */
+const SESSION_MS = 40_000;
+
+/** Curator, kazoo and Okapi's client. */
 export class LockHolders {
   readonly #libraries: readonly RecipeProcess[];
   readonly #client: OkapiClient;
@@ -17,7 +19,7 @@ export class LockHolders {
 
   constructor(servers: string) {
     this.#libraries = [RecipeProcess.curator(servers, SMALL_JVM), RecipeProcess.kazoo(servers)];
-    this.#client = openClient({ servers, sessionTimeoutMs: PATIENCE_MS });
+    this.#client = openClient({ servers, sessionTimeoutMs: SESSION_MS });
   }
 
   async open(): Promise<void> {
@@ -37,6 +39,16 @@ export class LockHolders {
     this.#zxids.set(path, await zxidOfOnlyHolder(this.#client, path));
   }
 
+  /** Waits as the manual asks: a holder without a server trusts its lease until that ends. */
+  async untilLeasesEnd(): Promise<void> {
+    const signals = [...this.#held.values()].map(({ signal }) => signal);
+    await until(
+      () => signals.every((it) => it.aborted),
+      () => 'a lease has outlasted its session',
+      SESSION_MS,
+    );
+  }
+
   /** Asserts that a rival gets every lock, and that no earlier holder continues beside it. */
   async assertReplacedBy(rival: OkapiClient): Promise<void> {
     for (const [path, zxid] of this.#zxids) {
@@ -47,7 +59,6 @@ export class LockHolders {
       if (earlier === undefined) continue;
       assert(held.fencingToken > earlier.fencingToken, `the token of ${path} has not grown`);
       await assert.rejects(rival.multi([earlier.fence]));
-      assert(earlier.signal.aborted, `${path} has two holders`);
     }
     await until(() => /expired/i.test(this.#client.state));
     for (const library of this.#libraries) {

@@ -1,8 +1,8 @@
 import { test } from 'node:test';
 import { mustReach, runSeeds } from './run-seeds.ts';
 
-test('after power cuts and kills at any moment, all that was acknowledged is there and nothing else (66 seeds)', async () => {
-  const total = await runSeeds('power', 66);
+test('after power cuts and kills at any moment, all that was acknowledged is there and nothing else (72 seeds)', async () => {
+  const total = await runSeeds('power', 72);
   mustReach(total, {
     powerCuts: 100,
     kills: 50,

@@ -48,7 +48,7 @@ function patternOf(line: string): string {
   return line
     .trim()
     .replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')
-    .replace(/(?<![=\w])(0x[\da-f]+|\d+)(?=[:,\\/-]|$| {2}| serves| has)/g, '\\w+')
+    .replace(/(?<![=\w])(0x[\da-f]+|\d+)(?=[:,\\/-]|$| {2}| \d\d:| serves| has)/g, '\\w+')
     .replace(/ +/g, ' +')
     .replaceAll('…', '.*');
 }

@@ -11,7 +11,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
-import { compareInt64, int64FromHex, int64ToHex } from '../../protocol/int64.ts';
+import { int64ToHex } from '../../protocol/int64.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
@@ -108,6 +108,20 @@ class Counter {
   }
 }
 
+/** Restorable zxids. Those of a standalone server are small. */
+type Piece = { readonly from: number; readonly to: number };
+
+function piecesOf(output: string): Piece[] {
+  const lines = [...output.matchAll(/every zxid from (\w+) to (\w+)/g)];
+  return lines.map(([, from, to]) => ({ from: Number(from), to: Number(to) }));
+}
+
+async function oldestLoggedZxid(dataDir: string): Promise<number> {
+  const names = await readdir(path.join(dataDir, 'version-2'));
+  const logs = names.filter((name) => /^log\.[0-9a-f]+$/.test(name));
+  return Math.min(...logs.map((name) => Number(name.replace('log.', '0x'))));
+}
+
 async function valueAt(server: TestServer): Promise<number> {
   const client = await connect(`127.0.0.1:${server.port}`);
   const { data } = await client.getData('/counter');
@@ -126,6 +140,15 @@ test('okapi backup makes backups that both servers can restore when it and the s
   const random = new Random(Number(process.env['OKAPI_KILL_SEED'] ?? 1));
   const place = { dataDir, port: await freePort(), config: CONFIG };
   const counter = new Counter();
+  let pieces: Piece[] = [];
+  // The server can purge txns between two runs. No other gap is allowed.
+  const backUp = async (): Promise<void> => {
+    const knownCount = Math.max(1, pieces.length);
+    pieces = piecesOf(await runFine(t, 'backup', dataDir, folder));
+    const oldest = await oldestLoggedZxid(dataDir);
+    for (const { to } of pieces.slice(knownCount - 1, -1))
+      assert.ok(to + 1 < oldest, `a gap after ${to}, but the server has all from ${oldest} on`);
+  };
   for (let life = 0; life < LIVES; life++) {
     const run = await OkapiRun.start(t, place);
     await run.whenServing();
@@ -136,14 +159,14 @@ test('okapi backup makes backups that both servers can restore when it and the s
       await delay(random.between(150, 700));
       killed.child.kill('SIGKILL');
       await killed.end;
-      await runFine(t, 'backup', dataDir, folder);
+      await backUp();
     }
     await run.end('SIGKILL');
     await counter.stop();
   }
   assert.ok(counter.noted.length > 500, `${counter.noted.length} writes`);
   // No process runs after the kill.
-  const output = await runFine(t, 'backup', dataDir, folder);
+  await backUp();
   assert.match(await runFine(t, 'backup', '--verify', folder), /no problems found/);
   const holds = (await readdir(path.join(dataDir, 'version-2'))).filter((it) =>
     it.startsWith('hold.'),
@@ -153,10 +176,8 @@ test('okapi backup makes backups that both servers can restore when it and the s
     'those of processes that were killed run out',
   );
 
-  const [, from, to] = /every zxid from 0x([0-9a-f]+) to 0x([0-9a-f]+)\n/.exec(output) ?? [];
-  const [first, last] = [int64FromHex(from!)!, int64FromHex(to!)!];
-  const within = counter.noted.filter(
-    ({ zxid }) => compareInt64(zxid, first) >= 0 && compareInt64(zxid, last) <= 0,
+  const within = counter.noted.filter(({ zxid }) =>
+    pieces.some(({ from, to }) => from <= zxid.lo && zxid.lo <= to),
   );
   assert.deepEqual(within.at(-1), counter.noted.at(-1), 'the backup has the newest');
   const samples = [within[0]!, within.at(-1)!];
@@ -174,7 +195,9 @@ test('okapi backup makes backups that both servers can restore when it and the s
       }
     }
   }
-  t.diagnostic(`${counter.noted.length} writes, ${LIVES} kills, ${within.length} in the backup`);
+  t.diagnostic(
+    `${counter.noted.length} writes, ${LIVES} kills, ${within.length} in ${pieces.length} pieces of the backup`,
+  );
 });
 
 test('okapi backup --every runs until SIGTERM, and then exits cleanly', {

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from '../../client/io/connect.ts';
+import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
 import { OKAPI_MAIN, skipWithoutOkapi } from '../support/okapi-server.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -38,9 +39,14 @@ async function setUp(t: TestContext, kind: 'standalone' | 'member' | 'dataLogDir
     const names = (await readdir(dir)).filter((name) => name.startsWith(`${prefix}.`));
     return names.sort((a, b) => zxidOf(a) - zxidOf(b)).map((name) => path.join(dir, name));
   };
+  /** Last zxid of the previous run. */
+  let earlierZxid = 0;
   const hasSnapshot = async (): Promise<boolean> => {
     const [log, snapshot] = [(await filesOf('log')).at(-1), (await filesOf('snapshot')).at(-1)];
-    return snapshot !== undefined && (log === undefined || zxidOf(snapshot) + 1 >= zxidOf(log));
+    if (snapshot === undefined) return false;
+    if (log === undefined) return true;
+    const beginsEpoch = zxidOf(log) % 2 ** 32 === 1;
+    return zxidOf(snapshot) >= (beginsEpoch ? earlierZxid : zxidOf(log) - 1);
   };
   return {
     dataDir,
@@ -66,6 +72,7 @@ async function setUp(t: TestContext, kind: 'standalone' | 'member' | 'dataLogDir
       const all = await client.getChildren('/');
       await client.close();
       await beforeStop?.();
+      earlierZxid = Number(/Zxid: (\w+)/.exec(await fourLetterWord(place.port, 'srvr'))![1]);
       await run.end(signal);
       return all.filter((name) => name !== 'zookeeper').sort();
     },

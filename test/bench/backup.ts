@@ -1,9 +1,9 @@
 /**
  * `okapi backup --every 5` from three servers to SeaweedFS, all on this machine.
  *
- *   npm run bench -- backup --nodes 1000000 --rate 2000 --rounds 11 --seconds 10
+ *   npm run bench -- backup --nodes 1000000 --rate 2000 --rounds 11 --seconds 60
  *
- * A round measures the servers for `--seconds` with the job running, and as long with it suspended.
+ * The job runs beside the writes for `--seconds`. Then both take turns, `--rounds` times.
  * The lag is the age of the oldest acknowledged write that the bucket cannot restore. It needs
  * Linux, and `weed` of conda-forge's seaweedfs. It takes about six minutes and 4 GB of disk.
  */
@@ -27,6 +27,7 @@ import { quantile } from './at-size/report.ts';
 import { PacedWriter } from './backup/paced-writer.ts';
 
 const BACKUP = 's3://bucket/prod';
+const EVERY_SECONDS = 5;
 const POLL_MS = 250;
 const PHASE_LIMIT_MS = 300_000;
 
@@ -35,7 +36,7 @@ const { values } = parseArgs({
     nodes: { type: 'string', default: '1000000' },
     rate: { type: 'string', default: '2000' },
     rounds: { type: 'string', default: '11' },
-    seconds: { type: 'string', default: '10' },
+    seconds: { type: 'string', default: '60' },
   },
 });
 const [nodes, windowMs] = [Number(values.nodes), 1000 * Number(values.seconds)];
@@ -55,13 +56,14 @@ const bucket = await openBucket(BACKUP);
 const client = await connect({ servers: leader.address, sessionTimeoutMs: PHASE_LIMIT_MS });
 const writer = new PacedWriter(client, { nodes, rate: Number(values.rate) });
 const source = ['--server', ensemble.connectString, '--token-file', token];
-const job = startJob(['backup', ...source, BACKUP, '--every', '5']);
+const job = startJob(['backup', ...source, BACKUP, '--every', `${EVERY_SECONDS}`]);
 
 row('Measure', 'Result');
 row('---', '---');
 await timed('first backup', untilCurrent);
 await untilCurrent();
-await measureRounds();
+await measureSteadyState();
+await measureCost();
 await measureRestore('restore, with the log of all rounds');
 await measureSnapshot();
 const peakKb = /^VmHWM:\s*(\d+)/m.exec(readFileSync(`/proc/${job.pid}/status`, 'utf8'))![1];
@@ -73,60 +75,43 @@ await ensemble.remove();
 await measureRestore('restore from that snapshot');
 await store.stop();
 
-async function measureRounds(): Promise<void> {
-  const rounds = [];
-  for (let round = 0; round < Number(values.rounds); round += 1) {
-    const on = await measureWindow();
-    await job.kill('SIGSTOP');
-    rounds.push({ on, off: await measureWindow() });
-    await job.kill('SIGCONT');
-    await untilCurrent();
-  }
-  row(
-    'writes a second',
-    spread(
-      rounds.map(({ on }) => on.rate),
-      0,
-    ),
-  );
-  row('longest lag', seconds(Math.max(...rounds.map(({ on }) => on.lagMs))));
-  row(
-    "servers' CPU time for a write, with / without the job",
-    spread(
-      rounds.map(({ on, off }) => on.cpuMs / off.cpuMs),
-      3,
-    ),
-  );
-  row(
-    'median latency of a write, with / without the job',
-    spread(
-      rounds.map(({ on, off }) => on.latencyMs / off.latencyMs),
-      3,
-    ),
-  );
-  row(
-    'cores that the job uses',
-    spread(
-      rounds.map(({ on }) => on.jobCores),
-      3,
-    ),
-  );
-}
-
-async function measureWindow() {
-  const serversMs = () => ensemble.running.reduce((sum, it) => sum + cpuMs(it.server.pid), 0);
-  const start = { ms: performance.now(), servers: serversMs(), job: cpuMs(job.pid) };
-  const first = writer.writes.length;
+async function measureSteadyState(): Promise<void> {
+  const start = { ms: performance.now(), job: cpuMs(job.pid), count: writer.writes.length };
   const lagMs = await longestLagUntil(() => performance.now() - start.ms >= windowMs);
   const elapsedMs = performance.now() - start.ms;
-  const latencies = Float64Array.from(writer.writes.slice(first), (it) => it.latencyMs).sort();
-  return {
-    lagMs,
-    rate: (1000 * latencies.length) / elapsedMs,
-    cpuMs: (serversMs() - start.servers) / latencies.length,
-    latencyMs: quantile(latencies, 0.5),
-    jobCores: (cpuMs(job.pid) - start.job) / elapsedMs,
-  };
+  row('writes a second', ((1000 * (writer.writes.length - start.count)) / elapsedMs).toFixed(0));
+  row('longest lag', seconds(lagMs));
+  row('cores that the job uses', ((cpuMs(job.pid) - start.job) / elapsedMs).toFixed(3));
+}
+
+/**
+ * Lets the writer and the job take turns. Side by side, they compete for the cores, which changes
+ * the servers' batches by more than the job costs. Idle work during its turn counts for the job.
+ */
+async function measureCost(): Promise<void> {
+  const serversMs = () => ensemble.running.reduce((sum, it) => sum + cpuMs(it.server.pid), 0);
+  const percentages: number[] = [];
+  const total = { writesMs: 0, jobMs: 0 };
+  for (let round = 0; round < Number(values.rounds); round += 1) {
+    await untilCurrent();
+    await job.kill('SIGSTOP');
+    const startMs = serversMs();
+    await delay(1000 * EVERY_SECONDS);
+    writer.isPaused = true;
+    await client.sync('/');
+    const writesMs = serversMs() - startMs;
+    await job.kill('SIGCONT');
+    await longestLagUntil((it) => reachOf(it) >= toBigInt(client.lastZxidSeen));
+    // The report to the server follows the manifest.
+    await delay(POLL_MS);
+    const jobMs = serversMs() - startMs - writesMs;
+    writer.isPaused = false;
+    percentages.push((100 * jobMs) / writesMs);
+    total.writesMs += writesMs;
+    total.jobMs += jobMs;
+  }
+  row("servers' CPU time for a run, in % of that for its writes", spread(percentages, 1));
+  row('the same, for the sum of all rounds', ((100 * total.jobMs) / total.writesMs).toFixed(1));
 }
 
 /** Lets the member from which the job reads write a snapshot. */

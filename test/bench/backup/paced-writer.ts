@@ -2,7 +2,7 @@ import type { OkapiClient } from '../../../client/index.ts';
 import { toBigInt } from '../../support/s3-backup.ts';
 import { dataOf, nodePath, scatteredNode } from '../at-size/tree.ts';
 
-type Write = { readonly zxid: bigint; readonly doneMs: number; readonly latencyMs: number };
+type Write = { readonly zxid: bigint; readonly doneMs: number };
 
 const TICK_MS = 5;
 
@@ -10,6 +10,8 @@ const TICK_MS = 5;
 export class PacedWriter {
   /** The acknowledged writes, by ascending zxid. */
   readonly writes: Write[] = [];
+  /** While it is set, the writes that are due are left out. */
+  isPaused = false;
   readonly #timer: NodeJS.Timeout;
 
   constructor(client: OkapiClient, { nodes, rate }: { nodes: number; rate: number }) {
@@ -18,11 +20,11 @@ export class PacedWriter {
     this.#timer = setInterval(() => {
       const sentMs = performance.now();
       for (; count < ((sentMs - startMs) * rate) / 1000; count += 1) {
+        if (this.isPaused) continue;
         const node = scatteredNode(count, nodes);
         // A failed write ends the benchmark.
         void client.setData(nodePath(node), dataOf(node, count)).then(({ mzxid }) => {
-          const doneMs = performance.now();
-          this.writes.push({ zxid: toBigInt(mzxid), doneMs, latencyMs: doneMs - sentMs });
+          this.writes.push({ zxid: toBigInt(mzxid), doneMs: performance.now() });
         });
       }
     }, TICK_MS);

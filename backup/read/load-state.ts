@@ -105,7 +105,8 @@ export async function loadChain(
       `${failure}: its digest differs from that in the log, so txns are missing or the server had another state; ${remedy}`,
     );
   }
-  return { ...loaded, txnMs: logged && timeOf(logged.txn), isVerified: digest !== null };
+  const isVerified = digest !== null || loaded.hasLoggedDigest;
+  return { ...loaded, txnMs: logged && timeOf(logged.txn), isVerified };
 }
 
 /** Returns the dropped txns that lead to the zxid; none if it is part of the history. */

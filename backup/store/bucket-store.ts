@@ -70,7 +70,7 @@ export class BucketStore implements BackupStore {
   async writeRecord(name: string, bytes: Buffer, expected: string | null): Promise<string | null> {
     const version = await this.#bucket.putIf(name, bytes, expected);
     if (version !== null) return version;
-    // If a reply is lost, the repeated request fails because the first one has succeeded.
+    // A proxy can repeat a request, which then fails because the first one has succeeded.
     const found = await this.#bucket.get(name);
     return found?.bytes.equals(bytes) === true ? found.version : null;
   }

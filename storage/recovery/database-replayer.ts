@@ -28,6 +28,8 @@ export class DatabaseReplayer {
    * snapshot.
    */
   mismatchCount = 0;
+  /** The last digest in the log; null if there was none. A failed write has none. */
+  loggedDigest: Int64 | null = null;
   readonly #database: Database;
   readonly #log: Log;
   #expectation: DigestExpectation;
@@ -56,6 +58,7 @@ export class DatabaseReplayer {
     if (!tree.digestEnabled) return;
     const { zxid } = txn.header;
     const logged = txn.digest;
+    if (logged !== null) this.loggedDigest = logged;
     if (this.#refusal !== null && logged !== null) {
       const error = tree.hasDigest(logged) ? null : this.#refusal();
       if (error !== null) throw error;

@@ -69,6 +69,8 @@ export type LoadedDatabase = {
   readonly replay: LogReplay;
   /** Number of transactions after which the tree's digest differed from the one on disk. */
   readonly digestMismatchCount: number;
+  /** Whether the tree has the last digest of the replayed transactions. */
+  readonly hasLoggedDigest: boolean;
 };
 
 /**
@@ -178,6 +180,8 @@ async function loadFrom(
     files,
     replay,
     digestMismatchCount: replayer.mismatchCount,
+    hasLoggedDigest:
+      replayer.loggedDigest !== null && database.tree.hasDigest(replayer.loggedDigest),
   };
 }
 

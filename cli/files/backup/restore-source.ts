@@ -198,7 +198,7 @@ async function loadUpTo(
 
 /** Compares the digest of the state with that in the log. @throws CommandError if they differ */
 function checkDigest(
-  { database, digestMismatchCount }: LoadedData,
+  { database, digestMismatchCount, hasLoggedDigest }: LoadedData,
   logged: LoggedFacts | null,
 ): 'verified' | 'none' {
   const { tree } = database;
@@ -209,5 +209,5 @@ function checkDigest(
       `cannot restore this state: its digest differs from that in the log (${toPlural(digestMismatchCount, 'difference')}), so the server had another state. Nothing was written; restore from the backup of another server of the ensemble, and report this as a bug`,
     );
   }
-  return tree.digestEnabled && logged?.digest != null ? 'verified' : 'none';
+  return hasLoggedDigest || (tree.digestEnabled && logged?.digest != null) ? 'verified' : 'none';
 }

@@ -471,7 +471,7 @@ export class QuorumPeer {
       this.#fatal(error as Error, 'the restored data can’t be written');
       throw error;
     }
-    if (!this.#isStopped) this.#serveAlone();
+    if (!this.#isStopped) this.#serveAlone({ isRestored: true });
     return null;
   }
 
@@ -490,8 +490,8 @@ export class QuorumPeer {
     return { ...this.#shared, database, watches: this.#clients.retainedWatchesOn(database) };
   }
 
-  #serveAlone(): void {
-    const { service } = new StandAlone(this.#serviceParts(), this.history).leader;
+  #serveAlone(start: { readonly isRestored?: boolean } = {}): void {
+    const { service } = new StandAlone(this.#serviceParts(), this.history, start).leader;
     this.#clients.serve(service, 'with clients');
   }
 

@@ -81,6 +81,11 @@ export function beginNewHistory(database: Database, options: NewHistoryOptions):
   };
 }
 
+/** Returns whether a database is as `beginNewHistory` has left it, without sessions. */
+export function isFirstState({ lastTxnZxid, sessions }: Database): boolean {
+  return sessions.size === 0 && lastTxnZxid.hi > 0 && lastTxnZxid.hi % RECOVERY_EPOCH_STEP === 0;
+}
+
 type NewEpochs = Pick<NewHistory, 'epoch' | 'id'> & {
   /** Epochs that get the same id, so that servers which have another for them find a conflict. */
   readonly earlier?: readonly number[];

@@ -10,12 +10,14 @@ const DELAY_SHARE = 1 / 16;
 const MIN_SILENCE_MS = 1000;
 const MIN_ATTEMPT_MS = 500;
 const MIN_DELAY_MS = 50;
+/** Three attempts fit into the 3 s after which a restored ensemble gives the locks to others. */
+const MAX_DELAY_MS = 750;
 /** The end of a silence is timed separately, because this process may be what has stood still. */
 const LAST_WAIT_MS = 200;
 
 /**
  * Shortens the periods of a session that needs a reply before a deadline, as the holder of a lock
- * does. It only decides when another server is tried: no guarantee of safety depends on it.
+ * does. It only decides when another server is tried: the safety of a lease does not depend on it.
  */
 export class Haste {
   #deadlineMs = Number.NEGATIVE_INFINITY;
@@ -85,8 +87,9 @@ export class Haste {
 
   /** Returns the longest delay before the next attempt; it counts from the start of the last. */
   maxDelayMs(nowMs: number, lastAttemptMs: number): number {
+    if (!this.applies(nowMs)) return Number.POSITIVE_INFINITY;
     const spacingMs = Math.max(this.#leftMs(nowMs) * DELAY_SHARE, MIN_DELAY_MS);
-    return Math.max(0, spacingMs - lastAttemptMs);
+    return Math.max(0, Math.min(spacingMs, MAX_DELAY_MS) - lastAttemptMs);
   }
 
   /** Without a deadline, and after it, the usual periods apply. */

@@ -29,14 +29,24 @@ export class WriteQueue implements WritePath {
   readonly #waiting = new Fifo<() => void>();
   /** Whether the oldest waiting job is running. Its write precedes the other waiting jobs. */
   #isDraining = false;
+  #isHeld = false;
 
   constructor(parts: WriteQueueParts) {
     this.#parts = parts;
   }
 
-  /** Whether a write must wait: for a long write in preparation, or for earlier writes. */
+  /** Whether a write must wait: for a hold, a long write in preparation, or earlier writes. */
   get isBusy(): boolean {
-    return this.#steps !== null || (this.#waiting.count > 0 && !this.#isDraining);
+    return this.#isHeld || this.#steps !== null || (this.#waiting.count > 0 && !this.#isDraining);
+  }
+
+  /** Lets all writes wait for this time. It must be called before the first one. */
+  holdFor(ms: number): void {
+    this.#isHeld = true;
+    this.#parts.clock.setTimer(ms, () => {
+      this.#isHeld = false;
+      this.#drain();
+    });
   }
 
   submit(request: Request, pipeline: RequestPipeline): void {

@@ -115,7 +115,6 @@ test('the loss of every machine loses at most ten seconds', { skip }, async (t) 
     const lossMs = Math.round(disasterMs - journal.firstLostMs(zxid));
     note(`the writes of ${lossMs} ms are lost`);
     assert(lossMs <= MAX_LOSS_MS, `the writes of ${lossMs} ms are lost`);
-    await holders.untilLeasesEnd();
     await busy.restart();
     const client = await open(t, servers);
     note('the ensemble serves');
@@ -151,6 +150,7 @@ async function open(t: TestContext, servers: string): Promise<OkapiClient> {
 /** Resolves with the restored zxid. The command compares the whole tree with the logged digests. */
 async function restore(dataDir: string, ...options: string[]): Promise<bigint> {
   const result = JSON.parse(await okapiOutput(['restore', BACKUP, dataDir, ...options, '--json']));
+  assert.equal(result.verified, true, JSON.stringify(result));
   return BigInt(result.zxid);
 }
 

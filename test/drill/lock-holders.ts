@@ -3,13 +3,11 @@ import { type OkapiClient, openClient } from '../../client/index.ts';
 import { type Held, Lock } from '../../client/recipes/index.ts';
 import { SMALL_JVM } from '../interop/java-side.ts';
 import { RecipeProcess } from '../interop/recipe-process.ts';
+import { PATIENCE_MS } from '../soak/members.ts';
 import { toBigInt } from '../support/s3-backup.ts';
 import { until } from '../support/until.ts';
 
-/** The default of `maxSessionTimeout`. */
-const SESSION_MS = 40_000;
-
-/** Curator, kazoo and Okapi's client. */
+/** Curator, kazoo and Okapi's client, with sessions that are long enough to outlast a restore. */
 export class LockHolders {
   readonly #libraries: readonly RecipeProcess[];
   readonly #client: OkapiClient;
@@ -19,7 +17,7 @@ export class LockHolders {
 
   constructor(servers: string) {
     this.#libraries = [RecipeProcess.curator(servers, SMALL_JVM), RecipeProcess.kazoo(servers)];
-    this.#client = openClient({ servers, sessionTimeoutMs: SESSION_MS });
+    this.#client = openClient({ servers, sessionTimeoutMs: PATIENCE_MS });
   }
 
   async open(): Promise<void> {
@@ -39,18 +37,14 @@ export class LockHolders {
     this.#zxids.set(path, await zxidOfOnlyHolder(this.#client, path));
   }
 
-  /** Waits as the manual asks: a holder without a server trusts its lease until that ends. */
-  async untilLeasesEnd(): Promise<void> {
-    const signals = [...this.#held.values()].map(({ signal }) => signal);
-    await until(
-      () => signals.every((it) => it.aborted),
-      () => 'a lease has outlasted its session',
-      SESSION_MS,
-    );
-  }
-
   /** Asserts that a rival gets every lock, and that no earlier holder continues beside it. */
   async assertReplacedBy(rival: OkapiClient): Promise<void> {
+    // Before the rival's first request, so that its speed does not matter.
+    for (const [path, { signal }] of this.#held) assert(signal.aborted, `${path} has two holders`);
+    for (const library of this.#libraries) {
+      const states = (await library.call('states', {})).join();
+      assert.match(states, /SUSPENDED$|LOST/, `${library.name} still trusts its locks`);
+    }
     for (const [path, zxid] of this.#zxids) {
       const held = await new Lock(rival, path).tryAcquire();
       assert(held !== null, `${path} still belongs to an old session`);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { it, type TestContext } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
+import { Lock } from '../../client/recipes/index.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { skipWithoutApache, startApache } from '../support/apache-server.ts';
 import { Ensemble } from '../support/ensemble.ts';
@@ -107,3 +108,30 @@ for (const kind of ['okapi', 'apache'] as const) {
     }
   });
 }
+
+it('a holder has lost its lock before a restored server gives it to a rival', async (t) => {
+  const temp = await makeTempDir('restore');
+  const [dataDir, backup, port] = [`${temp.path}/data`, `${temp.path}/backup`, await freePort()];
+  const servers = `127.0.0.1:${port}`;
+  let server = await startOkapi({ dataDir, port, config });
+  t.after(() => server.stop().then(() => temp.remove()));
+  const backoff = { reconnectMinMs: SESSION_MS, reconnectMaxMs: SESSION_MS };
+  const holder = await connect({ servers, sessionTimeoutMs: SESSION_MS, ...backoff });
+  t.after(() => holder.close());
+  const held = await new Lock(holder, '/lock').acquire();
+  // The last txn is then a failed write, which has no digest.
+  await assert.rejects(holder.create('/lock'));
+  await server.stop();
+  await okapi('backup', dataDir, backup);
+  await rm(`${dataDir}/version-2/checkpoint`, { recursive: true });
+  for (const [index, source] of [backup, dataDir].entries()) {
+    const { stdout } = await runOkapi(['restore', source, `${temp.path}/${index}`, '--json']);
+    assert.equal(JSON.parse(stdout).verified, true, source);
+  }
+  assert.equal(held.signal.aborted, false);
+  server = await startOkapi({ dataDir: `${temp.path}/0`, port, config });
+  const rival = await connect(servers);
+  await new Lock(rival, '/lock').acquire();
+  assert.equal(held.signal.aborted, true);
+  await rival.close();
+});

@@ -1,5 +1,9 @@
 import { writeCheckedSnapshot } from '../../../backup/restore/checked-snapshot.ts';
-import { beginNewHistory, writeNewEpochs } from '../../../backup/restore/new-history.ts';
+import {
+  beginNewHistory,
+  tokenWarningOf,
+  writeNewEpochs,
+} from '../../../backup/restore/new-history.ts';
 import { newEpochId, parseEpochIds } from '../../../election/history-origin.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
@@ -112,6 +116,8 @@ async function writeState(
     highestEpoch: ensemble.epoch,
     keepsSessions: !expiresSessions,
   });
+  const warning = tokenWarningOf(epoch);
+  if (warning !== null) ports.out.error(`warning: ${warning}`);
   const dir = `${work}/version-2`;
   await disk.makeDirectory(dir);
   await writeCheckedSnapshot(database, { dir, compression: 'none' }, ports);

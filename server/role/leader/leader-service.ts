@@ -1,5 +1,6 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
+import { isFirstState } from '../../../backup/restore/new-history.ts';
 import { RepeatLimit } from '../../../lib/repeat-limit.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
@@ -39,7 +40,15 @@ export type LeadOptions = {
   readonly confirmedMs: ((nowMs: number) => number) | null;
   /** Null on a standalone server. */
   readonly ensemble: ChangeableEnsemble | null;
+  /** Whether an HTTP restore has just replaced the data. Default false. */
+  readonly isRestored?: boolean;
 };
+
+/**
+ * Time for which a new history opens no session, so that reconnecting clients learn of their expiry
+ * before others can take their locks; see docs/invariants.md, "Locks of the client".
+ */
+const EXPIRY_NOTICE_MS = 3000;
 
 /** Service of a leader or a standalone server, which prepares the writes. */
 export class LeaderService {
@@ -83,6 +92,13 @@ export class LeaderService {
     });
     const { sessions } = this;
     this.writes = new WriteQueue({ proposer, tree: database.tree, sessions, clock });
+    if (options.isRestored === true || isFirstState(database)) {
+      parts.log.info(
+        { ms: EXPIRY_NOTICE_MS },
+        'a new history begins: new sessions wait while earlier clients learn that theirs have expired',
+      );
+      this.writes.holdFor(EXPIRY_NOTICE_MS);
+    }
     this.service = new Service(parts, { mode, sessions, writes: this.writes, canRaise: true });
   }
 

@@ -6,7 +6,7 @@ import type { ServiceParts } from '../../connection/service.ts';
 import type { History, LogListener } from '../../history/history.ts';
 import type { Request } from '../../request/request.ts';
 import type { Quorum } from '../../write-path/proposer.ts';
-import { LeaderService } from './leader-service.ts';
+import { LeaderService, type LeadOptions } from './leader-service.ts';
 
 /** The only voter. */
 const SELF = toServerId(1);
@@ -20,7 +20,7 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
   readonly #history: History;
   readonly #broadcast = new Broadcast<Request>(new MajorityVerifier([SELF]), this);
 
-  constructor(parts: ServiceParts, history: History) {
+  constructor(parts: ServiceParts, history: History, start: Pick<LeadOptions, 'isRestored'>) {
     this.#history = history;
     // Local sessions save transactions of an ensemble. As in Apache ZooKeeper, a standalone server
     // has none: its sessions own ephemeral nodes and survive its restart.
@@ -36,6 +36,7 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
         quorum: this,
         confirmedMs: null,
         ensemble: null,
+        ...start,
       },
     );
     history.subscribe(this);

@@ -7,6 +7,7 @@ import { LogSegment } from '../../../backup/copy/log-segment.ts';
 import { Shipment } from '../../../backup/copy/shipment.ts';
 import { BackupWriter } from '../../../backup/store/backup-writer.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
+import { WriteQueue } from '../../../server/write-path/write-queue.ts';
 import { Database } from '../../../storage/database.ts';
 import { NeededFiles } from '../../../storage/retention/needed-files.ts';
 import { QUIET_ENSEMBLE } from '../ensemble/ensemble.ts';
@@ -128,6 +129,12 @@ const BUGS: readonly PlantedBug[] = [
           return apply.apply(this, args);
         },
       ),
+  },
+  {
+    what: 'restored servers open sessions at once',
+    property: 'ExpiryComesFirst',
+    profile: { accidents: ['all disks lost'] },
+    plant: (mock) => mock.method(WriteQueue.prototype, 'holdFor', () => {}),
   },
   {
     what: 'a second restore of a backup repeats zxids',

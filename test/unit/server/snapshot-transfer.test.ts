@@ -11,6 +11,8 @@ import { create, remove, setData } from '../../vectors/requests.ts';
 
 const { http } = simConfig();
 assert.ok(http !== null);
+/** Time for which a restored server opens no session. */
+const NOTICE_MS = 3000;
 const OFTEN = { http: { ...http, rateLimitMs: -1 } };
 
 /** Runs the server until a promise is settled. */
@@ -76,6 +78,7 @@ for (const snapshotCompression of ['none', 'gz', 'snappy'] as const) {
     assert.equal(database.tree.data(database.tree.find('/a'))?.toString(), 'old');
     // A client that has seen the last transaction would otherwise be rejected.
     assert.equal(compareInt64(database.lastProcessedZxid, before) > 0, true);
+    server.advance(NOTICE_MS);
     assert.equal(server.session({ lastZxidSeen: before }).request(create('/c')).err, 0);
 
     const again = await server.crashAndRestart();
@@ -94,6 +97,12 @@ test('restore starts a new history, also twice, and in an emptied server', async
     assert.ok('zxid' in (await restore(target, file)));
     const { tree, sessions } = target.peer.history.database;
     assert.deepEqual([childrenOf(tree), sessions.size], [['a'], 0]);
+    const early = target.client();
+    early.handshake();
+    target.advance(NOTICE_MS - 100);
+    assert.equal(sessions.size, 0);
+    target.advance(100);
+    assert.equal(sessions.size, 1);
     assert.equal(target.session().request(create('/b')).err, 0);
     return target.peer.history.lastZxid.hi;
   };
@@ -158,6 +167,7 @@ test('restore is refused while another one replaces the data, and after a stop',
   assert.ok('zxid' in first!);
   const reason = 'nothing has changed: another snapshot is being restored';
   assert.deepEqual(second, { status: 503, reason });
+  server.advance(NOTICE_MS);
   assert.equal(server.session().request(create('/b')).err, 0);
 
   await finish(server, server.peer.stop());

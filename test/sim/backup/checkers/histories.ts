@@ -8,12 +8,16 @@ import type { MemberObserver, SimMember } from '../../ensemble/sim-member.ts';
 import type { World } from '../../ensemble/world.ts';
 import { differenceFrom, nameOf, type Point, SimHistory } from './sim-history.ts';
 
+/** The clock of a server can be 3 % fast. */
+const MIN_NOTICE_MS = 2900;
+
 /**
  * Knows from the operator which history each server must have, and follows it.
  *
  * - OneHistory: a server serves only the history of its ensemble, with the znodes of the model.
  * - ZxidsJump: after a restore or recovery, each zxid is above all that were used before.
  * - OldSessionsExpire: no session lives through a restore.
+ * - ExpiryComesFirst: their clients have 3 s to learn that, before another session opens.
  */
 export class Histories implements MemberObserver, ClientObserver {
   /** The first history, and one for each restore or recovery. Only these belong in a backup. */
@@ -22,6 +26,7 @@ export class Histories implements MemberObserver, ClientObserver {
   readonly #assigned = new Map<string, SimHistory>();
   readonly #served = new Map<SimMember, Point>();
   readonly #sessions = new Map<string, SimHistory>();
+  readonly #firstServedMs = new Map<SimHistory, number>();
   readonly #listeners: ProposalListener[] = [];
 
   constructor(world: World, firstZxid: Zxid) {
@@ -86,6 +91,15 @@ export class Histories implements MemberObserver, ClientObserver {
     const txn = own.onProposed(last, bytes);
     for (const listener of this.#listeners) listener(member.sid, txn);
     this.#checkJump(own, txn.header.zxid);
+    if (member.peer?.history.database.sessions.size === 0) this.#checkNotice(own);
+  }
+
+  #checkNotice(own: SimHistory): void {
+    if (this.generations.indexOf(own) < 1) return;
+    const { nowMs } = this.#world;
+    const servedMs = nowMs - (this.#firstServedMs.get(own) ?? nowMs);
+    if (servedMs >= MIN_NOTICE_MS) return;
+    throw new Violation('ExpiryComesFirst', `a new history has a txn after ${servedMs} ms`);
   }
 
   #checkJump(own: SimHistory, zxid: Zxid): void {
@@ -103,6 +117,8 @@ export class Histories implements MemberObserver, ClientObserver {
       return;
     }
     const { database } = peer.history;
+    if (!this.#firstServedMs.has(this.of(member)))
+      this.#firstServedMs.set(this.of(member), this.#world.nowMs);
     if (peer.mode !== 'follower') this.#checkJump(this.of(member), database.lastProcessedZxid);
     const point = this.of(member).onServed(database.lastProcessedZxid);
     const difference = this.#served.has(member) ? null : differenceFrom(point, database);

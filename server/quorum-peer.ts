@@ -455,7 +455,9 @@ export class QuorumPeer {
     }
     // This server may have been emptied since it last received the same snapshot.
     const first = begun.epoch - (begun.epoch % RECOVERY_EPOCH_STEP);
-    const epoch = Math.max(begun.epoch, first + epochsForAge(clock.wallMs() - begun.changedMs));
+    const skipped = first + epochsForAge(clock.wallMs() - begun.changedMs);
+    // No txn is of the first epoch; see `isFirstState`.
+    const epoch = Math.max(begun.epoch, skipped, first + 1);
     database.lastProcessedZxid = { ...begun.zxid, hi: epoch };
     const warning = tokenWarningOf(epoch);
     if (warning !== null) this.#ports.log.warn({ epoch }, warning);

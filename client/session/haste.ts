@@ -10,8 +10,8 @@ const DELAY_SHARE = 1 / 16;
 const MIN_SILENCE_MS = 1000;
 const MIN_ATTEMPT_MS = 500;
 const MIN_DELAY_MS = 50;
-/** Three attempts fit into the 3 s after which a restored ensemble gives the locks to others. */
-const MAX_DELAY_MS = 750;
+/** A round of attempts fits into the 3 s after which a restored ensemble gives locks to others. */
+const MAX_ROUND_MS = 1500;
 /** The end of a silence is timed separately, because this process may be what has stood still. */
 const LAST_WAIT_MS = 200;
 
@@ -22,6 +22,7 @@ const LAST_WAIT_MS = 200;
 export class Haste {
   #deadlineMs = Number.NEGATIVE_INFINITY;
   #share = SHARE;
+  #maxSpacingMs = MAX_ROUND_MS;
   /** If the next server is silent too, the ensemble is slow, and further moves only add work. */
   #hasLeft = false;
   /** Time since which a reply is awaited without progress. */
@@ -34,6 +35,7 @@ export class Haste {
 
   setDeadline(deadlineMs: number | null, serverCount: number = 0): void {
     this.#share = serverCount === 1 ? SOLE_SHARE : SHARE;
+    this.#maxSpacingMs = MAX_ROUND_MS / Math.max(1, serverCount);
     this.#deadlineMs = deadlineMs ?? Number.NEGATIVE_INFINITY;
     this.#hasLeft = false;
     this.#lastWaitEndMs = null;
@@ -88,8 +90,8 @@ export class Haste {
   /** Returns the longest delay before the next attempt; it counts from the start of the last. */
   maxDelayMs(nowMs: number, lastAttemptMs: number): number {
     if (!this.applies(nowMs)) return Number.POSITIVE_INFINITY;
-    const spacingMs = Math.max(this.#leftMs(nowMs) * DELAY_SHARE, MIN_DELAY_MS);
-    return Math.max(0, Math.min(spacingMs, MAX_DELAY_MS) - lastAttemptMs);
+    const spacingMs = Math.min(this.#leftMs(nowMs) * DELAY_SHARE, this.#maxSpacingMs);
+    return Math.max(0, Math.max(spacingMs, MIN_DELAY_MS) - lastAttemptMs);
   }
 
   /** Without a deadline, and after it, the usual periods apply. */

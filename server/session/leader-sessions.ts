@@ -188,7 +188,12 @@ export class LeaderSessions implements Sessions {
   }
 
   onSessionCreated(id: Int64): SessionConnection | null {
-    return openSession(this.#parts.tracker.get(id));
+    const { tracker, clock } = this.#parts;
+    const session = tracker.get(id);
+    // Its client could send nothing while the transaction waited.
+    if (session?.connection != null && !session.closing)
+      tracker.touch(session, clock.monotonicMs());
+    return openSession(session);
   }
 
   onSessionClosed(id: Int64): void {

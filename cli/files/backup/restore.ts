@@ -304,7 +304,7 @@ function historyLines(history: NewHistory): readonly string[] {
   return [
     `a new history starts at ${hexText(history.zxid)} (epoch ${history.epoch}): ${sessions} expired, ${ephemerals} removed`,
     'in an ensemble, every member must show this zxid; restore all of them before you start one',
-    'start no earlier than one session timeout after the last old server has stopped: until then, a client that is cut off can still trust its lock',
+    'start no earlier than one session timeout after the last old server has stopped: until then, a client that has not reconnected can still trust its lock',
   ];
 }
 

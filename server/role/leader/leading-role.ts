@@ -404,7 +404,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   /**
    * Executes a request when the earlier ones permit it. A hand-over that starts meanwhile waits for
-   * the request.
+   * the request; while writes are held, it can disconnect the client instead.
    */
   readonly #execute: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
     const service = this.#service;

@@ -121,6 +121,28 @@ test('restore starts a new history, also twice, and in an emptied server', async
   assert.ok((await epochAfterRestore(emptied)) > first);
 });
 
+test('a session that has waited after a restore has its whole timeout', async () => {
+  const server = await InProcessServer.start({ config: { ...OFTEN, tickTimeMs: 100 } });
+  server.session().request(create('/a'));
+  await restore(server, await download(server));
+  const client = server.client();
+  client.handshake({ timeOutMs: 4000 });
+  server.advance(NOTICE_MS + 2000);
+  assert.equal(server.peer.history.database.sessions.size, 1);
+  assert.equal(client.ended, undefined);
+});
+
+test('a later start on restored data opens sessions at once', async () => {
+  const server = await InProcessServer.start({ config: OFTEN });
+  server.session().request(create('/a'));
+  await restore(server, await download(server));
+  server.advance(NOTICE_MS);
+  server.session().request(create('/b'));
+  server.advance(60_000);
+  assert.equal(server.peer.history.database.sessions.size, 0);
+  assert.equal((await server.crashAndRestart()).session().request(create('/c')).err, 0);
+});
+
 test('restore changes nothing when the snapshot does not fit into memory', async () => {
   let [availableBytes, garbageBytes] = [900 << 20, 0];
   const limitBytes = 1000 << 20;

@@ -30,7 +30,8 @@ async function askSession(address: Address, { tls }: ServerAccess): Promise<Sess
     servers: addressText(address),
     tls,
     retry: false,
-    connectTimeoutMs: TIMEOUT_MS,
+    // After a restore, the first sessions wait for 3 s.
+    connectTimeoutMs: 2 * TIMEOUT_MS,
     requestTimeoutMs: TIMEOUT_MS,
   }).catch(() => null);
   if (client === null) return null;

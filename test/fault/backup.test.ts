@@ -18,6 +18,7 @@ import { OKAPI_MAIN, skipWithoutOkapi, startOkapi } from '../support/okapi-serve
 import { Random } from '../support/random.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { until } from '../support/until.ts';
 import { OkapiRun } from './okapi-run.ts';
 
 /** Number of runs of the server. Each ends with kill -9. */
@@ -84,6 +85,10 @@ class Counter {
     this.#done = this.#count(client);
   }
 
+  whenServerHasEnded(): Promise<void> {
+    return this.#done;
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#done;
@@ -131,7 +136,6 @@ async function valueAt(server: TestServer): Promise<number> {
 
 test('okapi backup makes backups that both servers can restore when it and the server are killed', {
   skip: skipWithoutOkapi() || skipWithoutApache(),
-  timeout: 240_000,
 }, async (t) => {
   const temp = await makeTempDir('backup');
   t.after(() => temp.remove());
@@ -161,10 +165,10 @@ test('okapi backup makes backups that both servers can restore when it and the s
       await killed.end;
       await backUp();
     }
+    await until(() => counter.noted.length > 170 * (life + 1));
     await run.end('SIGKILL');
-    await counter.stop();
+    await counter.whenServerHasEnded();
   }
-  assert.ok(counter.noted.length > 500, `${counter.noted.length} writes`);
   // No process runs after the kill.
   await backUp();
   assert.match(await runFine(t, 'backup', '--verify', folder), /no problems found/);
@@ -215,13 +219,13 @@ test('okapi backup --every runs until SIGTERM, and then exits cleanly', {
   const counter = new Counter();
   await counter.begin(place.port);
   const service = new ToolProcess(t, ['backup', dataDir, folder, '--every', '1']);
-  for (const until = Date.now() + 30_000; Date.now() < until; await delay(50)) {
-    if ((service.output.match(/^backed up to zxid/gm) ?? []).length >= 3) break;
-  }
+  await until(
+    () => (service.output.match(/^backed up to zxid/gm) ?? []).length >= 3,
+    () => service.output,
+  );
   service.child.kill('SIGTERM');
   const { exitCode, output } = await service.end;
   assert.equal(exitCode, 0, output);
-  assert.ok((output.match(/^backed up to zxid/gm) ?? []).length >= 3, output);
   await counter.stop();
   await run.end('SIGTERM');
   await runFine(t, 'backup', '--verify', folder);

@@ -26,6 +26,7 @@ test('okapi server does not start with damaged or missing logs, and serves again
   for (let life = 0; life < LIVES; life++) {
     const run = await OkapiRun.start(t, place);
     await run.whenServing();
+    if (life === 0) await run.whenSnapshot();
     const client = await connect(servers);
     for (let node = 0; node < NODES_PER_LIFE; node++) {
       await client.create(`/life-${life}-node-${node}`, Buffer.from('data'));

@@ -8,6 +8,7 @@ import { fourLetterWord } from '../support/four-letter-word.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { checkSocketThreads } from '../support/socket-threads.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
+import { until } from '../support/until.ts';
 import type { MemoryCgroup } from './memory-cgroup.ts';
 
 /** Result of a server process. */
@@ -121,6 +122,14 @@ export class OkapiRun {
       await delay(25);
     }
     throw new Error(`the server ended before it served:\n${ended.output}`);
+  }
+
+  /** A standalone server serves before its first snapshot, which also begins a new log. */
+  whenSnapshot(): Promise<void> {
+    return until(
+      () => this.#output.includes('wrote a snapshot'),
+      () => this.#output,
+    );
   }
 
   /** Resolves when the process has ended. Rejects after `timeoutMs`. */

@@ -67,6 +67,7 @@ async function setUp(t: TestContext, kind: 'standalone' | 'member' | 'dataLogDir
     ) {
       const run = await OkapiRun.start(t, place);
       await run.whenServing();
+      if (earlierZxid === 0) await run.whenSnapshot();
       const client = await connect(server);
       for (const name of names) await client.create(`/${name}`, Buffer.from(name));
       const all = await client.getChildren('/');
@@ -176,8 +177,9 @@ test(
 
 test('undo reaches across the carry of the zxid of a standalone server', OPTIONS, async (t) => {
   const it = await setUp(t, 'standalone');
-  await it.live([], it.whenSnapshot);
+  await it.live([]);
   const [empty = ''] = await it.filesOf('snapshot');
+  equal(path.basename(empty), 'snapshot.0');
   await removeAll([it.checkpoint, ...(await it.filesOf('log'))]);
   await rename(empty, empty.replace(/0$/, '30d40fffffffc'));
   await it.live(['config', 'a', 'b', 'c', 'd'], async () => {

@@ -122,10 +122,10 @@ describe('Apache ZooKeeper on the directory of an Okapi server', {
   test('that Apache has also served: each server continues from the data of the other', async (t) => {
     const handover = await Handover.begin(t);
     const first = await handover.okapi();
+    await handover.snapshots();
     const owner = await handover.client(first);
     await populate(owner);
     await writeRaised(owner, '/raised');
-    await handover.snapshots();
     await first.kill('SIGKILL');
     assert.match(await dumpLog(handover), /multi .*\/raised\/okapi-undo-counter.*EOF reached/s);
     const apache = await handover.apache();

@@ -65,6 +65,8 @@ export interface SnapshotterEvents {
    * the last snapshot.
    */
   hasCheckpoints(): boolean;
+  /** Returns how many bytes can be written before disk space is low. */
+  spareBytes(): number;
   /** Called when later transactions belong in a new log file. */
   onCut(): void;
   /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
@@ -286,12 +288,13 @@ export class Snapshotter {
   get #isDueForNewLog(): boolean {
     const { logs } = this.files;
     if (logs.length < 2 || typeof this.#last === 'string') return false;
-    const { database, clock } = this.#ports;
+    const { database, clock, events } = this.#ports;
     if (this.#rolledAt !== null && compareInt64(logs.at(-2)!.zxid, this.#rolledAt) <= 0)
       return false;
     if (compareInt64(database.lastTxnZxid, logs.at(-1)!.zxid) < 0) return false;
     const allowedBytes = (clock.monotonicMs() - this.#lastMs) * NEW_LOG_BYTES_PER_MS;
-    return expectedSnapshotBytes(database) <= allowedBytes;
+    const bytes = expectedSnapshotBytes(database);
+    return bytes <= allowedBytes && bytes <= events.spareBytes() / 2;
   }
 
   get #isDue(): boolean {

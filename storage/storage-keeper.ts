@@ -47,6 +47,8 @@ export interface StorageKeeperEvents {
    * of it is written to disk.
    */
   isUncertain(): boolean;
+  /** Returns how many bytes can be written before disk space is low. */
+  spareBytes(): number;
   /** Called when later transactions belong in a new log file. */
   onCut(): void;
   /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
@@ -253,6 +255,7 @@ export class StorageKeeper {
         ...this.#ports,
         events: {
           mustWait: () => this.checkpointer?.isRunning === true || events.isUncertain(),
+          spareBytes: () => events.spareBytes(),
           hasCheckpoints: () => this.checkpointer?.isAvailable === true,
           onCut: () => events.onCut(),
           logged: (zxid) => events.logged(zxid),

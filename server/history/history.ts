@@ -530,6 +530,7 @@ export class History {
   #keepStorage(start: HistoryStart): StorageKeeper {
     return keepStorage(start, this.#config, this.#directories, this.#ports, {
       isUncertain: () => !this.live.isCommitted,
+      spareBytes: () => this.#log.diskSpace.monitor.spareBytes,
       onCut: () => this.#log.roll(),
       logged: (zxid) => this.#log.logged(zxid),
       onPurged: () => void this.#afterPurge(),

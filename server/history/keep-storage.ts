@@ -28,7 +28,7 @@ export function keepStorage(
   config: Config,
   directories: DataDirectories,
   ports: HistoryPorts,
-  events: Pick<StorageKeeperEvents, 'isUncertain' | 'onCut' | 'logged' | 'onPurged'>,
+  events: Pick<StorageKeeperEvents, 'isUncertain' | 'spareBytes' | 'onCut' | 'logged' | 'onPurged'>,
 ): StorageKeeper {
   const { checkpoints: store, disk, gzip, clock, log, random, metrics, memory } = ports;
   const { snapCount, snapSizeLimitBytes, digestEnabled, purgeIntervalHours } = config;

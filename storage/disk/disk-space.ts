@@ -96,6 +96,11 @@ export class DiskSpaceMonitor {
     return levels[0] ?? null;
   }
 
+  /** Bytes that can be written before a disk is low; unlimited if that is unknown. */
+  get spareBytes(): number {
+    return this.isLow ? 0 : Math.min(...this.#levels.map(headroomOf));
+  }
+
   start(): void {
     this.#tick();
   }

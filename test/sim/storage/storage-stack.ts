@@ -191,6 +191,7 @@ export class StorageStack {
         log,
         random: () => random.fraction(),
         events: {
+          spareBytes: () => Infinity,
           isUncertain: () => false,
           logged: async () => {},
           onCut: () => {

@@ -22,6 +22,7 @@ class Scene {
   readonly snapshotter: Snapshotter;
   mustWait = false;
   hasCheckpoints = true;
+  spareBytes = Infinity;
   logged: Promise<void> = Promise.resolve();
   #zxid = 0;
 
@@ -45,6 +46,7 @@ class Scene {
         random: () => 0.5,
         events: {
           mustWait: () => this.mustWait,
+          spareBytes: () => this.spareBytes,
           hasCheckpoints: () => this.hasCheckpoints,
           logged: () => this.logged,
           onCut: () => notes.push('cut'),
@@ -382,6 +384,12 @@ test('Snapshotter gives a new log a snapshot, the later the larger the tree is',
   deepEqual(await notesAfter(2000), []);
   deepEqual(await notesAfter(3000), ['snapshot 4']);
   deepEqual(await notesAfter(60_000), []);
+  scene.spareBytes = 2 << 20;
+  addLog(6);
+  scene.write(2, 0);
+  deepEqual(await notesAfter(60_000), [], 'it must not fill the disk');
+  scene.spareBytes = 3 << 20;
+  deepEqual(await notesAfter(2000), ['snapshot 6']);
 });
 
 test('Snapshotter gives the logs of earlier starts a snapshot before the next txn', async () => {

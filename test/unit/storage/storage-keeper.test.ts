@@ -53,6 +53,7 @@ class Scene {
         log: new NotedLog(),
         random: () => 0,
         events: {
+          spareBytes: () => Infinity,
           isUncertain: () => this.isUncertain,
           logged: async () => {},
           onCut: () => this.#note('cut'),

@@ -179,6 +179,7 @@ class History {
         log,
         random: () => this.#random.fraction(),
         events: {
+          spareBytes: () => Infinity,
           isUncertain: () => false,
           logged: async () => {},
           onCut: () => txnLog.roll(),

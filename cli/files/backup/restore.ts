@@ -34,7 +34,8 @@ export const restore: Command = {
       '\n\nA restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
       'and zxids jump ahead. Versions and sequential numbers issued after the restored state can ' +
       'repeat.\n\nIn an ensemble, stop all servers, restore the same state on each of them, and ' +
-      'only then start them.',
+      'only then start them. Let one session timeout pass between stop and start: until then, ' +
+      'a client can still trust its lock.',
     operands: [
       {
         name: 'backup',
@@ -304,7 +305,7 @@ function historyLines(history: NewHistory): readonly string[] {
   return [
     `a new history starts at ${hexText(history.zxid)} (epoch ${history.epoch}): ${sessions} expired, ${ephemerals} removed`,
     'in an ensemble, every member must show this zxid; restore all of them before you start one',
-    'start no earlier than one session timeout after the last old server has stopped: until then, a client that has not reconnected can still trust its lock',
+    'start no earlier than one session timeout (by default at most 40 s) after the last old server has stopped: until then, a client that has not reconnected can still trust its lock',
   ];
 }
 

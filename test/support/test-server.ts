@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import path from 'node:path/posix';
 import { ChildHandle } from './child-handle.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { freePort } from './free-port.ts';

@@ -142,6 +142,8 @@ function changed(content: Buffer, change: Change): Buffer {
 
 /** A requested operation that was not executed. */
 type Pending = {
+  /** Length of a write. */
+  readonly bytes?: number;
   /** Executes the operation and reports success. */
   complete(): void;
   /** Reports failure. A part of a write may be executed. */
@@ -187,6 +189,11 @@ export class SimDisk implements Disk {
 
   get pendingCount(): number {
     return this.#pending.length;
+  }
+
+  /** Total length of the pending writes. */
+  get pendingBytes(): number {
+    return this.#pending.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
   }
 
   /** Makes the operation with the number `step`, counted from 0, fail with `error`. */
@@ -625,6 +632,7 @@ class SimFile implements WritableFile {
       done(error);
     };
     this.#context.pending.push({
+      bytes: length,
       complete: () => {
         const room = Math.max(0, inode.usedBytes - position) + this.#context.freeBytes();
         if (room < length) {

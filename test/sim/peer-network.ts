@@ -9,6 +9,9 @@ import type {
   PeerEndpoint,
 } from '../../election/ports.ts';
 import type { Random } from '../support/random.ts';
+import { Bandwidth, type BandwidthOptions } from './bandwidth.ts';
+import { MeteredPipe } from './metered-pipe.ts';
+import type { Pipe, PipeItem, PipeReceiver, PipeWay } from './pipe.ts';
 
 export type PeerNetworkOptions = {
   readonly clock: Clock;
@@ -22,6 +25,8 @@ export type PeerNetworkOptions = {
   readonly retransmitMs?: number;
   /** Size of a connection's buffer, in bytes. Writes that exceed it wait. Defaults to 4096. */
   readonly sendBufferBytes?: number;
+  /** Limits the links of the hosts. It replaces `sendBufferBytes` and `throttle`. */
+  readonly bandwidth?: BandwidthOptions | undefined;
 };
 
 /** Runs an event in a process. The order of the calls is kept. */
@@ -37,7 +42,9 @@ export type Perform = (event: () => void) => void;
 export class SimPeerNetwork {
   readonly clock: Clock;
   readonly random: Random;
-  readonly #options: Required<Omit<PeerNetworkOptions, 'clock' | 'random'>>;
+  /** Null if it is unlimited. */
+  readonly bandwidth: Bandwidth | null;
+  readonly #options: Required<Omit<PeerNetworkOptions, 'clock' | 'random' | 'bandwidth'>>;
   readonly #hosts = new Map<string, SimPeerHost>();
   /** Interrupted routes, as `from>to`. */
   readonly #blocked = new Set<string>();
@@ -50,6 +57,7 @@ export class SimPeerNetwork {
     const { clock, random, latencyMs = [1, 5], retransmitMs = 500 } = options;
     this.clock = clock;
     this.random = random;
+    this.bandwidth = options.bandwidth === undefined ? null : new Bandwidth(options.bandwidth);
     this.#options = { latencyMs, retransmitMs, sendBufferBytes: options.sendBufferBytes ?? 4096 };
   }
 
@@ -132,9 +140,14 @@ export class SimPeerNetwork {
 
   /** One direction of a connection. */
   openPipe(from: string, to: string, receiver: SimLink): Pipe {
-    const pipe = new Pipe(this, { from, to, receiver }, this.#options.sendBufferBytes, () => {
+    const way = { from, to, receiver };
+    const onOver = (): void => {
       this.#pipes.delete(pipe);
-    });
+    };
+    const pipe =
+      this.bandwidth === null
+        ? new UnmeteredPipe(this, way, this.#options.sendBufferBytes, onOver)
+        : new MeteredPipe(this, way, this.bandwidth, onOver);
     receiver.incoming = pipe;
     this.#pipes.add(pipe);
     return pipe;
@@ -169,6 +182,11 @@ export class SimPeerHost implements Network {
     if (this.#isStopped === isStopped) return;
     this.#isStopped = isStopped;
     if (!isStopped) for (const link of this.#links) link.incoming?.resume(0);
+  }
+
+  /** The connections that the process has not closed. */
+  get links(): ReadonlySet<SimLink> {
+    return this.#links;
   }
 
   dial(endpoint: PeerEndpoint, timeoutMs: number, events: LinkEvents): Link {
@@ -361,20 +379,15 @@ export class SimLink implements Link {
   }
 }
 
-type Item =
-  | { readonly kind: 'open' }
-  | { readonly kind: 'bytes'; readonly bytes: Buffer }
-  | { readonly kind: 'end'; readonly reason: string };
-
-/** One direction of a connection: the data in transit, in order. */
-class Pipe {
+/** A pipe that shares no bandwidth with others, and delivers each write in two pieces. */
+class UnmeteredPipe implements Pipe {
   readonly from: string;
   readonly to: string;
   readonly #network: SimPeerNetwork;
-  readonly #receiver: SimLink;
+  readonly #receiver: PipeReceiver;
   readonly #bufferBytes: number;
   readonly #onOver: () => void;
-  #items: { readonly item: Item; readonly atMs: number }[] = [];
+  #items: { readonly item: PipeItem; readonly atMs: number }[] = [];
   /**
    * Writes that did not fit into the buffer, each with the number of bytes written up to its end.
    */
@@ -384,12 +397,7 @@ class Pipe {
   #lastAtMs = 0;
   #isEnded = false;
 
-  constructor(
-    network: SimPeerNetwork,
-    way: { readonly from: string; readonly to: string; readonly receiver: SimLink },
-    bufferBytes: number,
-    onOver: () => void,
-  ) {
+  constructor(network: SimPeerNetwork, way: PipeWay, bufferBytes: number, onOver: () => void) {
     this.#network = network;
     this.from = way.from;
     this.to = way.to;
@@ -398,7 +406,10 @@ class Pipe {
     this.#onOver = onOver;
   }
 
-  /** Number of written bytes that were not delivered. */
+  get unreadBytes(): number {
+    return this.#writtenBytes - this.#deliveredBytes;
+  }
+
   get waitingBytes(): number {
     if (this.#waiting.length === 0) return 0;
     return Math.max(0, this.#writtenBytes - this.#deliveredBytes - this.#bufferBytes);
@@ -420,25 +431,21 @@ class Pipe {
     this.#network.clock.setTimer(0, () => this.#takeWrites());
   }
 
-  /** Closes the direction after all written data. */
   finish(): void {
     this.#end('closed by the other side');
   }
 
-  /** Ends the direction because the writer has ended. Its pending data may arrive or not. */
   abandon(): void {
     if (this.#network.random.chance(50)) this.finish();
     else this.lose('connection reset');
   }
 
-  /** Interrupts the direction. Data in transit is lost, and the receiver is notified. */
   lose(reason: string): void {
     if (this.#isEnded) return;
     this.#items = [];
     this.#end(reason);
   }
 
-  /** Continues after the route was restored. */
   resume(retransmitMs: number): void {
     this.#later(this.#network.random.between(0, retransmitMs));
   }
@@ -449,7 +456,7 @@ class Pipe {
     this.#isEnded = true;
   }
 
-  #send(item: Item): void {
+  #send(item: PipeItem): void {
     const { clock } = this.#network;
     const delayMs = this.#network.latency();
     this.#lastAtMs = Math.max(this.#lastAtMs, clock.monotonicMs() + delayMs);
@@ -475,7 +482,7 @@ class Pipe {
     }
   }
 
-  #deliverItem(item: Item): void {
+  #deliverItem(item: PipeItem): void {
     switch (item.kind) {
       case 'open':
         this.#receiver.open();

@@ -1,6 +1,7 @@
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { parseConfig, withMyid } from '../../../server/config/config.ts';
 import type { Config } from '../../../server/config/config-type.ts';
+import type { BandwidthOptions } from '../bandwidth.ts';
 import { SimPeerNetwork } from '../peer-network.ts';
 import { hostName, type MemberObserver, SimMember } from './sim-member.ts';
 import type { World } from './world.ts';
@@ -28,6 +29,8 @@ export type EnsembleOptions = {
   readonly configVersions?: readonly number[];
   /** Minimum and maximum latency of a message, in ms. */
   readonly latencyMs: readonly [low: number, high: number];
+  /** Absent if it is unlimited. */
+  readonly bandwidth?: BandwidthOptions;
   /** Maximum deviation of a clock's speed, in thousandths. */
   readonly clockSkewPermille: number;
   readonly diskBytes: number;
@@ -62,6 +65,7 @@ export class Ensemble {
       clock,
       random: random.fork(),
       latencyMs: options.latencyMs,
+      bandwidth: options.bandwidth,
     });
     const skew = options.clockSkewPermille;
     this.members = sidsOf(options).map((sid) => {

@@ -68,6 +68,10 @@ export class SimMember implements Actor {
   startedConfig: Config;
   /** Minimum and maximum duration of a disk operation, in ms. */
   diskMs: readonly [low: number, high: number] = [0, 2];
+  /** Throughput of the disk. The time for the bytes of a write is added to `diskMs`. */
+  diskBytesPerMs: number = Infinity;
+  /** While this is set, no write or sync returns. Reads are served from the cache. */
+  isDiskHung = false;
   /** Source of memory usage for the next process. Null for unlimited memory. */
   memory: MemorySource | null = null;
   /** Called when the server cannot start with its zoo.cfg; by default, the run fails. */
@@ -179,7 +183,8 @@ export class SimMember implements Actor {
         seed: this.#random.next(),
         clockRate: this.#options.clockRate,
         wallMs: WALL_MS + this.#world.nowMs + this.#wallAheadMs,
-        diskMs: () => this.#random.between(...this.diskMs),
+        diskMs: () => this.#nextDiskMs(),
+        isDiskHung: () => this.isDiskHung,
       },
       {
         nowMs: () => this.#world.nowMs,
@@ -198,6 +203,12 @@ export class SimMember implements Actor {
     this.#process = process;
     this.#world.tell(this.name, 'starts');
     process.start();
+  }
+
+  #nextDiskMs(): number {
+    // The disk chooses among the pending operations only when the time has passed.
+    const meanBytes = this.#disk.pendingBytes / Math.max(1, this.#disk.pendingCount);
+    return this.#random.between(...this.diskMs) + Math.round(meanBytes / this.diskBytesPerMs);
   }
 
   async #readConfig(): Promise<Config> {

@@ -28,6 +28,7 @@ export type SimProcessOptions = {
   readonly wallMs: number;
   /** Returns the duration of the next disk operation, in ms. */
   readonly diskMs: () => number;
+  readonly isDiskHung: () => boolean;
 };
 
 export type SimProcessPorts = {
@@ -206,7 +207,7 @@ export class SimProcess {
   /** Executes disk operations one by one, each with its own duration. */
   #turnDisk(): boolean {
     const { disk, checkpoints, nowMs } = this.#ports;
-    if (disk.pendingCount === 0 && !checkpoints.isCommitting) {
+    if ((disk.pendingCount === 0 && !checkpoints.isCommitting) || this.#options.isDiskHung()) {
       this.#diskAtMs = undefined;
       return false;
     }

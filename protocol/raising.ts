@@ -39,3 +39,17 @@ export function nextVersion(version: number, minimum: number): number {
   const next = (version + 1) | 0;
   return minimum >>> 0 > next >>> 0 ? minimum | 0 : next;
 }
+
+/**
+ * The highest target of a jump. Numbers repeat at the end of their range, which is 2³¹ − 1 for
+ * sequential nodes and 2³² − 1 for versions, and nothing lowers a counter. So the last 2 % of a
+ * range can only be used one by one.
+ */
+const MAX_JUMP = { sequence: 2_100_000_000, version: 4_200_000_000, aversion: 4_200_000_000 };
+
+export type CounterName = 'sequence' | 'version' | 'aversion';
+
+/** Returns whether a counter may jump to `target`, which is taken without a sign. */
+export function canJumpTo(counter: CounterName, target: number): boolean {
+  return target >>> 0 <= MAX_JUMP[counter];
+}

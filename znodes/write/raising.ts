@@ -6,7 +6,7 @@
 import { childPath } from '../../lib/text/znode-path.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
-import { COUNTER_CHILD } from '../../protocol/raising.ts';
+import { COUNTER_CHILD, canJumpTo } from '../../protocol/raising.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { Counters } from '../tree/counters.ts';
 import {
@@ -22,10 +22,11 @@ import type { TreePort, WriteOp } from '../tree/tree-port.ts';
 import type { NodeChange, NodeCreation, NodeUpdate } from './node-change.ts';
 
 /** Why counters of a znode stay lower. */
-export type BehindReason = 'tooFar' | 'notPermitted' | 'busy';
+export type BehindReason = 'tooFar' | 'nearEnd' | 'notPermitted' | 'busy';
 
 export const BEHIND_REASONS: Readonly<Record<BehindReason, string>> = {
   tooFar: 'this server or its leader cannot set counters, and they are too high to count up to',
+  nearEnd: 'a counter is too near the end of its range, where numbers repeat',
   notPermitted: 'the ACL does not permit raising counters, which takes ADMIN and WRITE',
   busy: 'a client kept writing, so the version could not be raised',
 };
@@ -173,6 +174,10 @@ export class RaisingRules {
     this.#canRaise ??= await this.#tree.canRaise();
     const jumps = this.#canRaise && (await this.#permits(change, Permission.ADMIN));
     const raising = new Raising(change, { jumps });
+    for (const name of jumps ? COUNTER_NAMES : []) {
+      if (raising.lacks(name) > 0 && !canJumpTo(name, raising.wanted[name]))
+        this.giveUp(raising, { path: change.path, name, why: 'nearEnd' });
+    }
     for (const name of ['version', 'aversion'] as const) {
       const isKnown = name === 'aversion' || dataOf(change) !== 'unknown';
       if (

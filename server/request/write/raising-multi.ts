@@ -85,7 +85,7 @@ function createWithVersion(
   request: WriteRequest,
   origin: WriteOrigin,
 ): Prepared {
-  if (!isValidJump(request)) return ErrorCode.BADARGUMENTS;
+  if (!isValidJump('version', request)) return ErrorCode.BADARGUMENTS;
   // The setData supplies the Stat, and 3.8.1 cannot apply a create2 here (ZOOKEEPER-4026).
   const type = request.type === OpCode.create2 ? OpCode.create : request.type;
   const created = prepareCreate(context, derive(request, type, pathText(request)), origin);
@@ -107,7 +107,7 @@ function setWithVersion(
   const next = nextVersion(node.version, 0);
   if (nextVersion(node.version, request.minimum) !== next) {
     if (!mayRaise(context, node, origin)) return ErrorCode.NOAUTH;
-    if (!isValidJump(request)) return ErrorCode.BADARGUMENTS;
+    if (!isValidJump('version', request)) return ErrorCode.BADARGUMENTS;
     // By this, a reader of the log tells a jump from missing transactions.
     addFirst(context, context.txn.check(request, next));
   }
@@ -129,7 +129,8 @@ function raiseSequence(
     return context.txn.check(request, nextVersion(node.version, 0));
   }
   if (!isAllowed) return ErrorCode.NOAUTH;
-  if (!isValidJump(request)) return ErrorCode.BADARGUMENTS;
+  // A counter that an early Apache ZooKeeper let overflow has given every positive number.
+  if (node.cversion < 0 || !isValidJump('sequence', request)) return ErrorCode.BADARGUMENTS;
   if (isSessionNode(context, node)) return ErrorCode.NOCHILDRENFOREPHEMERALS;
   if (refusesFirstChange(context, node.version === 0 && node.cversion === 0))
     return ErrorCode.SYSTEMERROR;

@@ -6,6 +6,8 @@ import type { DataTree } from '../../../storage/tree/data-tree.ts';
 export const MAX_CVERSION = 0x7fff_ffff;
 /** Number of creates at which a warning is logged. At 100 creates a second, two weeks remain. */
 export const NEAR_MAX_CVERSION = 2_000_000_000;
+/** Creates after which the warning is repeated, because a jump can skip the first one. */
+const WARNING_CREATES = 1_000_000;
 
 const REMEDY = 'create further nodes below another parent, and delete this one when it is empty';
 
@@ -32,7 +34,7 @@ export class SequenceNumbers {
   /** Returns the number of the next sequential node below a parent with this `cversion`. */
   next(parent: PathBytes, cversion: number): number {
     if (cversion < MAX_CVERSION) {
-      if (cversion === NEAR_MAX_CVERSION) {
+      if (cversion >= NEAR_MAX_CVERSION && cversion % WARNING_CREATES === 0) {
         this.#log.warn(
           { path: pathText(parent), created: cversion, remedy: REMEDY },
           'the numbers of sequential nodes approach 2147483647, beyond which some clients cannot read them',

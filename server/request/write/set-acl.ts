@@ -36,7 +36,7 @@ export function prepareSetACL(
   if (!permits(context, node, Permission.ADMIN, origin)) return ErrorCode.NOAUTH;
   if (!versionMatches(request.version, node.aversion)) return ErrorCode.BADVERSION;
   const aversion = nextVersion(node.aversion, request.minimum);
-  if (aversion !== nextVersion(node.aversion, 0) && !isValidJump(request))
+  if (aversion !== nextVersion(node.aversion, 0) && !isValidJump('aversion', request))
     return ErrorCode.BADARGUMENTS;
   if (refusesGrowth(context, aclBytes(acl) > aclBytes(node.acl))) return ErrorCode.SYSTEMERROR;
   const isFirst = node.version === 0 && node.aversion === 0;

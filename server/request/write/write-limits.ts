@@ -1,6 +1,7 @@
 import { int64ToNumber } from '../../../protocol/int64.ts';
 import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
 import { type PathBytes, pathText } from '../../../protocol/path-bytes.ts';
+import { type CounterName, canJumpTo } from '../../../protocol/raising.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
 import { childrenReplyBytes } from '../../../storage/tree/long-nodes.ts';
 import { checkQuota } from '../../../storage/tree/quota.ts';
@@ -78,10 +79,8 @@ export function withTooManyChildren(
   return true;
 }
 
-/**
- * Whether a number may jump to the minimum of a request. Those of the server's own nodes must not.
- * No client could check for version −1, and 0 follows it.
- */
-export function isValidJump(request: WriteRequest): boolean {
-  return request.minimum !== -1 && !`${pathText(request)}/`.startsWith(`${ZOOKEEPER_PATH}/`);
+/** Whether a counter may jump to the minimum of a request. Those of `/zookeeper` must not. */
+export function isValidJump(counter: CounterName, request: WriteRequest): boolean {
+  const isOwn = `${pathText(request)}/`.startsWith(`${ZOOKEEPER_PATH}/`);
+  return !isOwn && canJumpTo(counter, request.minimum);
 }

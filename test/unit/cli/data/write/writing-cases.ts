@@ -260,7 +260,7 @@ export function writingCases(kind: CaseServer): void {
 
     test('high counters jump, or stop a copy before it writes', async () => {
       const top = '/high';
-      const counters = { sequence: 2_100_000_000, version: -5, aversion: 70_000 };
+      const counters = { sequence: 2_100_000_000, version: -100_000_000, aversion: 70_000 };
       const longest = Buffer.alloc(0xfffff - 60);
       await writeNodes(ClientTree.of(otherClient), [
         create(top),
@@ -278,6 +278,26 @@ export function writingCases(kind: CaseServer): void {
         kind.name === 'Okapi' ? Object.values(counters) : [0, 0, 0],
       );
       assert.equal((await client.exists(`${top}/a`))?.dataLength, longest.length);
+    });
+
+    test('a counter near the end of its range stops an import before it writes', async () => {
+      const ends = { sequence: 2 ** 31 - 1, version: -2, aversion: -1 };
+      for (const [name, end] of Object.entries(ends)) {
+        const top = `/end-${name}`;
+        const counters = { sequence: 3, version: 3, aversion: 3, [name]: end };
+        const acl = [{ scheme: 'world', id: 'anyone', permissions: 'cdrwa' }];
+        const lines = [
+          { format: 'okapi-export', version: 1, path: top },
+          { path: top, value: null, acl, counters },
+          { end: true, count: 1, denied: 0 },
+        ];
+        const file = join(folder.path, 'end.jsonl');
+        await writeFile(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+        await fail(['import', file, top], /counters of 1 znode.*\n.*\n--without-counters/);
+        assert.equal(await client.exists(top), null);
+        await succeed(['import', file, top, '--without-counters']);
+        assert.deepEqual(await numbersOf(client, top), Object.values({ ...counters, [name]: 0 }));
+      }
     });
 
     test('a copy that is interrupted at any write has all counters after its repetition', async () => {

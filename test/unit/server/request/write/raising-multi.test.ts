@@ -24,6 +24,9 @@ import * as txns from '../../../storage/tree-txns.ts';
 import { bytesOf, PrepareFixture, verdictOf } from './prepare-fixture.ts';
 
 const NO_CHROOT = new Chroot('');
+/** The highest targets of jumps. */
+const LAST_SEQUENCE = 2_100_000_000;
+const LAST_VERSION = 4_200_000_000 | 0;
 const MAX = 2 ** 31 - 1;
 
 const at = (path: string): operations.RequestPath => ({ client: path, server: path });
@@ -81,10 +84,10 @@ test('a znode of each kind is created with its version and data', async () => {
     make('/plain/a'),
     make('/plain/s-', { minVersion: 7, data: '', mode: CreateMode.EPHEMERAL_SEQUENTIAL }),
     make('/box', { minVersion: MAX, mode: CreateMode.CONTAINER }),
-    make('/ttl', { minVersion: -5, mode: CreateMode.PERSISTENT_WITH_TTL, ttlMs: 2 ** 39 }),
+    make('/ttl', { minVersion: -MAX, mode: CreateMode.PERSISTENT_WITH_TTL, ttlMs: 2 ** 39 }),
     make('/secret', { withStat: true, acl: world(Permission.ADMIN) }),
   ];
-  assert.equal(run(...ops), `v1 create v7 v${MAX} v-5 v0`);
+  assert.equal(run(...ops), `v1 create v7 v${MAX} v-${MAX} v0`);
   const paths = ['/plain', '/plain/s-0000000001', '/box', '/ttl'];
   const data = paths.map((path) => ask(operations.getData(at(path), null)).data?.toString());
   assert.deepEqual(data, ['grün', '', undefined, undefined]);
@@ -109,8 +112,8 @@ test('the client divides a list that is too long for one getLifetimes', async ()
 test('versions only go up, also after they have wrapped', async () => {
   const { run, setAcl } = await start();
   run(make('/a'));
-  const minimums = [1, 50, 7, MAX, 3, MAX, -9];
-  const expected = [1, 50, 51, MAX, -MAX - 1, -MAX, -9];
+  const minimums = [1, 50, 7, MAX, 3, MAX, LAST_VERSION, LAST_VERSION + 1];
+  const expected = [1, 50, 51, MAX, -MAX - 1, -MAX, LAST_VERSION, LAST_VERSION + 1];
   assert.equal(run(...minimums.map((it) => set('/a', it))), `v${expected.join(' v')}`);
   assert.deepEqual(
     minimums.map((it) => setAcl('/a', it)),
@@ -122,10 +125,34 @@ test('versions only go up, also after they have wrapped', async () => {
 test('the next sequential number is at least the raised one, and no child changes', async () => {
   const { ask, run, next } = await start();
   run(make('/a'), make('/b'), make(`/b/${COUNTER_CHILD}`), raise('/a', 900));
-  assert.equal(run(raise('/a', 5), raise('/b', MAX), raise('/', 70)), 'raise raise raise');
+  assert.equal(
+    run(raise('/a', 5), raise('/b', LAST_SEQUENCE), raise('/', 70)),
+    'raise raise raise',
+  );
   const children = ['/a', '/b'].map((path) => ask(operations.getChildren(at(path), null)));
   assert.deepEqual(children, [[], [COUNTER_CHILD]]);
-  assert.deepEqual(['/a', '/a', '/b', '/b', ''].map(next), [900, 901, MAX, MAX + 1, 70]);
+  assert.deepEqual(['/a', '/a', '/b', '/b', ''].map(next), [
+    900,
+    901,
+    LAST_SEQUENCE,
+    LAST_SEQUENCE + 1,
+    70,
+  ]);
+});
+
+test('no jump leads near the end of a range, where numbers would repeat', async () => {
+  const { run, next, setAcl } = await start();
+  run(make('/a'), make('/high'), raise('/high', LAST_SEQUENCE));
+  for (const path of ['/a', '/high']) {
+    for (const sequence of [LAST_SEQUENCE + 1, MAX - 1, MAX])
+      assert.equal(run(raise(path, sequence)), '0 BADARGUMENTS');
+  }
+  for (const minVersion of [LAST_VERSION + 1, -2, -1]) {
+    assert.equal(run(set('/a', minVersion)), '0 BADARGUMENTS');
+    assert.equal(run(make('/b', { minVersion })), '0 BADARGUMENTS');
+    assert.throws(() => setAcl('/a', minVersion), /BADARGUMENTS/);
+  }
+  assert.deepEqual([next('/a'), run(set('/a', 1)), setAcl('/a', 1)], [0, 'v1', 1]);
 });
 
 test('a refusal has the index of the request, and changes nothing', async () => {

@@ -25,7 +25,7 @@ const VARIANTS = [
 ] as const;
 
 /** In the notation of {@link OpcodeCounter}. */
-const TABLE_REQUESTS = ['14/502', '22/3', '22/4', '22/12', '503'];
+const TABLE_REQUESTS = ['14/502', '22/3', '22/4', '22/12'];
 const TRANSACTION_REQUESTS = ['506', '22/506'];
 
 describe('ClickHouse with clickhouse.enabled', { skip }, () => {
@@ -131,7 +131,7 @@ describe('ClickHouse with clickhouse.enabled', { skip }, () => {
     for (const { name, handshakes, chdb, counter, map } of clients) {
       await t.test(name, async (t) => {
         await map.assertKeptBy(0);
-        assert.equal(chdb.flags.length, 15, chdb.flags.join());
+        assert.equal(chdb.flags.length, 14, chdb.flags.join());
         await chdb.query(`DROP TABLE ${name} SYNC`);
         await assertRemoved(`${MAPS}/${name}`);
         await passingTables(chdb, `last_${name}`).write(0, 0);

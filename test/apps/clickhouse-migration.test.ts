@@ -81,7 +81,7 @@ test('ClickHouse keeps its rows while Apache ZooKeeper becomes Okapi', { skip },
   await t.test('after the last voter, the same process uses them', async () => {
     await ensemble.start(3, OKAPI);
     await eventually(async () => assert(counter.counts.has('22'), counter.summary));
-    assert.equal(chdb.flags.length, 15);
+    assert.equal(chdb.flags.length, 14);
     for (const member of ensemble.running) {
       await eventually(async () => assert(await hasFlags(member), `server ${member.sid}`));
     }

@@ -34,9 +34,15 @@ export function maxRequestBytesOf({ juteMaxBufferBytes }: Config): number {
   return Math.min(Math.max(juteMaxBufferBytes, LONG_MULTI_READ_BYTES), MAX_FRAME_BYTES);
 }
 
-/** Returns the feature flags that a server announces. */
+/**
+ * Returns the feature flags that a server announces. removeRecursive is served but not announced:
+ * it must fit into one transaction, and ClickHouse 25.8 leaves a larger subtree behind if it has
+ * found the flag. Without it, every release deletes in parts.
+ */
 export function featureFlagsOf({ extendedTypesEnabled }: Config): readonly FeatureFlag[] {
-  return FEATURE_FLAGS.filter((flag) => flag !== 'create_ttl' || extendedTypesEnabled);
+  return FEATURE_FLAGS.filter(
+    (flag) => flag !== 'remove_recursive' && (flag !== 'create_ttl' || extendedTypesEnabled),
+  );
 }
 
 /**

@@ -31,7 +31,7 @@ const DELETE_BYTES = 12;
  * each node.
  *
  * A subtree with more nodes than the request permits is NOTEMPTY, and so is one that does not fit
- * into the transaction. ClickHouse then deletes it in parts (ZooKeeper::tryRemoveRecursive).
+ * into the transaction.
  */
 export function* prepareRemoveRecursive(
   context: PrepareContext,
@@ -102,7 +102,7 @@ function refuseTooLarge(
         limitNodes: MAX_REMOVED_NODES,
         limitBytes: txn.maxBytes,
       },
-      'recursive remove rejected: the subtree does not fit into one transaction; remove it in parts, as ClickHouse does by itself',
+      'recursive remove rejected: the subtree does not fit into one transaction; remove it in parts',
     );
   }
   return ErrorCode.NOTEMPTY;

@@ -138,7 +138,7 @@ export class KeeperFlags {
     }
     const data = answer.outcome?.data;
     const problem =
-      data === (path === API_VERSION_PATH ? '3' : '\xff\xfe')
+      data === (path === API_VERSION_PATH ? '3' : '\xf7\xfe')
         ? this.#obstacle(connection, answer)
         : `the data is ${JSON.stringify(data)}`;
     if (problem !== null) throw new Violation('FlagsAreTrue', `${what}, but ${problem}`);

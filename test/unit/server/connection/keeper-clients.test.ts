@@ -51,7 +51,7 @@ test('/keeper describes the server, and is neither listed nor stored nor writabl
     'max_request_size',
     'availability_zone',
   ]);
-  assert.deepEqual(values, ['3', '\xff\xfe', '67108864', 'eu-1a']);
+  assert.deepEqual(values, ['3', '\xf7\xfe', '67108864', 'eu-1a']);
   assert.deepEqual(
     names.map((name) => ask(client, get(`/keeper/${name}`)).data),
     values,
@@ -77,12 +77,15 @@ test('/keeper describes the server, and is neither listed nor stored nor writabl
   }
   assert.equal(client.request(create('/keepers')).err, ErrorCode.OK);
   assert.equal(client.request(create('/keeper', { flags: 2 })).err, ErrorCode.OK);
-  assert.match(wordOf(server), /^filtered_list\t1\n(\w+\t1\n){13}max_request_size\t1\n$/);
+  assert.match(
+    wordOf(server),
+    /^filtered_list\t1\n(\w+\t1\n){3}remove_recursive\t0\n(\w+\t1\n){9}max_request_size\t1\n$/,
+  );
 });
 
 test('with extendedTypesEnabled=false, the flag for TTLs is off', async () => {
   const server = await startWithKey({ extendedTypesEnabled: false });
-  assert.equal(ask(server.session(), get(FLAGS_PATH)).data, '\xff\xf6');
+  assert.equal(ask(server.session(), get(FLAGS_PATH)).data, '\xf7\xf6');
   assert.match(wordOf(server), /^create_ttl\t0$/m);
 });
 
@@ -99,7 +102,7 @@ test('stored flags do not answer for the server; they can be listed and removed'
   writer.request(create(FLAGS_PATH, { data: '@' }));
   const server = await before.crashAndRestart(WITH_KEY);
   const client = server.session();
-  assert.equal(ask(client, get(FLAGS_PATH)).data, '\xff\xfe');
+  assert.equal(ask(client, get(FLAGS_PATH)).data, '\xf7\xfe');
   assert.deepEqual(ask(client, list('/keeper')).names, ['feature_flags']);
   assert.equal(client.request(setData(FLAGS_PATH, '')).err, ErrorCode.BADARGUMENTS);
   assert.equal(

@@ -8,7 +8,7 @@
  * --only A,B      measures these sections again, and keeps the others
  * --render        measures nothing, and writes the tables from the results
  * --results FILE  where the results are kept; by default .scratch/bench/results.json
- * --minutes N     the last section leaves out a round that would end later than this; default 27
+ * --minutes N     the last section leaves out a round that would end later than this; default 33
  * --quick         tries the sections with small sizes, also in a changed tree. Results and pages go
  *                 to .scratch/bench/quick/, and their figures mean nothing.
  *
@@ -45,7 +45,7 @@ const { values } = parseArgs({
     only: { type: 'string' },
     render: { type: 'boolean', default: false },
     results: { type: 'string' },
-    minutes: { type: 'string', default: '27' },
+    minutes: { type: 'string', default: '33' },
     quick: { type: 'boolean', default: false },
   },
 });

@@ -10,7 +10,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { fourLetterWord } from '../support/four-letter-word.ts';
 import { fillTree } from './at-size/fill.ts';
 import { type Row, table } from './at-size/report.ts';
 import { apache, lastNodeOf, OKAPI, type ServerKind } from './at-size/servers.ts';
@@ -46,23 +45,17 @@ function startLoops(count: number): () => void {
   };
 }
 
-async function epochOf(ensemble: BenchEnsemble): Promise<number> {
-  const { leader } = await ensemble.whenWhole();
-  const zxid = /^Zxid: (\w+)$/m.exec(await fourLetterWord(leader.server.port, 'srvr'))?.[1];
-  return zxid === undefined ? epochOf(ensemble) : Number(BigInt(zxid) >> 32n);
-}
-
 async function measure(kind: ServerKind): Promise<Figures> {
   const ensemble = await BenchEnsemble.start(kind, mkdtempSync(path.join(directory, 'ensemble-')));
   await fillTree(ensemble.ports[0]!, NODES);
-  const firstEpoch = await epochOf(ensemble);
+  const firstEpoch = await ensemble.epoch();
   const writers = await SteadyWriters.start(ensemble.ports);
   const endLoops = startLoops(Number(values.loops));
   try {
     await delay(1000 * Number(values.seconds));
     const pause = writers.interruption.ensembleMs;
     await writers.stop();
-    const elections = (await epochOf(ensemble)) - firstEpoch;
+    const elections = (await ensemble.epoch()) - firstEpoch;
     const { others } = await ensemble.whenWhole();
     const startMs = performance.now();
     await ensemble.restart(others[0]!);

@@ -13,12 +13,12 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Chdb, skipWithoutChdb } from '../apps/chdb.ts';
-import { enterLoopbackOnly } from '../apps/loopback-only.ts';
 import { requestFrame } from '../sim/network-client.ts';
 import { create, multi } from '../vectors/requests.ts';
 import { RawConnection } from './at-size/raw-connection.ts';
 import { table } from './at-size/report.ts';
 import { apache, BenchServer, OKAPI, type ServerKind } from './at-size/servers.ts';
+import { enterOwnNetwork } from './own-network.ts';
 import { record } from './samples.ts';
 
 const HEAP_MB = 1000;
@@ -54,8 +54,9 @@ const { values } = parseArgs({
 const warmUpRounds = Number(values['warm-up']);
 const other = apache(HEAP_MB);
 if ('missing' in other) throw new Error(other.missing);
-const missing = skipWithoutChdb() || enterLoopbackOnly();
+const missing = skipWithoutChdb();
 if (missing !== false) throw new Error(missing);
+enterOwnNetwork('clickhouse');
 
 const directory = mkdtempSync(path.join(values.dir, 'okapi-bench-'));
 const processes: (BenchServer | Chdb)[] = [];

@@ -1,10 +1,15 @@
 /**
- * How long an ensemble is without a leader: from SIGKILL or SIGSTOP of the one to the first write
- * that the others acknowledge, Apache ZooKeeper beside Okapi, three servers each on this machine,
- * in turn.
+ * The time from a fault to the first acknowledged write of a new session, Apache ZooKeeper beside
+ * Okapi, three servers each on this machine, in turn.
  *
  *   npm run bench -- failover --nodes 1000,1000000 --rounds 7 --heap 2000 --dir /tmp
- *   npm run bench -- failover --fault freeze
+ *   npm run bench -- failover --fault cut --sync-limit 12
+ *
+ * --fault kill        SIGKILL of the leader; the default
+ * --fault freeze      SIGSTOP of the leader
+ * --fault slow-disk   SIGKILL of the leader, while each sync takes --sync-ms (500); needs gcc
+ * --fault cut         all packets between the members are lost for --cut-ms (3000); needs nft
+ * --sync-limit TICKS  syncLimit of both ensembles (5)
  *
  * Trees of a million znodes take minutes to fill; `--alone` measures Okapi only. The directories
  * are removed in the end.
@@ -13,16 +18,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
+import { compileFailingFiles } from '../fault/failing-files.ts';
 import { fillTree } from './at-size/fill.ts';
-import { type Row, table } from './at-size/report.ts';
 import { apache, lastNodeOf, OKAPI, type ServerKind } from './at-size/servers.ts';
-import { BenchEnsemble, type LeaderFault } from './failover/bench-ensemble.ts';
-import { firstWrite } from './failover/first-write.ts';
-import { record } from './samples.ts';
-
-/** Okapi's median by Apache's. */
-const TARGETS: Readonly<Record<LeaderFault, number>> = { kill: 0.1, freeze: 0.2 };
-const SIGNALS: Readonly<Record<LeaderFault, string>> = { kill: 'SIGKILL', freeze: 'SIGSTOP' };
+import { BenchEnsemble } from './failover/bench-ensemble.ts';
+import { Comparison } from './failover/comparison.ts';
+import { cutOfAllLinks, type Fault, lostLeader, slowDisks } from './failover/faults.ts';
+import { enterOwnNetwork } from './own-network.ts';
 
 const { values } = parseArgs({
   options: {
@@ -31,42 +33,39 @@ const { values } = parseArgs({
     heap: { type: 'string', default: '1000' },
     dir: { type: 'string', default: tmpdir() },
     fault: { type: 'string', default: 'kill' },
+    'sync-ms': { type: 'string', default: '500' },
+    'cut-ms': { type: 'string', default: '3000' },
+    'sync-limit': { type: 'string', default: '5' },
     alone: { type: 'boolean', default: false },
   },
 });
 
-const fault: LeaderFault = values.fault === 'freeze' ? 'freeze' : 'kill';
+if (values.fault === 'cut') enterOwnNetwork('failover');
 
 function say(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
 async function startFilled(kind: ServerKind, nodes: number): Promise<BenchEnsemble> {
-  const ensemble = await BenchEnsemble.start(kind, mkdtempSync(path.join(directory, 'ensemble-')));
+  const home = mkdtempSync(path.join(directory, 'ensemble-'));
+  const ensemble = await BenchEnsemble.start(kind, home, { syncLimit: values['sync-limit'] });
   const startMs = performance.now();
   await fillTree(ensemble.ports[0]!, nodes);
   say(`${kind.name}: ${nodes} nodes after ${Math.round((performance.now() - startMs) / 1000)} s`);
   return ensemble;
 }
 
-async function measure(nodes: number, rounds: number): Promise<Row> {
-  const times: Record<ServerKind['name'], number[]> = { Okapi: [], 'Apache ZooKeeper': [] };
+async function measure(fault: Fault, nodes: number): Promise<void> {
+  const comparison = new Comparison();
   const ensembles: BenchEnsemble[] = [];
-  for (const kind of kinds) ensembles.push(await startFilled(kind, nodes));
-  for (let round = 1; round <= rounds; round++) {
+  for (const kind of kinds) ensembles.push(await startFilled({ ...kind, env }, nodes));
+  for (let round = 1; round <= Number(values.rounds); round++) {
     for (const ensemble of ensembles) {
-      const { survivors, restart, lostMs } = await ensemble.loseLeader(fault);
-      const ms = (await firstWrite(survivors, lastNodeOf(nodes))) - lostMs;
-      times[ensemble.kind.name].push(ms);
-      record([ensemble.kind.name], ms);
-      say(`${ensemble.kind.name}, round ${round}: ${Math.round(ms)} ms`);
-      await restart();
+      comparison.add(ensemble.kind, await fault.measure(ensemble, lastNodeOf(nodes)));
     }
   }
   await Promise.all(ensembles.map((ensemble) => ensemble.stop()));
-  const what = `${nodes} znodes`;
-  const { Okapi: okapi, 'Apache ZooKeeper': other } = times;
-  return { what, unit: 'ms', okapi, other, atMost: TARGETS[fault] };
+  comparison.print(`${fault.title}; ${nodes} znodes`);
 }
 
 const other = values.alone
@@ -77,9 +76,16 @@ const kinds = 'missing' in other ? [OKAPI] : [OKAPI, other];
 const directory = mkdtempSync(path.join(values.dir, 'okapi-failover-'));
 process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1));
-const rows: Row[] = [];
-for (const nodes of values.nodes.split(',')) {
-  rows.push(await measure(Number(nodes), Number(values.rounds)));
-}
-const title = `From ${SIGNALS[fault]} of the leader to the first write that the others acknowledge`;
-say(table(title, ['Okapi', 'Apache ZooKeeper'], rows));
+const preload = values.fault === 'slow-disk' ? compileFailingFiles(directory, 'slow') : {};
+if (preload === null) throw new Error('cannot slow the disk: gcc is missing; install it');
+const env = { ...preload, SLOW_FILE: path.join(directory, 'slow') };
+const faults: Readonly<Record<string, Fault>> = {
+  kill: lostLeader('kill', 0.1),
+  freeze: lostLeader('freeze', 0.2),
+  'slow-disk': slowDisks(env.SLOW_FILE, Number(values['sync-ms'])),
+  cut: cutOfAllLinks(Number(values['cut-ms'])),
+};
+const fault = faults[values.fault];
+if (fault === undefined)
+  throw new Error(`--fault must be one of ${Object.keys(faults).join(', ')}`);
+for (const nodes of values.nodes.split(',')) await measure(fault, Number(nodes));

@@ -14,6 +14,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['size', 'at-size', 'restarts, checkpoints and open-loop latency of a large tree'],
   ['failover', 'failover', 'time from the failure of a leader to the next write'],
   ['handover', 'handover', 'pauses in a planned leader change and a rolling restart'],
+  ['burst', 'burst', 'large writes over a slow link, and the waits of other clients'],
   ['busy', 'busy-machine', 'pauses and elections on a machine that is short of CPU'],
   ['steps', 'long-steps', "a client's longest wait behind another's large request"],
   ['clickhouse', 'clickhouse', 'a KeeperMap, with and without clickhouse.enabled'],

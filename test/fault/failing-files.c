@@ -2,7 +2,8 @@
  * Preloaded into a server (LD_PRELOAD): a file system on which LMDB's lock file cannot be locked (FAILING=lock, as with NFS
  * without its lock service) or mapped (FAILING=map, as in folders shared with a virtual machine); or file systems that prefer
  * transfers of 1 MiB, whatever their blocks are (FAILING=blocks, as virtiofs); or a disk whose synchronous writes wait while
- * the file $STALL_FILE exists (FAILING=stall); or too little address space to map 128 MiB of LMDB's data (FAILING=large-map).
+ * the file $STALL_FILE exists (FAILING=stall); or too little address space to map 128 MiB of LMDB's data (FAILING=large-map);
+ * or a disk whose syncs and synchronous writes take as many ms more as the file $SLOW_FILE says (FAILING=slow).
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -77,6 +78,24 @@ DEFINE_MMAP(mmap64)
 DEFINE_STATFS(statfs, statfs)
 DEFINE_STATFS(statfs64, statfs64)
 
+static void delay_sync(void) {
+  const char *name = getenv("SLOW_FILE");
+  FILE *file = name == NULL ? NULL : fopen(name, "r");
+  if (file == NULL) return;
+  unsigned ms;
+  if (fscanf(file, "%u", &ms) == 1) usleep(1000 * ms);
+  fclose(file);
+}
+
+#define DEFINE_SYNC(name)                       \
+  int name(int fd) {                            \
+    int (*next)(int) = dlsym(RTLD_NEXT, #name); \
+    delay_sync();                               \
+    return next(fd);                            \
+  }
+DEFINE_SYNC(fsync)
+DEFINE_SYNC(fdatasync)
+
 #define DEFINE_PWRITE(name)                                                    \
   ssize_t name(int fd, const void *bytes, size_t length, off_t offset) {       \
     ssize_t (*next)(int, const void *, size_t, off_t) = dlsym(RTLD_NEXT, #name); \
@@ -84,6 +103,7 @@ DEFINE_STATFS(statfs64, statfs64)
     if (file != NULL && (fcntl(fd, F_GETFL) & O_DSYNC)) {                      \
       while (access(file, F_OK) == 0) usleep(1000);                            \
     }                                                                          \
+    if (fcntl(fd, F_GETFL) & O_DSYNC) delay_sync();                            \
     return next(fd, bytes, length, offset);                                    \
   }
 DEFINE_PWRITE(pwrite)

@@ -7,7 +7,7 @@ import { makeTempDir } from '../support/temp-dir.ts';
 const SOURCE = path.resolve(import.meta.dirname, '../../../test/fault/failing-files.c');
 
 /** The operation that fails. See failing-files.c. */
-export type Failing = 'lock' | 'map' | 'large-map' | 'blocks' | 'stall';
+export type Failing = 'lock' | 'map' | 'large-map' | 'blocks' | 'stall' | 'slow';
 
 /**
  * Returns the environment of a process in which file operations fail. Null without a compiler; the
@@ -19,12 +19,19 @@ export async function failingFiles(
 ): Promise<Readonly<Record<string, string>> | null> {
   const temp = await makeTempDir('failing-files');
   t.after(() => temp.remove());
-  const library = path.join(temp.path, 'failing-files.so');
+  const env = compileFailingFiles(temp.path, failing);
+  if (env === null) t.skip('gcc is not installed');
+  return env;
+}
+
+/** As `failingFiles`, with the library in `directory`. */
+export function compileFailingFiles(
+  directory: string,
+  failing: Failing,
+): Readonly<Record<string, string>> | null {
+  const library = path.join(directory, 'failing-files.so');
   const compiler = spawnSync('gcc', ['-shared', '-fPIC', '-o', library, SOURCE, '-ldl']);
-  if (compiler.error !== undefined) {
-    t.skip('gcc is not installed');
-    return null;
-  }
+  if (compiler.error !== undefined) return null;
   equal(compiler.status, 0, String(compiler.stderr));
   return { LD_PRELOAD: library, FAILING: failing };
 }

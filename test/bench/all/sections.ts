@@ -19,7 +19,11 @@ export type SectionName =
   | 'growth-okapi'
   | 'growth-apache'
   | 'freeze'
+  | 'slow-disk'
+  | 'cut'
+  | 'cut-tolerated'
   | 'handover'
+  | 'burst'
   | 'idle'
   | 'long-data'
   | 'tls'
@@ -60,7 +64,19 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 140),
   'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 240),
   freeze: { command: 'failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
+  'slow-disk': {
+    command: 'failover --fault slow-disk --rounds 2',
+    quick: '--rounds 1',
+    seconds: 55,
+  },
+  cut: { command: 'failover --fault cut --rounds 2', quick: '--rounds 1', seconds: 50 },
+  'cut-tolerated': {
+    command: 'failover --fault cut --sync-limit 12 --alone --rounds 2',
+    quick: '--rounds 1',
+    seconds: 25,
+  },
   handover: { command: 'handover --rounds 2', quick: '--rounds 1', seconds: 70 },
+  burst: { command: 'burst --rounds 1', quick: '--writes 5', seconds: 240 },
   idle: { command: 'idle --rounds 2', quick: '--rounds 1', seconds: 15 },
   'long-data': throughput('--warm-up 1', '--data-bytes 100000 --case get-64x1,set-64x1', 35),
   tls: throughput('--tls --warm-up 2', '--case get-64x1,get-16x32,set-64x1', 55),

@@ -1,5 +1,6 @@
 import { median } from '../../../cli/bench/figures.ts';
 import { apacheHeapMb } from '../at-size/servers.ts';
+import { BURST_CASES } from '../burst/cases.ts';
 import { PUBLISHED_STEPS } from '../long-steps/published.ts';
 import { spread } from './markdown.ts';
 import type { Results } from './results.ts';
@@ -28,6 +29,12 @@ function cell(values: readonly number[], unit = '', factor = 1): string {
     values.map((value) => value * factor),
     unit,
   );
+}
+
+/** Returns the range of whole numbers. */
+function countCell(values: readonly number[]): string {
+  if (values.length === 0) return NOT_MEASURED;
+  return [...new Set([Math.min(...values), Math.max(...values)])].join('–');
 }
 
 /** Returns the cells of Okapi and of Apache ZooKeeper. */
@@ -199,8 +206,8 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     sections: ['kill', 'freeze', 'handover'],
     rows: (of) => [
       ['', 'Okapi', 'Apache'],
-      ['SIGKILL of the leader', ...both(of, 'kill', [], 'ms')],
-      ['SIGSTOP of the leader', ...both(of, 'freeze', [], 's', 1e-3)],
+      ['SIGKILL of the leader', ...both(of, 'kill', ['first write'], 'ms')],
+      ['SIGSTOP of the leader', ...both(of, 'freeze', ['first write'], 's', 1e-3)],
       [
         "`okapi handover`; Apache's leader must be restarted",
         ...both(of, 'handover', ['another leader'], 'ms'),
@@ -210,6 +217,59 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
         'Restart of all servers, one at a time',
         ...both(of, 'handover', ['restart of all three'], 'ms'),
       ],
+    ],
+  },
+  cut: {
+    sections: ['cut', 'cut-tolerated'],
+    rows: (of) => {
+      const row = (label: string, name: string, show: typeof countCell): string[] => [
+        label,
+        ...[of('cut', OKAPI, name), of('cut-tolerated', OKAPI, name), of('cut', APACHE, name)].map(
+          show,
+        ),
+      ];
+      return [
+        ['All links are cut for 3 s', 'Okapi', 'Okapi, `syncLimit=12`', 'Apache'],
+        row('Time without a write', 'first write', (values) => cell(values, 's', 1e-3)),
+        row('Elections', 'elections', countCell),
+        row('Disconnected clients, of 3', 'disconnected clients', countCell),
+      ];
+    },
+  },
+  'slow-disk': {
+    sections: ['slow-disk'],
+    rows: (of) => [
+      ['Each sync takes 500 ms', 'Okapi', 'Apache'],
+      ['SIGKILL of the leader', ...both(of, 'slow-disk', ['first write'], 's', 1e-3)],
+    ],
+  },
+  burst: {
+    sections: ['burst'],
+    rows: (of) => [
+      [
+        'Sent by',
+        'Server',
+        'Time',
+        'Failed writes',
+        'Failed other clients',
+        'Elections',
+        'Peak memory',
+        'Longest small write',
+        'Longest read',
+      ],
+      ...Object.entries(BURST_CASES).flatMap(([name, label]) =>
+        SERVERS.map((server) => {
+          const figure = (what: string): readonly number[] => of('burst', server, name, what);
+          return [
+            ...(server === OKAPI ? [label, 'Okapi'] : ['', 'Apache']),
+            cell(figure('duration'), 's'),
+            ...['failed writes', 'failed bystanders', 'elections'].map(figure).map(countCell),
+            cell(figure('peak memory'), 'MB'),
+            cell(figure('longest small write'), 'ms'),
+            cell(figure('longest read'), 'ms'),
+          ];
+        }),
+      ),
     ],
   },
   steps: {
@@ -324,7 +384,7 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
       ['Start without data', ...both(of, 'start', [], 's', 1e-3)],
       ['Start with 1,000,000 znodes', ...both(of, 'growth-small', ['start'], 's')],
       ['Memory with 1,000,000 znodes', ...both(of, 'growth-small', ['memory'], 'MB')],
-      ['Killed leader to next acknowledged write', ...both(of, 'kill', [], 'ms')],
+      ['Killed leader to next acknowledged write', ...both(of, 'kill', ['first write'], 'ms')],
       [
         'Idle clients of the other servers when the leader is killed',
         'stay connected',

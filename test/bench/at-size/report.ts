@@ -38,7 +38,7 @@ export function table(
         `${row.what} (${row.unit})`,
         summary(row.okapi),
         summary(row.other),
-        Number.isNaN(ratio) ? '' : ratio.toPrecision(2),
+        Number.isFinite(ratio) ? ratio.toPrecision(2) : '',
         row.atMost === null ? '' : `≤ ${row.atMost}`,
         isMet,
       ];

@@ -18,6 +18,8 @@ export type ServerKind = {
   /** `directory` is where zoo.cfg and `files` are. */
   args(directory: string): readonly string[];
   readonly files: Readonly<Record<string, string>>;
+  /** Additional environment variables. */
+  readonly env?: Readonly<Record<string, string>>;
 };
 
 export const OKAPI: ServerKind = {
@@ -136,6 +138,7 @@ export class BenchServer {
     const startMs = performance.now();
     const child = spawn(kind.program, kind.args(directory), {
       cwd: directory,
+      env: { ...process.env, ...kind.env },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const output = new Output(child);

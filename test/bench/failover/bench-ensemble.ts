@@ -1,4 +1,4 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fourLetterWord } from '../../support/four-letter-word.ts';
@@ -58,6 +58,17 @@ export class BenchEnsemble {
 
   get ports(): readonly number[] {
     return this.#members.map(({ server }) => server.port);
+  }
+
+  /** The ports on which the members listen for each other. */
+  get peerPorts(): readonly number[] {
+    return MEMBERS.flatMap((id) => this.#config[`server.${id}`]!.split(':').slice(1).map(Number));
+  }
+
+  /** Returns the epoch of the leader, when both others follow it. Each election increases it. */
+  async epoch(): Promise<number> {
+    const { directory } = await this.#whenWhole();
+    return Number(await readFile(path.join(directory, 'data/version-2/currentEpoch'), 'utf8'));
   }
 
   /** What all members have written, for a failure. */

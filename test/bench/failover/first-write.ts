@@ -1,10 +1,13 @@
 import { RawConnection } from '../at-size/raw-connection.ts';
 import { dataOf, RequestEncoder } from '../at-size/tree.ts';
 
-/** Between two attempts: what the time to the first write is rounded up to. */
-const ATTEMPT_INTERVAL_MS = 10;
-/** An attempt that hangs must not be the last one. */
-const ATTEMPT_TIMEOUT_MS = 1000;
+export type Attempts = {
+  /** Between two attempts: what the time to the first write is rounded up to. */
+  readonly intervalMs: number;
+  /** For the handshake. An attempt that hangs must not be the last one. */
+  readonly timeoutMs: number;
+};
+
 const TIMEOUT_MS = 120_000;
 
 /**
@@ -15,7 +18,11 @@ const TIMEOUT_MS = 120_000;
  * a server that closes at once nor one that lets clients wait changes how soon the next attempt is
  * made.
  */
-export function firstWrite(ports: readonly number[], path: string): Promise<number> {
+export function firstWrite(
+  ports: readonly number[],
+  path: string,
+  { intervalMs, timeoutMs }: Attempts = { intervalMs: 10, timeoutMs: 1000 },
+): Promise<number> {
   return new Promise((resolve, reject) => {
     let attempts = 0;
     const deadlineMs = performance.now() + TIMEOUT_MS;
@@ -26,19 +33,19 @@ export function firstWrite(ports: readonly number[], path: string): Promise<numb
         return;
       }
       const port = ports[attempts++ % ports.length]!;
-      void write(port, path).then((isWritten) => {
+      void write(port, path, timeoutMs).then((isWritten) => {
         if (!isWritten) return;
         clearInterval(timer);
         resolve(performance.now());
       });
-    }, ATTEMPT_INTERVAL_MS);
+    }, intervalMs);
   });
 }
 
-async function write(port: number, path: string): Promise<boolean> {
+async function write(port: number, path: string, timeoutMs: number): Promise<boolean> {
   let connection: RawConnection | null = null;
   try {
-    connection = await RawConnection.open(port, ATTEMPT_TIMEOUT_MS);
+    connection = await RawConnection.open(port, timeoutMs);
     const { closed } = connection;
     const frame = new RequestEncoder().setData(1, path, dataOf(0, 0));
     const reply = new Promise<number>((resolve) => connection?.send(frame, resolve));

@@ -41,13 +41,13 @@ test('the pages have the markers of all their tables', () => {
 });
 
 test('no earlier figure remains where a section or a sample is missing', () => {
-  const samples = parseSamples('["Okapi",60]\n["Okapi",80]\n');
+  const samples = parseSamples('["Okapi/first write",60]\n["Okapi/first write",80]\n');
   const results = { setting: SETTING, sections: { kill: { samples, seconds: 1 } } };
   const page = '<!-- figures -->\n| Start without data | 0.15 s |\n<!-- /figures -->';
   const { text, missing } = renderPage(page, README_BLOCKS, results);
   assert.match(text, /\| Start without data \| not measured \| not measured \|/);
   assert.match(text, /\| 70\.0 ms \(60\.0–80\.0\) \| not measured \|/);
-  assert.deepEqual(missing, ['kill: Apache ZooKeeper']);
+  assert.deepEqual(missing, ['kill: Apache ZooKeeper/first write']);
 });
 
 test('results are completed only in the same setting', () => {

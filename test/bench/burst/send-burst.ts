@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { OpCode } from '../../../protocol/op-code.ts';
+import { RawConnection } from '../at-size/raw-connection.ts';
+import { RequestEncoder } from '../at-size/tree.ts';
+
+export type Burst = {
+  /** The server of each client. */
+  readonly ports: readonly number[];
+  /** Of all clients together. */
+  readonly writeCount: number;
+  readonly dataBytes: number;
+  /** The znode that is written. */
+  readonly path: string;
+};
+
+/** Sends all writes at once, as a bulk load does. Resolves with the number that have failed. */
+export async function sendBurst({ ports, writeCount, dataBytes, path }: Burst): Promise<number> {
+  const frame = new RequestEncoder().setData(1, path, randomBytes(dataBytes));
+  const clients = await Promise.all(ports.map((port) => RawConnection.open(port)));
+  const results = await Promise.allSettled(
+    Array.from({ length: writeCount }, (_, i) => clients[i % clients.length]!.request(frame)),
+  );
+  await Promise.all(clients.map(closeSession));
+  return results.filter((result) => result.status === 'rejected' || result.value !== 0).length;
+}
+
+/** Creates an empty znode, unless it exists. */
+export async function createZnode(port: number, path: string): Promise<void> {
+  const client = await RawConnection.open(port);
+  const step = { type: OpCode.create, path, data: Buffer.alloc(0) };
+  assert.equal(await client.request(new RequestEncoder().multi(1, [step])), 0);
+  await closeSession(client);
+}
+
+/** Ends a session, so that it does not expire. Does nothing if its connection is lost. */
+export async function closeSession(client: RawConnection): Promise<void> {
+  await Promise.allSettled([client.request(new RequestEncoder().frame(2, OpCode.closeSession))]);
+  await client.close();
+}

@@ -76,20 +76,26 @@ export function encodeEmptyPackets(type: PacketType, zxids: readonly Zxid[]): Bu
  * no authinfo there, and do not look at it.
  */
 const LOW_MEMORY: Id = { scheme: 'okapi', id: 'low memory' };
+/** Scheme of the entry whose id is how long a learner has lately waited for its disk, in ms. */
+const DISK_WAIT = 'okapi-disk';
 
 /** Encodes the reply to a PING. @param touched as `encodeTouched` returns it */
 export function encodePingReply(
   zxid: Zxid,
   touched: Buffer,
-  options: { readonly isMemoryLow: boolean },
+  options: { readonly isMemoryLow: boolean; readonly diskWaitMs: number | null },
 ): Buffer {
-  if (!options.isMemoryLow) return encodePacket(PacketType.PING, zxid, touched);
-  return encodeQuorumPacket({
-    type: PacketType.PING,
-    zxid,
-    data: touched,
-    authinfo: [LOW_MEMORY],
-  });
+  const { isMemoryLow, diskWaitMs } = options;
+  const authinfo = isMemoryLow ? [LOW_MEMORY] : [];
+  if (diskWaitMs !== null) authinfo.push({ scheme: DISK_WAIT, id: `${Math.round(diskWaitMs)}` });
+  if (authinfo.length === 0) return encodePacket(PacketType.PING, zxid, touched);
+  return encodeQuorumPacket({ type: PacketType.PING, zxid, data: touched, authinfo });
+}
+
+/** Returns the wait for the disk in a reply to a PING, in ms; null if it reports none. */
+export function reportedDiskWaitMs({ authinfo }: QuorumPacket): number | null {
+  const text = authinfo?.find(({ scheme }) => scheme === DISK_WAIT)?.id ?? '';
+  return /^\d{1,15}$/.test(text) ? Number(text) : null;
 }
 
 /** Whether a reply to a PING reports low memory. */

@@ -1,8 +1,9 @@
 import { normalize } from 'node:path';
 import { pendingRestore } from '../backup/restore/restore-record.ts';
 import { pathFrom, withSlashes } from '../lib/file-path.ts';
+import { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
-import type { Progress } from '../storage/ports.ts';
+import type { Disk, Progress } from '../storage/ports.ts';
 import { type Recovery, recover } from '../storage/recovery/recovery.ts';
 import { ConfigFiles } from './config/config-files.ts';
 import type { Config } from './config/config-type.ts';
@@ -19,7 +20,8 @@ export type CreatePeerOptions = {
   readonly hashSeed: number;
 };
 
-export type CreatePeerPorts = QuorumPeerPorts & {
+export type CreatePeerPorts = Omit<QuorumPeerPorts, 'disk'> & {
+  readonly disk: Disk;
   /** Receives the progress of recovery; by default, it is not reported. */
   readonly progress?: Progress;
 };
@@ -34,8 +36,9 @@ export type CreatedPeer = { readonly peer: QuorumPeer; readonly recovery: Recove
  */
 export async function createPeer(
   { config, version, hashSeed }: CreatePeerOptions,
-  ports: CreatePeerPorts,
+  given: CreatePeerPorts,
 ): Promise<CreatedPeer> {
+  const ports = { ...given, disk: new WatchedDisk(given.disk) };
   const pending = await pendingRestore(dataDirectories(config).snapDir, ports.disk);
   if (pending !== null) throw pending;
   const tree = {

@@ -16,6 +16,7 @@ import { toServerId } from '../election/server-id.ts';
 import { settledInTime } from '../lib/settled-in-time.ts';
 import { INT64_ZERO, int64Key } from '../protocol/int64.ts';
 import type { Database } from '../storage/database.ts';
+import type { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { DataTreeOptions } from '../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../storage/tree/memory/znode-store.ts';
@@ -38,6 +39,7 @@ import type { ServiceParts } from './connection/service.ts';
 import { Epochs, type OpenedEpochs } from './history/epochs.ts';
 import { History } from './history/history.ts';
 import type { HistoryPorts, HistoryStart } from './history/history-ports.ts';
+import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
 import { StopLimit } from './history/stop-limit.ts';
 import type { WitnessPosition } from './history/witness-position.ts';
 import type { HttpBackend } from './http/http-backend.ts';
@@ -74,6 +76,7 @@ import { ConnectionThrottle } from './session/connection-throttle.ts';
 import { SessionIds } from './session/session-tracker.ts';
 
 export type QuorumPeerPorts = Omit<HistoryPorts, 'memory' | 'stats' | 'metrics' | 'onFatal'> & {
+  readonly disk: WatchedDisk;
   /** Returns an unpredictable text, never the same twice. */
   readonly newNonce: () => string;
   /** Passwords and keys, as their files change; absent if those of the start apply. */
@@ -144,6 +147,7 @@ export class QuorumPeer {
   readonly metrics: ServerMetrics = new ServerMetrics();
   readonly stats: ServerStats = new ServerStats(this.metrics);
   readonly history: History;
+  readonly progress: ProgressWatch;
   readonly backups: ServerBackups;
   readonly requestIds: RequestIds;
   /** Null for a standalone server. */
@@ -182,6 +186,13 @@ export class QuorumPeer {
       metrics,
       stats,
       onFatal: (error) => this.#fatal(error, 'cannot write the transaction log'),
+    });
+    this.progress = new ProgressWatch(progressOptionsOf(config), {
+      ...ports,
+      logPausedMs: () => this.history.pausedMs,
+      waitsAfter: () => (this.member?.state === 'established' ? this.history.waitsAfter : null),
+      onStep: () => this.member?.checkDisk(),
+      onFatal: (error) => this.#fatal(error, 'cannot sync a data directory'),
     });
     this.#memory = this.#makeMemoryGuard();
     // For what clients can cause.
@@ -270,6 +281,7 @@ export class QuorumPeer {
       config,
       version: options.version,
       history: this.history,
+      progress: this.progress,
       member: this.member,
       throttle,
       clients: this.#clients,
@@ -318,7 +330,8 @@ export class QuorumPeer {
           isDraining: this.#clients.moves.isDraining,
           mode: this.mode,
           acceptsClients: this.#clients.serving,
-          logPausedMs: this.history.pausedMs,
+          diskProblem: this.progress.diskProblem,
+          commitProblem: this.progress.commitProblem,
           delayMs: this.#readyDelay.remainingMs,
         }),
       metrics: this.#prometheus,
@@ -369,6 +382,7 @@ export class QuorumPeer {
     this.#clients.start();
     if (this.member === null) this.#serveAlone();
     this.history.start();
+    this.progress.start();
     this.#memory?.start();
     this.#longNodes.start();
     this.#ports.peerKerberos?.onTicketsBack(() => this.member?.reconnect());
@@ -427,6 +441,7 @@ export class QuorumPeer {
     const busyClientsMs = this.member === null ? 0 : BUSY_CLIENTS_MS;
     if (this.#clients.serving) await this.#clients.moves.stop(busyClientsMs, DRAIN_LIMIT_MS);
     this.#clients.stop();
+    this.progress.stop();
     this.member?.stop();
     this.#ports.peerKerberos?.close();
     this.#memory?.stop();
@@ -506,6 +521,7 @@ export class QuorumPeer {
     const families = new OkapiFamilies({
       version,
       metrics: metrics.okapi,
+      progress: this.progress,
       nowMs,
       wallMs: () => clock.wallMs(),
       mode: () => this.#clients.answering?.mode ?? null,
@@ -578,6 +594,7 @@ export class QuorumPeer {
       ensemble,
       serverId: toServerId(serverId),
       history: this.history,
+      progress: this.progress,
       epochs,
       position: this.position,
       network: authenticated('quorum'),
@@ -595,7 +612,7 @@ export class QuorumPeer {
         fatal: (error, what) => this.#fatal(error, what),
       },
     });
-    return { serverId, config, member, directory, epochs };
+    return { serverId, config, member, directory, epochs, progress: this.progress };
   }
 
   #fatal(error: Error, what: string): void {

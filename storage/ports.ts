@@ -37,6 +37,11 @@ export interface Disk {
   syncDirectory(path: string, done: Done): void;
 
   /**
+   * Resolves after the device of a directory has completed a write. Changes no file and no name.
+   */
+  probe(path: string): Promise<void>;
+
+  /**
    * Creates a directory and its parents. Resolves after they are durable. Does not fail if the
    * directory exists.
    */

@@ -124,6 +124,7 @@ export class BackupReader {
       lockDirectory: refuse,
       unlockDirectory: refuse,
       syncFile: refuse,
+      probe: refuse,
       truncate: refuse,
       remove: refuse,
       rename: refuse,

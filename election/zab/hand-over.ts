@@ -49,6 +49,11 @@ export class HandOver {
     this.#parts = parts;
   }
 
+  /** Whether it has started, and the next leader is not determined yet. */
+  get isPreparing(): boolean {
+    return this.#isPreparing;
+  }
+
   /** Whether the next leader is determined, so that this one only waits until all have left. */
   get isOver(): boolean {
     return this.#isOver;

@@ -115,7 +115,12 @@ export class Heartbeat {
   #onHalfTick(): void {
     const { initLimitTicks, syncLimitTicks } = this.#options;
     const { learners, onHalfTick } = this.#parts;
-    const limits = { initHalfTicks: 2 * initLimitTicks, syncHalfTicks: 2 * syncLimitTicks };
+    const limits = {
+      initHalfTicks: 2 * initLimitTicks,
+      syncHalfTicks: 2 * syncLimitTicks,
+      // If all disks are slow, an election gains nothing, and ends the reads.
+      excusesAcks: this.#options.isDiskSlow?.() === true,
+    };
     for (const learner of learners.all) {
       const why = learner.onHalfTick(limits);
       if (why !== null) learners.refuse(learner, why);

@@ -67,6 +67,8 @@ export type LeaderOptions = {
   /** Maximum number of learner connections. Further ones are rejected. */
   readonly maxLearners: number;
   readonly forceSnapshotSync: boolean;
+  /** Returns whether the leader has been waiting long for its own disk; by default, never. */
+  readonly isDiskSlow?: () => boolean;
 };
 
 /** A transaction that this leader proposes. */
@@ -87,6 +89,7 @@ export type LeaderEnd =
   | 'another server leads the changed ensemble'
   | 'another server has taken over'
   | 'another server must take over'
+  | 'its disk is stalled or full'
   | 'stopped';
 
 /** Reason for which a leader does not hand over. */

@@ -89,6 +89,8 @@ export interface LearnerEffects {
   onReported(): void;
   /** Returns whether this server has too little memory for more data. The leader receives it. */
   isMemoryLow(): boolean;
+  /** Returns how long this server has lately waited for its disk, in ms; null to report nothing. */
+  diskWaitMs(): number | null;
   onRevalidated(sessionId: Int64, valid: boolean): void;
   /** Handles the answer to the oldest `askForLease`; `ageMs` as in `encodeLeaseAnswer`. */
   onLeased(ageMs: number | null): void;

@@ -20,7 +20,11 @@ import {
   PROTOCOL_VERSION,
   visitTouched,
 } from '../../protocol/quorum-bodies.ts';
-import { encodePacket, reportsLowMemory } from '../../protocol/quorum-packet.ts';
+import {
+  encodePacket,
+  reportedDiskWaitMs,
+  reportsLowMemory,
+} from '../../protocol/quorum-packet.ts';
 import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { formatOrigin, type HistoryOrigin } from '../history-origin.ts';
@@ -135,6 +139,8 @@ export class LearnerHandler {
   readonly #pings: SentPing[] = [];
   #answeredPing: SentPing = { round: 0, sentMs: Number.NEGATIVE_INFINITY };
   #isMemoryLow = false;
+  #diskWaitMs: number | null = null;
+  #lastAcknowledged: Zxid = INT64_MINUS_ONE;
 
   constructor(master: LearnerMaster) {
     this.#master = master;
@@ -221,6 +227,16 @@ export class LearnerHandler {
   /** The last PING that the learner has answered. */
   get answeredPing(): SentPing {
     return this.#answeredPing;
+  }
+
+  /** How long the learner has lately waited for its disk, in ms; null if it does not report it. */
+  get diskWaitMs(): number | null {
+    return this.#diskWaitMs;
+  }
+
+  /** Zxid of the last proposal that the learner has acknowledged; −1 if there was none. */
+  get lastAcknowledged(): Zxid {
+    return this.#lastAcknowledged;
   }
 
   /** Whether the learner has too little memory for more data, as last reported by it. */
@@ -412,6 +428,8 @@ export class LearnerHandler {
   onHalfTick(limits: {
     readonly initHalfTicks: number;
     readonly syncHalfTicks: number;
+    /** Whether this half tick does not count for the limit of an ACK. */
+    readonly excusesAcks?: boolean;
   }): string | null {
     this.#silentHalfTicks++;
     if (this.queue.progress !== this.#progress && this.#state !== 'active') {
@@ -421,7 +439,7 @@ export class LearnerHandler {
     const limit = this.#state === 'active' ? limits.syncHalfTicks : limits.initHalfTicks;
     if (this.#silentHalfTicks > limit) return 'nothing was received from it in time';
     if (this.#awaited === null || this.#state !== 'active') return null;
-    this.#awaitedHalfTicks++;
+    if (limits.excusesAcks !== true) this.#awaitedHalfTicks++;
     if (this.#awaitedHalfTicks <= limits.syncHalfTicks) return null;
     return `it has not acknowledged ${zxidToString(this.#awaited)} in time`;
   }
@@ -499,6 +517,7 @@ export class LearnerHandler {
           this.#master.onTouched(id, timeoutMs),
         );
         this.#isMemoryLow = reportsLowMemory(packet);
+        this.#diskWaitMs = reportedDiskWaitMs(packet);
         this.#answeredPing = this.#pings.shift() ?? this.#answeredPing;
         if (!this.isObserver) this.#master.onPingAnswered(this);
         break;
@@ -522,6 +541,7 @@ export class LearnerHandler {
       this.#awaitedHalfTicks = 0;
       this.#awaitedSteps = 0;
     }
+    this.#lastAcknowledged = zxid;
     this.#master.onAck(this, zxid);
   }
 

@@ -499,6 +499,7 @@ export class Learner {
         this.#effects.send(
           encodePingReply(packet.zxid, encodeTouched(this.#effects.takeTouched()), {
             isMemoryLow: this.#effects.isMemoryLow(),
+            diskWaitMs: this.#effects.diskWaitMs(),
           }),
         );
         this.#effects.onReported();

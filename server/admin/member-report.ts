@@ -34,6 +34,8 @@ export type MemberReport = {
   readonly learners: readonly LearnerReport[];
   /** Null if `conf` is not in `4lw.commands.whitelist`. */
   readonly settings: SettingValues | null;
+  /** Why it makes no progress; absent if it does. */
+  readonly stall?: string;
   /** Present if it has `clickhouse.enabled` and a leader, but announces no feature flags. */
   readonly withholdsKeeperFlags?: true;
 };
@@ -56,6 +58,8 @@ export type LearnerReport = {
   readonly instance: string | null;
   /** Its settings that differ from the leader's. All values are hidden if `settings` is null. */
   readonly differences: readonly SettingDifference[];
+  /** Present if it has reported that its disk is stalled, or was so a moment ago. */
+  readonly isStalled?: true;
 };
 
 export const LISTENING_PORT: Shape<ListeningPort> = objectOf<ListeningPort>({
@@ -75,6 +79,8 @@ export const SETTING_DIFFERENCE: Shape<SettingDifference> = objectOf<SettingDiff
   expected: TEXT,
 });
 
+const FLAG = (value: unknown): value is true | undefined => value === undefined || value === true;
+
 const MEMBER_REPORT = objectOf<MemberReport>({
   id: INTEGER,
   instance: TEXT,
@@ -91,10 +97,12 @@ const MEMBER_REPORT = objectOf<MemberReport>({
       isWitness: BOOLEAN,
       instance: nullable(TEXT),
       differences: listOf(SETTING_DIFFERENCE),
+      isStalled: FLAG,
     }),
   ),
   settings: nullable(recordOf(TEXT)),
-  withholdsKeeperFlags: (value): value is true | undefined => value === undefined || value === true,
+  stall: (value): value is string | undefined => value === undefined || TEXT(value),
+  withholdsKeeperFlags: FLAG,
 });
 
 /** Parses the reply to `memb`. Returns null if it is no report, as that of any other server. */

@@ -1,6 +1,12 @@
 /** Result of asking a server for `srvr`. */
 export type SrvrAnswer =
-  | { readonly kind: 'serving'; readonly mode: string; readonly readOnly: boolean }
+  | {
+      readonly kind: 'serving';
+      readonly mode: string;
+      readonly readOnly: boolean;
+      /** Why it makes no progress; absent if it does. */
+      readonly stall?: string;
+    }
   /** The server replied, but without its mode. */
   | { readonly kind: 'notServing'; readonly text: string }
   /** The server is starting; `what` describes the progress. */
@@ -18,7 +24,9 @@ export type NoReply =
 export function parseSrvrAnswer(text: string): SrvrAnswer {
   const mode = /^Mode: (.+)$/m.exec(text)?.[1];
   if (mode === undefined) return { kind: 'notServing', text: text.trim() };
-  return { kind: 'serving', mode, readOnly: /^READ-ONLY mode/m.test(text) };
+  const stall = /^Stalled: (.+)$/m.exec(text)?.[1];
+  const readOnly = /^READ-ONLY mode/m.test(text);
+  return { kind: 'serving', mode, readOnly, ...(stall !== undefined && { stall }) };
 }
 
 /** The message of zkServer.sh, for scripts that search for it. */
@@ -36,7 +44,11 @@ export function statusReport(
 ): { readonly text: string; readonly exitCode: 0 | 1 } {
   switch (answer.kind) {
     case 'serving':
-      return { text: `Mode: ${answer.mode}`, exitCode: 0 };
+      if (answer.stall === undefined) return { text: `Mode: ${answer.mode}`, exitCode: 0 };
+      return {
+        text: `Mode: ${answer.mode}\nThe server at ${address} is stalled: ${answer.stall}.`,
+        exitCode: 1,
+      };
     case 'notServing':
       return { text: notServing(answer.text, address), exitCode: 1 };
     case 'loading':

@@ -48,6 +48,7 @@ function body(status: ServingStatus): string {
     const { lastBytes, minBytes, maxBytes } = member.proposals;
     lines.push(`Proposal sizes last/min/max: ${lastBytes}/${minBytes}/${maxBytes}`);
   }
+  if (status.stall !== null) lines.push(`Stalled: ${status.stall}`);
   if (status.isDraining) lines.push('Draining: clients are moved to other servers');
   return `${lines.join('\n')}\n`;
 }

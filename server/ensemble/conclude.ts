@@ -9,7 +9,7 @@ import type {
   OtherAddress,
   ServerDifference,
 } from './learned-ensemble.ts';
-import { roleOf, type Sighting } from './sighting.ts';
+import { roleOf, type Sighting, stallOf } from './sighting.ts';
 
 const UNPROVEN = 'does not tell its id and its members; add conf to its 4lw.commands.whitelist';
 const NAME_IT = 'name its address, or add ;<clientPort> to its server line';
@@ -65,6 +65,12 @@ function serverOfLine(line: ServerLine, evidence: Evidence): KnownServer {
     const problem = instead === null ? failure.why : whoIsAt(instead, evidence);
     return { ...base, state: 'missing', problem };
   }
+  if (evidence.learnerOf(id)?.isStalled === true) {
+    const problem = 'is stalled: it waits for its disk, as the leader says';
+    return { ...base, state: 'missing', isStalled: true, problem };
+  }
+  const stall = instead?.id === null && roleOf(instead) !== 'standalone' ? stallOf(instead) : null;
+  if (stall !== null) return { ...base, state: 'missing', isStalled: true, problem: stall };
   if (role !== null) {
     const why =
       instead === null ? `its client port is unknown; ${NAME_IT}` : whoIsAt(instead, evidence);
@@ -101,6 +107,9 @@ function provenServer(
   const isAttested = evidence.learnerOf(id) !== undefined;
   const base = { id, line, isAttested, address: seen.address, sighting: seen, instead: null };
   const role = roleOf(seen);
+  const stall = stallOf(seen);
+  if (stall !== null)
+    return { ...base, state: 'missing', isStalled: true, role: null, problem: stall };
   if (evidence.isInQuorum(seen)) return { ...base, state: 'serves', role, problem: null };
   return { ...base, state: 'missing', role: null, problem: whyNotInQuorum(seen, evidence) };
 }
@@ -141,6 +150,8 @@ function isKnownAbsent(line: ServerLine, evidence: Evidence): boolean {
 /** Describes an answer that is not the one of the expected server. */
 function whoIsAt(seen: Sighting, { own }: Evidence): string {
   const { answer } = seen;
+  const stall = stallOf(seen);
+  if (stall !== null && seen.id === null) return stall;
   if (answer.kind === 'unavailable' && (seen.id === null || own.length === 0)) return answer.why;
   if (roleOf(seen) === 'standalone') return 'the server at this address is standalone';
   if (roleOf(seen) === 'read-only' && seen.config === null)

@@ -1,3 +1,4 @@
+import type { QuorumConfig } from '../../election/quorum-config.ts';
 import type { ServerId } from '../../election/server-id.ts';
 import { addressText } from './address.ts';
 import { toleratedFailureCount } from './fault-tolerance.ts';
@@ -7,7 +8,7 @@ import {
   nameOf,
   servingIdsOf,
 } from './learned-ensemble.ts';
-import { roleOf, type Sighting } from './sighting.ts';
+import { roleOf, type Sighting, stallOf } from './sighting.ts';
 
 /** Exit codes of `okapi status`. */
 export const StatusExit = {
@@ -56,9 +57,12 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   ];
   const copies = [...serving].filter((id) => config.voters.has(id) && !witnesses.has(id)).length;
   const mayHaveQuorum = config.verifier.containsQuorum(new Set(possible));
+  const isStuck = lacksWorkingQuorum(ensemble, config);
+  const servingCount = isStuck ? 0 : serving.size;
+  const withoutService = isStuck ? STUCK_QUORUM : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM;
   const parts = [
-    serving.size > 0 ? toleranceText(least, isCertain) : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM,
-    ...(witnesses.size > 0 && serving.size > 0
+    servingCount > 0 ? toleranceText(least, isCertain) : withoutService,
+    ...(witnesses.size > 0 && servingCount > 0
       ? [`the data is on ${counted(copies, 'serving voter')}`]
       : []),
     ...(absent.length + unknown.length === 0 ? ['no member is missing'] : []),
@@ -74,12 +78,24 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   ];
   const missing = [...absent, ...unknown, ...outside];
   return {
-    exitCode: exitCodeOf(serving.size, serving.size + missing.length),
+    exitCode: exitCodeOf(servingCount, serving.size + missing.length),
     toleratedFailureCount: isCertain ? least : null,
     missing,
     unknown,
     text: `${parts.join('; ')}.`,
   };
+}
+
+/** Returns whether the quorum needs a stalled member. The others can still seem to serve then. */
+function lacksWorkingQuorum(
+  { members, witnesses }: LearnedEnsemble,
+  config: QuorumConfig,
+): boolean {
+  if (!members.some(({ id, isStalled }) => isStalled && config.voters.has(id))) return false;
+  const working = members.filter(
+    (it) => !it.isStalled && (it.state !== 'missing' || it.isAttested),
+  );
+  return toleratedFailureCount(config, new Set(working.map(({ id }) => id)), witnesses) < 0;
 }
 
 /** Adds to a verdict that the server whose zoo.cfg was named is not a member. */
@@ -120,7 +136,7 @@ export function unlocatedMembers({ members, others }: LearnedEnsemble): readonly
 
 /** Returns whether a server says that it serves clients that write, or votes for those that do. */
 export function saysItServes(seen: Sighting): boolean {
-  return seen.answer.kind === 'serves' && roleOf(seen) !== 'read-only';
+  return seen.answer.kind === 'serves' && roleOf(seen) !== 'read-only' && stallOf(seen) === null;
 }
 
 /** Judges servers of which no ensemble is known. */
@@ -157,6 +173,7 @@ function severalText(
 }
 
 function singleText(seen: Sighting): string {
+  if (stallOf(seen) !== null) return `The server ${stallOf(seen)}.`;
   if (roleOf(seen) === 'standalone') return 'The server is standalone: it tolerates no failure.';
   if (roleOf(seen) === 'witness') return 'The server is a witness: it votes, and has no clients.';
   return saysItServes(seen) ? 'The server serves clients.' : 'The server does not serve clients.';
@@ -169,6 +186,8 @@ function exitCodeOf(servingCount: number, count: number): number {
 }
 
 const NO_QUORUM = 'The ensemble has no quorum, as far as this machine can reach it';
+const STUCK_QUORUM =
+  'The ensemble cannot commit writes: it has no quorum without its stalled members';
 const UNKNOWN_QUORUM = 'It is unknown whether the ensemble has a quorum';
 
 /** A server that serves proves that there is a quorum, even if few members can be reached. */

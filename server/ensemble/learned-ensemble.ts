@@ -40,6 +40,8 @@ export type KnownServer = {
    * `unknown`: there is proof of neither.
    */
   readonly state: 'serves' | 'missing' | 'unknown';
+  /** Present if it is `missing` because its disk or its quorum makes no progress. */
+  readonly isStalled?: true;
   /** As `Mode:` of `srvr`; null if it does not serve. */
   readonly role: string | null;
   /** Whether another server says that a server with this id leads or follows. */

@@ -16,6 +16,8 @@ export type MemberFacts = {
   readonly version: string | null;
   /** Whether `okapi drain` has moved its clients to other servers. */
   readonly isDraining: boolean;
+  /** Why it makes no progress; absent if it does. */
+  readonly stall?: string;
   /** Number of packets that it has received since it took its role, or since `srst`. */
   readonly receivedCount: number | null;
   /** False if `srvr` is not in its `4lw.commands.whitelist`; then all other fields are null. */
@@ -109,8 +111,10 @@ function factsOfSrvr(text: string): MemberFacts {
     new RegExp(`^${name}: (.*)$`, 'm').exec(text)?.[1];
   const [min, avg, max] = (line('Latency min/avg/max') ?? '').split('/').map(Number);
   const connectionCount = numberOf(line('Connections'));
+  const stall = line('Stalled');
   return {
     ...NO_FACTS,
+    ...(stall !== undefined && { stall }),
     role: line('Mode') ?? null,
     zxid: int64FromHex((line('Zxid') ?? '').replace(/^0x/, '')) ?? null,
     // Both servers count the connection that asks.

@@ -39,6 +39,12 @@ export function roleOf({ answer }: Sighting): string | null {
   return answer.kind === 'serves' ? answer.facts.role : null;
 }
 
+/** Returns why a server makes no progress, to complete a sentence about it; else null. */
+export function stallOf({ answer, report }: Sighting): string | null {
+  const stall = report?.stall ?? (answer.kind === 'serves' ? answer.facts.stall : undefined);
+  return stall === undefined ? null : `is stalled: ${stall}`;
+}
+
 /** Returns a sighting without an identity. */
 export function anonymousSighting(address: Address, answer: MemberAnswer): Sighting {
   const unknown = { id: null, config: null, report: null, settings: null };

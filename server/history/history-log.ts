@@ -93,6 +93,11 @@ export class HistoryLog {
     return this.#lastZxid;
   }
 
+  /** zxid of the last transaction on disk. */
+  get lastDurable(): Zxid {
+    return this.#lastDurable;
+  }
+
   /** Time for which the log has been waiting for free disk space, in ms; 0 if it does not wait. */
   get pausedMs(): number {
     return this.#txnLog.pausedMs;

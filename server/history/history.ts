@@ -138,6 +138,17 @@ export class History {
     return this.#log.lastZxid;
   }
 
+  /** zxid of the last transaction on disk. */
+  get lastDurable(): Zxid {
+    return this.#log.lastDurable;
+  }
+
+  /** zxid of the database if later transactions wait for their commit; else null. */
+  get waitsAfter(): Zxid | null {
+    const { lastProcessedZxid } = this.database;
+    return compareInt64(this.lastZxid, lastProcessedZxid) > 0 ? lastProcessedZxid : null;
+  }
+
   /** Last zxid that this server reports to a leader. */
   get syncZxid(): Zxid {
     return this.#mustReceiveSnapshot ? CANNOT_TRUNCATE : this.lastZxid;

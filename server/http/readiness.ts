@@ -11,8 +11,9 @@ export type ReadinessFacts = {
   readonly mode: ServerMode | null;
   /** Whether sessions can be opened. */
   readonly acceptsClients: boolean;
-  /** Time for which the transaction log has been waiting for its disk, in ms; 0 if it is not. */
-  readonly logPausedMs: number;
+  /** Why the disk, or the quorum, makes no progress; else null. See `ProgressWatch`. */
+  readonly diskProblem: string | null;
+  readonly commitProblem: string | null;
   /** What remains of {@link ReadyDelay}, in ms. */
   readonly delayMs: number;
 };
@@ -49,9 +50,9 @@ export class ReadyDelay {
  */
 export function readinessOf(facts: ReadinessFacts): readonly HealthCheck[] {
   return [
-    { name: 'quorum', problem: quorumProblem(facts) },
+    { name: 'quorum', problem: quorumProblem(facts) ?? facts.commitProblem },
     { name: 'clients', problem: clientsProblem(facts) },
-    { name: 'disk', problem: diskProblem(facts) },
+    { name: 'disk', problem: facts.diskProblem },
   ];
 }
 
@@ -71,10 +72,4 @@ function clientsProblem(facts: ReadinessFacts): string | null {
   if (acceptsClients) return null;
   if (mode === 'witness') return 'this server is a witness: it votes, and accepts no clients';
   return mode === 'leader' ? 'the leader accepts no clients (leaderServes=no)' : 'no sessions yet';
-}
-
-function diskProblem({ logPausedMs }: ReadinessFacts): string | null {
-  if (logPausedMs === 0) return null;
-  const seconds = Math.ceil(logPausedMs / 1000);
-  return `writes have waited ${seconds} s for space on the disk of the transaction log; free some`;
 }

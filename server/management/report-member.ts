@@ -4,6 +4,7 @@ import type { Config } from '../config/config-type.ts';
 import { HIDDEN } from '../config/given-settings.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Epochs } from '../history/epochs.ts';
+import type { ProgressWatch } from '../history/progress-watch.ts';
 import { LeadingRole } from '../role/leader/leading-role.ts';
 import type { Member } from '../role/member.ts';
 import type { MemberDirectory } from '../role/member-directory.ts';
@@ -14,6 +15,7 @@ export type ReportedMember = {
   readonly member: Pick<Member, 'role' | 'leaderId' | 'membership'>;
   readonly directory: MemberDirectory;
   readonly epochs: Pick<Epochs, 'ids'>;
+  readonly progress: Pick<ProgressWatch, 'problem' | 'limitMs'>;
 };
 
 /** Returns what a member knows of itself and its ensemble. */
@@ -25,6 +27,7 @@ export function reportMember(
   const showsSettings = config.fourLetterWords.has('conf');
   const hasLeader = mode !== null && mode !== 'read-only';
   const learners = hasLeader ? learnersOf(parts) : [];
+  const stall = parts.progress.problem;
   return {
     id: serverId,
     instance: directory.instance,
@@ -36,13 +39,18 @@ export function reportMember(
     addresses: directory.addresses,
     learners: showsSettings ? learners : learners.map(withoutValues),
     settings: showsSettings ? directory.settings : null,
+    ...(stall !== null && { stall }),
     ...(hasLeader &&
       mode !== 'witness' &&
       keeper?.isAnnounced === false && { withholdsKeeperFlags: true }),
   };
 }
 
-function learnersOf({ member: { role }, directory }: ReportedMember): readonly LearnerReport[] {
+function learnersOf({
+  member: { role },
+  directory,
+  progress,
+}: ReportedMember): readonly LearnerReport[] {
   if (!(role instanceof LeadingRole)) {
     const facts = { isObserver: true, isWitness: false, instance: null, differences: [] };
     return (role?.observers ?? []).map(({ serverId }) => ({ id: serverId, ...facts }));
@@ -50,7 +58,16 @@ function learnersOf({ member: { role }, directory }: ReportedMember): readonly L
   return [...role.leader.learners].flatMap((learner) => {
     const { sid: id, state, isObserver, isWitness } = learner;
     if (id === null || state !== 'active') return [];
-    return [{ id, isObserver, isWitness, ...directory.examined(learner) }];
+    const isStalled = (learner.diskWaitMs ?? 0) >= progress.limitMs;
+    return [
+      {
+        id,
+        isObserver,
+        isWitness,
+        ...directory.examined(learner),
+        ...(isStalled && { isStalled }),
+      },
+    ];
   });
 }
 

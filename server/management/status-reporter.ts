@@ -20,6 +20,7 @@ import { ClientConnection } from '../connection/client-connection.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
 import type { History } from '../history/history.ts';
+import type { ProgressWatch } from '../history/progress-watch.ts';
 import { registerServerGauges, type ServerGaugeSource } from '../metrics/server-gauges.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
@@ -54,6 +55,7 @@ export type StatusReporterParts = {
   readonly config: Config;
   readonly version: string;
   readonly history: History;
+  readonly progress: ProgressWatch;
   /** Null on a standalone server. */
   readonly member: Pick<Member, 'status' | 'quorumStatus' | 'membership' | 'position'> | null;
   readonly throttle: ConnectionThrottle;
@@ -132,6 +134,7 @@ export class StatusReporter {
       traceMask,
       version,
       mode,
+      stall: this.#parts.progress.problem,
       isDraining: clients.moves.isDraining,
       member: mode === 'read-only' ? null : (member?.status ?? null),
       get quorum() {
@@ -237,7 +240,7 @@ export class StatusReporter {
   }
 
   #gauges(): ServerGaugeSource {
-    const { clock, clients, history, throttle, system } = this.#parts;
+    const { clock, clients, history, progress, throttle, system } = this.#parts;
     const diskSpace = history.diskSpace.monitor;
     return {
       get uptimeMs() {
@@ -282,7 +285,7 @@ export class StatusReporter {
         return system.tlsHandshakeCount();
       },
       get txnLogHeldMs() {
-        return history.pausedMs;
+        return progress.heldMs;
       },
       get diskFreeBytes() {
         return diskSpace.tightest?.freeBytes ?? -1;

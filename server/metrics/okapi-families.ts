@@ -12,6 +12,7 @@ export type LevelBytes = { readonly availableBytes: number; readonly lowWaterByt
 export type OkapiFamiliesParts = {
   readonly version: string;
   readonly metrics: OkapiMetrics;
+  readonly progress: { readonly diskWaitMs: number; readonly commitWaitMs: number };
   readonly nowMs: () => number;
   /** Returns the time since 1970, in ms. */
   readonly wallMs: () => number;
@@ -59,6 +60,7 @@ export class OkapiFamilies {
       labelledGauge('okapi_build_info', 'Version of the server.', [[{ version }, 1]]),
       roleFamily(mode()),
       metrics.fsyncSeconds.family('okapi_fsync_seconds', 'Time to write the log to the disk.'),
+      ...this.#waits(),
       ...levelFamilies('disk', disk(), this.#disk, nowMs()),
       ...levelFamilies('memory', memory(), this.#memory, nowMs()),
       ...this.#checkpoint(),
@@ -72,6 +74,16 @@ export class OkapiFamilies {
       ...this.#sizes(),
       this.#topClients(),
       ...this.#tickets(),
+    ];
+  }
+
+  #waits(): readonly MetricFamily[] {
+    const { diskWaitMs, commitWaitMs } = this.#parts.progress;
+    const diskHelp = 'Time for which the oldest pending disk operation has been waiting.';
+    const commitHelp = 'Time for which proposals have been waiting without any commit.';
+    return [
+      singleValue('okapi_disk_wait_seconds', 'gauge', diskHelp, diskWaitMs / 1000),
+      singleValue('okapi_commit_wait_seconds', 'gauge', commitHelp, commitWaitMs / 1000),
     ];
   }
 

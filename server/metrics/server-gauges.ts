@@ -26,7 +26,7 @@ export interface ServerGaugeSource {
   /** Probability, 0 to 1, with which the connection throttle drops a connection at this moment. */
   readonly connectionDropProbability: number;
   readonly outstandingTlsHandshakeCount: number;
-  /** How long the txn log has been waiting for room on a full disk; 0 if it does not. */
+  /** How long the server has been waiting for a full or stalled disk; 0 if it does not. */
   readonly txnLogHeldMs: number;
   /**
    * Of the disk, of those that data and logs are on, that is nearest to its low-water mark; −1 if

@@ -59,6 +59,8 @@ const MAX_HANDSHAKES = 64;
 const MAX_NON_MEMBERS = 64;
 /** Time for which a server that could not lead votes only for others. */
 const STAND_ASIDE_MS = 10_000;
+/** Interval at which a server whose vote waits for its disk checks it. */
+const DISK_RETRY_MS = 50;
 
 /**
  * A member of an ensemble. It looks for a leader, then leads, follows or observes, and starts again
@@ -246,6 +248,25 @@ export class Member implements RoleHost {
     return this.role instanceof LeadingRole ? this.role.balance.start() : null;
   }
 
+  /** Keeps the others from depending on a disk that makes no progress. Called periodically. */
+  checkDisk(): void {
+    const { progress } = this.#parts;
+    const { role, state } = this;
+    if (state === 'preparing') {
+      this.#leaveElectionIfWaiting();
+    } else if (role instanceof LeadingRole && state !== 'synchronizing') {
+      role.resignation.step();
+    } else if (!progress.isDiskStalled) {
+      return;
+    } else if (state === 'electing') {
+      this.#look();
+    } else if (role instanceof LeadingRole && !this.#retries.hasFailed) {
+      // Only once, because no other disk may be faster.
+      this.cannotLead();
+      role.leader.end('its disk is stalled or full');
+    }
+  }
+
   // -- RoleHost -----------------------------------------------------------------------------------
 
   serve(service: Service, epoch: number): void {
@@ -313,7 +334,7 @@ export class Member implements RoleHost {
   }
 
   get canTakeOver(): boolean {
-    return this.#canLead && this.#parts.server.canTakeOver();
+    return this.#canLead && !this.#parts.progress.isDiskSlow && this.#parts.server.canTakeOver();
   }
 
   handedOver(leader: ServerId): void {
@@ -411,9 +432,13 @@ export class Member implements RoleHost {
    */
   #look(): void {
     const { history, epochs, position, clock, metrics } = this.#parts;
+    const hadRole = this.role !== null;
     this.#enter({ kind: 'preparing' });
     this.#lookingSinceMs = clock.monotonicMs();
     metrics.lookingCount.add(1);
+    this.#leaveElectionIfWaiting();
+    // Without its disk, this server cannot follow the next leader, so its clients must move.
+    if (this.#parts.progress.isDiskStalled && hadRole) this.#parts.clients.disconnectClients();
     this.#readOnly.expect();
     void history
       .whenIdle()
@@ -426,8 +451,21 @@ export class Member implements RoleHost {
         const { observerElectionDelayMs } = this.#parts.ensemble;
         const waits = this.#isObserver && this.#designated === null;
         const delayMs = waits ? this.#parts.random() * observerElectionDelayMs : 0;
-        this.#after(delayMs, () => this.#vote());
+        this.#after(delayMs, () => this.#voteWhenAble());
       });
+  }
+
+  /** Stops reporting the previous leader while the disk delays the vote; others would follow it. */
+  #leaveElectionIfWaiting(): void {
+    const { diskWaitMs, isDiskStalled } = this.#parts.progress;
+    if (diskWaitMs > 0) this.#election.pause();
+    if (isDiskStalled) this.#designated = null;
+  }
+
+  /** Each role begins with a write, so the others would wait for a server whose disk hangs. */
+  #voteWhenAble(): void {
+    if (this.#parts.progress.isDiskSlow) this.#after(DISK_RETRY_MS, () => this.#voteWhenAble());
+    else this.#vote();
   }
 
   #vote(): void {

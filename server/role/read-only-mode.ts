@@ -33,8 +33,8 @@ export class ReadOnlyMode {
 
   /** Starts to serve unless `end` is called in time. */
   expect(): void {
-    const { config, isEnabled, clock } = this.#parts;
-    if (!isEnabled) return;
+    const { config, isEnabled, clock, clients } = this.#parts;
+    if (!isEnabled || this.#timer !== null || clients.readOnly) return;
     const delayMs = Math.max(MIN_DELAY_MS, config.tickTimeMs);
     this.#timer = clock.setTimer(delayMs, () => this.#serve());
   }

@@ -10,6 +10,7 @@ import type { ClientService } from '../connection/client-service.ts';
 import type { Service, ServiceParts } from '../connection/service.ts';
 import type { Epochs } from '../history/epochs.ts';
 import type { History } from '../history/history.ts';
+import type { ProgressWatch } from '../history/progress-watch.ts';
 import type { WitnessPosition } from '../history/witness-position.ts';
 import type { BufferStats } from '../metrics/buffer-stats.ts';
 import type { Gauges } from '../metrics/role-gauges.ts';
@@ -53,6 +54,7 @@ export type RoleParts = {
   readonly ensemble: EnsembleConfig;
   readonly serverId: ServerId;
   readonly history: History;
+  readonly progress: ProgressWatch;
   readonly epochs: Epochs;
   /** What this server has acknowledged as a witness; null for a server with data. */
   readonly position: WitnessPosition | null;

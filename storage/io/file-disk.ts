@@ -89,6 +89,13 @@ export class FileDisk implements Disk {
     syncDirectory(directory, done);
   }
 
+  async probe(directory: string): Promise<void> {
+    // The sync of an unchanged directory need not reach the device. Only its owner can set a time.
+    const now = new Date();
+    await Promise.allSettled([promises.utimes(directory, now, now)]);
+    await promisify(syncDirectory)(directory);
+  }
+
   async makeDirectory(directory: string): Promise<void> {
     const absolute = path.resolve(directory);
     const firstMade = await makeDirectories(absolute, { recursive: true });

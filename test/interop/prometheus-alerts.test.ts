@@ -228,6 +228,7 @@ class SlowEvents {
       mode: () => 'follower',
       disk: () => ({ availableBytes: this.freeBytes, lowWaterBytes: 2 ** 27 }),
       memory: () => null,
+      progress: { diskWaitMs: 0, commitWaitMs: 0 },
       connections: () => [],
       lastZxid: () => ({ hi: 1, lo: this.zxidLo }),
       startedFrom: { hi: 1, lo: 1 },

@@ -401,6 +401,10 @@ export class SimDisk implements Disk {
     });
   }
 
+  probe(_path: string): Promise<void> {
+    return this.#operation(() => {});
+  }
+
   makeDirectory(path: string): Promise<void> {
     return this.#operation(() => {
       const parts = path.split('/');

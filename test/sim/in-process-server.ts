@@ -7,6 +7,7 @@ import type { SystemFacts } from '../../server/management/status-reporter.ts';
 import type { MemorySource } from '../../server/memory/memory-levels.ts';
 import type { TreeReaders } from '../../server/ports.ts';
 import { QuorumPeer } from '../../server/quorum-peer.ts';
+import { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import { type Recovery, recover } from '../../storage/recovery/recovery.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
 import { Random } from '../support/random.ts';
@@ -147,7 +148,7 @@ export class InProcessServer {
       },
       {
         clock,
-        disk,
+        disk: new WatchedDisk(disk),
         checkpoints: parts.checkpoints,
         gzip: SIM_GZIP,
         log,

@@ -33,6 +33,7 @@ import { KeeperMembers } from './keeper-members.ts';
 import { LeaderMembers } from './leader-members.ts';
 import { LeaderService } from './leader-service.ts';
 import { LearnerConnections } from './learner-connections.ts';
+import { Resignation } from './resignation.ts';
 
 /** Largest number of connections on the quorum port, including those of observers. */
 const MAX_LEARNERS = 1000;
@@ -63,6 +64,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   #listener: Listener | null = null;
   readonly #timer: DeadlineTimer;
   readonly balance: ClientBalance;
+  readonly resignation: Resignation;
   #handOverLimit: Timer | null = null;
   /** Requests from observers behind followers whose own clients wait. */
   #late: (() => void)[] = [];
@@ -125,6 +127,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         learnerQueueLimitBytes: ensemble.learnerQueueLimitBytes,
         maxLearners: MAX_LEARNERS,
         forceSnapshotSync: ensemble.forceSnapshotSync,
+        isDiskSlow: () => parts.progress.isDiskSlow,
       },
       history.live.window,
       this.#effects(),
@@ -154,6 +157,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
             log: parts.log,
           });
     this.#followers = new FollowersMemory(parts);
+    this.resignation = new Resignation(parts, this);
     this.balance = new ClientBalance({
       sid: serverId,
       clients: ensemble.leaderServes ? parts.clients.moves : NO_CLIENTS,

@@ -13,6 +13,7 @@ import type { Zxid } from '../../../protocol/zxid.ts';
 import { expectedSnapshotBytes } from '../../../storage/snapshot/snapshot-file.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
 import type { History } from '../../history/history.ts';
+import type { ProgressWatch } from '../../history/progress-watch.ts';
 import type { MemoryGuard } from '../../memory/memory-guard.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Summary } from '../../metrics/summary.ts';
@@ -29,6 +30,7 @@ const MAX_SNAPSHOT_BYTES = 256 << 20;
 export type LearnerConnectionsParts = {
   readonly host: LearnerHost;
   readonly history: Pick<History, 'database' | 'findLogged' | 'readLogged'>;
+  readonly progress: Pick<ProgressWatch, 'unlessStalled'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: ServerMetrics;
@@ -154,17 +156,20 @@ export class LearnerConnections {
    * cannot be read, the zxid counts as not found.
    */
   examineLog(learner: LearnerHandler, zxid: Zxid): void {
-    const { host, history, log } = this.#parts;
-    history.findLogged(zxid).then(
-      (logged) => host.onLogExamined(learner, logged),
-      (error: Error) => {
-        log.warn(
-          { learner: learner.name, error: error.message },
-          'cannot read the log to synchronize a learner',
-        );
-        host.onLogExamined(learner, null);
-      },
-    );
+    const { host, history, progress, log } = this.#parts;
+    // A snapshot needs no disk, and the quorum may need this learner in place of this server.
+    progress
+      .unlessStalled(() => history.findLogged(zxid))
+      .then(
+        (logged) => host.onLogExamined(learner, logged),
+        (error: Error) => {
+          log.warn(
+            { learner: learner.name, error: error.message },
+            'cannot read the log to synchronize a learner',
+          );
+          host.onLogExamined(learner, null);
+        },
+      );
   }
 
   /** Starts the snapshot for a learner, with the current state of the database. */

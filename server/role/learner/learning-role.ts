@@ -207,6 +207,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
       configure: (text) => this.#members.onNewLeader(text),
       serve: () => this.#serve(),
       isMemoryLow: () => serviceParts().memory?.isLowSoon === true,
+      diskWaitMs: () => this.#parts.progress.recentDiskWaitMs,
       takeTouched: () => this.#running.sessions.takeTouched(),
       onReported: () => this.#running.sessions.lease.ask(),
       onLeased: (ageMs) => this.#running.sessions.lease.onAnswer(ageMs),

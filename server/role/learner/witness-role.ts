@@ -127,6 +127,7 @@ export class WitnessRole implements Role {
       onHandOver: (next) => this.#onHandOver(next),
       ended: (why) => this.#end(why),
       isMemoryLow: () => false,
+      diskWaitMs: () => this.#parts.progress.recentDiskWaitMs,
       takeTouched: () => [],
       // A witness has neither a history nor clients.
       commit: () => {},

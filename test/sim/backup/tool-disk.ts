@@ -63,6 +63,7 @@ export function toolDisk(process: ToolProcess, mounts: Mounts): Disk {
     },
     makeDirectory: (path) => step(path, (disk) => disk.makeDirectory(path)),
     listDirectory: (path) => step(path, (disk) => disk.listDirectory(path)),
+    probe: (path) => step(path, (disk) => disk.probe(path)),
     syncFile: (path) => step(path, (disk) => disk.syncFile(path)),
     truncate: (path, bytes) => step(path, (disk) => disk.truncate(path, bytes)),
     remove: (path) => step(path, (disk) => disk.remove(path)),

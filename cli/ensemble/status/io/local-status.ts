@@ -24,6 +24,6 @@ export async function printLocalStatus(
   const { text, exitCode } = statusReport(answer, `${place.host ?? 'localhost'}:${place.port}`);
   const isLive = ['serving', 'notServing', 'loading'].includes(answer.kind);
   const isFine = exitCode === Exit.FINE || (question === 'live' && isLive);
-  out.line(isFine ? text : `${text}\n${NOT_RUNNING}`);
+  out.line(isFine || answer.kind === 'serving' ? text : `${text}\n${NOT_RUNNING}`);
   return isFine ? Exit.FINE : exitCode;
 }

@@ -47,6 +47,7 @@ export class LearnerScript {
         configure: (text) => this.#note(`configure ${text?.toString() ?? 'nothing'}`),
         serve: () => this.#note('serve'),
         isMemoryLow: () => false,
+        diskWaitMs: () => null,
         takeTouched: () => [{ id: { hi: 0, lo: 4 }, timeoutMs: 400 }],
         onReported: () => {},
         onLeased: () => {},

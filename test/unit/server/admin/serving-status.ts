@@ -116,6 +116,7 @@ export function serving(changes: Partial<ServingStatus> = {}): ServingStatus {
     version: APACHE_VERSION,
     mode: 'standalone',
     isDraining: false,
+    stall: null,
     stats,
     metrics: serverMetrics.registry,
     connections: [CONNECTION_B, CONNECTION_A],

@@ -13,7 +13,8 @@ const READY: ReadinessFacts = {
   isDraining: false,
   mode: 'follower',
   acceptsClients: true,
-  logPausedMs: 0,
+  diskProblem: null,
+  commitProblem: null,
   delayMs: 0,
 };
 
@@ -44,7 +45,8 @@ test('readyz replies with 503 and the reason when a condition does not hold', as
     [{ mode: 'leader', acceptsClients: false }, /leaderServes=no/],
     [{ mode: 'witness', acceptsClients: false }, /this server is a witness/],
     [{ isStopping: true, acceptsClients: false }, /the server is stopping/],
-    [{ logPausedMs: 2500 }, /disk: writes have waited 3 s/],
+    [{ diskProblem: 'it is full' }, /disk: it is full/],
+    [{ commitProblem: 'writes wait' }, /quorum: writes wait/],
   ];
   for (const [facts, reason] of cases) {
     const { status, body } = await answer(request('/readyz'), { facts });
@@ -55,7 +57,7 @@ test('readyz replies with 503 and the reason when a condition does not hold', as
 });
 
 test('readyz lists all conditions when the query has verbose', async () => {
-  const { body } = await answer(request('/readyz?verbose'), { facts: { logPausedMs: 1 } });
+  const { body } = await answer(request('/readyz?verbose'), { facts: { diskProblem: 'full' } });
   assert.match(
     body as string,
     /^\[\+\] quorum: ok\n\[\+\] clients: ok\n\[-\] disk: .*\nnot ready\n$/,

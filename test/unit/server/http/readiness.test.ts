@@ -10,7 +10,13 @@ function problemsAfter(elapsedMs: number, modes: ServerMode[], hasZnodes = true)
   delay.onMode(null, { hasZnodes: false });
   for (const mode of modes) delay.onMode(mode, { hasZnodes });
   nowMs += elapsedMs;
-  const serving = { isStopping: false, isDraining: false, acceptsClients: true, logPausedMs: 0 };
+  const serving = {
+    isStopping: false,
+    isDraining: false,
+    acceptsClients: true,
+    diskProblem: null,
+    commitProblem: null,
+  };
   return readinessOf({ ...serving, mode: modes.at(-1)!, delayMs: delay.remainingMs })
     .flatMap(({ problem }) => problem ?? [])
     .join();

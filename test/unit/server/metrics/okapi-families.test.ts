@@ -88,6 +88,7 @@ test('the age of the checkpoint counts from the last one, and is 0 if nothing ha
     mode: () => null,
     disk: () => null,
     memory: () => null,
+    progress: { diskWaitMs: 0, commitWaitMs: 0 },
     connections: () => [],
     lastZxid: () => ({ hi: 1, lo }),
     startedFrom: { hi: 1, lo: 5 },

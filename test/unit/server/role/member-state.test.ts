@@ -81,6 +81,13 @@ const SCENARIOS = {
     ]);
     return script;
   },
+  diskHangs: async () => {
+    const script = EnsembleScript.make();
+    script.ensemble.member(1).start();
+    await script.until(() => membersOf(script)[0]?.state === 'electing');
+    script.ensemble.member(1).isDiskHung = true;
+    return script;
+  },
   leaderHasNoData: async () => {
     const script = EnsembleScript.make({ voterCount: 2 });
     script.ensemble.member(1).mount(await makeVolume({ isStandalone: true, paths: ['/a'] }));

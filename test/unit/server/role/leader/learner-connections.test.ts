@@ -56,6 +56,7 @@ class Scene implements LearnerHost, QuorumLink {
     };
     this.connections = new LearnerConnections({
       host: this,
+      progress: { unlessStalled: (work) => work() },
       history,
       clock,
       log: new NotedLog(),

@@ -1,0 +1,220 @@
+import type { MonotonicClock, Timer } from '../../lib/clock.ts';
+import type { Log } from '../../lib/log.ts';
+import { equalInt64 } from '../../protocol/int64.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
+import { dataDirectories } from '../../storage/files/data-directories.ts';
+import type { Config } from '../config/config-type.ts';
+
+export type ProgressWatchOptions = {
+  /** Time after which pending work counts as stalled, in ms. */
+  readonly limitMs: number;
+  /** Directories to probe, so that an idle server has pending work, too. */
+  readonly dirs: readonly string[];
+};
+
+export type ProgressWatchPorts = {
+  readonly disk: WatchedDisk;
+  readonly clock: MonotonicClock;
+  readonly log: Log;
+  /** Returns the time for which the log has been waiting for free space, in ms; else 0. */
+  readonly logPausedMs: () => number;
+  /** Returns the last committed zxid if this server serves and has later proposals; else null. */
+  readonly waitsAfter: () => Zxid | null;
+  /** Called at each step, after the times were updated. */
+  readonly onStep: () => void;
+  /** Called when the disk has lost a write. */
+  readonly onFatal: (error: Error) => void;
+};
+
+/** A disk is clearly faster than another one if its operations take at most this part as long. */
+export const FASTER_PART: number = 1 / 4;
+
+/** A standalone server has no `syncLimit`; this is the usual one. */
+const STANDALONE_LIMIT_TICKS = 5;
+/** A busy disk may take this long, however short the ticks are. */
+const MIN_LIMIT_MS = 2000;
+const STEPS_OF_LIMIT = 20;
+/**
+ * If all disks stall at once, each server has waited for half of the limit when the first one
+ * reaches it, so that none is clearly faster.
+ */
+const STEPS_OF_PROBE = STEPS_OF_LIMIT / 2;
+/** Interval at which a lasting stall is logged again. */
+const REPEAT_MS = 60_000;
+
+/** Returns the options for a server with this configuration. */
+export function progressOptionsOf(config: Config): ProgressWatchOptions {
+  const ticks = config.ensemble?.syncLimitTicks ?? STANDALONE_LIMIT_TICKS;
+  const { logDir, snapDir } = dataDirectories(config);
+  return {
+    limitMs: Math.max(MIN_LIMIT_MS, ticks * config.tickTimeMs),
+    dirs: config.forceSync ? [...new Set([logDir, snapDir])] : [],
+  };
+}
+
+/**
+ * Judges a server by the age of its pending work: disk operations, and proposals without a commit.
+ * Durations of finished work cannot show work that never ends.
+ *
+ * Ages count the steps of a timer. A pause of the process, however long, is therefore one step.
+ */
+export class ProgressWatch {
+  readonly #options: ProgressWatchOptions;
+  readonly #ports: ProgressWatchPorts;
+  readonly #probed = new Set<string>();
+  /** `diskWaitMs` at each step within the limit. */
+  readonly #waitsMs: number[] = Array(STEPS_OF_LIMIT).fill(0);
+  readonly #waiters = new Set<(result: null) => void>();
+  #stepCount = 0;
+  #timer: Timer | null = null;
+  #commit: { readonly after: Zxid; readonly waitMs: number } | null = null;
+  /** Time at which each lasting stall was last logged. */
+  readonly #loggedMs = new Map<keyof typeof MESSAGES, number>();
+
+  constructor(options: ProgressWatchOptions, ports: ProgressWatchPorts) {
+    this.#options = options;
+    this.#ports = ports;
+  }
+
+  get limitMs(): number {
+    return this.#options.limitMs;
+  }
+
+  /** Time for which this server has been waiting for its disk, or for space on it, in ms. */
+  get diskWaitMs(): number {
+    return Math.max(this.#ports.disk.slowest?.lateMs ?? 0, this.#ports.logPausedMs());
+  }
+
+  /** Highest `diskWaitMs` within the limit. It stays high between the operations of a slow disk. */
+  get recentDiskWaitMs(): number {
+    return Math.max(this.diskWaitMs, ...this.#waitsMs);
+  }
+
+  /** Whether the disk is not clearly faster than a stalled one at present. */
+  get isDiskSlow(): boolean {
+    return this.diskWaitMs > this.#options.limitMs * FASTER_PART;
+  }
+
+  get isDiskStalled(): boolean {
+    return this.diskWaitMs >= this.#options.limitMs;
+  }
+
+  /** `diskWaitMs` while there is a `diskProblem`; else 0. */
+  get heldMs(): number {
+    return this.isDiskStalled ? this.diskWaitMs : this.#ports.logPausedMs();
+  }
+
+  /** Time for which proposals have been waiting without any commit, in ms. */
+  get commitWaitMs(): number {
+    const after = this.#ports.waitsAfter();
+    const commit = this.#commit;
+    return after !== null && commit !== null && equalInt64(after, commit.after) ? commit.waitMs : 0;
+  }
+
+  /** Why this server cannot store anything; else null. It is public, so it names no path. */
+  get diskProblem(): string | null {
+    const pausedMs = this.#ports.logPausedMs();
+    if (pausedMs > 0) {
+      return `writes have waited ${seconds(pausedMs)} for space on the disk of the transaction log; free some`;
+    }
+    if (!this.isDiskStalled) return null;
+    return `a disk operation has been pending for ${seconds(this.diskWaitMs)}; check the volumes of this server`;
+  }
+
+  /** Why writes do not complete although there is a leader; else null. */
+  get commitProblem(): string | null {
+    const ms = this.commitWaitMs;
+    if (ms < this.#options.limitMs) return null;
+    return `writes have waited ${seconds(ms)} for a commit; check the disks and the network of the voters`;
+  }
+
+  /** Why this server makes no progress; null if it does. */
+  get problem(): string | null {
+    return this.diskProblem ?? this.commitProblem;
+  }
+
+  /** Resolves with the result of work on the disk, or with null as soon as the disk is stalled. */
+  async unlessStalled<T>(work: () => Promise<T>): Promise<T | null> {
+    if (this.isDiskStalled) return null;
+    return new Promise((resolve, reject) => {
+      this.#waiters.add(resolve);
+      void work()
+        .then(resolve, reject)
+        .then(() => this.#waiters.delete(resolve));
+    });
+  }
+
+  start(): void {
+    this.#timer = this.#ports.clock.setTimer(this.#stepMs, () => {
+      this.start();
+      this.#step();
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  get #stepMs(): number {
+    return Math.ceil(this.#options.limitMs / STEPS_OF_LIMIT);
+  }
+
+  #step(): void {
+    const { disk, waitsAfter, onStep } = this.#ports;
+    const { dirs, limitMs } = this.#options;
+    if (++this.#stepCount % STEPS_OF_PROBE === 0) for (const dir of dirs) this.#probe(dir);
+    disk.advance(this.#stepMs);
+    this.#waitsMs[this.#stepCount % STEPS_OF_LIMIT] = this.diskWaitMs;
+    const [after, before] = [waitsAfter(), this.#commit];
+    const isSame = after !== null && before !== null && equalInt64(after, before.after);
+    const waitMs = isSame ? before.waitMs + this.#stepMs : 0;
+    this.#commit = after && { after, waitMs };
+    const { action, path, ageMs, lateMs = 0 } = disk.slowest ?? {};
+    this.#report('disk', lateMs >= limitMs ? { action, path, ms: ageMs } : null);
+    this.#report('commit', waitMs >= limitMs ? { ms: waitMs } : null);
+    if (this.isDiskStalled) for (const resolve of this.#waiters) resolve(null);
+    onStep();
+  }
+
+  #probe(dir: string): void {
+    if (this.#probed.has(dir)) return;
+    this.#probed.add(dir);
+    void this.#ports.disk
+      .probe(dir)
+      .catch((error: NodeJS.ErrnoException) => {
+        // The system may report a lost write only once, and it can be the name of a new log file.
+        // Any other error is left to the next operation that needs the disk.
+        if (error.code === 'EIO') this.#ports.onFatal(error);
+      })
+      .then(() => this.#probed.delete(dir));
+  }
+
+  /** Logs the start and the end of a stall. @param facts null if there is no such stall */
+  #report(what: keyof typeof MESSAGES, facts: Record<string, unknown> | null): void {
+    const { log, clock } = this.#ports;
+    if (facts === null) {
+      if (this.#loggedMs.delete(what)) log.info({}, MESSAGES[what].ended);
+    } else if (clock.monotonicMs() - (this.#loggedMs.get(what) ?? -Infinity) >= REPEAT_MS) {
+      this.#loggedMs.set(what, clock.monotonicMs());
+      log.error(facts, MESSAGES[what].stalled);
+    }
+  }
+}
+
+const MESSAGES = {
+  disk: {
+    stalled:
+      'the disk is stalled: an operation is still pending, and this server is not ready until it completes; check the volume and the log of the kernel',
+    ended: 'the disk responds again',
+  },
+  commit: {
+    stalled:
+      'writes are stalled: no quorum has acknowledged them; okapi status shows which members fail',
+    ended: 'writes no longer wait for a commit',
+  },
+} as const;
+
+function seconds(ms: number): string {
+  return `${Math.ceil(ms / 1000)} s`;
+}

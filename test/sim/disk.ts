@@ -99,7 +99,7 @@ class Inode {
     const endBytes = position + bytes.length;
     const size = Math.max(current.length, endBytes);
     if (this.#room?.buffer !== current.buffer || this.#room.length < size) {
-      this.#room = Buffer.alloc(2 * size);
+      this.#room = Buffer.alloc(4 * size);
       current.copy(this.#room);
     }
     bytes.copy(this.#room, position);
@@ -643,7 +643,7 @@ class SimFile implements WritableFile {
           writePart(room, diskError('ENOSPC', 'write'));
           return;
         }
-        if (this.#synchronous) inode.writeThrough(position, bytes());
+        if (this.#synchronous) inode.writeThrough(position, source.subarray(offset, offset + length));
         else inode.change({ kind: 'write', position, bytes: bytes() });
         done(null);
       },

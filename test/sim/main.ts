@@ -6,8 +6,8 @@
  * simulation: `ensemble` simulates whole ensembles, `zab` those with wrong elections,
  * `keeper` those with the requests of ClickHouse Keeper, `election-all` and similar ones elections,
  * `failover` leases of virtual addresses, `recipes` the client's recipes, `backup` an operator with
- * backups and accidents, and `threads` a server with socket threads. Stops at the first failure,
- * prints how to reproduce it, and exits with code 1.
+ * backups and accidents, `overload` bursts and sick disks, and `threads` a server with socket
+ * threads. Stops at the first failure, prints how to reproduce it, and exits with code 1.
  */
 import { parseArgs } from 'node:util';
 import { BackupRun } from './backup/backup-run.ts';
@@ -16,6 +16,7 @@ import { ElectionRun, ElectionRunFailure } from './election/election-run.ts';
 import { EnsembleRun, EnsembleRunFailure } from './ensemble/ensemble-run.ts';
 import { KEEPER, ZAB } from './ensemble/profile.ts';
 import { FailoverRun, FailoverRunFailure } from './failover/failover-run.ts';
+import { overloadRun } from './overload/overload-run.ts';
 import { recipesRun } from './recipes/recipes-run.ts';
 import { Counts } from './storage/counts.ts';
 import { FAULTS, type Faults } from './storage/profile.ts';
@@ -43,6 +44,7 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
     'keeper',
     async (seed) => Object.entries(await new EnsembleRun({ seed, profile: KEEPER }).run()),
   ],
+  ['overload', async (seed) => Object.entries(await overloadRun({ seed }).run())],
   ['recipes', async (seed) => Object.entries(await recipesRun({ seed }).run())],
   ['backup', async (seed) => Object.entries(await new BackupRun({ seed }).run())],
   ['failover', (seed) => new FailoverRun({ seed }).run()],

@@ -48,7 +48,8 @@ export class MeteredPipe implements Pipe {
   }
 
   get waitingBytes(): number {
-    return Math.max(0, this.#writtenBytes - this.#sentBytes - this.#bufferBytes);
+    const fits = this.#writtenBytes - this.#sentBytes <= this.#bufferBytes;
+return fits ? 0 : this.#writtenBytes - this.#takenBytes;
   }
 
   get unreadBytes(): number {
@@ -125,7 +126,8 @@ export class MeteredPipe implements Pipe {
   #fillSendBuffer(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       const roomBytes = this.#bufferBytes - (this.#takenBytes - this.#sentBytes);
-      if (roomBytes === 0) return;
+      // As in Linux, a writer is woken only when a good part of the buffer is free.
+      if (roomBytes < Math.min(next.bytes.length, this.#bufferBytes / 3)) return;
       const part = Buffer.from(next.bytes.subarray(0, roomBytes));
       if (part.length > 0) this.#sendBuffer.push(part);
       this.#takenBytes += part.length;

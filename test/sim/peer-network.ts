@@ -189,7 +189,7 @@ export class SimPeerHost implements Network {
     return this.#links;
   }
 
-  dial(endpoint: PeerEndpoint, timeoutMs: number, events: LinkEvents): Link {
+  dial(endpoint: PeerEndpoint, timeoutMs: number, events: LinkEvents): SimLink {
     const link = this.#newLink(events);
     const network = this.#network;
     const fail = (delayMs: number, reason: string): void => {

@@ -41,6 +41,8 @@ export interface Applications {
   /** Hosts on which the programs run at present. */
   readonly hosts: readonly { readonly name: string }[];
   start(): void;
+  /** Runs the phase with faults, if its length is not `faultyMs`. */
+  runFaults?(): Promise<void>;
   /** Called at the end of the phase with faults. */
   endFaults(): void;
   /** Checks progress in the recovered ensemble, and closes all sessions of the programs. */
@@ -201,7 +203,7 @@ export class EnsembleRun {
       this.#sessionEnds?.start();
       this.#faults.start();
       this.#applications?.start();
-      await this.world.run(this.#profile.faultyMs);
+      await (this.#applications?.runFaults?.() ?? this.world.run(this.#profile.faultyMs));
       this.#volumeFaults.end();
       this.#memberChanges?.end();
       this.#handOvers?.end();

@@ -10,7 +10,7 @@ import { watchesOf } from '../../support/keeper-model.ts';
 import { decodeOutcome, type Outcome } from '../../support/keeper-requests.ts';
 import type { Random } from '../../support/random.ts';
 import { handshakeFrame, type Received, ReceivedFrames, requestFrame } from '../network-client.ts';
-import type { SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
+import type { SimLink, SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
 import {
   type ClientOperation,
   decodeResult,
@@ -30,6 +30,8 @@ export type SimClientOptions = {
   readonly sessionTimeoutMs: number;
   /** Hosts to which the client may connect. */
   readonly servers: readonly string[];
+  /** Whether it tries them in turn, as real clients do, and not at random. */
+  readonly takesTurns?: boolean;
   /**
    * Whether xids start again with each connection, as with kazoo. Otherwise they start again with
    * each session, as with ZooKeeper's own client.
@@ -88,6 +90,8 @@ export interface ClientObserver {
 }
 
 const MAX_RECONNECT_DELAY_MS = 100;
+/** Pause of the Java client when it has tried all servers. */
+const ROUND_DELAY_MS = 1000;
 
 /**
  * A client with one session. It follows the rules of ZooKeeper's own client; see
@@ -113,15 +117,19 @@ export class SimClient {
   #timeoutMs: number;
   #lastZxid: Int64 = INT64_ZERO;
   #xid = 0;
-  #link: Link | null = null;
+  #link: SimLink | null = null;
   #server = '';
   #isConnected = false;
-  #sent: SentRequest[] = [];
+  #sent: (SentRequest & { readonly frameBytes: number })[] = [];
+  /** Sent part of a request that is never completed; 0 if the client does not stall. */
+  #stalledBytes = 0;
   /** Times at which the PINGs without a reply were sent. */
   #pings: number[] = [];
   #heardAtMs = 0;
   #spokeAtMs = 0;
   #restMs = 0;
+  /** Number of connections that have ended since the last handshake. */
+  #failedCount = 0;
   #isOver = false;
 
   constructor(
@@ -173,8 +181,27 @@ export class SimClient {
     return this.#isOver;
   }
 
-  start(): void {
-    this.#connect();
+  /** Number of bytes that the operating system has not taken. */
+  get unsentBytes(): number {
+    return this.#link?.unsentBytes ?? 0;
+  }
+
+  /** Number of bytes of requests that the server has read and not answered. */
+  get heldBytes(): number {
+    const sentBytes = this.#sent.reduce((sum, it) => sum + it.frameBytes, this.#stalledBytes);
+    return Math.max(0, sentBytes - (this.#link?.outgoing?.unreadBytes ?? 0));
+  }
+
+  start(firstServer?: string): void {
+    this.#connect(firstServer);
+  }
+
+  /** Sends the first bytes of a request, and then nothing until the server disconnects. */
+  stallIn(operation: ClientOperation, sentBytes: number): void {
+    if (!this.#isConnected) return;
+    this.#tell(`stalls after ${sentBytes} bytes of a request`);
+    this.#write(requestFrame(encodeOperation(operation), ++this.#xid).subarray(0, sentBytes));
+    this.#stalledBytes = sentBytes;
   }
 
   /**
@@ -190,8 +217,9 @@ export class SimClient {
       watches: [],
       onAnswer,
     };
-    this.#sent.push(request);
-    this.#write(requestFrame(encodeOperation(operation), request.xid));
+    const frame = requestFrame(encodeOperation(operation), request.xid);
+    this.#sent.push(Object.assign(request, { frameBytes: frame.length }));
+    this.#write(frame);
     this.#observer.onSent(this, request);
   }
 
@@ -217,9 +245,7 @@ export class SimClient {
 
   // -- connection ---------------------------------------------------------------------------------
 
-  #connect(): void {
-    const { servers } = this.#options;
-    const server = this.#random.pick(servers);
+  #connect(server = this.#nextServer()): void {
     const frames = new ReceivedFrames();
     const { connectTimeoutMs } = this.#timing;
     this.#server = server;
@@ -237,6 +263,17 @@ export class SimClient {
       this.#observer.onNoAnswer(this);
       this.#abandonConnection();
     });
+  }
+
+  #backOff(): number {
+    const { servers, takesTurns = false } = this.#options;
+    return takesTurns && ++this.#failedCount % servers.length === 0 ? ROUND_DELAY_MS : 0;
+  }
+
+  #nextServer(): string {
+    const { servers, takesTurns = false } = this.#options;
+    if (!takesTurns) return this.#random.pick(servers);
+    return servers[(servers.indexOf(this.#server) + 1) % servers.length]!;
   }
 
   #greet(): void {
@@ -265,8 +302,9 @@ export class SimClient {
     const sent = this.#sent;
     this.#sent = [];
     this.#pings = [];
+    this.#stalledBytes = 0;
     for (const request of sent) this.#observer.onLost(this, request);
-    const delayMs = this.#restMs + this.#random.below(MAX_RECONNECT_DELAY_MS);
+    const delayMs = this.#restMs + this.#random.below(MAX_RECONNECT_DELAY_MS) + this.#backOff();
     this.#restMs = 0;
     this.#world.in(delayMs, () => {
       if (!this.#isOver) this.#connect();
@@ -282,7 +320,7 @@ export class SimClient {
   #watchOver(link: Link): void {
     const { readTimeoutMs, pingIntervalMs } = this.#timing;
     this.#world.in(pingIntervalMs / 2, () => {
-      if (this.#link !== link || this.#isOver) return;
+      if (this.#link !== link || this.#isOver || this.#stalledBytes > 0) return;
       const { nowMs } = this.#world;
       if (nowMs - this.#heardAtMs >= readTimeoutMs && !this.isPatient) {
         this.#abandonConnection();
@@ -335,6 +373,7 @@ export class SimClient {
     this.#timeoutMs = timeOut;
     this.#timing = this.#timingOf(timeOut);
     this.#isConnected = true;
+    this.#failedCount = 0;
     if (isNew || this.#options.restartsXids) this.#xid = 0;
     this.#tell(`${isNew ? 'has session' : 'resumes'} ${int64ToHex(sessionId)} on ${this.#server}`);
     this.#observer.onSession(this, { isNew, server: this.#server, askedAtMs: this.#spokeAtMs });

@@ -7,6 +7,7 @@ import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import type { QuorumPeer } from '../../../../server/quorum-peer.ts';
 import type { Database } from '../../../../storage/database.ts';
 import { Violation } from '../../checkers/violation.ts';
+import { type Method, wrap } from '../../checkers/wrap.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { World } from '../world.ts';
 import type { Proposals } from './proposals.ts';
@@ -199,19 +200,6 @@ function after<K extends string, T extends Record<K, Method>>(
     );
     return promise;
   });
-}
-
-type Method = (...args: never[]) => unknown;
-
-function wrap<K extends string, T extends Record<K, Method>>(
-  object: T,
-  method: K,
-  call: (args: Parameters<T[K]>, original: () => unknown) => unknown,
-): void {
-  const original = object[method];
-  const wrapped = (...args: Parameters<T[K]>): unknown =>
-    call(args, () => Reflect.apply(original, object, args));
-  Object.assign(object, { [method]: wrapped });
 }
 
 function acceptedEpochOf({ disk }: SimMember): number {

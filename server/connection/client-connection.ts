@@ -30,6 +30,7 @@ import {
 } from '../request/request.ts';
 import { OPERATIONS } from '../request/table.ts';
 import type { Expiring } from '../session/expiry-queue.ts';
+import { HANDSHAKE_STUCK } from '../session/handshake.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import { ConnectionStats } from './connection-stats.ts';
 import type { EventEncoder } from './event-encoder.ts';
@@ -194,6 +195,8 @@ export class ClientConnection
   #wantsNewSession = false;
   /** Handshake that has no response yet; null before and after. */
   #handshake: ConnectRequest | null = null;
+  /** Closes the connection if the handshake has no response within its session timeout. */
+  #handshakeLimit: Timer | null = null;
   /** A request above `maxFrameBytes`, which ends the connection and is logged then. */
   #longRequest: { facts: RefusalFacts; readonly timer: Timer } | null = null;
   /**
@@ -462,6 +465,8 @@ export class ClientConnection
     }
     this.#state = 'open';
     this.#handshake = null;
+    this.#handshakeLimit?.cancel();
+    this.#handshakeLimit = null;
     this.sessionSinceMs = this.#context.clock.monotonicMs();
     this.#context.host.sessionOpened(this, this.#wantsNewSession);
     this.#answerConnect(session.timeoutMs, session.id, passwd);
@@ -673,6 +678,12 @@ export class ClientConnection
     this.#wantsNewSession = request.sessionId.hi === 0 && request.sessionId.lo === 0;
     this.pauseFor(PauseReason.SESSION);
     this.#context.host.connect(this, request);
+    if (!this.isConnecting) return;
+    // A handshake that starts again under the next leader gets no more time.
+    this.#handshakeLimit ??= this.#context.clock.setTimer(this.idleTimeoutMs, () => {
+      this.#context.metrics.sessionlessConnectionsExpired.add(1);
+      this.refuse(HANDSHAKE_STUCK);
+    });
   }
 
   #refuseWithoutService(): boolean {
@@ -756,6 +767,7 @@ export class ClientConnection
   }
 
   #closeState(): void {
+    this.#handshakeLimit?.cancel();
     if (this.#longRequest !== null) {
       this.#longRequest.timer.cancel();
       this.#warn('longRequest', this.#longRequest.facts);

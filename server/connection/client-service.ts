@@ -25,6 +25,7 @@ import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
 import type { Session } from '../request/request.ts';
 import type { ServerMode } from '../server-mode.ts';
 import { ExpiryQueue } from '../session/expiry-queue.ts';
+import { HANDSHAKE_STUCK } from '../session/handshake.ts';
 import { shortestTimeoutOf } from '../session/session-lease.ts';
 import { silenceTimer } from '../session/silence-timer.ts';
 import { TurnBudget } from '../turn-budgets.ts';
@@ -572,13 +573,16 @@ export class ClientService implements ConnectionHost {
     const { metrics } = this.#parts;
     // While it waited for its turn, the client may have left or sent something.
     if (!connection.isOpen || connection.expiresAtMs !== 0) return;
-    if (connection.hasWaitingRequests && connection.unsentBytes === 0) {
+    // A handshake that was read has its own time limit. One that waits unread has only this one.
+    const mayWait = connection.hasSession || connection.isConnecting;
+    if (mayWait && connection.hasWaitingRequests && connection.unsentBytes === 0) {
       this.touch(connection);
       return;
     }
     if (connection.session === null) metrics.sessionlessConnectionsExpired.add(1);
     else metrics.connectionDropCount.add(1);
     if (connection.unsentBytes > 0) connection.disconnectSlowReader();
+    else if (connection.hasWaitingRequests) connection.refuse(HANDSHAKE_STUCK);
     else connection.refuse('nothing was received from the client within its timeout');
   }
 }

@@ -24,6 +24,15 @@ export type HandshakeParts = {
  */
 export type Handshake = { readonly isNew: boolean; readonly timeoutMs: number };
 
+/** Reason for which a handshake is closed, so that the client tries another server. */
+export const HANDSHAKE_STUCK = 'the quorum or the disk is too slow to answer a handshake in time';
+
+/**
+ * Most attempts to resume one session that wait for an answer. They stay in memory after their
+ * connections are closed, and clients retry for as long as the quorum is stuck.
+ */
+export const MAX_WAITING_RESUMES = 16;
+
 const THROTTLED =
   'more clients connect than the throttle admits; look for one that reconnects in a loop, or increase connection_throttle_tokens';
 

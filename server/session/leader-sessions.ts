@@ -17,8 +17,9 @@ import {
 } from '../request/request.ts';
 import { TurnBudget } from '../turn-budgets.ts';
 import { EndingSessions } from './ending-sessions.ts';
-import type { HandshakeParts } from './handshake.ts';
+import { HANDSHAKE_STUCK, type HandshakeParts, MAX_WAITING_RESUMES } from './handshake.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
+import { PendingCreations } from './pending-creations.ts';
 import { beginLease, extendLease, leaseEnd, nextTimeoutOf } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
 import type { SessionPlace, SessionTracker } from './session-tracker.ts';
@@ -45,6 +46,7 @@ export type LeaderSessionsParts = HandshakeParts & {
  */
 export class LeaderSessions implements Sessions {
   readonly #parts: LeaderSessionsParts;
+  readonly #creations = new PendingCreations();
   #pipeline!: RequestPipeline;
   readonly #timer: DeadlineTimer;
   /** Sessions that wait to be closed. Many expire together after a network failure. */
@@ -120,6 +122,7 @@ export class LeaderSessions implements Sessions {
   connect(connection: SessionConnection, request: ConnectRequest): void {
     openOrResume(connection, request, this.#parts, {
       role: 'leader',
+      creations: this.#creations,
       create: (timeoutMs) => this.#create(connection, timeoutMs),
       resume: (timeoutMs) => this.#resume(connection, request, timeoutMs),
     });
@@ -345,7 +348,8 @@ export class LeaderSessions implements Sessions {
     if (session.closing) {
       // The server reports the expiry only after the session's ephemeral nodes are deleted, because
       // the client may create the same nodes again at once (ZOOKEEPER-4837).
-      session.onRemoved.push(() => refuseSession(connection, request, log));
+      if (session.onRemoved.length >= MAX_WAITING_RESUMES) connection.refuse(HANDSHAKE_STUCK);
+      else session.onRemoved.push(() => refuseSession(connection, request, log));
       return;
     }
     this.#place(session, null, timeoutMs);

@@ -7,9 +7,10 @@ import { int64Key } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { LearnerRequest, TouchedSession } from '../../protocol/quorum-bodies.ts';
 import { Session, type SessionConnection } from '../request/request.ts';
-import type { HandshakeParts } from './handshake.ts';
+import { HANDSHAKE_STUCK, type HandshakeParts, MAX_WAITING_RESUMES } from './handshake.ts';
 import { LearnerLease } from './learner-lease.ts';
 import { type LocalSessions, openOrResume } from './local-sessions.ts';
+import { PendingCreations } from './pending-creations.ts';
 import { beginLease, extendLease } from './session-lease.ts';
 import { sessionPassword } from './session-password.ts';
 import type { SessionIds, SessionPlace } from './session-tracker.ts';
@@ -51,6 +52,7 @@ type Revalidation = {
 export class LearnerSessions implements Sessions {
   readonly lease: LearnerLease;
   readonly #parts: LearnerSessionsParts;
+  readonly #creations = new PendingCreations();
   /** Sessions whose clients are connected to this server, or are connecting. */
   readonly #sessions = new Map<string, Session>();
   /** Questions to the leader by session, oldest first. Only the last has an open connection. */
@@ -100,6 +102,7 @@ export class LearnerSessions implements Sessions {
   connect(connection: SessionConnection, request: ConnectRequest): void {
     openOrResume(connection, request, this.#parts, {
       role: 'other',
+      creations: this.#creations,
       create: (timeoutMs) => this.#create(connection, timeoutMs),
       resume: (timeoutMs) => {
         const askedMs = this.#parts.clock.monotonicMs();
@@ -255,6 +258,10 @@ export class LearnerSessions implements Sessions {
     // If a client connects twice, it has abandoned the first connection.
     const questions = this.#revalidations.get(key) ?? [];
     (questions.at(-1) ?? this.#refusals.get(key))?.connection.closeForSession();
+    if (questions.length >= MAX_WAITING_RESUMES) {
+      connection.refuse(HANDSHAKE_STUCK);
+      return;
+    }
     // An answer to an earlier question proves nothing about the time of this one.
     questions.push(revalidation);
     this.#revalidations.set(key, questions);

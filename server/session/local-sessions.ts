@@ -5,7 +5,8 @@ import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { Session, SessionConnection } from '../request/request.ts';
-import { type HandshakeParts, shakeHands } from './handshake.ts';
+import { HANDSHAKE_STUCK, type HandshakeParts, shakeHands } from './handshake.ts';
+import type { PendingCreations } from './pending-creations.ts';
 import { sessionPassword } from './session-password.ts';
 import { type SessionIds, type SessionPlace, SessionTracker } from './session-tracker.ts';
 import { attach } from './sessions.ts';
@@ -124,6 +125,7 @@ export class LocalSessions {
 /** Ways in which a server opens the sessions that exist on all servers. */
 export type GlobalSessions = {
   readonly role: 'leader' | 'other';
+  readonly creations: PendingCreations;
   readonly create: (timeoutMs: number) => void;
   readonly resume: (timeoutMs: number) => void;
 };
@@ -141,8 +143,14 @@ export function openOrResume(
   const handshake = shakeHands(connection, request, parts, global.role);
   if (handshake === null) return;
   const { isNew, timeoutMs } = handshake;
-  const { local } = parts;
-  if (isNew && local !== null) local.create(connection, timeoutMs);
-  else if (isNew) global.create(timeoutMs);
-  else if (local?.resume(connection, request, timeoutMs) !== true) global.resume(timeoutMs);
+  const { local, clock, database } = parts;
+  if (!isNew) {
+    if (local?.resume(connection, request, timeoutMs) !== true) global.resume(timeoutMs);
+  } else if (local !== null) {
+    local.create(connection, timeoutMs);
+  } else if (global.creations.admit(clock.monotonicMs(), database.lastProcessedZxid, timeoutMs)) {
+    global.create(timeoutMs);
+  } else {
+    connection.refuse(HANDSHAKE_STUCK);
+  }
 }

@@ -63,6 +63,14 @@ export function encodeFeatureFlags(flags: readonly FeatureFlag[]): Buffer {
  */
 export type KeeperSupport = 'none' | 'withheld' | 'announced';
 
+export type KeeperAbilities = {
+  readonly keeper: KeeperSupport;
+  /** The same for multis above `jute.maxbuffer`, which are executed while they are announced. */
+  readonly longMultis: KeeperSupport;
+};
+
+export const NO_KEEPER: KeeperAbilities = { keeper: 'none', longMultis: 'none' };
+
 /** Which children a filteredList returns. Containers and znodes with a TTL are persistent. */
 export const ListFilter = { ALL: 0, PERSISTENT: 1, EPHEMERAL: 2 } as const;
 

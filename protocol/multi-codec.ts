@@ -1,5 +1,4 @@
 import type { JuteReader, JuteWriter } from 'jute-ts';
-import { finish } from '../lib/steps.ts';
 import { CreateMode, isCreateMode, isTtl } from './create-mode.ts';
 import {
   type GetChildrenRequest,
@@ -57,59 +56,65 @@ export function readMultiRequest(
   reader: JuteReader,
   requestType: number = OpCode.multi,
 ): MultiRequest {
-  return finish(readMultiInSteps(reader, new RecentAcl(), requestType));
-}
-
-/** Like `readMultiRequest`, in steps of `OPS_PER_STEP` operations. */
-export function* readMultiInSteps(
-  reader: JuteReader,
-  acls: RecentAcl,
-  requestType: number = OpCode.multi,
-): Generator<void, MultiRequest> {
-  const isRaising = requestType === OpCode.raisingMulti;
-  const read = isRaising ? readRaisingRequest : readWriteRequest;
+  const acls = new RecentAcl();
   const writes: WriteRequest[] = [];
   const reads: MultiReadOp[] = [];
   for (;;) {
     const { type, done } = readMultiHeader(reader);
     if (done) break;
-    switch (type) {
-      case OpCode.create:
-      case OpCode.create2:
-      case OpCode.createContainer:
-        writes.push(toCreateOp(read(reader, type, acls)));
-        break;
-      case OpCode.createTTL:
-        writes.push(toCreateTtlOp(read(reader, type, acls)));
-        break;
-      case OpCode.delete:
-      case OpCode.setData:
-      case OpCode.check:
-        writes.push(read(reader, type, acls));
-        break;
-      case OpCode.getChildren:
-        reads.push({ type, request: readGetChildrenRequest(reader) });
-        break;
-      case OpCode.getData:
-        reads.push({ type, request: readGetDataRequest(reader) });
-        break;
-      default:
-        if (type === OpCode.raise && isRaising) {
-          writes.push(read(reader, type, acls));
-        } else if (isKeeperOp(type) && requestType === OpCode.keeperMulti) {
-          writes.push(readKeeperRequest(reader, type, acls));
-        } else {
-          throw new MultiRequestError(`operation of type ${type} can't be part of a multi`);
-        }
-    }
+    if (type === OpCode.getChildren) reads.push({ type, request: readGetChildrenRequest(reader) });
+    else if (type === OpCode.getData) reads.push({ type, request: readGetDataRequest(reader) });
+    else writes.push(readWrite(reader, type, acls, requestType));
     if (writes.length > 0 && reads.length > 0) {
       throw new MultiRequestError('a multi must not both read and write');
     }
-    if ((writes.length + reads.length) % OPS_PER_STEP === 0) yield;
   }
   if (writes.length > 0) return { kind: 'write', ops: writes };
   if (reads.length > 0) return { kind: 'read', ops: reads };
   return { kind: 'empty', ops: [] };
+}
+
+/**
+ * Like `readMultiRequest` for a multi that must write, one operation at a time: the list of a long
+ * one would fill the heap.
+ */
+export function* multiWrites(
+  reader: JuteReader,
+  requestType: number,
+  acls: RecentAcl = new RecentAcl(),
+): Generator<WriteRequest, undefined> {
+  for (;;) {
+    const { type, done } = readMultiHeader(reader);
+    if (done) return;
+    yield readWrite(reader, type, acls, requestType);
+  }
+}
+
+function readWrite(
+  reader: JuteReader,
+  type: number,
+  acls: RecentAcl,
+  requestType: number,
+): WriteRequest {
+  const isRaising = requestType === OpCode.raisingMulti;
+  const read = isRaising ? readRaisingRequest : readWriteRequest;
+  switch (type) {
+    case OpCode.create:
+    case OpCode.create2:
+    case OpCode.createContainer:
+      return toCreateOp(read(reader, type, acls));
+    case OpCode.createTTL:
+      return toCreateTtlOp(read(reader, type, acls));
+    case OpCode.delete:
+    case OpCode.setData:
+    case OpCode.check:
+      return read(reader, type, acls);
+    default:
+      if (type === OpCode.raise && isRaising) return read(reader, type, acls);
+      if (isKeeperOp(type) && requestType === OpCode.keeperMulti)
+        return readKeeperRequest(reader, type, acls);
+      throw new MultiRequestError(`operation of type ${type} can't be part of a multi`);
+  }
 }
 
 /**

@@ -66,7 +66,10 @@ export const PacketType = {
    * synchronization has advanced; a text for the log says how far.
    */
   PROGRESS: 1011,
-  /** Ld→L: the data of UPTODATE has changed. Only for learners that have Keeper's requests. */
+  /**
+   * Ld→L: the data of UPTODATE has changed. Only for learners that have Keeper's requests.
+   * L→Ld: the observers of a follower have changed. Only for leaders that know long multis.
+   */
   ABILITIES: 1012,
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];

@@ -3,7 +3,7 @@
 import { type Int64, JuteReader, JuteWriter } from 'jute-ts';
 import { type LearnerInfo, readLearnerInfo, writeLearnerInfo } from './generated/quorum.ts';
 import { INT64_ZERO } from './int64.ts';
-import type { KeeperSupport } from './keeper.ts';
+import type { KeeperAbilities, KeeperSupport } from './keeper.ts';
 import { PacketType } from './packet-type.ts';
 import { dataOfPacket, encodePacket } from './quorum-packet.ts';
 import { QuorumPacketError } from './quorum-packet-reader.ts';
@@ -95,6 +95,7 @@ export type EpochAck = {
   readonly knowsProgress: boolean;
   /** What it has of the requests of ClickHouse Keeper, as of its last leader. */
   readonly keeper: KeeperSupport;
+  readonly longMultis: KeeperSupport;
 };
 
 const TRUNCATES_EXACTLY = 1;
@@ -108,8 +109,18 @@ const KNOWS_PROGRESS = 256;
 /** These two bits are the same in the abilities of a learner and of a leader. */
 const HAS_KEEPER_REQUESTS = 512;
 const ANNOUNCES_KEEPER_FLAGS = 1024;
+/** The same two bits for long multis are so much higher: 65,536 and 131,072. */
+const LONG_MULTIS_SHIFT = 7;
 
-function keeperBitsOf(keeper: KeeperSupport): number {
+function keeperBitsOf({ keeper, longMultis }: KeeperAbilities): number {
+  return supportBitsOf(keeper) | (supportBitsOf(longMultis) << LONG_MULTIS_SHIFT);
+}
+
+function keeperAbilitiesOf(bits: number): KeeperAbilities {
+  return { keeper: keeperSupportOf(bits), longMultis: keeperSupportOf(bits >> LONG_MULTIS_SHIFT) };
+}
+
+function supportBitsOf(keeper: KeeperSupport): number {
   if (keeper === 'announced') return HAS_KEEPER_REQUESTS | ANNOUNCES_KEEPER_FLAGS;
   return keeper === 'withheld' ? HAS_KEEPER_REQUESTS : 0;
 }
@@ -135,7 +146,7 @@ export function encodeEpochAck(ack: EpochAck): Buffer {
     (ack.knowsProfiles ? KNOWS_PROFILES : 0) |
     (ack.knowsProgress ? KNOWS_PROGRESS : 0) |
     (ack.storesHistory ? STORES_HISTORY : 0) |
-    keeperBitsOf(ack.keeper);
+    keeperBitsOf(ack);
   if (abilities === 0) return encodeInt(ack.currentEpoch);
   return Buffer.concat([encodeInt(ack.currentEpoch), encodeInt(abilities)]);
 }
@@ -153,23 +164,45 @@ export function decodeEpochAck(data: Buffer | null): EpochAck {
     storesHistory: (abilities & STORES_HISTORY) !== 0,
     knowsProfiles: (abilities & KNOWS_PROFILES) !== 0,
     knowsProgress: (abilities & KNOWS_PROGRESS) !== 0,
-    keeper: keeperSupportOf(abilities),
+    ...keeperAbilitiesOf(abilities),
   };
 }
 
 /** Which requests that Apache ZooKeeper lacks a learner may forward. */
-export type LeaderAbilities = { readonly canRaise: boolean; readonly keeper: KeeperSupport };
+export type LeaderAbilities = KeeperAbilities & { readonly canRaise: boolean };
 
 const CAN_RAISE = 1;
 
 /** UPTODATE, ABILITIES: `data = abilities:int?`. Apache's servers neither send nor read it. */
-export function encodeLeaderAbilities({ canRaise, keeper }: LeaderAbilities): Buffer {
+export function encodeLeaderAbilities({ canRaise, ...keeper }: LeaderAbilities): Buffer {
   return encodeInt((canRaise ? CAN_RAISE : 0) | keeperBitsOf(keeper));
 }
 
 export function decodeLeaderAbilities(data: Buffer | null): LeaderAbilities {
   const abilities = data === null || data.length < 4 ? 0 : data.readInt32BE(0);
-  return { canRaise: (abilities & CAN_RAISE) !== 0, keeper: keeperSupportOf(abilities) };
+  return { canRaise: (abilities & CAN_RAISE) !== 0, ...keeperAbilitiesOf(abilities) };
+}
+
+/** An observer that is connected to a follower, and so unknown to the leader. */
+export type RelayedObserver = KeeperAbilities & { readonly sid: Int64 };
+
+const RELAYED_OBSERVER_BYTES = 12;
+
+/** ABILITIES of a follower: `data = {sid:long abilities:int}*`. */
+export function encodeRelayedObservers(observers: readonly RelayedObserver[]): Buffer {
+  return Buffer.concat(
+    observers.flatMap((it) => [encodeLong(it.sid), encodeInt(keeperBitsOf(it))]),
+  );
+}
+
+/** @throws QuorumPacketError */
+export function decodeRelayedObservers(data: Buffer | null): RelayedObserver[] {
+  const observers: RelayedObserver[] = [];
+  for (let at = 0; data !== null && at < data.length; at += RELAYED_OBSERVER_BYTES) {
+    const abilities = keeperAbilitiesOf(decodeInt(data.subarray(at + 8)));
+    observers.push({ sid: decodeLong(data.subarray(at, at + 8)), ...abilities });
+  }
+  return observers;
 }
 
 /**

@@ -64,6 +64,8 @@ export const TurnBudget = {
   DIGESTS: 5000,
   /** Operations of a multi above which a leader commits nothing else in the same turn. */
   APPLIED_OPS: 500,
+  /** Length of a transaction above which the members expect each other to stall for it. */
+  STALLING_TXN_BYTES: 2_097_152,
   /** Operations of an applied multi that are recorded in a turn, for metrics or `/blame`. */
   RECORDED_OPS: 2000,
 

@@ -139,9 +139,9 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has rejected a request of {{ $value | humanize1024 }}B'
           description: >-
-            It was longer than jute.maxbuffer, and its client has only seen a lost connection. A warning
-            in the log names client, operation and path. Store less in a znode, divide a multi, or
-            increase jute.maxbuffer of all servers and clients.
+            It was too large. Its client may only have seen a lost connection, and an S3Queue of ClickHouse
+            inserts its rows again. A warning in the log names the cause and the remedy. Usually: store less
+            in a znode, divide a multi, or increase jute.maxbuffer of all servers and clients.
 
       - alert: OkapiZxidRollover
         expr: okapi_zxid_remaining{job="okapi"} < 1e8

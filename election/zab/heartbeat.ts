@@ -42,6 +42,8 @@ export class Heartbeat {
   #announcements: readonly Announcement[] = [];
   /** Times in ms by which confirmations were late. Null until the leader is established. */
   #delays: RecentMax | null = null;
+  /** Time until which no silence limit is announced; see `expectPause`. */
+  #patientUntilMs: number = -Infinity;
   /** Time at which `step` is due, in ms of the clock given to it. */
   deadlineMs: number;
 
@@ -87,6 +89,17 @@ export class Heartbeat {
       this.ping(learner);
     }
     this.#confirm(nowMs);
+  }
+
+  /**
+   * Withdraws the silence limit for a while, because all members are about to stall for a long
+   * transaction. The PINGs precede it, so a quorum that acknowledges it has answered them.
+   */
+  expectPause(nowMs: number): void {
+    this.#patientUntilMs = nowMs + this.#options.tickTimeMs * this.#options.syncLimitTicks;
+    this.#silenceLimit = null;
+    this.#stepAtMs = nowMs;
+    for (const learner of this.#parts.learners.all) this.ping(learner);
   }
 
   ping(learner: LearnerHandler): void {
@@ -148,7 +161,7 @@ export class Heartbeat {
   #announce(nowMs: number): void {
     const { silenceLimitMs, tickTimeMs, syncLimitTicks } = this.#options;
     this.#silenceLimit = null;
-    if (silenceLimitMs === null || this.#delays === null) return;
+    if (silenceLimitMs === null || this.#delays === null || nowMs < this.#patientUntilMs) return;
     this.#delays.add(nowMs - this.#confirmedMs - this.#stepMs);
     const delayMs = this.#delays.read(nowMs);
     const busyMs = Math.round(Math.min(DELAYS_OF_LIMIT * delayMs, delayMs + MAX_RESERVE_MS));

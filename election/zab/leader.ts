@@ -5,7 +5,12 @@ import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_ZERO, incrementInt64 } from '../../protocol/int64.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
-import { decodeInt, type LearnerRequest, visitTouched } from '../../protocol/quorum-bodies.ts';
+import {
+  decodeInt,
+  decodeRelayedObservers,
+  type LearnerRequest,
+  visitTouched,
+} from '../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../protocol/quorum-packet.ts';
 import { firstZxidOf, isBeyondEpoch, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
@@ -313,6 +318,11 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return true;
   }
 
+  /** See `Heartbeat.expectPause`. */
+  expectPause(nowMs: number): void {
+    this.#heartbeat.expectPause(nowMs);
+  }
+
   /**
    * Handles a sync of `learner`, in order with other requests. The learner gets its reply when all
    * earlier proposals are committed and a quorum has confirmed this leader.
@@ -484,6 +494,10 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     const data = asBuffer(packet.data);
     if (packet.type === PacketType.CLIENTS) this.#effects.onClientCount(learner, decodeInt(data));
     if (packet.type === PacketType.PROFILE) this.#effects.onProfile(learner, data);
+    if (packet.type === PacketType.ABILITIES) {
+      learner.relayed = decodeRelayedObservers(data);
+      this.#effects.abilities();
+    }
     if (packet.type !== PacketType.STAYED) return;
     visitTouched(data, (id, timeoutMs) => this.#effects.onStayed(learner, id, timeoutMs));
   }

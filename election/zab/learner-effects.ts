@@ -1,5 +1,5 @@
 import type { Int64 } from 'jute-ts';
-import type { KeeperSupport } from '../../protocol/keeper.ts';
+import type { KeeperAbilities } from '../../protocol/keeper.ts';
 import type { TouchedSession } from '../../protocol/quorum-bodies.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { EpochIds, HistoryOrigin, OriginConflict } from '../history-origin.ts';
@@ -23,7 +23,7 @@ export type LearnerOptions = {
   /** Whether observers can connect to this server, which may be Apache's. Absent if not. */
   readonly servesObservers?: boolean;
   /** As in EpochAck. Default 'none'. */
-  readonly keeper?: KeeperSupport;
+  readonly keeper?: KeeperAbilities | undefined;
   /** Version of the last seen quorum configuration. */
   readonly configVersion: Int64;
   readonly tickTimeMs: number;

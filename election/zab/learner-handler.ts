@@ -3,7 +3,7 @@ import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
-import type { KeeperSupport } from '../../protocol/keeper.ts';
+import type { KeeperAbilities } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   decodeEpochAck,
@@ -18,6 +18,7 @@ import {
   type LeaderAbilities,
   type LearnerRequest,
   PROTOCOL_VERSION,
+  type RelayedObserver,
   visitTouched,
 } from '../../protocol/quorum-bodies.ts';
 import {
@@ -122,7 +123,9 @@ export class LearnerHandler {
   #storesHistory = false;
   #knowsProfiles = false;
   #knowsProgress = false;
-  #keeper: KeeperSupport | null = null;
+  #keeper: KeeperAbilities | null = null;
+  /** The observers that this follower serves, as it has last reported them. */
+  relayed: readonly RelayedObserver[] = [];
   #reportedProgress: string | null = null;
   #epoch = 0;
   #silentHalfTicks = 0;
@@ -195,7 +198,7 @@ export class LearnerHandler {
   }
 
   /** See `EpochAck`; null before that has arrived. */
-  get keeper(): KeeperSupport | null {
+  get keeper(): KeeperAbilities | null {
     return this.#keeper;
   }
 
@@ -359,7 +362,7 @@ export class LearnerHandler {
 
   /** Tells a learner that serves clients of a change of the abilities, if it concerns it. */
   updateAbilities(abilities: LeaderAbilities): void {
-    if (this.#state !== 'active' || this.#keeper === 'none') return;
+    if (this.#state !== 'active' || this.#keeper?.keeper === 'none') return;
     const data = encodeLeaderAbilities(abilities);
     this.send(encodePacket(PacketType.ABILITIES, INT64_MINUS_ONE, data));
   }
@@ -482,7 +485,7 @@ export class LearnerHandler {
     this.#storesHistory = ack.storesHistory;
     this.#knowsProfiles = ack.knowsProfiles;
     this.#knowsProgress = ack.knowsProgress;
-    this.#keeper = ack.keeper;
+    this.#keeper = { keeper: ack.keeper, longMultis: ack.longMultis };
     this.#state = 'accepted';
     this.#master.onEpochAck(this, ack.currentEpoch);
   }

@@ -4,6 +4,7 @@ import { asBuffer } from '../../lib/as-buffer.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE, INT64_ZERO } from '../../protocol/int64.ts';
+import { NO_KEEPER } from '../../protocol/keeper.ts';
 import { PacketType } from '../../protocol/packet-type.ts';
 import {
   decodeInt,
@@ -262,7 +263,10 @@ export class Learner {
   }
 
   /** Sends a packet of Okapi's own, to a leader that knows it. */
-  tell(type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS', data: Buffer): void {
+  tell(
+    type: 'HANDOVER' | 'STAYED' | 'CLIENTS' | 'PROFILE' | 'PROGRESS' | 'ABILITIES',
+    data: Buffer,
+  ): void {
     this.#effects.send(encodePacket(PacketType[type], INT64_MINUS_ONE, data));
   }
 
@@ -385,7 +389,7 @@ export class Learner {
       knowsHandOver: true,
       knowsProfiles: true,
       knowsProgress: true,
-      keeper: this.#options.keeper ?? 'none',
+      ...(this.#options.keeper ?? NO_KEEPER),
       isWitness: this.#isWitness,
       storesHistory: this.#options.isLogging,
     };

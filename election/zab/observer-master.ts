@@ -7,12 +7,13 @@ import {
   informOfChange,
   type LeaderAbilities,
   type LearnerRequest,
+  type RelayedObserver,
 } from '../../protocol/quorum-bodies.ts';
 import { encodePacket, informOfProposal } from '../../protocol/quorum-packet.ts';
 import { epochOf, firstZxidOf, type Zxid } from '../../protocol/zxid.ts';
 import type { LoggedNeighbours } from '../../storage/log/log-search.ts';
 import type { HistoryOrigin } from '../history-origin.ts';
-import { toServerId } from '../server-id.ts';
+import { serverIdToInt64, toServerId } from '../server-id.ts';
 import type { CommittedLog } from './committed-log.ts';
 import { HistorySync, type SyncSource } from './history-sync.ts';
 import type { LeaderEffects, LeaderOptions, LeaderProposal } from './leader-effects.ts';
@@ -55,6 +56,8 @@ export type ObserverMasterEffects = Pick<
    * `revalidated`.
    */
   revalidate(observer: LearnerHandler, sessionId: Int64, timeoutMs: number): void;
+  /** Called when `relayed` has changed. */
+  onRelayed(): void;
 };
 
 /**
@@ -124,6 +127,13 @@ export class ObserverMaster implements LearnerMaster {
   /** Number of observers that have the history or are receiving it. */
   get syncedCount(): number {
     return [...this.#observers].filter(({ isForwarding }) => isForwarding).length;
+  }
+
+  /** What the leader must know of the observers. */
+  get relayed(): readonly RelayedObserver[] {
+    return [...this.#observers].flatMap(({ sid, keeper }) =>
+      sid === null || keeper === null ? [] : [{ sid: serverIdToInt64(sid), ...keeper }],
+    );
   }
 
   // -- connections --------------------------------------------------------------------------------
@@ -246,6 +256,7 @@ export class ObserverMaster implements LearnerMaster {
   }
 
   onEpochAck(observer: LearnerHandler): void {
+    this.#effects.onRelayed();
     this.#ahead.add(observer);
     this.#beginInTime(observer);
   }
@@ -312,6 +323,7 @@ export class ObserverMaster implements LearnerMaster {
   #forget(observer: LearnerHandler): void {
     observer.close();
     this.#observers.delete(observer);
+    if (observer.keeper !== null) this.#effects.onRelayed();
     this.#ahead.delete(observer);
     this.#sync.forget(observer);
   }

@@ -10,7 +10,7 @@ import {
   readSetDataRequest,
 } from '../../protocol/generated/proto.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
-import { readMultiRequest } from '../../protocol/multi-codec.ts';
+import { multiWrites } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { pathText } from '../../protocol/path-bytes.ts';
 import { RecentAcl } from '../../protocol/recent-acl.ts';
@@ -104,10 +104,8 @@ function readFacts(type: number, reader: JuteReader): Omit<AuditedRequest, 'oper
     }
     case OpCode.multi:
     case OpCode.keeperMulti:
-    case OpCode.raisingMulti: {
-      const multi = readMultiRequest(reader, type);
-      return { ops: multi.kind === 'write' ? multi.ops.map(auditedOpOf) : [] };
-    }
+    case OpCode.raisingMulti:
+      return { ops: Array.from(multiWrites(reader, type), auditedOpOf) };
     default:
       return {};
   }

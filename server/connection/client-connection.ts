@@ -627,8 +627,7 @@ export class ClientConnection
   #onLongRequest(frames: FrameReader, requestBytes: number): void {
     const { clock, limits, metrics } = this.#context;
     if (this.#longRequest === null) {
-      metrics.longRequestCount.add(1);
-      metrics.okapi.longRequestBytes.add(requestBytes);
+      metrics.onTooLong(requestBytes);
       this.endReason = REFUSALS.longRequest.reason;
       const timer = clock.setTimer(HEAD_WAIT_MS, () => this.closeAfterReplies());
       this.#longRequest = { facts: {}, timer };
@@ -654,7 +653,9 @@ export class ClientConnection
     const { host, stats, metrics } = this.#context;
     stats.packetsReceived += 1;
     this.stats.packetsReceived += 1;
-    metrics.okapi.requestBytes.add(end - start);
+    // The long requests of ClickHouse are not near their limit.
+    if (end - start <= this.#context.limits.maxFrameBytes)
+      metrics.okapi.requestBytes.add(end - start);
     if (this.#state === 'open') {
       const { wideXids } = this.#output;
       host.submit(

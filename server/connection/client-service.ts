@@ -497,8 +497,8 @@ export class ClientService implements ConnectionHost {
     const bodyStart = start + 8;
     const { keeper } = this;
     let type = readInt32(buffer, start + 4);
-    const isTooLong = keeper?.isTooLong(type, end - start) === true;
-    if (type === OpCode.multi && keeper !== null && !isTooLong) {
+    const whyTooLong = keeper?.whyTooLong(type, buffer, start, end) ?? null;
+    if (type === OpCode.multi && keeper !== null && whyTooLong === null) {
       type = keeper.typeOfMulti(buffer, bodyStart, end);
     }
     if (type === OpCode.auth) {
@@ -521,8 +521,8 @@ export class ClientService implements ConnectionHost {
       connection.closeAfterReplies();
       return;
     }
-    if (isTooLong) {
-      keeper?.onLongRequest(connection, buffer.subarray(start, end));
+    if (whyTooLong !== null) {
+      keeper?.onLongRequest(connection, buffer.subarray(start, end), whyTooLong);
       if (xid > 0) connection.outstandingCount += 1;
       pipeline.submitRefused(connection, xid, type, ErrorCode.BADARGUMENTS);
       return;

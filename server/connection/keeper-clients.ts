@@ -6,8 +6,10 @@ import {
   API_VERSION_PATH,
   FEATURE_FLAGS,
   FEATURE_FLAGS_PATH,
+  type KeeperAbilities,
   type KeeperSupport,
 } from '../../protocol/keeper.ts';
+import { MAX_MULTI_WEIGHT, measureMulti } from '../../protocol/long-multi.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
 import { hasKeeperOp } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
@@ -19,6 +21,7 @@ import type { Clock } from '../ports.ts';
 import { featureFlagsOf, keeperTreeOf, maxRequestBytesOf } from '../request/read/keeper-tree.ts';
 import type { KeeperReads } from '../request/read/read-context.ts';
 import type { Session } from '../request/request.ts';
+import { LACKING_MEMBERS } from '../request/write/long-multis.ts';
 import type { Watcher } from '../watch/watch-manager.ts';
 import type { ClientConnection } from './client-connection.ts';
 import type { ClientMoves } from './client-moves.ts';
@@ -50,8 +53,20 @@ const LONG_LISTS = {
     'read rejected: too much of the tree has changed while its reply was written; read less at once, or receive replies faster',
 } as const;
 
+type LongRequestRefusal = 'long operation' | 'many operations' | 'lacking members';
+
+const LONG_REQUESTS: Readonly<Record<LongRequestRefusal, string>> = {
+  'long operation':
+    'request rejected: it, or one operation of it, is longer than jute.maxbuffer; store less in a znode, or increase jute.maxbuffer of all servers',
+  'many operations':
+    'multi rejected: it has more than 1,048,576 operations, where a create counts twice; write fewer rows or files at once',
+  'lacking members': LACKING_MEMBERS,
+};
+
 /** long xid, int type. */
 const HEADER_BYTES = 12;
+/** int xid, int type. */
+const BODY_AT = 8;
 const WARNING_INTERVAL_MS = 60_000;
 const MAX_LOGGED_PATH_LENGTH = 1024;
 
@@ -72,6 +87,7 @@ export class KeeperClients implements KeeperReads {
   #tree: DataTree | null = null;
   /** What the last leader has decided; null before the first. */
   #ofLeader: KeeperSupport | null = null;
+  #takeLongMultis = false;
 
   constructor(parts: KeeperClientsParts) {
     this.#parts = parts;
@@ -85,8 +101,16 @@ export class KeeperClients implements KeeperReads {
   }
 
   /** What this server tells the next leader. */
-  get support(): KeeperSupport {
-    return this.isAnnounced ? 'announced' : 'withheld';
+  get abilities(): KeeperAbilities {
+    return {
+      keeper: this.isAnnounced ? 'announced' : 'withheld',
+      longMultis: this.#takeLongMultis ? 'announced' : 'withheld',
+    };
+  }
+
+  /** Whether all members take long multis, as the last leader has decided. */
+  get takeLongMultis(): boolean {
+    return this.#takeLongMultis;
   }
 
   /** As in PrepareContext. */
@@ -107,7 +131,8 @@ export class KeeperClients implements KeeperReads {
   }
 
   /** Called before this server serves under a leader, and when that leader decides anew. */
-  follow(ofLeader: KeeperSupport): void {
+  follow({ keeper: ofLeader, longMultis }: KeeperAbilities): void {
+    this.#takeLongMultis = longMultis === 'announced';
     if (ofLeader === this.#ofLeader) return;
     this.#ofLeader = ofLeader;
     const { log, clock } = this.#parts;
@@ -161,8 +186,14 @@ export class KeeperClients implements KeeperReads {
     return [...this.#parts.connections].filter((it) => this.#beliefs.get(it) === belief);
   }
 
-  onLongList(session: Session, path: string, why: keyof typeof LONG_LISTS): void {
-    const { clock, log } = this.#parts;
+  onLongList(
+    session: Session,
+    path: string,
+    why: keyof typeof LONG_LISTS,
+    requestBytes: number,
+  ): void {
+    const { clock, log, metrics } = this.#parts;
+    metrics.onTooLong(requestBytes);
     if (!this.#warnings.passes(why, clock.monotonicMs())) return;
     log.warn(
       {
@@ -179,19 +210,25 @@ export class KeeperClients implements KeeperReads {
     return this.hasFlags(client) ? maxRequestBytesOf(this.#parts.config) + HEADER_BYTES : null;
   }
 
-  /** Returns whether a request that has arrived is rejected for its length. */
-  isTooLong(type: number, bytes: number): boolean {
-    if (bytes <= this.#parts.config.juteMaxBufferBytes) return false;
+  /** Returns why the request in `buffer[start, end)` is rejected for its length; else null. */
+  whyTooLong(type: number, buffer: Buffer, start: number, end: number): LongRequestRefusal | null {
+    const limitBytes = this.#parts.config.juteMaxBufferBytes;
+    if (end - start <= limitBytes) return null;
     // A closeSession cannot be rejected, and its body is ignored.
-    return type !== OpCode.multiRead && type !== OpCode.closeSession;
+    if (type === OpCode.multiRead || type === OpCode.closeSession) return null;
+    if (type !== OpCode.multi) return 'long operation';
+    if (!this.#takeLongMultis) return 'lacking members';
+    const size = measureMulti(buffer, start + BODY_AT, end);
+    // No znode may be longer than other clients, and readers of snapshots, can take.
+    if (size === null || size.longestOpBytes > limitBytes) return 'long operation';
+    return size.weight > MAX_MULTI_WEIGHT ? 'many operations' : null;
   }
 
   /** Called with such a request, from its xid on. */
-  onLongRequest(connection: ClientConnection, request: Buffer): void {
+  onLongRequest(connection: ClientConnection, request: Buffer, why: LongRequestRefusal): void {
     const { clock, config, log, metrics } = this.#parts;
-    metrics.longRequestCount.add(1);
-    metrics.okapi.longRequestBytes.add(request.length);
-    if (!this.#warnings.passes('request', clock.monotonicMs())) return;
+    metrics.onTooLong(request.length);
+    if (!this.#warnings.passes(why, clock.monotonicMs())) return;
     const { head } = readRequestHead(request.subarray(0, HEAD_BYTES));
     log.warn(
       {
@@ -201,7 +238,7 @@ export class KeeperClients implements KeeperReads {
         limitBytes: config.juteMaxBufferBytes,
         ...head,
       },
-      'request rejected: it is longer than jute.maxbuffer; write fewer rows at once, or increase jute.maxbuffer of all servers',
+      LONG_REQUESTS[why],
     );
   }
 

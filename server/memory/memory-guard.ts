@@ -5,6 +5,7 @@ import { MAX_SLABS } from '../../storage/tree/memory/arena.ts';
 import { LARGEST_CLASS_UNITS, UNIT_BYTES } from '../../storage/tree/memory/size-class.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
+import type { MemoryNeed } from '../request/write/long-multis.ts';
 import type { GrowthLimit } from '../request/write/prepare-context.ts';
 import { bufferLimit } from './buffer-limit.ts';
 import type { MemoryLevel, MemorySource } from './memory-levels.ts';
@@ -76,6 +77,10 @@ export class MemoryGuard implements GrowthLimit {
   readonly #options: MemoryGuardOptions;
   readonly #ports: MemoryGuardPorts;
   #tightest: MarkedLevel | null = null;
+  /** The limits of the process at the last reading. */
+  #levels: readonly MemoryLevel[] = [];
+  /** Whether work has lacked memory since the last garbage collection. */
+  #wasShort = false;
   #isLow = false;
   /** Size that the tree may reach before memory is read again. */
   #treeLimitBytes: number = Infinity;
@@ -164,6 +169,17 @@ export class MemoryGuard implements GrowthLimit {
     return find();
   }
 
+  /** Returns whether short-lived work fits into the memory. It may use the low-water mark. */
+  hasSpaceFor({ heapBytes, bufferBytes }: MemoryNeed): boolean {
+    // Only the heap has a mark of its own.
+    const fits = this.#levels.every(
+      (level) =>
+        level.availableBytes >= heapBytes + (level.lowWaterBytes === null ? bufferBytes : 0),
+    );
+    if (!fits) this.#wasShort = true;
+    return fits;
+  }
+
   /** See `bufferLimit`. */
   bufferLimit(maxBytes: number): number {
     return bufferLimit(this.#ports.source, maxBytes);
@@ -198,8 +214,9 @@ export class MemoryGuard implements GrowthLimit {
     try {
       let reading = this.#judge(await source.levels());
       const nowMs = clock.monotonicMs();
-      if (reading?.isLow === true && nowMs - this.#collectedMs >= COLLECT_MS) {
+      if ((reading?.isLow === true || this.#wasShort) && nowMs - this.#collectedMs >= COLLECT_MS) {
         this.#collectedMs = nowMs;
+        this.#wasShort = false;
         source.collectGarbage('if quick');
         reading = this.#judge(await source.levels());
       }
@@ -219,6 +236,7 @@ export class MemoryGuard implements GrowthLimit {
   /** Evaluates the level that is closest to its low-water mark; null if there is no mark. */
   #judge(levels: readonly MemoryLevel[]): Reading | null {
     if (this.#options.lowWaterBytes === 0) return null;
+    this.#levels = levels;
     const all = [...levels, ...arenaLevels(this.#ports.tree())];
     const readings = all.map((level) => this.#judgeLevel(level));
     return readings.sort((a, b) => a.growthBytes - b.growthBytes)[0] ?? null;

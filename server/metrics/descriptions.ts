@@ -20,7 +20,8 @@ export const OWN_DESCRIPTIONS: Readonly<Record<string, string>> = {
   purged_file_count: 'Logs and snapshots that were purged.',
   long_data_count: 'Znodes whose data Java clients cannot read.',
   long_child_list_count: 'Znodes whose list of children Java clients cannot read.',
-  long_request_count: 'Requests above `jute.maxbuffer`, whose clients were disconnected.',
+  long_request_count:
+    'Requests that were rejected for their size, such as those above `jute.maxbuffer`.',
   slow_reader_disconnect_count: 'Clients that were disconnected because they did not read replies.',
   socket_thread_count: 'Socket threads that run; 0 if the main thread serves the clients.',
   available_processor_count:

@@ -127,7 +127,7 @@ export class OkapiFamilies {
       singleValue(
         'okapi_long_request_bytes',
         'gauge',
-        'Longest request above jute.maxbuffer of the last five to ten minutes; 0 if there was none.',
+        'Longest request that was rejected for its size in the last five to ten minutes; 0 if there was none.',
         metrics.longRequestBytes.read(nowMs()),
       ),
     ];

@@ -12,7 +12,7 @@ export class OkapiMetrics {
     0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10,
   ]);
   readonly requestBytes: RecentMax = new RecentMax();
-  /** Requests above `jute.maxbuffer`, which `requestBytes` does not have. */
+  /** Requests that were rejected for their size. */
   readonly longRequestBytes: RecentMax = new RecentMax();
   readonly replyBytes: RecentMax = new RecentMax();
   /** Last checkpoint of this process; null before the first one. */

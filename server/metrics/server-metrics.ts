@@ -49,7 +49,7 @@ export class ServerMetrics {
   readonly slowReaderDisconnectCount: Counter = this.registry.counter(
     'slow_reader_disconnect_count',
   );
-  /** Okapi's own: requests above `jute.maxbuffer`. */
+  /** Okapi's own: requests that were rejected for their size. */
   readonly longRequestCount: Counter = this.registry.counter('long_request_count');
   readonly connectionDropCount: Counter = this.registry.counter('connection_drop_count');
   readonly connectionRevalidateCount: Counter = this.registry.counter(
@@ -257,4 +257,10 @@ export class ServerMetrics {
     'learner_handler_qp_time_ms',
   );
   readonly ackLatency: SummarySet = this.registry.percentileSummarySet('ack_latency');
+
+  /** Counts a request that was rejected for its size, which fires OkapiRequestTooLong. */
+  onTooLong(bytes: number): void {
+    this.longRequestCount.add(1);
+    this.okapi.longRequestBytes.add(bytes);
+  }
 }

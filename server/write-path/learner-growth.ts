@@ -1,7 +1,7 @@
 import { JuteReader } from 'jute-ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
-import { readMultiRequest } from '../../protocol/multi-codec.ts';
+import { multiWrites } from '../../protocol/multi-codec.ts';
 import { isMulti, OpCode } from '../../protocol/op-code.ts';
 import { RecentAcl } from '../../protocol/recent-acl.ts';
 import {
@@ -68,13 +68,10 @@ function growsTree({ type, buffer, start, end }: Request, tree: DataTree): boole
       return isNew(readKeeperRequest(reader, type, new RecentAcl()));
     if (type === OpCode.setData) return isLonger(readWriteRequest(reader, type, new RecentAcl()));
     if (!isMulti(type)) return false;
-    const multi = readMultiRequest(reader, type);
-    return (
-      multi.kind === 'write' &&
-      multi.ops.some(
-        (op) => isCreate(op.type) || (op.type === OpCode.setData ? isLonger(op) : isNew(op)),
-      )
-    );
+    for (const op of multiWrites(reader, type)) {
+      if (isCreate(op.type) || (op.type === OpCode.setData ? isLonger(op) : isNew(op))) return true;
+    }
+    return false;
   } catch (error) {
     if (!isMalformed(error)) throw error;
     return false;

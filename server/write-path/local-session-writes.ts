@@ -3,7 +3,7 @@ import { isCreateMode, isEphemeral } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { readCreateRequest } from '../../protocol/generated/proto.ts';
 import { isMalformed } from '../../protocol/malformed-request-error.ts';
-import { readMultiRequest } from '../../protocol/multi-codec.ts';
+import { multiWrites } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
 import type { Request } from '../request/request.ts';
@@ -62,11 +62,9 @@ function makesEphemeral({ type, buffer, start, end }: Request): boolean {
         return hasEphemeralMode(readCreateRequest(reader).flags);
       case OpCode.multi:
       case OpCode.keeperMulti:
-      case OpCode.raisingMulti: {
-        const multi = readMultiRequest(reader, type);
-        if (multi.kind === 'read') return false;
-        return multi.ops.some(({ flags }) => hasEphemeralMode(flags));
-      }
+      case OpCode.raisingMulti:
+        for (const { flags } of multiWrites(reader, type)) if (hasEphemeralMode(flags)) return true;
+        return false;
       default:
         return false;
     }

@@ -51,8 +51,10 @@ const MINUS = 0x2d;
  * long.
  */
 export class TxnWriter {
-  /** Length of the longest transaction. */
+  /** Length of the longest transaction, unless `begin` permits more. */
   readonly maxBytes: number;
+  /** Limit of the present transaction. */
+  #limitBytes: number;
   readonly #out: JuteWriter = new JuteWriter({
     grow: (_current, usedBytes, neededBytes) => this.#grow(usedBytes, neededBytes),
   });
@@ -69,15 +71,19 @@ export class TxnWriter {
 
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes;
+    this.#limitBytes = maxBytes;
   }
 
   /** Starts a transaction for a request of this length. */
-  begin(requestBytes: number): void {
+  begin(requestBytes: number, limitBytes: number = this.maxBytes): void {
     const out = this.#out;
     if (this.#isReusable) out.offset = this.#start;
     this.#isReusable = false;
-    const expectedBytes = Math.min(requestBytes, this.maxBytes) + EXTRA_BYTES;
-    if (out.offset + expectedBytes > out.buffer.length) {
+    // Short transactions must not keep the memory of a long one.
+    const wasLong = this.#limitBytes > this.maxBytes;
+    this.#limitBytes = limitBytes;
+    const expectedBytes = Math.min(requestBytes, limitBytes) + EXTRA_BYTES;
+    if (wasLong || out.offset + expectedBytes > out.buffer.length) {
       this.#memory = memoryOf(Buffer.allocUnsafeSlow(expectedBytes + SLAB_BYTES));
       out.reset(this.#memory.bytes);
     }
@@ -98,7 +104,7 @@ export class TxnWriter {
     const start = this.#start;
     const digestBytes = digest === null ? 0 : DIGEST_BYTES;
     out.reserve(digestBytes);
-    if (out.offset + digestBytes - start > this.maxBytes) throw this.#overflow();
+    if (out.offset + digestBytes - start > this.#limitBytes) throw this.#overflow();
     const { view } = this.#memory;
     setLong(view, start, header.clientId);
     view.setInt32(start + 8, header.cxid);
@@ -141,7 +147,7 @@ export class TxnWriter {
 
   /** Returns whether this many bytes fit into the transaction, besides its digest. */
   hasSpace(bytes: number): boolean {
-    return this.#out.offset - this.#start + bytes + DIGEST_BYTES <= this.maxBytes;
+    return this.#out.offset - this.#start + bytes + DIGEST_BYTES <= this.#limitBytes;
   }
 
   /** Adds a delete, which was written last, to a closeSession. */
@@ -297,7 +303,7 @@ export class TxnWriter {
   /** Moves the transaction to more memory. Its earlier operations keep the bytes that they have. */
   #grow(usedBytes: number, neededBytes: number): Buffer {
     const start = this.#start;
-    if (neededBytes - start > this.maxBytes) throw this.#overflow();
+    if (neededBytes - start > this.#limitBytes) throw this.#overflow();
     const grown = Buffer.allocUnsafeSlow(start + 2 * (neededBytes - start));
     this.#memory.bytes.copy(grown, start, start, usedBytes);
     this.#memory = memoryOf(grown);
@@ -305,8 +311,8 @@ export class TxnWriter {
   }
 
   #overflow(): JuteError {
-    const reason = `a transaction has at most ${this.maxBytes} bytes`;
-    return new JuteError({ code: 'OVERFLOW', offset: this.maxBytes, field: '', reason });
+    const reason = `a transaction has at most ${this.#limitBytes} bytes`;
+    return new JuteError({ code: 'OVERFLOW', offset: this.#limitBytes, field: '', reason });
   }
 }
 

@@ -10,6 +10,7 @@ import type { Diagnosis } from './diagnosis.ts';
 import { examineCompleteness } from './doctor-completeness.ts';
 import { examineStoredKeeper } from './doctor-keeper.ts';
 import { examineLimits } from './doctor-limits.ts';
+import { examineLongTxns } from './doctor-long-txns.ts';
 import { examineDisk, examineMemory } from './doctor-needs.ts';
 import { examinePurge, historyText } from './doctor-purge.ts';
 
@@ -52,6 +53,7 @@ export async function examineState(
   await examinePurge(loaded, source, ports, diagnosis);
   const memoryBytes = examineMemory(loaded, source, ports, diagnosis);
   await examineCompleteness(loaded, source, quiet, diagnosis);
+  await examineLongTxns(source, ports, diagnosis);
   const disk = await examineDisk(loaded, source, ports, diagnosis);
   const history = await historyText(source, ports);
   return { loaded, loadMs, memoryBytes, ...disk, epochs, history };

@@ -44,7 +44,7 @@ export function* keeperMultiRead(read: ListRead): Generator<void, ErrorCode> {
   const { count, watchCount, isApaches } = survey(reader);
   const watchesTooMuch = watchCount > (reader.remaining > MAX_WATCHING_BYTES ? 0 : MAX_WATCHES);
   if (count > Math.min(context.multiRead.maxOps ?? MAX_READS, MAX_READS) || watchesTooMuch) {
-    context.keeper?.onLongList(context.session, '', 'too many');
+    context.keeper?.onLongList(context.session, '', 'too many', read.requestBytes);
     return ErrorCode.BADARGUMENTS;
   }
   read.hasWatches = watchCount === 0;

@@ -12,6 +12,7 @@ import {
   KEEPER_PATH,
   MAX_REQUEST_SIZE_PATH,
 } from '../../../protocol/keeper.ts';
+import { LONG_MULTI_BYTES } from '../../../protocol/long-multi.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { READ_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { DataTree } from '../../../storage/tree/data-tree.ts';
@@ -20,18 +21,13 @@ import type { Config } from '../../config/config-type.ts';
 
 /** The last version, from before the feature flags: filteredList, multiRead and checkNotExists. */
 const API_VERSION = 3;
-/**
- * ClickHouse reads a block of 65,409 rows of a KeeperMap with one multiRead, and fails if that
- * exceeds `max_request_size`. This is enough for paths of 1000 bytes.
- */
-const LONG_MULTI_READ_BYTES = 64 << 20;
 
 /**
  * Returns the length of the longest request of a client that has read the feature flags. Above
- * `jute.maxbuffer`, only a multiRead is executed, but no request costs the connection.
+ * `jute.maxbuffer`, only multis and multiReads are executed, but no request costs the connection.
  */
 export function maxRequestBytesOf({ juteMaxBufferBytes }: Config): number {
-  return Math.min(Math.max(juteMaxBufferBytes, LONG_MULTI_READ_BYTES), MAX_FRAME_BYTES);
+  return Math.min(Math.max(juteMaxBufferBytes, LONG_MULTI_BYTES), MAX_FRAME_BYTES);
 }
 
 /**

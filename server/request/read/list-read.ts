@@ -35,6 +35,8 @@ export class ListRead extends NodeRead<TreeMoment> {
   readonly context: ReadContext;
   /** Type of the request. */
   readonly type: number;
+  /** Length of its body. */
+  readonly requestBytes: number;
   /** The complete chunks of the body; the rest is in `writer`. */
   readonly chunks: Buffer[] = [];
   /** Type and position of the read in progress. In a multiRead, others follow it. */
@@ -63,6 +65,7 @@ export class ListRead extends NodeRead<TreeMoment> {
     this.data = context.tree.moment();
     this.tree = this.data;
     this.type = type;
+    this.requestBytes = end - offset;
     this.part = { type, offset };
     this.#dueCount = firstStepCount;
     this.#ids = context.ids;

@@ -115,6 +115,7 @@ export class ListRunner {
         session,
         read.path,
         read.data.isOver ? 'too slow' : 'no memory',
+        read.requestBytes,
       );
       read.data.release();
       done(ErrorCode.SYSTEMERROR, []);
@@ -132,7 +133,8 @@ export class ListRunner {
 
 /** Returns the body of the reply to a read that has ended. */
 function bodyOf(read: ListRead, err: ErrorCode, session: Session): readonly Buffer[] {
-  if (read.isTooLong) read.context.keeper?.onLongList(session, read.path, 'too long');
+  if (read.isTooLong)
+    read.context.keeper?.onLongList(session, read.path, 'too long', read.requestBytes);
   read.endChunk();
   return err === ErrorCode.OK ? read.chunks : [];
 }

@@ -21,7 +21,7 @@ export interface KeeperReads {
   /** Returns whether a client has read the feature flags on its connection. */
   hasFlags(client: Watcher): boolean;
   /** Called when a list was rejected at this path, because of its size. */
-  onLongList(session: Session, path: string, why: LongListRefusal): void;
+  onLongList(session: Session, path: string, why: LongListRefusal, requestBytes: number): void;
 }
 
 /** The read that the main thread executes. A server has one instance. */

@@ -3,7 +3,7 @@ import { JuteReader, type JuteWriter } from 'jute-ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { isKeeperOp } from '../../../protocol/keeper.ts';
 import {
-  readMultiRequest,
+  multiWrites,
   writeMultiEnd,
   writeMultiResultHeader,
 } from '../../../protocol/multi-codec.ts';
@@ -16,20 +16,21 @@ import type { Request } from '../request.ts';
 
 /** Yields each operation of a successful transaction, with that of the request that caused it. */
 export function* matchKeeperOps<Asked extends Pick<WriteRequest, 'type' | 'pathBytes'>>(
-  requests: readonly Asked[],
+  requests: Iterable<Asked>,
   ops: readonly EncodedOp[],
 ): Generator<{ readonly asked: Asked; readonly op: EncodedOp; readonly isLast: boolean }> {
-  let at = 0;
+  const rest = requests[Symbol.iterator]();
+  let next = rest.next();
   for (const op of ops) {
-    const asked = requests[at];
-    if (asked === undefined) return;
+    if (next.done === true) return;
+    const asked = next.value;
     // The descendants of a node have longer paths, and are deleted before it.
     const isLast =
       asked.type !== OpCode.removeRecursive ||
       op.type !== OpCode.delete ||
       op.pathBytes === asked.pathBytes;
     yield { asked, op, isLast };
-    if (isLast) at += 1;
+    if (isLast) next = rest.next();
   }
 }
 
@@ -46,12 +47,8 @@ export function writeKeeperResults(
     return;
   }
   const reader = new JuteReader({ maxBufferBytes: end - start }).reset(buffer, start, end);
-  const multi = readMultiRequest(reader, type);
   let at = 0;
-  for (const { asked, op, isLast } of matchKeeperOps(
-    multi.kind === 'write' ? multi.ops : [],
-    ops,
-  )) {
+  for (const { asked, op, isLast } of matchKeeperOps(multiWrites(reader, type), ops)) {
     const from = at;
     at += resultBytes(op);
     if (!isKeeperOp(asked.type)) {

@@ -15,7 +15,7 @@ import { TurnBudget } from '../../turn-budgets.ts';
 import { prepareCheckNotExists } from './check-not-exists.ts';
 import { prepareCheckStat } from './check-stat.ts';
 import { prepareCreateIfNotExists } from './create-if-not-exists.ts';
-import { prepareOp, readWrites, writeFailure } from './multi.ts';
+import { prepareOp, writeFailure, writesOf } from './multi.ts';
 import { writeNoChange } from './no-change.ts';
 import {
   isRefused,
@@ -41,7 +41,7 @@ export function* prepareKeeperWrite(
   const { reader, acls } = body;
   const prepared =
     type === OpCode.keeperMulti
-      ? yield* prepareAll(context, yield* readWrites(reader, acls, type), origin)
+      ? yield* prepareAll(context, writesOf(reader, acls, type), origin)
       : yield* prepareAlone(context, readKeeperRequest(reader, type, acls), origin);
   if (!isRefused(prepared)) while (!context.pending.complete(TurnBudget.DIGESTS)) yield;
   return prepared;
@@ -49,13 +49,14 @@ export function* prepareKeeperWrite(
 
 function* prepareAll(
   context: PrepareContext,
-  requests: readonly WriteRequest[],
+  requests: Iterable<WriteRequest>,
   origin: WriteOrigin,
 ): Generator<void, Prepared> {
   const { txn } = context;
   const multi = txn.beginList(OpCode.multi);
   let yieldedCount = 0;
-  for (const [index, request] of requests.entries()) {
+  let index = 0;
+  for (const request of requests) {
     txn.beginOp();
     const prepared =
       request.type === OpCode.removeRecursive
@@ -64,6 +65,7 @@ function* prepareAll(
     if (isRefused(prepared))
       return yield* writeFailure(context, requests, { index, code: prepared });
     txn.endOp(prepared);
+    index += 1;
     if (txn.opCount - yieldedCount < OPS_PER_STEP) continue;
     yieldedCount = txn.opCount;
     yield;

@@ -1,7 +1,6 @@
 import type { JuteReader } from 'jute-ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { MalformedRequestError } from '../../../protocol/malformed-request-error.ts';
-import { OPS_PER_STEP, readMultiInSteps } from '../../../protocol/multi-codec.ts';
+import { multiWrites, OPS_PER_STEP } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { RecentAcl } from '../../../protocol/recent-acl.ts';
 import type { WriteRequest } from '../../../protocol/write-request.ts';
@@ -34,18 +33,18 @@ export function* prepareMulti(
   acls: RecentAcl,
   origin: WriteOrigin,
 ): Generator<void, Prepared> {
-  const requests = yield* readWrites(reader, acls, OpCode.multi);
   const { txn, pending } = context;
   const op = txn.beginList(OpCode.multi);
   let hasFailed = false;
-  for (let i = 0; i < requests.length; i++) {
+  for (const request of multiWrites(reader, OpCode.multi, acls)) {
+    requirePath(request);
     txn.beginOp();
     const prepared: Prepared = hasFailed
       ? ErrorCode.RUNTIMEINCONSISTENCY
-      : prepareOp(context, requests[i]!, origin);
+      : prepareOp(context, request, origin);
     hasFailed = isRefused(prepared);
     txn.endOp(isRefused(prepared) ? txn.error(prepared) : prepared);
-    if ((i + 1) % OPS_PER_STEP === 0) yield;
+    if (txn.opCount % OPS_PER_STEP === 0) yield;
   }
   if (hasFailed) pending.rollBack();
   while (!pending.complete(TurnBudget.DIGESTS)) yield;
@@ -58,13 +57,14 @@ export function* prepareMulti(
  */
 export function* writeFailure(
   { txn, pending }: PrepareContext,
-  requests: readonly WriteRequest[],
+  requests: Iterable<WriteRequest>,
   failure: { readonly index: number; readonly code: ErrorCode },
 ): Generator<void, EncodedOp> {
   pending.rollBack();
   txn.restart();
   const multi = txn.beginList(OpCode.multi);
-  for (const [index, request] of requests.entries()) {
+  for (const request of requests) {
+    const index = txn.opCount;
     const code = index === failure.index ? failure.code : ErrorCode.RUNTIMEINCONSISTENCY;
     txn.beginOp();
     txn.endOp(index < failure.index ? txn.check(request, 0) : txn.error(code));
@@ -73,16 +73,30 @@ export function* writeFailure(
   return multi;
 }
 
-/** Reads the operations of any kind of multi. Throws as `prepareMulti` does. */
-export function* readWrites(
+/**
+ * Returns the operations of any kind of multi. Each iteration reads them anew, and throws as
+ * `prepareMulti` does.
+ */
+export function writesOf(
   reader: JuteReader,
   acls: RecentAcl,
   type: number,
-): Generator<void, readonly WriteRequest[]> {
-  const multi = yield* readMultiInSteps(reader, acls, type);
-  if (multi.kind === 'read') throw new MalformedRequestError('a multi must write; multiRead reads');
-  for (const request of multi.ops) requirePath(request);
-  return multi.ops;
+): Iterable<WriteRequest> {
+  const { offset } = reader;
+  return { [Symbol.iterator]: () => writesFrom(reader, offset, acls, type) };
+}
+
+function* writesFrom(
+  reader: JuteReader,
+  offset: number,
+  acls: RecentAcl,
+  type: number,
+): Generator<WriteRequest> {
+  reader.offset = offset;
+  for (const request of multiWrites(reader, type, acls)) {
+    requirePath(request);
+    yield request;
+  }
 }
 
 /** Prepares one operation of a multi. */

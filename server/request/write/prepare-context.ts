@@ -17,6 +17,7 @@ import { EphemeralType, ephemeralType } from '../../../storage/txn/ephemeral-typ
 import type { TxnWriter } from '../../../storage/txn/txn-writer.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { Session, SessionOwner } from '../request.ts';
+import type { LongMultis } from './long-multis.ts';
 import type { NewMembersOptions } from './new-members.ts';
 import type { NodeState } from './node-state.ts';
 import type { PendingChanges } from './pending-changes.ts';
@@ -78,6 +79,10 @@ export type PrepareContext = {
     /** Whether every member is known to accept znodes with a time to live. */
     readonly acceptsTtl: boolean;
   } | null;
+  /** Null without `clickhouse.enabled`. */
+  readonly longMultis: LongMultis | null;
+  /** Called when a write was rejected for its size. */
+  readonly onTooLong: (bytes: number) => void;
   /** Lets each warning pass once a minute, because clients retry failed requests. */
   readonly warnings: RepeatLimit;
   /** Called when a hard quota has rejected a write below `path`. */

@@ -3,12 +3,7 @@ import { finish } from '../../../lib/steps.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { readReconfigRequest } from '../../../protocol/generated/proto.ts';
 import { readCreateSessionTxn, type TxnHeader } from '../../../protocol/generated/txn.ts';
-import {
-  INT64_ZERO,
-  incrementInt64,
-  int64FromNumber,
-  int64ToNumber,
-} from '../../../protocol/int64.ts';
+import { INT64_ZERO, incrementInt64, int64FromNumber } from '../../../protocol/int64.ts';
 import { isKeeperWrite } from '../../../protocol/keeper.ts';
 import { isMalformed } from '../../../protocol/malformed-request-error.ts';
 import { isMulti, OpCode } from '../../../protocol/op-code.ts';
@@ -57,8 +52,7 @@ export class Preparer {
   #wallMs = 0;
 
   /**
-   * @param maxRequestBytes longest body of a request; requests of this server's clients are always
-   *   shorter
+   * @param maxRequestBytes longest body of a request, except that of a long multi
    */
   constructor(context: PrepareContext, lastZxid: Int64, maxRequestBytes: number) {
     this.#context = context;
@@ -80,7 +74,7 @@ export class Preparer {
     }
     const origin = this.#originOf(request, wallMs);
     try {
-      const prepared = this.#open(request, origin) ?? this.#dispatch(type, origin);
+      const prepared = this.#open(request, wallMs) ?? this.#dispatch(type, origin);
       return this.#end(request, origin, prepared);
     } catch (error) {
       return this.#end(request, origin, this.#refusalOf(request, error));
@@ -95,7 +89,7 @@ export class Preparer {
   *prepareInSteps(request: Request, wallMs: number): Generator<void, EncodedTxn> {
     const origin = this.#originOf(request, wallMs);
     try {
-      const prepared = this.#open(request, origin) ?? (yield* this.#stepsOf(request.type, origin));
+      const prepared = this.#open(request, wallMs) ?? (yield* this.#stepsOf(request.type, origin));
       return this.#end(request, origin, prepared);
     } catch (error) {
       return this.#end(request, origin, this.#refusalOf(request, error));
@@ -107,7 +101,6 @@ export class Preparer {
     const zxid = incrementInt64(this.#lastZxid);
     this.#lastZxid = zxid;
     this.#context.pending.begin();
-    this.#context.txn.begin(request.end - request.start);
     // One request is prepared at a time, so that one object serves them all.
     const origin = this.#origin;
     origin.session = session;
@@ -135,12 +128,23 @@ export class Preparer {
     return txn.end(headerOf(request, origin, prepared), prepared, pending.digest);
   }
 
-  /** Starts to read the body of a request. Returns an error if it is too long. */
-  #open(request: Request, origin: WriteOrigin): ErrorCode | null {
+  /** Begins the transaction of a request. Returns an error if the request is too long. */
+  #open(request: Request, wallMs: number): ErrorCode | null {
+    const { txn, longMultis, onTooLong } = this.#context;
     const { buffer, start, end } = request;
+    const bytes = end - start;
     this.#reader.reset(buffer, start, end);
-    if (end - start <= this.#maxRequestBytes || request.type === OpCode.closeSession) return null;
-    this.#warnOfLongRequest(request, int64ToNumber(origin.time));
+    const long = longMultis?.admit(request, wallMs) ?? null;
+    if (long !== null && 'txnBytes' in long) {
+      txn.begin(bytes, Math.max(long.txnBytes, txn.maxBytes));
+      return null;
+    }
+    txn.begin(bytes);
+    const fits = bytes <= this.#maxRequestBytes || request.type === OpCode.closeSession;
+    if (fits && long === null) return null;
+    onTooLong(bytes);
+    if (long !== null) return long.refusal;
+    this.#warnOfLongRequest(request, wallMs);
     return ErrorCode.MARSHALLINGERROR;
   }
 
@@ -150,7 +154,7 @@ export class Preparer {
    */
   #refusalOf(request: Request, error: unknown): ErrorCode {
     if (error instanceof JuteError && error.code === 'OVERFLOW')
-      return this.#refuseTooLong(request);
+      return this.#refuseTooLong(request, error.offset);
     if (!isMalformed(error)) throw error;
     // deviates: Apache's server gives the error the zxid of the previous transaction, so that
     // peers take it for a duplicate. In Okapi the error has its own zxid.
@@ -168,10 +172,11 @@ export class Preparer {
    * deviates: Apache's leader proposes such a transaction. No server can read it, and the ensemble
    * loses its leader.
    */
-  #refuseTooLong({ origin, type }: Request): ErrorCode {
-    const { log, txn } = this.#context;
+  #refuseTooLong({ origin, type, start, end }: Request, limitBytes: number): ErrorCode {
+    const { log, onTooLong } = this.#context;
+    onTooLong(end - start);
     log.warn(
-      { session: origin.session?.hex, type, limitBytes: txn.maxBytes },
+      { session: origin.session?.hex, type, limitBytes },
       'write rejected: its transaction would exceed jute.maxbuffer plus jute.maxbuffer.extrasize, ' +
         'so other servers could not read it; raise them on all servers',
     );

@@ -13,7 +13,7 @@ import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import { prepareCreate } from './create.ts';
 import { writeDelete } from './delete.ts';
-import { prepareOp, readWrites, writeFailure } from './multi.ts';
+import { prepareOp, writeFailure, writesOf } from './multi.ts';
 import { listedBytes, type NodeState } from './node-state.ts';
 import {
   checkSession,
@@ -48,16 +48,17 @@ export function* prepareRaisingMulti(
   acls: RecentAcl,
   origin: WriteOrigin,
 ): Generator<void, Prepared> {
-  const requests = yield* readWrites(reader, acls, OpCode.raisingMulti);
+  const requests = writesOf(reader, acls, OpCode.raisingMulti);
   const { txn, pending } = context;
   const multi = txn.beginList(OpCode.multi);
-  for (const [index, request] of requests.entries()) {
+  let index = 0;
+  for (const request of requests) {
     txn.beginOp();
     const prepared = prepareRaisingOp(context, request, origin);
     if (isRefused(prepared))
       return yield* writeFailure(context, requests, { index, code: prepared });
     txn.endOp(prepared);
-    if ((index + 1) % OPS_PER_STEP === 0) yield;
+    if (++index % OPS_PER_STEP === 0) yield;
   }
   while (!pending.complete(TurnBudget.DIGESTS)) yield;
   return multi;

@@ -58,7 +58,9 @@ export function* prepareRemoveRecursive(
   const subtree = pending.subtree(request, maxCount);
   if (subtree.visitedCount > TurnBudget.SHORT_REMOVAL) yield;
   if (subtree.count > limit) return ErrorCode.NOTEMPTY;
-  if (subtree.count > maxCount || !txn.hasSpace(subtree.pathBytes + subtree.count * DELETE_BYTES)) {
+  const txnBytes = subtree.pathBytes + subtree.count * DELETE_BYTES;
+  if (subtree.count > maxCount || !txn.hasSpace(txnBytes)) {
+    context.onTooLong(txnBytes);
     return refuseTooLarge(context, request, origin);
   }
   let last: EncodedOp | null = null;

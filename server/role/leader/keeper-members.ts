@@ -1,70 +1,124 @@
-import type { ServerId } from '../../../election/server-id.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { type ServerId, serverIdFromInt64 } from '../../../election/server-id.ts';
 import type { LearnerHandler } from '../../../election/zab/learner-handler.ts';
 import type { Log } from '../../../lib/log.ts';
-import type { KeeperSupport } from '../../../protocol/keeper.ts';
+import type { KeeperAbilities, KeeperSupport } from '../../../protocol/keeper.ts';
 
 export type KeeperMembersParts = {
-  /** Whether this server has announced the flags under its last leader. */
-  readonly wasAnnounced: boolean;
-  /** Returns the other servers that can become the leader. */
-  readonly candidates: () => readonly ServerId[];
-  readonly learners: () => Iterable<Pick<LearnerHandler, 'sid' | 'keeper' | 'isWitness'>>;
+  /** What this server has announced under its last leader. */
+  readonly before: KeeperAbilities;
+  readonly membership: { readonly committed: QuorumConfig; readonly proposed: QuorumConfig };
+  /** Returns whether a member is neither this server nor a witness. */
+  readonly isOther: (id: ServerId) => boolean;
+  readonly learners: () => Iterable<
+    Pick<LearnerHandler, 'sid' | 'keeper' | 'isWitness' | 'relayed'>
+  >;
   readonly log: Pick<Log, 'warn'>;
 };
 
+type Connected = KeeperAbilities & { readonly sid: ServerId | null };
+
+const WARNINGS = {
+  keeper:
+    'withholding the feature flags of ClickHouse Keeper: these members lack its requests, or have not connected yet; run a release of Okapi with clickhouse.enabled=true on each of them, or remove it from the ensemble',
+  longMultis:
+    'rejecting multis of ClickHouse above jute.maxbuffer: these members do not take them, or have not connected yet; run this release of Okapi with clickhouse.enabled=true on each of them, or remove it from the ensemble',
+} as const;
+
 /**
- * Decides for a leader with `clickhouse.enabled` whether the feature flags of ClickHouse Keeper are
- * announced: if all servers that can lead, and all connected learners, have its requests.
+ * Decides for a leader with `clickhouse.enabled` what ClickHouse gets:
  *
- * An absent server counts as it was seen last, so that the flags outlast the loss of a member. If
- * this leader has not seen it, it has the requests if a server that is here has announced the flags
- * before. Correct replies do not depend on this memory: a server forwards Keeper's writes only to a
- * leader that has them.
+ * - the feature flags, if all servers that can lead, and all connected learners, have its requests;
+ * - long multis, if every server that will receive their transactions takes them. That includes
+ *   absent observers, those behind followers, and the members of a pending reconfig.
  */
 export class KeeperMembers {
   readonly #parts: KeeperMembersParts;
-  /** Whether each candidate had the requests when it was connected last. */
-  readonly #seen = new Map<ServerId, boolean>();
-  /** The candidates when this server was elected; an earlier decision says nothing about others. */
-  #first: readonly ServerId[] | null = null;
-  #wasAnnounced: boolean;
+  readonly #flags: SharedAbility;
+  readonly #longMultis: SharedAbility;
   #reported = '';
 
   constructor(parts: KeeperMembersParts) {
     this.#parts = parts;
-    this.#wasAnnounced = parts.wasAnnounced;
+    this.#flags = new SharedAbility('keeper', parts.before);
+    this.#longMultis = new SharedAbility('longMultis', parts.before);
   }
 
-  /** Returns the decision for the present members, and logs a new reason against the flags. */
-  decide(): KeeperSupport {
-    const candidates = this.#parts.candidates();
-    this.#first ??= candidates;
-    const lacking = new Set<ServerId | null>();
-    for (const { sid, keeper, isWitness } of this.#parts.learners()) {
-      if (keeper === null || isWitness) continue;
-      if (keeper === 'announced') this.#wasAnnounced = true;
-      if (sid !== null && candidates.includes(sid)) this.#seen.set(sid, keeper !== 'none');
-      if (keeper === 'none') lacking.add(sid);
-    }
-    const unknown: ServerId[] = [];
-    for (const id of candidates) {
-      const isVouchedFor = this.#wasAnnounced && this.#first.includes(id);
-      if (this.#seen.get(id) === false) lacking.add(id);
-      else if (!this.#seen.has(id) && !isVouchedFor) unknown.push(id);
-    }
-    this.#report([...lacking], unknown);
-    return lacking.size + unknown.length === 0 ? 'announced' : 'withheld';
+  /** Returns the decision for the present members, and logs a new reason against it. */
+  decide(): KeeperAbilities {
+    const { membership, isOther } = this.#parts;
+    const { committed, proposed } = membership;
+    const learners = [...this.#parts.learners()].filter(({ isWitness }) => !isWitness);
+    const direct = learners.flatMap(({ sid, keeper }) => (keeper ? [{ sid, ...keeper }] : []));
+    const relayed = learners
+      .flatMap((learner) => learner.relayed)
+      .map((it) => ({ ...it, sid: serverIdFromInt64(it.sid) ?? null }));
+    const members = new Set([...committed.servers.keys(), ...proposed.servers.keys()]);
+    const ofFlags = this.#flags.obstacles([...committed.voters].filter(isOther), direct);
+    const ofMultis = this.#longMultis.obstacles([...members].filter(isOther), [
+      ...relayed,
+      ...direct,
+    ]);
+    this.#report(ofFlags === null ? 'longMultis' : 'keeper', ofFlags ?? ofMultis);
+    return { keeper: supportOf(ofFlags), longMultis: supportOf(ofFlags ?? ofMultis) };
   }
 
-  #report(lacking: readonly (ServerId | null)[], unknown: readonly ServerId[]): void {
-    const facts = { withoutRequests: [...lacking].sort(), notSeen: unknown };
-    const reported = JSON.stringify(facts);
+  #report(ability: keyof KeeperAbilities, obstacles: Obstacles | null): void {
+    const reported = JSON.stringify([ability, obstacles]);
     if (reported === this.#reported) return;
     this.#reported = reported;
-    if (lacking.length + unknown.length === 0) return;
-    this.#parts.log.warn(
-      facts,
-      'withholding the feature flags of ClickHouse Keeper: these members lack its requests, or have not connected yet; run a release of Okapi with clickhouse.enabled=true on each of them, or remove it from the ensemble',
-    );
+    if (obstacles !== null) this.#parts.log.warn(obstacles, WARNINGS[ability]);
+  }
+}
+
+type Obstacles = {
+  readonly withoutRequests: readonly (ServerId | null)[];
+  readonly notSeen: readonly ServerId[];
+};
+
+function supportOf(obstacles: Obstacles | null): KeeperSupport {
+  return obstacles === null ? 'announced' : 'withheld';
+}
+
+/**
+ * Which members have an ability. An absent one counts as it was seen last, so that the ability
+ * outlasts the loss of a member. If this leader has not seen it, it has the ability if a server
+ * that is here has announced that before.
+ *
+ * Correct replies do not depend on this memory: a server forwards Keeper's writes only to a leader
+ * that has them, and a server that cannot read a transaction does not acknowledge it.
+ */
+class SharedAbility {
+  readonly #name: keyof KeeperAbilities;
+  /** Whether each member had it when it was connected last. */
+  readonly #seen = new Map<ServerId, boolean>();
+  /** The members since this server was elected; an earlier decision says nothing about others. */
+  #first: readonly ServerId[] | null = null;
+  #wasAnnounced: boolean;
+
+  constructor(name: keyof KeeperAbilities, before: KeeperAbilities) {
+    this.#name = name;
+    this.#wasAnnounced = before[name] === 'announced';
+  }
+
+  /** Returns the servers that lack it, or may lack it; null if there are none. */
+  obstacles(members: readonly ServerId[], connected: readonly Connected[]): Obstacles | null {
+    // The id of a removed member can be given to another server.
+    this.#first = (this.#first ?? members).filter((id) => members.includes(id));
+    for (const id of this.#seen.keys()) if (!members.includes(id)) this.#seen.delete(id);
+    const lacking = new Set<ServerId | null>();
+    for (const { sid, [this.#name]: support } of connected) {
+      if (support === 'announced') this.#wasAnnounced = true;
+      if (sid !== null && members.includes(sid)) this.#seen.set(sid, support !== 'none');
+      if (support === 'none') lacking.add(sid);
+    }
+    const notSeen: ServerId[] = [];
+    for (const id of members) {
+      const isVouchedFor = this.#wasAnnounced && this.#first.includes(id);
+      if (this.#seen.get(id) === false) lacking.add(id);
+      else if (!this.#seen.has(id) && !isVouchedFor) notSeen.push(id);
+    }
+    if (lacking.size + notSeen.length === 0) return null;
+    return { withoutRequests: [...lacking].sort(), notSeen };
   }
 }

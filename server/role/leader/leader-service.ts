@@ -17,6 +17,7 @@ import type { LiveDatabase } from '../../history/live-database.ts';
 import { namespaceOf } from '../../metrics/namespace-traffic.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
 import type { Request, SessionOwner } from '../../request/request.ts';
+import { LongMultis } from '../../request/write/long-multis.ts';
 import { PendingChanges } from '../../request/write/pending-changes.ts';
 import type {
   ChangeableEnsemble,
@@ -145,7 +146,9 @@ function makePreparer(
   state: Pick<PrepareContext, 'pending' | 'txn' | 'ensemble'>,
   lastZxid: Int64,
 ): Preparer {
-  const { config, database, access, growthLimit, log, metrics } = parts;
+  const { config, database, access, growthLimit, log, metrics, keeper, memory } = parts;
+  const warnings = new RepeatLimit({ intervalMs: WARNING_INTERVAL_MS });
+  const maxBufferBytes = config.juteMaxBufferBytes;
   const context = {
     options: prepareOptionsOf(config),
     tree: database.tree,
@@ -154,8 +157,11 @@ function makePreparer(
     access,
     log,
     growthLimit,
-    keeper: parts.keeper,
-    warnings: new RepeatLimit({ intervalMs: WARNING_INTERVAL_MS }),
+    keeper,
+    longMultis:
+      keeper && new LongMultis({ maxBufferBytes, members: keeper, memory, warnings, log }),
+    warnings,
+    onTooLong: (bytes: number) => metrics.onTooLong(bytes),
     onQuotaExceeded: (path: string) =>
       metrics.quotaExceededErrorPerNamespace.add(namespaceOf(path), 1),
   };

@@ -11,6 +11,7 @@ import { silenceLimitOf } from '../../../election/zab/silence.ts';
 import type { Timer } from '../../../lib/clock.ts';
 import { DeadlineTimer } from '../../../lib/deadline-timer.ts';
 import { compareInt64, equalInt64, int64ToHex } from '../../../protocol/int64.ts';
+import { NO_KEEPER } from '../../../protocol/keeper.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { PacketType, packetTypeName } from '../../../protocol/packet-type.ts';
 import { LEASE_QUESTION, type LeaderAbilities } from '../../../protocol/quorum-bodies.ts';
@@ -76,7 +77,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   readonly #followers: FollowersMemory;
   /** Null without `clickhouse.enabled`. */
   readonly #keeperMembers: KeeperMembers | null;
-  #abilities: LeaderAbilities = { canRaise: true, keeper: 'none' };
+  #abilities: LeaderAbilities = { canRaise: true, ...NO_KEEPER };
   readonly proposalSizes: BufferStats = new BufferStats();
   readonly masterId: null = null;
   /**
@@ -148,11 +149,9 @@ export class LeadingRole implements Role, Quorum, LogListener {
       keeper === null
         ? null
         : new KeeperMembers({
-            wasAnnounced: keeper.isAnnounced,
-            candidates: () =>
-              [...membership.committed.voters].filter(
-                (id) => id !== serverId && !ensemble.witnesses.has(id),
-              ),
+            before: keeper.abilities,
+            membership,
+            isOther: (id) => id !== serverId && !ensemble.witnesses.has(id),
             learners: () => this.#leader.learners,
             log: parts.log,
           });
@@ -316,6 +315,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       apply: (request) => {
         const ms = this.#times.since(request.zxid, clock.recent.wallMs());
         if (ms !== undefined) metrics.quorumAckLatency.add(ms);
+        this.#expectPauseFor(request);
         this.#running.apply(request);
         const { txn } = request;
         if (txn?.type === OpCode.multi && txn.ops.length > TurnBudget.APPLIED_OPS) this.#yield();
@@ -368,10 +368,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
 
   /** Returns the abilities for the present members, and tells all servers if they have changed. */
   #updateAbilities(): LeaderAbilities {
-    const keeper = this.#keeperMembers?.decide() ?? 'none';
-    if (keeper === this.#abilities.keeper) return this.#abilities;
-    this.#abilities = { ...this.#abilities, keeper };
-    this.#parts.clients.keeper?.follow(keeper);
+    const { keeper, longMultis } = this.#keeperMembers?.decide() ?? NO_KEEPER;
+    if (keeper === this.#abilities.keeper && longMultis === this.#abilities.longMultis)
+      return this.#abilities;
+    this.#abilities = { ...this.#abilities, keeper, longMultis };
+    this.#parts.clients.keeper?.follow(this.#abilities);
     for (const learner of this.#leader.learners) learner.updateAbilities(this.#abilities);
     return this.#abilities;
   }
@@ -459,8 +460,15 @@ export class LeadingRole implements Role, Quorum, LogListener {
     this.#times.note(zxid, txn);
     this.proposalSizes.add(txn.length);
     request.packet = encodePacket(PacketType.PROPOSAL, zxid, txn);
+    this.#expectPauseFor(request);
     if (this.#isOver || !this.#leader.propose(request, this.#members.propose(request))) return;
     this.#parts.history.append(zxid, txn);
+    if (request.type === OpCode.reconfig) this.#updateAbilities();
+  }
+
+  #expectPauseFor({ packet }: Request): void {
+    if (packet !== null && packet.length > TurnBudget.STALLING_TXN_BYTES)
+      this.#leader.expectPause(this.#parts.clock.monotonicMs());
   }
 
   confirm(confirmed: () => void): void {

@@ -25,7 +25,7 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
     // Local sessions save transactions of an ensemble. As in Apache ZooKeeper, a standalone server
     // has none: its sessions own ephemeral nodes and survive its restart.
     const config = { ...parts.config, localSessionsEnabled: false };
-    parts.keeper?.follow('announced');
+    parts.keeper?.follow({ keeper: 'announced', longMultis: 'announced' });
     this.leader = new LeaderService(
       { ...parts, config },
       {

@@ -63,7 +63,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
         lastZxid: history.syncZxid,
         origin: { hasZnodes: history.hasZnodes, epochIds: epochs.ids },
         isLogging: history.isLogging,
-        keeper: parts.clients.keeper?.support ?? 'none',
+        keeper: parts.clients.keeper?.abilities,
         servesObservers: kind === 'follower' && ensemble.observerMasterPort !== null,
         configVersion: parts.host.membership.versionFor(master?.sid),
         tickTimeMs: config.tickTimeMs,
@@ -218,7 +218,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
       onSynced: () => this.#running.forwarder.onSynced(),
       onHandOver: (next) => this.#onHandOver(next),
       onAbilities: () => {
-        clients.keeper?.follow(this.#learner.leaderAbilities.keeper);
+        clients.keeper?.follow(this.#learner.leaderAbilities);
         this.#observers?.onAbilities();
       },
       onProfile: (data) => {
@@ -259,6 +259,8 @@ export class LearningRole implements Role, LogListener, CommitListener {
   #compareLimits(txnBytes: number): void {
     const { juteMaxBufferBytes, juteMaxBufferExtraBytes } = this.#parts.config;
     if (this.#hasWarnedOfLimits || txnBytes <= juteMaxBufferBytes + juteMaxBufferExtraBytes) return;
+    // It can be a long multi of ClickHouse.
+    if (this.#parts.config.keeper !== null) return;
     this.#hasWarnedOfLimits = true;
     this.#parts.log.warn(
       { juteMaxBuffer: juteMaxBufferBytes, juteMaxBufferOfLeaderAtLeast: txnBytes },
@@ -288,7 +290,7 @@ export class LearningRole implements Role, LogListener, CommitListener {
     this.#endSnapshot();
     this.#endFor(this.#members.onUpToDate(history.database.lastProcessedZxid));
     if (this.#isOver) return;
-    this.#parts.clients.keeper?.follow(this.#learner.leaderAbilities.keeper);
+    this.#parts.clients.keeper?.follow(this.#learner.leaderAbilities);
     this.#service = new LearnerService(this.#kind, serviceParts(), {
       ...this.#learner.leaderAbilities,
       // Requests of clients whose connections are being closed are not forwarded.

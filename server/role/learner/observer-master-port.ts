@@ -14,7 +14,11 @@ import { RetryDelay } from '../../../lib/retry-delay.ts';
 import { writeDeleteRequest } from '../../../protocol/generated/proto.ts';
 import { equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import { LEASE_QUESTION, type LearnerRequest } from '../../../protocol/quorum-bodies.ts';
+import {
+  encodeRelayedObservers,
+  LEASE_QUESTION,
+  type LearnerRequest,
+} from '../../../protocol/quorum-bodies.ts';
 import { LearnerConnections } from '../leader/learner-connections.ts';
 import type { RoleParts } from '../role.ts';
 import type { LearnerService } from './learner-service.ts';
@@ -208,6 +212,10 @@ export class ObserverMasterPort {
     return {
       examineLog: (observer, zxid) => this.connections.examineLog(observer, zxid),
       beginSnapshot: (observer) => this.connections.beginSnapshot(observer),
+      onRelayed: () => {
+        if (!this.#learner.isServing || this.#learner.leaderAbilities.longMultis === 'none') return;
+        this.#learner.tell('ABILITIES', encodeRelayedObservers(this.#master.relayed));
+      },
       onRequest: (observer, request, ids) => {
         if (!this.#learner.isServing) return;
         const passedOn = this.#hasMoved(observer, request) ? failing(request) : request;

@@ -65,7 +65,12 @@ export type ClientOperation =
     }
   | { readonly kind: 'close' }
   /** A request of ClickHouse Keeper, or an ordinary one that its model judges. */
-  | { readonly kind: 'keeper'; readonly request: KeeperRequest }
+  | {
+      readonly kind: 'keeper';
+      readonly request: KeeperRequest;
+      /** Whether it exceeds `jute.maxbuffer`. */
+      readonly isLong?: true;
+    }
   /** Reads a znode below /keeper. */
   | { readonly kind: 'flags'; readonly path: string };
 
@@ -90,12 +95,12 @@ export function showsState(operation: ClientOperation): boolean {
 
 /**
  * Returns whether a server has answered that it does not know a request of ClickHouse Keeper. For
- * Apache's server, a multi that contains one is malformed.
+ * Apache's server, a multi that contains one is malformed. A long multi has an error of its own.
  */
-export function isRefused({ kind }: ClientOperation, err: number): boolean {
-  return (
-    kind === 'keeper' && (err === ErrorCode.UNIMPLEMENTED || err === ErrorCode.MARSHALLINGERROR)
-  );
+export function isRefused(operation: ClientOperation, err: number): boolean {
+  if (operation.kind !== 'keeper') return false;
+  if (operation.isLong && err === ErrorCode.BADARGUMENTS) return true;
+  return err === ErrorCode.UNIMPLEMENTED || err === ErrorCode.MARSHALLINGERROR;
 }
 
 /** Returns the request of an operation of the kind `keeper` or `flags`; null for others. */

@@ -41,6 +41,10 @@ export class KeeperWorkload {
       const path = random.pick([FLAGS_PATH, API_VERSION_PATH]);
       return { kind: 'flags', path };
     }
+    const { maxBufferBytes } = this.#flags;
+    if (told === 'announced' && maxBufferBytes < 100_000 && random.chance(6)) {
+      return longMultiOf(random.pick(this.#ordinary.paths), maxBufferBytes);
+    }
     if (!random.chance(told === 'announced' ? 70 : 35)) return this.#ordinary.next();
     const origin = {
       sessionId: client.sessionId,
@@ -51,4 +55,12 @@ export class KeeperWorkload {
     const request = this.#requests.next(modelAt(this.#tree, this.#tree.count), origin);
     return { kind: 'keeper', request };
   }
+}
+
+/** Returns a multi that Apache ZooKeeper cannot read as a transaction, if the znode exists. */
+export function longMultiOf(path: string, maxBufferBytes: number): ClientOperation {
+  const set = (bytes: number) =>
+    ({ kind: 'setData', path, data: 'x'.repeat(bytes), version: -1 }) as const;
+  const ops = [...new Array(5).fill(set(maxBufferBytes >> 1)), set(1)];
+  return { kind: 'keeper', request: { kind: 'multi', ops }, isLong: true };
 }

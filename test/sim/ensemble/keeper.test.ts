@@ -1,9 +1,11 @@
 /** Ensembles whose clients send the requests of ClickHouse Keeper. */
+
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { API_VERSION_PATH, FLAGS_PATH } from '../../support/keeper-requests.ts';
 import { EnsembleRun } from './ensemble-run.ts';
+import { longMultiOf } from './keeper-workload.ts';
 import { KEEPER } from './profile.ts';
 import { Scenario } from './scenario.ts';
 
@@ -15,6 +17,7 @@ const LEAST = {
   "Keeper's reads": 200,
   'flags announced': 100,
   'flags withheld': 10,
+  'long txns': 3,
   'key changed': 20,
   'refused for the server': 3,
   'refused for the leader': 1,
@@ -59,6 +62,8 @@ test('a client must connect again when a server without the key leads, and when 
   equal(await codeOf(FLAGS_PATH), ErrorCode.OK);
   await restartOlder({ keeper: null });
   equal(await write(), ErrorCode.OK);
+  const long = longMultiOf('/a', checkers.flags.maxBufferBytes);
+  equal((await scenario.ask(client, long)).err, ErrorCode.BADARGUMENTS);
   equal(checkers.flags.toldTo(client), 'announced');
 
   await handOver(leader, older);
@@ -72,4 +77,5 @@ test('a client must connect again when a server without the key leads, and when 
   await restartOlder({});
   await untilReconnected();
   equal(await codeOf(FLAGS_PATH), ErrorCode.OK);
+  equal((await scenario.ask(client, long)).err, ErrorCode.OK);
 });

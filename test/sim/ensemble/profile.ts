@@ -130,7 +130,12 @@ export function completeProfile(profile: Profile): Profile {
 
 function withKeeper(profile: Profile): Profile {
   if (!profile.hasKeeper) return profile;
-  const settings = { ...profile.ensemble.settings, 'clickhouse.enabled': true };
+  const settings = {
+    ...profile.ensemble.settings,
+    'clickhouse.enabled': true,
+    // Long multis need not take megabytes then.
+    ...(profile.maxValueBytes <= 4096 && { 'jute.maxbuffer': 65_536 }),
+  };
   return { ...profile, ensemble: { ...profile.ensemble, settings } };
 }
 

@@ -1,4 +1,5 @@
 /** Properties of the decoders for what ClickHouse Keeper adds to the protocols. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { JuteError, JuteReader } from 'jute-ts';
@@ -12,10 +13,13 @@ import { pathText } from '../../../protocol/path-bytes.ts';
 import {
   decodeEpochAck,
   decodeLeaderAbilities,
+  decodeRelayedObservers,
   encodeEpochAck,
   encodeInt,
   encodeLeaderAbilities,
+  encodeRelayedObservers,
 } from '../../../protocol/quorum-bodies.ts';
+import { QuorumPacketError } from '../../../protocol/quorum-packet-reader.ts';
 import { RecentAcl } from '../../../protocol/recent-acl.ts';
 import { expectedStatOf, type WriteRequest } from '../../../protocol/write-request.ts';
 import { frame, handshakeFrame } from '../../sim/network-client.ts';
@@ -154,7 +158,7 @@ test('no byte is taken from the first bytes of other connections', () => {
 test('the abilities of a leader are decoded as they were encoded', () => {
   for (const keeper of ['none', 'withheld', 'announced'] as const) {
     for (const canRaise of [true, false]) {
-      const abilities = { canRaise, keeper };
+      const abilities = { canRaise, keeper, longMultis: canRaise ? keeper : 'none' } as const;
       assert.deepEqual(decodeLeaderAbilities(encodeLeaderAbilities(abilities)), abilities);
     }
   }
@@ -171,5 +175,19 @@ test("a server has Keeper's requests by two bits of its abilities, whatever else
     const ack = decodeEpochAck(Buffer.concat([encodeInt(7), data]));
     assert.deepEqual([decodeLeaderAbilities(data).keeper, ack.keeper], [expected, expected]);
     assert.deepEqual(decodeEpochAck(encodeEpochAck(ack)), ack);
+  }
+});
+
+test('any bytes are the observers of a follower, or an invalid packet', () => {
+  const random = new Random(5);
+  for (let round = 0; round < 1000; round++) {
+    const data = random.bytes(random.below(40));
+    if (data.length % 12 !== 0) {
+      assert.throws(() => decodeRelayedObservers(data), QuorumPacketError);
+      continue;
+    }
+    const observers = decodeRelayedObservers(data);
+    assert.equal(observers.length, data.length / 12);
+    assert.deepEqual(decodeRelayedObservers(encodeRelayedObservers(observers)), observers);
   }
 });

@@ -69,6 +69,7 @@ test('other bodies are decoded as they were encoded', () => {
       knowsProfiles: (abilities & 32) !== 0,
       knowsProgress: (abilities & 64) !== 0,
       keeper: (['none', 'withheld', 'announced'] as const)[abilities % 3]!,
+      longMultis: (['none', 'withheld', 'announced'] as const)[(abilities >> 2) % 3]!,
     };
     assert.deepEqual(decodeEpochAck(encodeEpochAck(ack)), ack);
     // Apache's leader reads only these bytes.

@@ -38,3 +38,22 @@ export function fill(client: NetworkClient, path: string, count: number, data = 
   }
   return names;
 }
+
+/** With it, the default `longMulti` is long. */
+export const SMALL_BUFFER = {
+  juteMaxBufferBytes: 20_000,
+  juteMaxBufferExtraBytes: 20_000,
+} as const;
+
+/** Returns a multi that creates a znode and its children. */
+export function longMulti(
+  path: string,
+  { count = 100, bytes = 1000 }: { readonly count?: number; readonly bytes?: number } = {},
+): KeeperRequest & { readonly kind: 'multi' } {
+  const data = 'x'.repeat(bytes);
+  const children = Array.from(
+    { length: count },
+    (_, i) => ({ kind: 'create', path: `${path}/n${i}`, data }) as const,
+  );
+  return { kind: 'multi', ops: [{ kind: 'createIfNotExists', path, data: '' }, ...children] };
+}

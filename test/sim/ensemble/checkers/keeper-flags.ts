@@ -1,6 +1,8 @@
 import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
 import { epochOf } from '../../../../protocol/zxid.ts';
+import type { Txn } from '../../../../storage/txn/txn-codec.ts';
 import { takesZxid } from '../../../support/keeper-model.ts';
 import { API_VERSION_PATH, OP_OF } from '../../../support/keeper-requests.ts';
 import { Violation } from '../../checkers/violation.ts';
@@ -37,6 +39,9 @@ type Connection = {
  *   leader. A connection that has read the flags is never refused.
  * - FlagsAreTold: without faults, they are announced if all have the key, and else not, and no
  *   connection stays that was told otherwise.
+ * - LongTxnsAreTaken: a transaction that Apache ZooKeeper could not read is proposed only while no
+ *   member is unknown or was last seen without the key, not even an observer. Without faults, a
+ *   long multi is not refused if all have the key.
  */
 export class KeeperFlags {
   readonly #world: World;
@@ -46,22 +51,64 @@ export class KeeperFlags {
   readonly #connections = new WeakMap<SimClient, Connection>();
   /** The members that have always been voters, and are no witnesses. */
   #voters: readonly SimMember[] = [];
+  /** The same, with observers. */
+  #members: readonly SimMember[] = [];
+  /** `jute.maxbuffer` of all servers. */
+  maxBufferBytes = 0;
   /** From when on all servers know each other; null before that. */
   #wellAtMs: number | null = null;
 
   constructor(world: World, proposals: Proposals) {
     this.#world = world;
     this.#proposals = proposals;
+    proposals.listen((sid, txn) => this.#onProposed(sid, txn));
+  }
+
+  #onProposed(sid: number, txn: Txn): void {
+    if (txn.type !== OpCode.multi) return;
+    const dataBytes = txn.body.ops.reduce(
+      (sum, op) => sum + (op.type === OpCode.setData ? (op.body.data?.length ?? 0) : 0),
+      0,
+    );
+    if (dataBytes <= 2 * this.maxBufferBytes) return;
+    this.#world.count('long txns');
+    // The report of a follower on its observers can be under way.
+    const knownAtMs = (member: SimMember): number =>
+      member.config.ensemble?.observerMasterPort === null || this.#voters.includes(member)
+        ? this.#world.nowMs
+        : 0;
+    for (const member of this.#members) {
+      const problem = this.#lackOf(member, epochOf(txn.header.zxid), knownAtMs(member));
+      if (problem !== null)
+        throw new Violation(
+          'LongTxnsAreTaken',
+          `server ${sid} proposes a long txn, but ${problem}`,
+        );
+    }
+  }
+
+  /** Returns what the leader of an epoch must have known against a member at a time; else null. */
+  #lackOf(member: SimMember, epoch: number, knownAtMs: number): string | null {
+    const lives = this.#lives.get(member) ?? [];
+    const lastWithKey = lives.findLastIndex(({ hasKey }) => hasKey);
+    if (lastWithKey < 0) return `${member.name} has never had the key`;
+    const wasSeen = ({ servedAtMs }: Life): boolean =>
+      (servedAtMs.get(epoch) ?? Infinity) < knownAtMs;
+    return lives.slice(lastWithKey + 1).some(wasSeen)
+      ? `${member.name} was last seen without the key`
+      : null;
   }
 
   /** Must be called with the first configuration, and `onMembers` with each further one. */
   start(members: readonly SimMember[], config: string): void {
     this.#voters = members.filter(({ isWitness }) => !isWitness);
+    this.#members = this.#voters;
     this.onMembers(config);
   }
 
   onMembers(config: string): void {
-    const { voters } = QuorumConfig.parse(config);
+    const { voters, servers } = QuorumConfig.parse(config);
+    this.#members = this.#members.filter(({ sid }) => servers.has(sid));
     this.#voters = this.#voters.filter(({ sid }) => voters.has(sid));
   }
 
@@ -79,6 +126,7 @@ export class KeeperFlags {
   }
 
   onRecovered(member: SimMember): void {
+    this.maxBufferBytes = member.startedConfig.juteMaxBufferBytes;
     const hasKey = member.startedConfig.keeper !== null;
     const life = { hasKey, startedAtMs: this.#world.nowMs, servedAtMs: new Map() };
     this.#lives.set(member, [...(this.#lives.get(member) ?? []), life]);
@@ -111,7 +159,10 @@ export class KeeperFlags {
     const what = `${client.server} answers ${describeOperation(operation)} with ${errorCodeName(err)}`;
     const { hasGivenUp } = connection;
     if (operation.kind === 'flags') this.#onFlags(connection, operation.path, answer, what);
-    if (operation.kind === 'keeper') this.#onRequest(connection, request, answer, what);
+    const isTooLong =
+      operation.kind === 'keeper' && operation.isLong && err === ErrorCode.BADARGUMENTS;
+    if (isTooLong) this.#world.count('long multis refused');
+    else if (operation.kind === 'keeper') this.#onRequest(connection, request, answer, what);
     if (this.#wellAtMs === null || sentAtMs < this.#wellAtMs) return;
     const lacking = [...this.#lives]
       .filter(([{ isWitness }, lives]) => !isWitness && !lives.at(-1)!.hasKey)
@@ -122,6 +173,7 @@ export class KeeperFlags {
       const names = lacking.map(({ name }) => name);
       throw new Violation('FlagsAreTold', `${what}; the servers without the key are [${names}]`);
     }
+    if (allHaveKey && isTooLong) throw new Violation('LongTxnsAreTaken', what);
     if (allHaveKey && hasGivenUp) {
       throw new Violation('FlagsAreTold', `${what} on a connection that was told of no flags`);
     }
@@ -155,14 +207,8 @@ export class KeeperFlags {
     const knownAtMs = this.#proposals.committedAt(zxid)?.proposedAtMs ?? 0;
     const isLastEpoch = epochOf(zxid) === Math.max(...connection.life.servedAtMs.keys());
     for (const voter of this.#voters) {
-      const lives = this.#lives.get(voter) ?? [];
-      const lastWithKey = lives.findLastIndex(({ hasKey }) => hasKey);
-      if (lastWithKey < 0) return `${voter.name} has never had the key`;
-      const wasSeen = ({ servedAtMs }: Life): boolean =>
-        (servedAtMs.get(epochOf(zxid)) ?? Infinity) < knownAtMs;
-      if (isLastEpoch && lives.slice(lastWithKey + 1).some(wasSeen)) {
-        return `${voter.name} was last seen without the key`;
-      }
+      const problem = this.#lackOf(voter, epochOf(zxid), isLastEpoch ? knownAtMs : 0);
+      if (problem !== null) return problem;
     }
     return null;
   }

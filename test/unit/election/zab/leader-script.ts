@@ -92,7 +92,7 @@ export class LeaderScript {
         onClientCount: ({ sid }, count) => this.#note(`${count} clients of ${sid}`),
         onActive: () => {},
         onProfile: () => {},
-        abilities: () => ({ canRaise: true, keeper: 'none' }),
+        abilities: () => ({ canRaise: true, keeper: 'none', longMultis: 'none' }),
         isIdle: () => this.isIdle,
         handedOver: (next) => this.#note(`handed over to ${next}`),
         handOverCancelled: (why) => this.#note(`leads on: ${why}`),
@@ -185,7 +185,7 @@ export class LeaderScript {
       isWitness,
       storesHistory: isOkapi && !isWitness,
     };
-    const data = encodeEpochAck({ currentEpoch, keeper: 'none', ...abilities });
+    const data = encodeEpochAck({ currentEpoch, keeper: 'none', longMultis: 'none', ...abilities });
     this.says(sid, PacketType.ACKEPOCH, lastZxid, data);
   }
 

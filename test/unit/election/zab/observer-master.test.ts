@@ -28,7 +28,7 @@ class MasterScript {
       {
         sid: toServerId(1),
         epoch: 2,
-        leaderAbilities: { canRaise: true, keeper: 'none' },
+        leaderAbilities: { canRaise: true, keeper: 'none', longMultis: 'none' },
         origin: () => ({ hasZnodes: true, epochIds: new Map([[2, '00000002']]) }),
         configVersion: zxid('0:7'),
         configText: Buffer.from('config'),
@@ -48,6 +48,7 @@ class MasterScript {
         beginSnapshot: (observer, id) => this.#note(`snapshot ${zxidText(id)} for ${observer.sid}`),
         onRequest: (observer, { type }) => this.#note(`request ${type} of ${observer.sid}`),
         onTouched: ({ lo }, timeoutMs) => this.#note(`touched ${lo} ${timeoutMs}`),
+        onRelayed: () => {},
         revalidate: (observer, { lo }) => this.#note(`revalidate ${lo} of ${observer.sid}`),
         wake: () => {},
         close: (observer, why) => this.#note(`close ${observer.sid ?? '?'}: ${why}`),
@@ -155,6 +156,7 @@ function epochAck(currentEpoch: number): Buffer {
     knowsProfiles: true,
     knowsProgress: false,
     keeper: 'none',
+    longMultis: 'none',
   });
 }
 

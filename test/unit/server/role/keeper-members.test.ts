@@ -1,19 +1,22 @@
-/** When an ensemble announces the feature flags of ClickHouse Keeper. */
+/** When an ensemble announces the feature flags of ClickHouse Keeper, and takes long multis. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toServerId } from '../../../../election/server-id.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { writeReconfigRequest } from '../../../../protocol/generated/proto.ts';
+import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { API_VERSION_PATH, encodeRequest, FLAGS_PATH } from '../../../support/keeper-requests.ts';
 import { create, createTtl, read } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
-import { WITH_KEY } from '../keeper-fixture.ts';
+import { longMulti, SMALL_BUFFER, WITH_KEY } from '../keeper-fixture.ts';
 
 const ENSURE = { kind: 'createIfNotExists', path: '/a', data: '' } as const;
 
 function start(withKey: readonly number[], options = {}): Promise<EnsembleScript> {
   const configOf = Object.fromEntries(withKey.map((sid) => [sid, WITH_KEY]));
-  return EnsembleScript.start({ configOf, ...options });
+  return EnsembleScript.start({ configOf, config: SMALL_BUFFER, ...options });
 }
 
 /** Connects as ClickHouse does. */
@@ -152,3 +155,100 @@ test('an observer behind a follower learns of each change', async () => {
   await restart(script, sid, true);
   assert.deepEqual(await announcing(script), [1, 2, 3, 4]);
 });
+
+/** Returns whether a long multi reaches all running servers. If not, it must have reached none. */
+async function takesLong(script: EnsembleScript, client: ScriptClient): Promise<boolean> {
+  await script.run(50);
+  const path = `/long-${script.nowMs}`;
+  const peers = script.ensemble.members.flatMap(({ isUp, peer }) => (isUp ? [peer!] : []));
+  const alerts = (): number =>
+    peers.reduce((sum, it) => sum + it.metrics.longRequestCount.value, 0);
+  const before = alerts();
+  const err = await client.errorOf(encodeRequest(longMulti(path)));
+  await script.run(50);
+  const isTaken = err === ErrorCode.OK;
+  assert.deepEqual([err, alerts() - before], isTaken ? [0, 0] : [ErrorCode.BADARGUMENTS, 1]);
+  for (const { history } of peers) assert.equal(history.database.tree.find(path) >= 0, isTaken);
+  return isTaken;
+}
+
+for (const observerMasterPort of [0, 2191]) {
+  test(`long multis wait for every observer, with observerMasterPort=${observerMasterPort}`, async () => {
+    const config = { ...WITH_KEY, ...SMALL_BUFFER };
+    const script = EnsembleScript.make({
+      config,
+      observerCount: 1,
+      settings: { observerMasterPort },
+    });
+    for (const sid of [1, 2, 3]) script.ensemble.member(sid).start();
+    await script.until(() => [1, 2, 3].every((sid) => script.modeOf(sid) !== null));
+    assert.deepEqual(await announcing(script), [1, 2, 3]);
+    const { client } = await connect(script, script.inMode('follower'));
+    assert.equal(await takesLong(script, client), false, 'nobody has seen it');
+    assert.match(script.narrative.join('\n'), /rejecting multis.*notSeen\D+4/);
+    await restart(script, 4, true);
+    for (const sid of script.sids)
+      assert(await takesLong(script, (await connect(script, sid)).client));
+    await restart(script, 4, false);
+    assert.equal(await takesLong(script, client), false);
+    script.ensemble.member(4).stop('kill');
+    assert.equal(await takesLong(script, client), false, 'it may come back as it was');
+    await restart(script, 4, true);
+    for (const sid of [4, script.inMode('leader')]) script.ensemble.member(sid).stop('kill');
+    await script.until(() => script.sids.some((sid) => script.modeOf(sid) === 'leader'));
+    assert(await takesLong(script, (await connect(script, script.inMode('leader'))).client));
+  });
+}
+
+test('long multis end with the reconfig that adds an unknown member', async () => {
+  const script = await start([1, 2, 3], { settings: { reconfigEnabled: true, skipACL: 'yes' } });
+  await announcing(script);
+  const { client } = await connect(script, script.inMode('follower'));
+  const reconfig = (joiningServers: string | null, leavingServers: string | null) =>
+    ({
+      op: OpCode.reconfig,
+      write: (writer) =>
+        writeReconfigRequest(writer, {
+          joiningServers,
+          leavingServers,
+          newMembers: null,
+          curConfigId: INT64_MINUS_ONE,
+        }),
+    }) satisfies Parameters<ScriptClient['send']>[0];
+  // The follower forwards both before it learns of the first.
+  client.send(reconfig('server.9=server-9:2888:3888:observer;2181', null));
+  assert.equal(await client.errorOf(encodeRequest(longMulti('/a'))), ErrorCode.BADARGUMENTS);
+  assert.equal(
+    script.ensemble.member(script.inMode('leader')).peer!.metrics.longRequestCount.value,
+    1,
+  );
+  assert.equal(await client.errorOf(reconfig(null, '9')), ErrorCode.OK);
+  await script.run(1000);
+  assert(await takesLong(script, client));
+});
+
+for (const stalling of ['leader', 'follower']) {
+  test(`there is no election if each ${stalling} stalls for a long multi`, async () => {
+    const script = await start([1, 2, 3], { settings: { tickTime: 2000, syncLimit: 5 } });
+    await script.run(2000);
+    const { client } = await connect(script, script.inMode('leader'));
+    const epochs = () =>
+      script.ensemble.members.map(({ peer }) => peer!.history.database.lastProcessedZxid.hi);
+    const stall = async (): Promise<void> => {
+      const members = script.ensemble.members.filter(({ peer }) => peer!.mode === stalling);
+      for (const member of members) member.pause();
+      await script.run(4000);
+      for (const member of members) member.resume();
+      await script.run(30_000);
+    };
+    const before = epochs();
+    assert.equal(
+      await client.errorOf(encodeRequest(longMulti('/a', { count: 2200 }))),
+      ErrorCode.OK,
+    );
+    await stall();
+    assert.deepEqual(epochs(), before);
+    await stall();
+    assert.notDeepEqual(epochs(), before, 'a later stall is a failure again');
+  });
+}

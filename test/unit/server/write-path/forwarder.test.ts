@@ -26,7 +26,12 @@ function start(): {
   let queue = new RequestQueue();
   const [sent, synced]: [LearnerRequest[], number[]] = [[], []];
   const forwarder = new Forwarder({
-    leader: { request: (request) => sent.push(request), canRaise: true, keeper: 'none' },
+    leader: {
+      request: (request) => sent.push(request),
+      canRaise: true,
+      keeper: 'none',
+      longMultis: 'none',
+    },
     requestIds: new RequestIds(1, 0),
     sessions: {
       connectionOf: ({ lo }) => (lo === SESSION.lo ? ({ queue } as SessionConnection) : null),

@@ -129,6 +129,8 @@ export class PrepareFixture {
       growthLimit: this.growthLimit,
       ensemble,
       keeper: null,
+      longMultis: null,
+      onTooLong: () => {},
       warnings: new RepeatLimit({ intervalMs: 60_000 }),
       onQuotaExceeded: (path) => this.quotaExceeded.push(path),
     };

@@ -1,0 +1,69 @@
+import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
+import { LONG_MULTI_BYTES, LONG_TXN_EXTRA_BYTES } from '../../../protocol/long-multi.ts';
+import { TxnLogReader } from '../../../storage/log/txn-log-reader.ts';
+import { surveyFiles } from '../../../storage/retention/file-survey.ts';
+import { DEFAULT_MAX_REPLY_BYTES } from '../../../storage/tree/long-nodes.ts';
+import type { DiskPorts } from '../../command/disk-ports.ts';
+import { toBytesText } from '../../output/text-table.ts';
+import type { DataSource } from '../data-source.ts';
+import { dataDirectoriesOf } from '../load-data.ts';
+import type { Diagnosis } from './diagnosis.ts';
+
+const TOPIC = 'way back';
+/** Apache's server keeps at least this many snapshots, and can start from each of them. */
+const SNAPSHOT_COUNT = 3;
+/** A round `jute.maxbuffer` that is enough for each long multi, also in the logs of others. */
+const ENOUGH_BYTES = Math.ceil((LONG_MULTI_BYTES + LONG_TXN_EXTRA_BYTES) / 1e6) * 1e6;
+
+/** Reports transactions that Apache ZooKeeper cannot read with the same configuration. */
+export async function examineLongTxns(
+  source: DataSource,
+  ports: DiskPorts,
+  diagnosis: Diagnosis,
+): Promise<void> {
+  const { config } = source;
+  const limitBytes =
+    config === null
+      ? 2 * DEFAULT_MAX_REPLY_BYTES
+      : config.juteMaxBufferBytes + config.juteMaxBufferExtraBytes;
+  const longest = await longestTxn(source, ports);
+  const setting = `jute.maxbuffer=${Math.max(ENOUGH_BYTES, longest.bytes)}`;
+  const remedy = `before a member goes back to Apache ZooKeeper, add -D${setting} to its SERVER_JVMFLAGS; before it goes back to an earlier release of Okapi, set ${setting} in the zoo.cfg of all members`;
+  if (longest.bytes > limitBytes) {
+    const what = `${longest.file} has a txn of ${toBytesText(longest.bytes)}, which exceeds jute.maxbuffer: Apache ZooKeeper can neither start on that log nor receive the txn`;
+    // Without a configuration, the limit is a guess.
+    if (config === null) diagnosis.note({ topic: TOPIC, what, remedy });
+    else diagnosis.warn({ topic: TOPIC, what, remedy });
+  } else if (config?.keeper && limitBytes < ENOUGH_BYTES) {
+    const what =
+      'with clickhouse.enabled, ClickHouse can write txns that exceed jute.maxbuffer; the recent logs of this server have none';
+    diagnosis.note({ topic: TOPIC, what, remedy });
+  }
+}
+
+async function longestTxn(
+  source: DataSource,
+  { disk }: DiskPorts,
+): Promise<{ readonly file: string; readonly bytes: number }> {
+  const { logs, snapshots } = await surveyFiles(dataDirectoriesOf(source), disk);
+  const from = snapshots.filter(({ isWhole }) => isWhole).at(-SNAPSHOT_COUNT)?.zxid ?? INT64_ZERO;
+  const first = logs.findLastIndex(({ zxid }) => compareInt64(zxid, from) <= 0);
+  let longest = { file: '', bytes: 0 };
+  for (const { path } of logs.slice(Math.max(first, 0))) {
+    let reader: TxnLogReader | null = null;
+    try {
+      reader = await TxnLogReader.open(path, disk, { afterZxid: INT64_ZERO });
+      do {
+        while (reader.next()) {
+          if (reader.txn.length > longest.bytes) longest = { file: path, bytes: reader.txn.length };
+        }
+      } while (await reader.fill());
+    } catch (error) {
+      // A log can be purged meanwhile, and damage that matters has its own finding.
+      if ((error as { code?: unknown }).code === undefined) throw error;
+    } finally {
+      await reader?.close();
+    }
+  }
+  return longest;
+}

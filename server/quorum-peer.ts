@@ -282,6 +282,7 @@ export class QuorumPeer {
       version: options.version,
       history: this.history,
       progress: this.progress,
+      disk: ports.disk,
       member: this.member,
       throttle,
       clients: this.#clients,

@@ -69,6 +69,10 @@ function QuorumRemedy({ ensemble }: { readonly ensemble: ApiEnsemble }): VNode {
   const silent = ensemble.members
     .filter((it) => it.kind !== 'observer' && it.state !== 'serves' && !isWaiting(it))
     .map(memberLabel);
+  if (ensemble.members.some(({ isStalled }) => isStalled)) {
+    const start = silent.length > 0 ? `, or start ${formatList(silent)}` : '';
+    return <p>{marked(`Fix the problem shown below${start}. Writes then continue.`)}</p>;
+  }
   return (
     <ol class="quorum-remedy">
       <li>

@@ -52,8 +52,8 @@ export function MemberCard(props: MemberProps): VNode {
 }
 
 /** Returns whether a member runs, but does not serve. */
-export function isWaiting({ state, isSelf, waitsFor }: ApiMember): boolean {
-  return state !== 'serves' && (isSelf || waitsFor !== undefined);
+export function isWaiting({ state, isSelf, isStalled, waitsFor }: ApiMember): boolean {
+  return state !== 'serves' && (isSelf || isStalled === true || waitsFor !== undefined);
 }
 
 function Role({ member }: { readonly member: ApiMember }): VNode {
@@ -66,13 +66,14 @@ function Role({ member }: { readonly member: ApiMember }): VNode {
       </span>
     );
   }
-  const tone = state === 'missing' && !isWaiting(member) ? 'bad' : 'warn';
+  const tone = member.isStalled || (state === 'missing' && !isWaiting(member)) ? 'bad' : 'warn';
+  const label = role === 'read-only' ? role : isWaiting(member) ? 'not serving' : state;
   return (
     <>
       {(kind === 'witness' || kind === 'observer') && <span class="badge">{kind}</span>}
       <span class={`badge ${tone}`}>
         <Icon name={tone} />
-        {role === 'read-only' ? role : isWaiting(member) ? 'not serving' : state}
+        {member.isStalled ? 'stalled' : label}
       </span>
     </>
   );

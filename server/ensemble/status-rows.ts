@@ -9,7 +9,7 @@ import {
   type OtherAddress,
 } from './learned-ensemble.ts';
 import { type MemberFacts, NO_FACTS } from './member-answer.ts';
-import { roleOf, type Sighting } from './sighting.ts';
+import { roleOf, type Sighting, stallOf } from './sighting.ts';
 
 /** A server as `okapi status` and the console show it. */
 export type StatusRow = {
@@ -22,6 +22,8 @@ export type StatusRow = {
   /** Number of transactions behind the leader; null if it is unknown. */
   readonly lag: number | null;
   readonly problem: string | null;
+  /** Present if it runs, but its disk or its quorum makes no progress. */
+  readonly isStalled?: true;
   /** What the server waits for, if it runs and does not serve yet. */
   readonly waitsFor?: 'data' | 'leader';
 };
@@ -57,6 +59,7 @@ export function rowOfServer(server: KnownServer, { leader }: LearnedEnsemble): S
     facts,
     lag,
     problem,
+    ...(server.isStalled && { isStalled: true }),
     ...waitingOf(sighting ?? instead, problem),
   };
 }
@@ -97,6 +100,7 @@ function rowOfOther(
     facts,
     lag,
     problem: isExplained ? problem : null,
+    ...(stallOf(sighting) !== null && { isStalled: true }),
     ...waitingOf(sighting, problem),
   };
 }

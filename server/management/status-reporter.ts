@@ -3,7 +3,7 @@ import type { Int64 } from 'jute-ts';
 import { toServerId } from '../../election/server-id.ts';
 import { pathFrom } from '../../lib/file-path.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
-import { isOutOfFiles } from '../../storage/disk/disk-full.ts';
+import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import { quotaUsageOf } from '../admin/quota-usage.ts';
 import type {
   ConfStatus,
@@ -12,7 +12,6 @@ import type {
   Environment,
   ExpiryBucket,
   ServerStatus,
-  SnapshotStatus,
   WatchStatus,
 } from '../admin/server-status.ts';
 import type { Config } from '../config/config-type.ts';
@@ -30,19 +29,16 @@ import type { ConnectionThrottle } from '../session/connection-throttle.ts';
 import type { SessionPlace } from '../session/session-tracker.ts';
 import type { Watcher, WatchManager } from '../watch/watch-manager.ts';
 import type { WatchTable } from '../watch/watch-table.ts';
+import { DirectoryFacts, type DirectoryReader } from './directory-facts.ts';
 
 /** Facts that only the process can provide. */
-export interface SystemFacts {
+export interface SystemFacts extends DirectoryReader {
   /** Returns the port for clients; -1 if there is only one for TLS. */
   clientPort(): number;
   /** Returns the port for clients that use TLS; null if there is none. */
   secureClientPort(): number | null;
   /** Returns the number of clients whose TLS handshake is not complete. */
   tlsHandshakeCount(): number;
-  /** Returns the size of the files in a `version-2` directory. */
-  directoryBytes(dir: string): number;
-  /** Returns the newest snapshot file in a `version-2` directory; null if there is none. */
-  newestSnapshot(dir: string): SnapshotStatus | null;
   openFileDescriptorCount(): number;
   maxFileDescriptorCount(): number;
   /** Returns the directory to which relative paths in the configuration refer. */
@@ -61,6 +57,7 @@ export type StatusReporterParts = {
   readonly throttle: ConnectionThrottle;
   readonly clients: ClientService;
   readonly clock: Clock;
+  readonly disk: WatchedDisk;
   readonly stats: ServerStats;
   readonly metrics: ServerMetrics;
   readonly system: SystemFacts;
@@ -70,17 +67,15 @@ export type StatusReporterParts = {
 /** Default of Apache's ZooTrace: everything except expensive traces. */
 export const DEFAULT_TRACE_MASK: Int64 = { hi: 0, lo: 306 };
 
-/** Consoles ask each second, and the server is blocked while it measures each file. */
-const USED_BYTES_MS = 10_000;
-
 /** Collects the status of a server, for four-letter words and gauges. */
 export class StatusReporter {
   readonly #parts: StatusReporterParts;
   #traceMask: Int64 = DEFAULT_TRACE_MASK;
-  #used = { bytes: 0, atMs: Number.NEGATIVE_INFINITY };
+  readonly #directories: DirectoryFacts;
 
   constructor(parts: StatusReporterParts) {
     this.#parts = parts;
+    this.#directories = new DirectoryFacts(parts);
     registerServerGauges(parts.metrics.registry, parts.stats, this.#gauges());
   }
 
@@ -99,23 +94,10 @@ export class StatusReporter {
     return this.#statusOf(this.#parts.clients.current);
   }
 
-  /**
-   * Returns the size of the snapshots and logs, as it was up to `USED_BYTES_MS` ago; null if they
-   * cannot be listed.
-   */
+  /** Returns the last measured size of the snapshots and logs; null if it is unknown. */
   usedBytes(): number | null {
-    const { config, system, clock } = this.#parts;
-    if (clock.monotonicMs() - this.#used.atMs >= USED_BYTES_MS) {
-      const dirs = [...new Set([this.#dataDir, this.#absolute(config.dataLogDir)])];
-      try {
-        const bytes = dirs.reduce((sum, dir) => sum + system.directoryBytes(`${dir}/version-2`), 0);
-        this.#used = { bytes, atMs: clock.monotonicMs() };
-      } catch (error) {
-        if (!isOutOfFiles(error as Error)) throw error;
-        return null;
-      }
-    }
-    return this.#used.bytes;
+    const dirs = new Set([this.#dataDir, this.#absolute(this.#parts.config.dataLogDir)]);
+    return this.#directories.usedBytes([...dirs].map((dir) => `${dir}/version-2`));
   }
 
   #statusOf(service: Service | null): ServerStatus {
@@ -142,7 +124,7 @@ export class StatusReporter {
       },
       uptimeMs: this.#parts.clock.monotonicMs() - service.startedMs,
       get lastSnapshot() {
-        return self.#parts.system.newestSnapshot(`${self.#dataDir}/version-2`);
+        return self.#directories.newestSnapshot(`${self.#dataDir}/version-2`);
       },
       stats,
       metrics: metrics.registry,
@@ -209,9 +191,9 @@ export class StatusReporter {
       clientPort: system.clientPort(),
       secureClientPort: system.secureClientPort(),
       dataDir,
-      dataDirBytes: system.directoryBytes(`${dataDir}/version-2`),
+      dataDirBytes: this.#directories.bytesOf(`${dataDir}/version-2`),
       dataLogDir,
-      dataLogDirBytes: system.directoryBytes(`${dataLogDir}/version-2`),
+      dataLogDirBytes: this.#directories.bytesOf(`${dataLogDir}/version-2`),
       tickTimeMs: config.tickTimeMs,
       maxClientCnxns: config.maxClientCnxns,
       minSessionTimeoutMs: config.minSessionTimeoutMs,

@@ -12,7 +12,7 @@ export const OWN_DESCRIPTIONS: Readonly<Record<string, string>> = {
   memory_low_water_bytes: 'Available memory below which clients cannot add data.',
   memory_low_refused_count: 'Writes that were rejected because memory was low.',
   txn_log_held_time_ms:
-    'Time for which the log has been waiting for disk space or a descriptor, in ms.',
+    'Time for which the server has been waiting for a stalled or full disk, or a descriptor, in ms.',
   txn_log_held_count: 'How often the log had to wait for disk space or a file descriptor.',
   checkpoint_time_ms: 'Time to write a checkpoint, in ms.',
   checkpoint_error_count: 'Failed checkpoints.',

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { exists } from '../../lib/io/exists.ts';
@@ -22,7 +23,7 @@ import type {
   VisitRecord,
 } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
-import { renameFile, syncDirectorySync } from './file-system.ts';
+import { renameFile, syncDirectory } from './file-system.ts';
 import {
   LISTS_AHEAD,
   type LmdbAnswer,
@@ -173,7 +174,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
       if (error.code !== 'ENOENT') throw error;
     });
     for (const directory of new Set([dirname(target), dirname(this.path)]))
-      syncDirectorySync(directory);
+      await promisify(syncDirectory)(directory);
     if (path === null) await rm(target, { recursive: true, force: true });
     await this.open();
   }

@@ -4,6 +4,7 @@
  * transfers of 1 MiB, whatever their blocks are (FAILING=blocks, as virtiofs); or a disk whose synchronous writes wait while
  * the file $STALL_FILE exists (FAILING=stall); or too little address space to map 128 MiB of LMDB's data (FAILING=large-map);
  * or a disk whose syncs and synchronous writes take as many ms more as the file $SLOW_FILE says (FAILING=slow).
+ * While the symbolic link $HANG_LINK exists, syncs, statfs and lists of files wait below its target.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -64,9 +65,36 @@ DEFINE_FCNTL(fcntl64)
 DEFINE_MMAP(mmap)
 DEFINE_MMAP(mmap64)
 
+static void hang_path(const char *path) {
+  const char *link = getenv("HANG_LINK");
+  char target[4096];
+  while (link != NULL) {
+    ssize_t length = readlink(link, target, sizeof target);
+    if (length < 0 || strncmp(path, target, length) != 0) return;
+    usleep(20000);
+  }
+}
+
+static void hang_file(int fd) {
+  if (getenv("HANG_LINK") == NULL) return;
+  char link[64], path[4096] = {0};
+  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+  if (readlink(link, path, sizeof path - 1) > 0) hang_path(path);
+}
+
+#define DEFINE_SCANDIR(name)                                                    \
+  int name(const char *path, void *list, void *filter, void *order) {           \
+    int (*next)(const char *, void *, void *, void *) = dlsym(RTLD_NEXT, #name); \
+    hang_path(path);                                                            \
+    return next(path, list, filter, order);                                     \
+  }
+DEFINE_SCANDIR(scandir)
+DEFINE_SCANDIR(scandir64)
+
 #define DEFINE_STATFS(name, type)                                    \
   int name(const char *path, struct type *facts) {                   \
     int (*next)(const char *, struct type *) = dlsym(RTLD_NEXT, #name); \
+    hang_path(path);                                                 \
     int result = next(path, facts);                                  \
     const char *failing = getenv("FAILING");                         \
     if (result == 0 && failing != NULL && strcmp(failing, "blocks") == 0) { \
@@ -78,7 +106,8 @@ DEFINE_MMAP(mmap64)
 DEFINE_STATFS(statfs, statfs)
 DEFINE_STATFS(statfs64, statfs64)
 
-static void delay_sync(void) {
+static void delay_sync(int fd) {
+  hang_file(fd);
   const char *name = getenv("SLOW_FILE");
   FILE *file = name == NULL ? NULL : fopen(name, "r");
   if (file == NULL) return;
@@ -90,7 +119,7 @@ static void delay_sync(void) {
 #define DEFINE_SYNC(name)                       \
   int name(int fd) {                            \
     int (*next)(int) = dlsym(RTLD_NEXT, #name); \
-    delay_sync();                               \
+    delay_sync(fd);                             \
     return next(fd);                            \
   }
 DEFINE_SYNC(fsync)
@@ -103,7 +132,7 @@ DEFINE_SYNC(fdatasync)
     if (file != NULL && (fcntl(fd, F_GETFL) & O_DSYNC)) {                      \
       while (access(file, F_OK) == 0) usleep(1000);                            \
     }                                                                          \
-    if (fcntl(fd, F_GETFL) & O_DSYNC) delay_sync();                            \
+    if (fcntl(fd, F_GETFL) & O_DSYNC) delay_sync(fd);                          \
     return next(fd, bytes, length, offset);                                    \
   }
 DEFINE_PWRITE(pwrite)

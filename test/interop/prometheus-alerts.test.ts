@@ -9,6 +9,7 @@ import { connect } from '../../client/index.ts';
 import { OkapiFamilies } from '../../server/metrics/okapi-families.ts';
 import { PrometheusExposition } from '../../server/metrics/prometheus.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
+import { hangingDisk } from '../fault/hanging-disk.ts';
 import { SmallDisk } from '../fault/small-disk.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { keepConnection } from '../support/kept-connection.ts';
@@ -27,6 +28,7 @@ const PROVOKED = {
   request: ['OkapiRequestTooLong'],
   marks: ['OkapiDiskFull', 'OkapiMemoryLow'],
   disk: ['OkapiLogWaits'],
+  commits: ['OkapiWritesStalled'],
   tls: ['OkapiCertificateExpires', 'OkapiRevocationListExpires'],
   backup: ['OkapiBackupStale'],
   time: [
@@ -208,6 +210,31 @@ test('an alert reports a log that waits for disk space', { skip }, async (t) => 
   await assertFires(PROVOKED.disk, before, after);
   await disk.clear();
   await Promise.all(writes);
+});
+
+test('alerts report a stalled disk, and the writes that wait for it', { skip }, async (t) => {
+  const disk = await hangingDisk(t);
+  if (disk === null) return;
+  const ensemble = await Ensemble.make(
+    { 1: { kind: 'okapi' }, 2: { kind: 'okapi' } },
+    { config: { syncLimit: '16' }, env: disk.env },
+  );
+  t.after(() => ensemble.remove());
+  await ensemble.startAll();
+  const { address, dataDir, ports } = await ensemble.leader();
+  const before = await scrape(ports.client);
+  const client = await connect({ servers: address, sessionTimeoutMs: 120_000 });
+  await disk.hang(dataDir);
+  const write = client.create('/a', null);
+  let after = before;
+  await until(async () => {
+    after = await scrape(ports.client);
+    return metricOf(after, 'okapi_commit_wait_seconds') > 10;
+  });
+  await disk.recover();
+  await write;
+  await client.close();
+  await assertFires([...PROVOKED.disk, ...PROVOKED.commits], before, after);
 });
 
 /** A server that exists only as metrics, with a clock that the test sets. */

@@ -34,6 +34,8 @@ export type EnsembleOptions = {
   readonly properties?: Readonly<Record<string, string>>;
   /** Addresses in every server line. Defaults to 127.0.0.1. */
   readonly hosts?: readonly string[];
+  /** Additional environment of all servers. */
+  readonly env?: Readonly<Record<string, string>>;
 };
 
 export type StartOptions = {
@@ -79,6 +81,7 @@ export class EnsembleMember {
   main: string = OKAPI_MAIN;
   config: Readonly<Record<string, string>> = {};
   properties: Readonly<Record<string, string>> = {};
+  env: Readonly<Record<string, string>> = {};
   hosts: readonly string[] = ['127.0.0.1'];
   #server: TestServer | null = null;
 
@@ -120,6 +123,7 @@ export class EnsembleMember {
     assert(this.#server === null, `server ${this.sid} runs already`);
     const options: OkapiOptions = {
       main: this.main,
+      env: this.env,
       dataDir: this.dataDir,
       port: this.ports.client,
       readyTimeoutMs: PATIENCE_MS,
@@ -213,6 +217,7 @@ export class Ensemble {
       };
       const sid = Number(key);
       const member = new EnsembleMember(sid, plan, dataDir, ports);
+      member.env = options.env ?? {};
       member.properties = options.properties ?? {};
       if (options.hosts !== undefined) member.hosts = options.hosts;
       members.set(sid, member);

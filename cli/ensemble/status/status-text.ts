@@ -14,7 +14,9 @@ export const statusText: CommandText = {
     'is the average since its start.\n\n' +
     'The exit code is 0 if all servers serve clients, and 1 if the only one does not. With ' +
     'several servers, it is 3 if some do not serve or are unknown, and 4 if none serves, as ' +
-    'without a quorum. It is also 3 for the zoo.cfg of a server that was removed or replaced.',
+    'without a quorum. It is also 3 for the zoo.cfg of a server that was removed or replaced. ' +
+    'A server whose disk is stalled or full, or whose writes are not committed, counts as not ' +
+    'serving. If the quorum needs it, the exit code is 4.',
   operands: [
     {
       name: 'servers',

@@ -65,6 +65,8 @@ export type ApiMember = {
   readonly problem: string | null;
   /** What it waits for, if it runs and does not serve yet. Earlier releases omit it. */
   readonly waitsFor?: 'data' | 'leader';
+  /** Present if it runs, but its disk or its quorum makes no progress. */
+  readonly isStalled?: true;
   /** As in `okapi 0.3.0`, or `3.9.5` for Apache ZooKeeper. */
   readonly version: string | null;
   /** Only Okapi's servers can be drained, and hand over. */

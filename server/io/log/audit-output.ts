@@ -40,6 +40,11 @@ export async function openAudit(
     sink,
     afterTurn: (run) => void setImmediate(run),
     setTimer: (delayMs, fire) => void setTimeout(fire, delayMs).unref(),
+    onStalled: () =>
+      log.error(
+        { file },
+        'cannot write the audit log: its disk is stalled or full, and lines wait in memory; check that volume',
+      ),
     onResumed: (lines) =>
       log.error({ file, lines }, 'lines of the audit log are missing: the file was not writable'),
   });

@@ -8,6 +8,8 @@ export type LogOutputPorts = {
   readonly setTimer: (delayMs: number, fire: () => void) => void;
   /** Called when lines are written again, after `droppedCount` lines were dropped. */
   readonly onResumed: (droppedCount: number) => void;
+  /** Called once when lines wait, and the sink has accepted nothing for ten seconds. */
+  readonly onStalled?: () => void;
 };
 
 /**
@@ -19,6 +21,8 @@ const MAX_WAITING_BYTES = 1 << 20;
 const CHUNK_BYTES = 64 << 10;
 /** Pause after an error. In the meantime a disk may get free space, or a reader may return. */
 const RETRY_MS = 1000;
+/** A stall is counted in steps, so that a pause of the process is not taken for one. */
+const STALL = { stepMs: 1000, stepCount: 10 } as const;
 
 /**
  * Writes the server's log without ever blocking or ending the server. Lines that the system does
@@ -32,6 +36,8 @@ export class LogOutput {
   /** Bytes of the last chunk that the sink has not accepted yet; null if there are none. */
   #chunk: Buffer | null = null;
   #state: 'idle' | 'scheduled' | 'writing' | 'failed' = 'idle';
+  /** Steps since the sink has accepted anything; null while they are not counted. */
+  #stalledSteps: number | null = null;
   #gapCount = 0;
   #droppedCount = 0;
   #whenIdle: (() => void)[] = [];
@@ -56,6 +62,7 @@ export class LogOutput {
     this.#waitingBytes += line.length;
     if (this.#state !== 'idle') return;
     this.#state = 'scheduled';
+    if (this.#stalledSteps === null && this.#ports.onStalled !== undefined) this.#watch();
     this.#ports.afterTurn(() => this.#writeNext());
   }
 
@@ -75,6 +82,16 @@ export class LogOutput {
     this.#ports.sink.writeNow(chunk === null ? rest : Buffer.concat([chunk, rest]));
   }
 
+  #watch(): void {
+    if (this.#state === 'idle') {
+      this.#stalledSteps = null;
+      return;
+    }
+    this.#stalledSteps = (this.#stalledSteps ?? -1) + 1;
+    if (this.#stalledSteps === STALL.stepCount) this.#ports.onStalled?.();
+    this.#ports.setTimer(STALL.stepMs, () => this.#watch());
+  }
+
   #writeNext(): void {
     this.#chunk ??= this.#nextChunk();
     const chunk = this.#chunk;
@@ -87,6 +104,7 @@ export class LogOutput {
     this.#ports.sink.write(chunk, (error, byteCount) => {
       this.#chunk = byteCount < chunk.length ? chunk.subarray(byteCount) : null;
       if (error === null && byteCount > 0) {
+        this.#stalledSteps &&= 0;
         this.#writeNext();
         return;
       }

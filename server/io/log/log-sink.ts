@@ -1,6 +1,7 @@
-import { fstatSync, write, writeSync } from 'node:fs';
+import { fstat, fstatSync, write, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { isatty } from 'node:tty';
+import { Worker } from 'node:worker_threads';
 import { openTerminal } from '../tuning/open-terminal.ts';
 
 /**
@@ -31,25 +32,73 @@ export function sinkFor(fd: number): LogSink {
   return new StreamSink(() => new Socket({ fd, readable: false, writable: true }));
 }
 
-/** A file, or a device such as /dev/null. A thread of libuv's pool writes to it. */
+/** Time after which libuv's pool counts as blocked. */
+const POOL_WAIT_MS = 1000;
+
+/** Given as text, because Node.js can need the pool to load a module. */
+const WRITER = `const { parentPort, workerData } = process.getBuiltinModule('node:worker_threads');
+parentPort.postMessage(process.getBuiltinModule('node:fs').writeSync(...workerData));`;
+
+/**
+ * A file, or a device such as /dev/null. A thread of libuv's pool writes to it. Calls to a stalled
+ * disk can block all of these threads, just when the log must report that; a worker writes then.
+ */
 class FileSink implements LogSink {
   readonly #fd: number;
+  /** The write that waits for a thread. */
+  #next: { readonly bytes: Buffer; readonly done: LogSinkDone } | null = null;
+  #timer: NodeJS.Timeout | undefined;
+  #isAskingPool = false;
 
   constructor(fd: number) {
     this.#fd = fd;
   }
 
   write(bytes: Buffer, done: LogSinkDone): void {
-    // If there is an error, `count` is undefined, contrary to its type.
-    write(this.#fd, bytes, 0, bytes.length, null, (error, count) => done(error, count ?? 0));
+    this.#next = { bytes, done };
+    this.#timer = setTimeout(() => this.#start(writeInWorker), POOL_WAIT_MS).unref();
+    if (this.#isAskingPool) return;
+    this.#isAskingPool = true;
+    // A queued write cannot be withdrawn, so a call without an effect goes first.
+    fstat(this.#fd, () => {
+      this.#isAskingPool = false;
+      this.#start(writeInPool);
+    });
   }
 
   writeNow(bytes: Buffer): void {
-    try {
-      writeSync(this.#fd, bytes);
-    } catch {
-      // The disk is full.
-    }
+    this.#start(writeHere);
+    writeHere(this.#fd, bytes, () => {});
+  }
+
+  #start(writer: typeof writeInPool): void {
+    const next = this.#next;
+    this.#next = null;
+    clearTimeout(this.#timer);
+    if (next !== null) writer(this.#fd, next.bytes, next.done);
+  }
+}
+
+function writeInPool(fd: number, bytes: Buffer, done: LogSinkDone): void {
+  // If there is an error, `count` is undefined, contrary to its type.
+  write(fd, bytes, 0, bytes.length, null, (error, count) => done(error, count ?? 0));
+}
+
+function writeInWorker(fd: number, bytes: Buffer, done: LogSinkDone): void {
+  const options = { eval: true, workerData: [fd, bytes], execArgv: [], stdout: true, stderr: true };
+  new Promise<number>((resolve, reject) => {
+    new Worker(WRITER, options).on('message', resolve).on('error', reject);
+  }).then(
+    (count) => done(null, count),
+    (error: Error) => done(error, 0),
+  );
+}
+
+function writeHere(fd: number, bytes: Buffer, done: LogSinkDone): void {
+  try {
+    setImmediate(done, null, writeSync(fd, bytes));
+  } catch (error) {
+    setImmediate(done, error as Error, 0);
   }
 }
 

@@ -7,8 +7,11 @@ import {
   dataOfPacket,
   encodeEmptyPackets,
   encodePacket,
+  encodePingReply,
   encodeQuorumPacket,
   informOfProposal,
+  reportedDiskWaitMs,
+  reportsLowMemory,
 } from '../../../protocol/quorum-packet.ts';
 import { QuorumPacketError, QuorumPacketReader } from '../../../protocol/quorum-packet-reader.ts';
 import { Random } from '../../support/random.ts';
@@ -193,4 +196,21 @@ test('a series of acknowledgements ends before another type, an earlier zxid, an
   const reader = readerOf(ack(5), ack(6));
   assert.ok(reader.next());
   assert.equal(reader.skipSeries() + reader.skipSeries(), 1);
+});
+
+test('a reply to a PING reports memory and disk, and an invalid time counts as none', () => {
+  const random = new Random(1);
+  for (let i = 0; i < 200; i++) {
+    const diskWaitMs = random.chance(20) ? null : random.below(10 ** random.below(10));
+    const sent = { isMemoryLow: random.chance(50), diskWaitMs };
+    const packet = packetsOf(readerOf(encodePingReply(INT64_MINUS_ONE, Buffer.alloc(0), sent)))[0]!;
+    assert.equal(reportsLowMemory(packet), sent.isMemoryLow);
+    assert.equal(reportedDiskWaitMs(packet), diskWaitMs);
+    for (const id of ['', `-${diskWaitMs}`, `${diskWaitMs}e9`, '9'.repeat(400)]) {
+      assert.equal(
+        reportedDiskWaitMs({ ...packet, authinfo: [{ scheme: 'okapi-disk', id }] }),
+        null,
+      );
+    }
+  }
 });

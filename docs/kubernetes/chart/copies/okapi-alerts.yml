@@ -72,8 +72,17 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot write its log, and acknowledges no writes'
           description: >-
-            The disk is full, or no file descriptor is free. Free disk space, or increase the limit of
-            open files; the server continues by itself.
+            The disk is stalled or full, or no file descriptor is free; the log says which. Repair the
+            volume, free disk space, or increase the limit of open files; the server continues by itself.
+
+      - alert: OkapiWritesStalled
+        expr: okapi_commit_wait_seconds{job="okapi"} > 10
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has a leader, but its writes are not committed'
+          description: >-
+            The quorum needs a voter that acknowledges nothing. `okapi status` names it. Repair its disk
+            or its network, or start a voter that is missing.
 
       - alert: OkapiMemoryLow
         expr: okapi_memory_usable_bytes{job="okapi"} <= 0

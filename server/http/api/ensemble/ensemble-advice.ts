@@ -18,7 +18,7 @@ export async function adviceOf(round: Round, visitor: EnsembleVisitor): Promise<
 }
 
 function memberFindings(
-  { name: server, state, problem, facts, probe }: Round['rows'][number],
+  { name: server, state, problem, isStalled, facts, probe }: Round['rows'][number],
   { rows }: Round,
   visitor: EnsembleVisitor,
 ): ApiFinding[] {
@@ -29,7 +29,14 @@ function memberFindings(
     what: string,
     remedy: string,
   ): void => void found.push({ severity, topic, server, what, remedy });
-  if (state !== 'serves') {
+  if (isStalled === true) {
+    add(
+      'error',
+      'members',
+      `${server} ${problem}`,
+      'read its log; it continues by itself once the cause is fixed',
+    );
+  } else if (state !== 'serves') {
     const severity = rows.some((it) => it.state === 'serves') ? 'warning' : 'error';
     const remedy =
       'start it if it does not run; otherwise read its log, and run okapi doctor there';

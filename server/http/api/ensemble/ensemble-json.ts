@@ -1,7 +1,7 @@
 import { toServerId } from '../../../../election/server-id.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { addressText } from '../../../ensemble/address.ts';
-import { judgeEnsemble } from '../../../ensemble/ensemble-verdict.ts';
+import { judgeEnsemble, StatusExit } from '../../../ensemble/ensemble-verdict.ts';
 import { keepsQuorumWithout } from '../../../ensemble/fault-tolerance.ts';
 import type { LearnedEnsemble } from '../../../ensemble/learned-ensemble.ts';
 import { NO_FACTS } from '../../../ensemble/member-answer.ts';
@@ -48,13 +48,15 @@ function originsOf({ name, facts }: Row, round: Round, source: EnsembleSource): 
 }
 
 function verdictJson({ ensemble, rows }: Round): ApiVerdict {
-  const { toleratedFailureCount, missing, unknown, text } = judgeEnsemble(ensemble);
+  const { exitCode, toleratedFailureCount, missing, unknown, text } = judgeEnsemble(ensemble);
   const verdict = (state: ApiVerdict['state'], summary: string): ApiVerdict => ({
     state,
     toleratedFailureCount,
     summary,
     text,
   });
+  const isDown = exitCode === StatusExit.NO_QUORUM || exitCode === StatusExit.DOES_NOT_SERVE;
+  if (isDown && rows.some(({ isStalled }) => isStalled)) return verdict('noQuorum', 'stalled');
   if (rows.every(({ state }) => state !== 'serves')) {
     if (rows.some(({ waitsFor }) => waitsFor === 'data')) {
       return verdict(unknown.length > 0 ? 'unknown' : 'noQuorum', 'loading data');
@@ -91,6 +93,7 @@ function memberJson(
     role,
     kind,
     problem,
+    ...(row.isStalled && { isStalled: true }),
     ...(row.waitsFor && { waitsFor: row.waitsFor }),
     version,
     isOkapi: version?.startsWith('okapi') === true,

@@ -13,8 +13,9 @@ class Scene implements LogSink {
   #turn: (() => void) | null = null;
   #timer: (() => void) | null = null;
 
-  constructor() {
+  constructor(ports: { readonly onStalled?: () => void } = {}) {
     this.output = new LogOutput({
+      ...ports,
       sink: this,
       afterTurn: (run) => {
         this.#turn = run;
@@ -143,4 +144,18 @@ test('LogOutput reports when everything is written', async () => {
   ok(!isWritten);
   scene.takeAll();
   await written;
+});
+
+test('a sink that accepts nothing for ten steps is reported once, and a slow one is not', () => {
+  let count = 0;
+  const scene = new Scene({ onStalled: () => count++ });
+  scene.output.write('a line\n');
+  scene.endTurn();
+  for (let step = 1; step <= 27; step++) {
+    scene.wait();
+    if (step % 9 === 0) scene.take(1);
+  }
+  equal(count, 0);
+  for (let step = 0; step < 30; step++) scene.wait();
+  equal(count, 1);
 });

@@ -1,0 +1,145 @@
+import { deepEqual, equal, match } from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { Zxid } from '../../../../protocol/zxid.ts';
+import { ProgressWatch } from '../../../../server/history/progress-watch.ts';
+import { createFile } from '../../../../storage/disk/disk-promises.ts';
+import { WatchedDisk } from '../../../../storage/disk/watched-disk.ts';
+import type { Disk, WritableFile } from '../../../../storage/ports.ts';
+import { SimClock } from '../../../sim/clock.ts';
+import { diskError, SimDisk } from '../../../sim/disk.ts';
+import { Random } from '../../../support/random.ts';
+import { NotedLog } from '../../storage/txn-log-fixtures.ts';
+
+const LIMIT_MS = 10_000;
+const STEP_MS = 500;
+
+/** A server whose disk completes nothing until `answer` is called. */
+class Scene {
+  readonly device = new SimDisk({ random: new Random(1) }, ['/d']);
+  readonly disk = new WatchedDisk(this.device);
+  readonly clock = new SimClock();
+  readonly log = new NotedLog();
+  readonly fatals: Error[] = [];
+  readonly watch: ProgressWatch;
+  pausedMs = 0;
+  waitsAfter: Zxid | null = null;
+
+  constructor(dirs: readonly string[] = []) {
+    const { disk, clock, log } = this;
+    this.watch = new ProgressWatch(
+      { limitMs: LIMIT_MS, dirs },
+      {
+        disk,
+        clock,
+        log,
+        logPausedMs: () => this.pausedMs,
+        waitsAfter: () => this.waitsAfter,
+        onStep: () => {},
+        onFatal: (error) => this.fatals.push(error),
+      },
+    );
+    this.watch.start();
+  }
+
+  run(ms: number): void {
+    for (let passed = 0; passed < ms; passed += STEP_MS) {
+      this.clock.pass(STEP_MS);
+      this.clock.fireTimers();
+    }
+  }
+
+  async answer(): Promise<void> {
+    while (this.device.step()) await turn();
+  }
+}
+
+const ignore = (): void => {};
+const OPERATIONS: Record<string, [ms: number, (disk: Disk, file: WritableFile) => unknown]> = {
+  write: [LIMIT_MS, (_, file) => file.write(Buffer.from('x'), 0, 1, 0, ignore)],
+  resize: [LIMIT_MS, (_, file) => file.resize(5, ignore)],
+  close: [LIMIT_MS, (_, file) => file.close(ignore)],
+  createFile: [LIMIT_MS, (disk) => disk.createFile('/d/b', { synchronous: true }, ignore)],
+  syncDirectory: [LIMIT_MS, (disk) => disk.syncDirectory('/d', ignore)],
+  syncFile: [LIMIT_MS, (disk) => disk.syncFile('/d/a')],
+  truncate: [LIMIT_MS, (disk) => disk.truncate('/d/a', 0)],
+  rename: [LIMIT_MS, (disk) => disk.rename('/d/a', '/d/b')],
+  'a rename that fails': [LIMIT_MS, (disk) => disk.rename('/d/c', '/d/b').catch(ignore)],
+  remove: [LIMIT_MS + 60_000, (disk) => disk.remove('/d/a')],
+};
+
+for (const [name, [ms, begin]] of Object.entries(OPERATIONS)) {
+  test(`${name} is a stall after ${ms} ms, and until it ends`, async () => {
+    const scene = new Scene();
+    const { disk, device, watch, log } = scene;
+    begin(disk, await device.run(createFile(disk, '/d/a', { synchronous: true })));
+    scene.run(ms);
+    deepEqual([watch.problem, watch.heldMs, log.notes.length], [null, 0, 0]);
+    scene.run(STEP_MS);
+    match(watch.problem!, /pending/);
+    equal(watch.heldMs, LIMIT_MS);
+    scene.run(60_000);
+    equal(log.notes.length, 2, 'one line a minute');
+    await scene.answer();
+    deepEqual([watch.problem, watch.heldMs, watch.recentDiskWaitMs], [null, 0, 70_000]);
+    scene.run(LIMIT_MS);
+    equal(watch.recentDiskWaitMs, 0);
+  });
+}
+
+test('a process that was suspended blames neither its disk nor its quorum', () => {
+  const scene = new Scene();
+  scene.disk.syncDirectory('/d', ignore);
+  scene.waitsAfter = { hi: 1, lo: 1 };
+  scene.run(STEP_MS);
+  scene.clock.pass(3_600_000);
+  equal(scene.watch.problem, null);
+  scene.clock.fireTimers();
+  deepEqual([scene.watch.diskWaitMs, scene.watch.commitWaitMs], [STEP_MS, STEP_MS]);
+});
+
+test('an idle server notices a stall, with one pending probe', () => {
+  const scene = new Scene(['/d']);
+  scene.run(1.5 * LIMIT_MS);
+  deepEqual([scene.watch.isDiskStalled, scene.device.pendingCount], [true, 1]);
+});
+
+test('a probe stops the server only if the disk fails', async () => {
+  const scene = new Scene(['/d']);
+  const errors = [diskError('ENOSPC', 'sync'), diskError('EIO', 'sync')];
+  for (const error of errors) {
+    scene.device.failAt(scene.device.steps, error);
+    scene.run(LIMIT_MS / 2);
+    await scene.answer();
+  }
+  deepEqual(scene.fatals, [errors[1]]);
+});
+
+test('a full disk is a problem at once, and a stall after the limit', () => {
+  const scene = new Scene();
+  scene.pausedMs = 2500;
+  match(scene.watch.problem!, /writes have waited 3 s for space/);
+  deepEqual([scene.watch.heldMs, scene.watch.isDiskStalled], [2500, false]);
+  scene.pausedMs = LIMIT_MS;
+  equal(scene.watch.isDiskStalled, true);
+});
+
+test('a backlog of proposals is a stall only while none is committed', () => {
+  const scene = new Scene();
+  for (let lo = 1; lo < 5; lo++) {
+    scene.waitsAfter = { hi: 1, lo };
+    scene.run(LIMIT_MS);
+    equal(scene.watch.problem, null);
+  }
+  scene.run(STEP_MS);
+  match(scene.watch.problem!, /10 s for a commit/);
+  scene.waitsAfter = { hi: 1, lo: 5 };
+  equal(scene.watch.problem, null);
+});
+
+test('work that has begun before a stall is given up', async () => {
+  const scene = new Scene();
+  const result = scene.watch.unlessStalled(() => scene.disk.probe('/d'));
+  scene.run(LIMIT_MS + STEP_MS);
+  equal(await result, null);
+});

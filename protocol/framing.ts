@@ -21,6 +21,8 @@ export const POOLED_FRAME_BYTES: number = 16 << 10;
  */
 export class FrameReader {
   readonly #maxFrameBytes: number;
+  /** The limit of the last call of `next`. */
+  #acceptedBytes: number;
   #received = new ChunkBuffer();
   /** If `#received` is one frame in a buffer of the pool, the bytes that follow it; else null. */
   #following: ChunkBuffer | null = null;
@@ -35,6 +37,7 @@ export class FrameReader {
   /** @param maxFrameBytes largest accepted length, without the prefix */
   constructor(maxFrameBytes: number) {
     this.#maxFrameBytes = maxFrameBytes;
+    this.#acceptedBytes = maxFrameBytes;
   }
 
   /** Number of received bytes that are not part of a returned frame. */
@@ -62,7 +65,7 @@ export class FrameReader {
     if (this.#following === null) {
       // A mere length must not make the server take memory.
       const isDue = missingBytes > 0 && 4 * (received.length + chunk.length) >= length;
-      if (length < POOLED_FRAME_BYTES || length > this.#maxFrameBytes || !isDue) {
+      if (length < POOLED_FRAME_BYTES || length > this.#acceptedBytes || !isDue) {
         received.pushCopy(chunk, length < 0 ? undefined : 4 + length);
         return;
       }
@@ -107,6 +110,7 @@ export class FrameReader {
   next(maxFrameBytes: number = this.#maxFrameBytes): 'frame' | 'more' | 'invalid' {
     const received = this.#received;
     const available = received.length;
+    this.#acceptedBytes = maxFrameBytes;
     if (available === 0) {
       // An idle connection must not keep a chunk, which can have 64 KB.
       received.release();
@@ -125,6 +129,11 @@ export class FrameReader {
       this.#following = null;
     }
     return 'frame';
+  }
+
+  /** Drops the reference to the frame that `next` has found. */
+  forgetFrame(): void {
+    this.buffer = EMPTY;
   }
 }
 

@@ -64,6 +64,7 @@ export class LoadingServer implements Progress {
       stats: new ServerStats(metrics),
       metrics,
       readers: null,
+      memory: null,
       server: null,
       // No client has a session yet.
       newNonce: () => '',

@@ -227,6 +227,7 @@ export class QuorumPeer {
       stats,
       metrics,
       readers: ports.readers ?? null,
+      memory: ports.memory,
       newNonce: ports.newNonce,
       saslCredentials: ports.saslCredentials ?? null,
       render: (word, argument) => this.#commands.executeWord(word, argument),

@@ -18,8 +18,8 @@ export type ConnectedLearnersParts = Pick<LeaderOptions, 'sid' | 'learnerQueueLi
 export class ConnectedLearners {
   readonly #parts: ConnectedLearnersParts;
   readonly #all = new Set<LearnerHandler>();
-  /** Learners to be disconnected; see `disconnectSlow`. */
-  readonly #slow: LearnerHandler[] = [];
+  /** Size of the longest queue of a learner at the last commit. */
+  longestQueueBytes = 0;
 
   constructor(parts: ConnectedLearnersParts) {
     this.#parts = parts;
@@ -100,11 +100,10 @@ export class ConnectedLearners {
    */
   propose({ packet, zxid }: LeaderProposal, changesEnsemble: boolean): void {
     for (const learner of this.#all) {
-      if (!learner.isForwarding || learner.isObserver || !this.mayForward(learner)) continue;
+      if (!learner.isForwarding || learner.isObserver) continue;
       if (!learner.isWitness) learner.propose(packet, zxid);
       else if (changesEnsemble) learner.send(packet);
     }
-    this.disconnectSlow();
   }
 
   /**
@@ -119,13 +118,13 @@ export class ConnectedLearners {
       if (!learner.isForwarding || (learner.isWitness && designated === null)) continue;
       if (learner.isObserver) {
         inform ??= informOf(zxid, packet, designated);
-        for (const piece of inform) this.#forward(learner, piece);
+        for (const piece of inform) learner.send(piece);
       } else {
         commit ??= commitOf(zxid, designated);
-        this.#forward(learner, commit);
+        learner.send(commit);
       }
     }
-    this.disconnectSlow();
+    this.#disconnectSlow(zxid);
   }
 
   /** Keeps the learners connected that wait while another one is being synchronized. */
@@ -134,25 +133,25 @@ export class ConnectedLearners {
     for (const learner of this.#all) learner.keepWaiting();
   }
 
-  #forward(learner: LearnerHandler, packets: Buffer): void {
-    if (this.mayForward(learner)) learner.send(packets);
-  }
-
-  /** Returns whether a learner reads fast enough to be sent more. `disconnectSlow` must follow. */
-  mayForward(learner: LearnerHandler): boolean {
-    if (learner.queue.bytes <= this.#parts.learnerQueueLimitBytes) return learner.isForwarding;
-    this.#slow.push(learner);
-    return false;
-  }
-
   /**
-   * Disconnects the learners with too long queues, after a packet was sent to all others. A learner
-   * that has waited for one of them is then synchronized, which includes that packet.
+   * Disconnects the learners that are too far behind, if `committed` proves that the quorum does
+   * not need them. Without commits, the leader stops proposing, so no queue grows.
+   *
+   * All learners must have been sent the commit: one that has waited for a disconnected one is
+   * synchronized at once, which includes that commit.
    */
-  disconnectSlow(): void {
+  #disconnectSlow(committed: Zxid): void {
     const limit = this.#parts.learnerQueueLimitBytes;
-    for (let learner = this.#slow.pop(); learner !== undefined; learner = this.#slow.pop()) {
-      this.refuse(learner, `it reads too slowly: more than ${limit} bytes are queued`);
+    this.longestQueueBytes = 0;
+    for (const learner of this.#all) {
+      const { bytes, backlogBytes } = learner.queue;
+      if ((backlogBytes <= limit && !learner.isLate) || learner.hasAcknowledged(committed)) {
+        this.longestQueueBytes = Math.max(this.longestQueueBytes, bytes);
+      } else if (learner.isLate) {
+        this.refuse(learner, 'its acknowledgements are more than syncLimit behind');
+      } else {
+        this.refuse(learner, `it reads too slowly: more than ${limit} bytes are queued`);
+      }
     }
   }
 }

@@ -103,8 +103,8 @@ export class Heartbeat {
   }
 
   ping(learner: LearnerHandler): void {
-    const { learners, lastProposed, round } = this.#parts;
-    if (learner.state !== 'active' || !learners.mayForward(learner)) return;
+    const { lastProposed, round } = this.#parts;
+    if (learner.state !== 'active') return;
     learner.ping(lastProposed(), { round: round(), sentMs: this.#stepAtMs }, this.#silenceLimit);
   }
 
@@ -138,7 +138,6 @@ export class Heartbeat {
       const why = learner.onHalfTick(limits);
       if (why !== null) learners.refuse(learner, why);
     }
-    learners.disconnectSlow();
     onHalfTick();
   }
 

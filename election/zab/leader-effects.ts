@@ -85,7 +85,6 @@ export type LeaderEnd =
   | 'a voter has accepted a later epoch'
   | 'a voter has data, and this ensemble has none'
   | 'the epoch has no more zxids'
-  | 'the disk of its log is full or too slow'
   | 'another server leads the changed ensemble'
   | 'another server has taken over'
   | 'another server must take over'

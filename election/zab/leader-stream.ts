@@ -27,12 +27,14 @@ export interface SnapshotReceiver {
 
 /**
  * Passes the leader's stream to the learner, either as packets or as a snapshot. While the learner
- * is busy, it stops reading from the connection, so that backpressure reaches the leader.
+ * is busy or its log is behind, it stops reading from the connection, so that backpressure reaches
+ * the leader.
  */
 export class LeaderStream {
   readonly #learner: Learner;
   readonly #link: Pick<QuorumLink, 'pause' | 'resume'>;
   readonly #reader: QuorumPacketReader;
+  readonly #isLogBehind: () => boolean;
   #receiver: SnapshotReceiver | null = null;
   #isReading = false;
   #isPaused = false;
@@ -41,7 +43,9 @@ export class LeaderStream {
     options: QuorumPacketReaderOptions,
     learner: Learner,
     link: Pick<QuorumLink, 'pause' | 'resume'>,
+    isLogBehind: () => boolean,
   ) {
+    this.#isLogBehind = isLogBehind;
     this.#learner = learner;
     this.#link = link;
     this.#reader = new QuorumPacketReader(options);
@@ -74,7 +78,9 @@ export class LeaderStream {
     } finally {
       this.#isReading = false;
     }
-    this.#setPaused(this.#learner.wants === 'nothing' || this.#isStoring);
+    const isLogBehind = this.#isLogBehind();
+    this.#learner.setLogBehind(isLogBehind);
+    this.#setPaused(this.#learner.wants === 'nothing' || this.#isStoring || isLogBehind);
   }
 
   /** Whether the snapshot has been received and is being stored. */

@@ -177,6 +177,17 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
     return this.#broadcast.outstandingCount;
   }
 
+  /** As in ConnectedLearners. */
+  get longestQueueBytes(): number {
+    return this.#learners.longestQueueBytes;
+  }
+
+  /** Whether the followers that are being read are no quorum with this server, but all are. */
+  get needsThrottled(): boolean {
+    const isRead = (it: LearnerHandler): boolean => it.isSynchronized && !it.isThrottled;
+    return !this.#learners.isQuorum(isRead) && this.hasQuorum;
+  }
+
   /** Number of syncs that wait for earlier proposals, or for a quorum to confirm this leader. */
   get pendingSyncCount(): number {
     return this.#pendingSyncs.count;
@@ -382,7 +393,6 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   #askFollowers(): void {
     for (const learner of this.#learners.all)
       if (!learner.isObserver) this.#heartbeat.ping(learner);
-    this.#learners.disconnectSlow();
     this.#countPings();
   }
 

@@ -30,6 +30,7 @@ import { QuorumPacketError } from '../../protocol/quorum-packet-reader.ts';
 import { epochOf, firstZxidOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { formatOrigin, type HistoryOrigin } from '../history-origin.ts';
 import { type ServerId, serverIdFromInt64 } from '../server-id.ts';
+import { AwaitedAcks } from './awaited-acks.ts';
 import { invalidPacket } from './invalid-packet.ts';
 import { type LearnerItem, LearnerQueue } from './learner-queue.ts';
 import { LearnerTraffic } from './learner-traffic.ts';
@@ -110,6 +111,8 @@ export interface LearnerMaster {
 export class LearnerHandler {
   readonly queue: LearnerQueue = new LearnerQueue();
   readonly traffic: LearnerTraffic = new LearnerTraffic();
+  /** Whether the driver does not read from the learner. Its timeouts then stand still. */
+  isThrottled = false;
   readonly #master: LearnerMaster;
   #state: LearnerState = 'connected';
   #greeting: Greeting | null = null;
@@ -132,18 +135,17 @@ export class LearnerHandler {
   /** Number of calls of `onStep` since anything was received. */
   #silentSteps = 0;
   #progress = 0;
-  /** The proposal whose ACK is awaited, and the number of half ticks since then. */
-  #awaited: Zxid | null = null;
-  #awaitedHalfTicks = 0;
-  /** Number of calls of `onStep` since then. */
-  #awaitedSteps = 0;
-  #lastProposed: Zxid = INT64_MINUS_ONE;
+  readonly #acks = new AwaitedAcks();
+  #isLate = false;
+  /** What has arrived in this half tick. */
+  #arrived: 'nothing' | 'a part' | 'packets' = 'nothing';
+  /** Number of half ticks since the last answer to a PING. */
+  #unansweredHalfTicks = 0;
   /** Unanswered PINGs. The learner answers them in order. */
   readonly #pings: SentPing[] = [];
   #answeredPing: SentPing = { round: 0, sentMs: Number.NEGATIVE_INFINITY };
   #isMemoryLow = false;
   #diskWaitMs: number | null = null;
-  #lastAcknowledged: Zxid = INT64_MINUS_ONE;
 
   constructor(master: LearnerMaster) {
     this.#master = master;
@@ -184,7 +186,22 @@ export class LearnerHandler {
 
   /** Whether the learner has acknowledged all proposals that it was sent. */
   get hasAcknowledgedAll(): boolean {
-    return this.#awaited === null;
+    return this.#acks.awaited === null;
+  }
+
+  hasAcknowledged(zxid: Zxid): boolean {
+    return compareInt64(this.#acks.acknowledged, zxid) >= 0;
+  }
+
+  /** Whether an ACK has been awaited for more than `syncLimit`. */
+  get isLate(): boolean {
+    return this.#isLate;
+  }
+
+  /** Whether the learner is still heard, although it has answered no PING for a tick. */
+  get areReportsDelayed(): boolean {
+    const silent = this.#silentHalfTicks;
+    return this.#state === 'active' && silent <= 2 && this.#unansweredHalfTicks - silent >= 2;
   }
 
   /** See `EpochAck`. */
@@ -219,12 +236,12 @@ export class LearnerHandler {
 
   /** Zxid of the last proposal that was sent to the learner; −1 if there was none. */
   get lastProposed(): Zxid {
-    return this.#lastProposed;
+    return this.#acks.lastProposed;
   }
 
   /** Number of steps of the leader since the oldest proposal without an ACK. */
   get awaitedSteps(): number {
-    return this.#awaitedSteps;
+    return this.#acks.steps;
   }
 
   /** The last PING that the learner has answered. */
@@ -239,7 +256,7 @@ export class LearnerHandler {
 
   /** Zxid of the last proposal that the learner has acknowledged; −1 if there was none. */
   get lastAcknowledged(): Zxid {
-    return this.#lastAcknowledged;
+    return this.#acks.acknowledged;
   }
 
   /** Whether the learner has too little memory for more data, as last reported by it. */
@@ -270,6 +287,7 @@ export class LearnerHandler {
     if (this.#state === 'closed') return;
     this.#silentHalfTicks = 0;
     this.#silentSteps = 0;
+    this.#arrived = 'packets';
     this.traffic.onReceived(packet);
     try {
       this.#onPacket(packet);
@@ -308,13 +326,14 @@ export class LearnerHandler {
    */
   onBytes(): void {
     if (this.isSynchronized) this.#silentHalfTicks = 0;
+    if (this.#arrived === 'nothing') this.#arrived = 'a part';
     this.#silentSteps = 0;
   }
 
   /** Counts a step of the leader; see `silence.ts`. */
   onStep(): void {
-    this.#silentSteps++;
-    if (this.#awaited !== null) this.#awaitedSteps++;
+    if (!this.isThrottled) this.#silentSteps++;
+    this.#acks.onStep();
   }
 
   /** Returns whether nothing was received for more than `limitSteps`, each of which has a PING. */
@@ -411,14 +430,9 @@ export class LearnerHandler {
     this.send(encodePacket(PacketType.PING, lastProposed, data));
   }
 
-  /** Sends a proposal. Its ACK is due within syncLimit. */
+  /** Sends a proposal, whose ACK is awaited from now on. */
   propose(packet: Buffer, zxid: Zxid): void {
-    this.#lastProposed = zxid;
-    if (this.#awaited === null) {
-      this.#awaited = zxid;
-      this.#awaitedHalfTicks = 0;
-      this.#awaitedSteps = 0;
-    }
+    this.#acks.onProposed(zxid);
     this.send(packet);
   }
 
@@ -426,7 +440,8 @@ export class LearnerHandler {
    * Counts half a tick. Returns the reason if the learner has timed out; else null.
    *
    * deviates: Apache's server disconnects a learner that has not answered within initLimit, even if
-   * the learner is still reading a snapshot, or reports that it is storing one.
+   * the learner is still reading a snapshot, or reports that it is storing one. It also disconnects
+   * a follower whose ACKs are late, even if they keep coming and the quorum needs them.
    */
   onHalfTick(limits: {
     readonly initHalfTicks: number;
@@ -434,6 +449,8 @@ export class LearnerHandler {
     /** Whether this half tick does not count for the limit of an ACK. */
     readonly excusesAcks?: boolean;
   }): string | null {
+    if (this.#state === 'active') this.#unansweredHalfTicks++;
+    if (this.isThrottled) return null;
     this.#silentHalfTicks++;
     if (this.queue.progress !== this.#progress && this.#state !== 'active') {
       this.#progress = this.queue.progress;
@@ -441,10 +458,15 @@ export class LearnerHandler {
     }
     const limit = this.#state === 'active' ? limits.syncHalfTicks : limits.initHalfTicks;
     if (this.#silentHalfTicks > limit) return 'nothing was received from it in time';
-    if (this.#awaited === null || this.#state !== 'active') return null;
-    if (limits.excusesAcks !== true) this.#awaitedHalfTicks++;
-    if (this.#awaitedHalfTicks <= limits.syncHalfTicks) return null;
-    return `it has not acknowledged ${zxidToString(this.#awaited)} in time`;
+    if (this.#state !== 'active') return null;
+    const acks = this.#acks;
+    // An ACK can wait behind a long request.
+    if (this.#arrived === 'a part') acks.stalledHalfTicks = 0;
+    this.#arrived = 'nothing';
+    if (limits.excusesAcks !== true) acks.onHalfTick();
+    this.#isLate = acks.halfTicks > limit;
+    if (acks.awaited === null || acks.stalledHalfTicks <= limit) return null;
+    return `it has not acknowledged ${zxidToString(acks.awaited)} in time`;
   }
 
   // -- by state -----------------------------------------------------------------------------------
@@ -506,7 +528,7 @@ export class LearnerHandler {
       );
     }
     this.#state = 'synchronized';
-    this.#awaitedSteps = 0;
+    this.#acks.steps = 0;
     this.#master.onNewLeaderAck(this);
   }
 
@@ -519,10 +541,14 @@ export class LearnerHandler {
         visitTouched(asBuffer(packet.data), (id, timeoutMs) =>
           this.#master.onTouched(id, timeoutMs),
         );
+        this.#unansweredHalfTicks = 0;
         this.#isMemoryLow = reportsLowMemory(packet);
         this.#diskWaitMs = reportedDiskWaitMs(packet);
         this.#answeredPing = this.#pings.shift() ?? this.#answeredPing;
         if (!this.isObserver) this.#master.onPingAnswered(this);
+        break;
+      case PacketType.PROGRESS:
+        this.#acks.stalledHalfTicks = 0;
         break;
       case PacketType.REVALIDATE:
         this.#onRevalidate(packet);
@@ -539,12 +565,8 @@ export class LearnerHandler {
   #onAck(zxid: Zxid): void {
     // This is the second ACK of NEWLEADER, which follows UPTODATE.
     if (zxid.lo === 0) return;
-    if (this.#awaited !== null && compareInt64(zxid, this.#awaited) >= 0) {
-      this.#awaited = compareInt64(this.#lastProposed, zxid) > 0 ? this.#lastProposed : null;
-      this.#awaitedHalfTicks = 0;
-      this.#awaitedSteps = 0;
-    }
-    this.#lastAcknowledged = zxid;
+    this.#acks.onAck(zxid);
+    this.#isLate &&= this.#acks.halfTicks > 0;
     this.#master.onAck(this, zxid);
   }
 

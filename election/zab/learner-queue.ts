@@ -21,16 +21,23 @@ export type LoggedRange = { readonly after: Zxid; readonly before: Zxid };
  * sent. This keeps snapshots and ranges of the log, which come from other sources, in order with
  * the packets.
  *
- * The queue has no limit. The leader checks `bytes` before it adds more.
+ * The queue has no limit. The leader checks `backlogBytes` with each commit.
  */
 export class LearnerQueue {
   readonly #items = new Fifo<LearnerItem>();
   #bytes = 0;
+  /** At least the size of the longest item, and at most `#bytes`. */
+  #longestBytes = 0;
   #progress = 0;
 
   /** Size of the queued packets, in bytes, without snapshots and ranges of the log. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The same without the longest packet, because a single one is no backlog. */
+  get backlogBytes(): number {
+    return this.#bytes - this.#longestBytes;
   }
 
   /** Number of queued items. */
@@ -49,7 +56,9 @@ export class LearnerQueue {
 
   push(item: LearnerItem): void {
     this.#items.push(item);
-    if (item instanceof Uint8Array) this.#bytes += item.length;
+    if (!(item instanceof Uint8Array)) return;
+    this.#bytes += item.length;
+    this.#longestBytes = Math.max(this.#longestBytes, item.length);
   }
 
   /** Removes and returns the next item; undefined if there is none. */
@@ -58,6 +67,7 @@ export class LearnerQueue {
     if (item === undefined) return undefined;
     this.#progress++;
     if (item instanceof Uint8Array) this.#bytes -= item.length;
+    this.#longestBytes = Math.min(this.#longestBytes, this.#bytes);
     return item;
   }
 
@@ -69,5 +79,6 @@ export class LearnerQueue {
   clear(): void {
     this.#items.clear();
     this.#bytes = 0;
+    this.#longestBytes = 0;
   }
 }

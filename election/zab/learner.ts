@@ -73,6 +73,10 @@ const WANTS = {
 
 type State = keyof typeof WANTS;
 
+/** Bytes in a step without a PING from which on a learner reports that it is receiving. */
+const BUSY_STEP_BYTES = 4096;
+const NOTHING: Buffer = Buffer.alloc(0);
+
 /** States between the start of the leader's history and the ACK of NEWLEADER. */
 const SYNCHRONIZING: ReadonlySet<State> = new Set([
   'truncating',
@@ -108,6 +112,9 @@ export class Learner {
   #hasLeftSilentLeader = false;
   /** Whether the leader knows the packet PROGRESS. */
   #isProgressWanted = false;
+  /** Number of bytes that have arrived in this step; −∞ if they include a PING. */
+  #stepBytes = 0;
+  #isLogBehind = false;
   /** First packet of the synchronization, while it waits for the epoch ids; see `#mayBeRival`. */
   #syncStart: QuorumPacket | null = null;
 
@@ -194,6 +201,16 @@ export class Learner {
   onBytes(count: number): void {
     this.#silence.end();
     if (this.#state !== 'serving') this.progress.onReceived(count);
+    else this.#stepBytes += count;
+  }
+
+  /** Records whether the leader is not read because of the log. Only `syncLimit` applies then. */
+  setLogBehind(isLogBehind: boolean): void {
+    if (!isLogBehind && !this.#isLogBehind) return;
+    this.#isLogBehind = isLogBehind;
+    this.#silence.setLimit(null);
+    // Each call follows received bytes or a completed write.
+    this.#silence.end();
   }
 
   // -- completions --------------------------------------------------------------------------------
@@ -279,10 +296,18 @@ export class Learner {
       if (this.wants === 'snapshot' && this.progress.hasUsedDisk) this.#silence.end();
       if (this.#isProgressWanted) this.tell('PROGRESS', Buffer.from(this.progress.text));
     }
+    // The PINGs wait behind long proposals, so the leader would hear nothing from this server.
+    const isReceiving = this.isServing && this.#stepBytes >= BUSY_STEP_BYTES;
+    if (isReceiving && this.#isProgressWanted) this.tell('PROGRESS', NOTHING);
+    this.#stepBytes = 0;
     // The connection is not read in this state, so the leader is not silent.
     if (this.wants === 'nothing') return;
     const limitTicks = this.#state === 'serving' ? syncLimitTicks : initLimitTicks;
     if (!this.#silence.step(limitTicks)) return;
+    if (this.#isLogBehind) {
+      this.end('the disk of the log of this server is full or too slow');
+      return;
+    }
     this.#hasLeftSilentLeader = true;
     this.end('nothing was received from the leader in time');
   }
@@ -499,6 +524,7 @@ export class Learner {
   #onServing(packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.PING:
+        this.#stepBytes = Number.NEGATIVE_INFINITY;
         this.#silence.setLimit(decodeSilenceLimit(asBuffer(packet.data)));
         this.#effects.send(
           encodePingReply(packet.zxid, encodeTouched(this.#effects.takeTouched()), {

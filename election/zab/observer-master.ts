@@ -315,7 +315,7 @@ export class ObserverMaster implements LearnerMaster {
   #forward(observer: LearnerHandler, packets: Buffer): void {
     if (!observer.isForwarding) return;
     const limit = this.#options.queueLimitBytes;
-    if (observer.queue.bytes > limit)
+    if (observer.queue.backlogBytes > limit)
       this.refuse(observer, `it reads too slowly: more than ${limit} bytes are queued`);
     else observer.send(packets);
   }

@@ -1,8 +1,12 @@
+import { FairQueue } from '../../lib/fair-queue.ts';
+import type { FrameReader } from '../../protocol/framing.ts';
+import { OpCode } from '../../protocol/op-code.ts';
 import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
 import type { Requester } from '../request/request.ts';
+import { TurnBudget } from '../turn-budgets.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { PauseReason } from './pause-reason.ts';
 
@@ -13,9 +17,17 @@ export type AdmissionParts = {
   readonly metrics: ServerMetrics;
 };
 
+/** Expected size of the replies to a client's waiting reads above which it is not read. */
+const MAX_AWAITED_REPLY_BYTES = 1 << 20;
+/** Length up to which a request other than a write passes a full window. */
+const SHORT_READ_BYTES = 4096;
+
 /**
  * Limits the requests in the pipeline.
  *
+ * - While the window of uncommitted bytes is full, a connection is not read beyond its next write.
+ *   Connections take turns, and short writes pass long ones.
+ * - Reads that wait for a write are all answered at its commit, so their replies are limited here.
  * - Above `globalOutstandingLimit`, a connection with pending requests is not read until there are
  *   fewer.
  * - At the limit of the request throttle, no connection is read. Connections resume in the order in
@@ -29,29 +41,75 @@ export class Admission {
   readonly #throttled: ClientConnection[] = [];
   #isResuming = false;
   #largeBytes = 0;
+  /** Connections that wait for room in the window. */
+  readonly #waiting = new FairQueue<ClientConnection>();
+  /** The connection whose turn it is, while it is resumed. */
+  #inTurn: ClientConnection | undefined;
+  #areTurnsDue = false;
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
+  }
+
+  get waitingCount(): number {
+    return this.#waiting.count;
   }
 
   /**
    * Whether the connection's next request is accepted now. If not, the connection is read again
    * later.
    */
-  admit(connection: ClientConnection): boolean {
+  admit(connection: ClientConnection, frames: FrameReader): boolean {
     const { config, pipeline, clock, metrics } = this.#parts;
     const inPipeline = pipeline.requestCount;
-    if (inPipeline > config.globalOutstandingLimit && connection.outstandingCount > 0) {
+    const isCrowded = inPipeline > config.globalOutstandingLimit && connection.outstandingCount > 0;
+    if (isCrowded || connection.queue.replyBytes > MAX_AWAITED_REPLY_BYTES) {
       connection.pauseFor(PauseReason.OUTSTANDING);
       return false;
     }
     const { maxRequests } = config.requestThrottle;
-    if (maxRequests === null || inPipeline < maxRequests) return true;
+    if (maxRequests === null || inPipeline < maxRequests) {
+      const isFree = this.#waiting.count === 0 && pipeline.window.hasRoom;
+      const isInTurn = connection === this.#inTurn;
+      if (isInTurn) this.#inTurn = undefined;
+      return isFree || isInTurn || this.#passesWindow(connection, frames);
+    }
     metrics.requestThrottleWaitCount.add(1);
     connection.throttledSinceMs ??= clock.monotonicMs();
     connection.pauseFor(PauseReason.THROTTLED);
     this.#throttled.push(connection);
     return false;
+  }
+
+  /** Returns whether the next frame needs no room in the window. If it does, it waits for that. */
+  #passesWindow(connection: ClientConnection, frames: FrameReader): boolean {
+    const bytes = frames.peekInt() ?? 0;
+    if (bytes < connection.typeOffset || frames.bufferedBytes < 4 + bytes) return true;
+    const type = frames.peek(connection.typeOffset, 4)?.readInt32BE() ?? 0;
+    const { pipeline } = this.#parts;
+    const isWrite = pipeline.operations.get(type)?.kind === 'write';
+    const isAnsweredAtOnce = type !== OpCode.sync && connection.queue.isEmpty;
+    if (!isWrite && (isAnsweredAtOnce || bytes <= SHORT_READ_BYTES)) return true;
+    connection.pauseFor(PauseReason.WINDOW);
+    this.#waiting.push(connection, bytes);
+    this.#scheduleTurns();
+    return false;
+  }
+
+  #scheduleTurns(): void {
+    const { pipeline, clock } = this.#parts;
+    if (this.#waiting.count === 0 || this.#areTurnsDue || !pipeline.window.hasRoom) return;
+    this.#areTurnsDue = true;
+    clock.afterTurn(() => {
+      for (let left = TurnBudget.INPUTS; left > 0 && pipeline.window.hasRoom; left--) {
+        this.#inTurn = this.#waiting.shift();
+        if (this.#inTurn === undefined) break;
+        this.#inTurn.resumeFor(PauseReason.WINDOW);
+      }
+      this.#inTurn = undefined;
+      this.#areTurnsDue = false;
+      this.#scheduleTurns();
+    });
   }
 
   /**
@@ -104,10 +162,13 @@ export class Admission {
       }
     }
     this.#resumeThrottled();
+    this.#scheduleTurns();
   }
 
   onConnectionClosed(connection: ClientConnection): void {
     this.#release(connection, connection.largeBytes);
+    this.#waiting.delete(connection);
+    this.#scheduleTurns();
   }
 
   #resumeThrottled(): void {

@@ -38,6 +38,7 @@ import { LateReplies } from './late-replies.ts';
 import { PauseReason } from './pause-reason.ts';
 import { REFUSALS, type Refusal, type RefusalFacts, type RefusalLog } from './refusal-log.ts';
 import { ReplyOutput, type SlabPool } from './reply-output.ts';
+import type { RequestBudget, Sender } from './request-budget.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import { type InputOwner, RequestInput } from './request-input.ts';
 import type { ShareScheduler } from './share-scheduler.ts';
@@ -51,7 +52,9 @@ const WAITING_REASONS =
   PauseReason.THROTTLED |
   PauseReason.DEFERRED |
   PauseReason.SHARE |
-  PauseReason.LATE_REPLY;
+  PauseReason.LATE_REPLY |
+  PauseReason.BUDGET |
+  PauseReason.WINDOW;
 
 const CLOSE_SESSION = OPERATIONS.get(OpCode.closeSession)?.shortName;
 
@@ -101,7 +104,8 @@ export interface ConnectionHost {
    * Whether the next request or handshake is accepted now. If not, the host resumes the connection
    * later.
    */
-  admit(connection: ClientConnection): boolean;
+  admit(connection: ClientConnection, frames: FrameReader): boolean;
+  readonly budget: Pick<RequestBudget, 'reserve' | 'release'>;
   /**
    * Processes one request: `buffer[start, end)`, which starts with the header. The bytes do not
    * change until `releaseRequest`.
@@ -171,7 +175,7 @@ export type ConnectionContext = {
  * belongs to the transport.
  */
 export class ClientConnection
-  implements TransportHandler, InputOwner, Watcher, SessionConnection, Expiring, OutputMarks
+  implements TransportHandler, InputOwner, Watcher, SessionConnection, Expiring, OutputMarks, Sender
 {
   readonly transport: Transport;
   readonly stats: ConnectionStats;
@@ -183,6 +187,12 @@ export class ClientConnection
   /** Runs while a closed connection still sends its late replies. */
   #lingering: Timer | null = null;
   #state: State = 'new';
+  /**
+   * What the connection has a place in the budget for: a long request, or the late reply to one.
+   */
+  #reservedFor: 'nothing' | 'request' | 'reply' = 'nothing';
+  /** As in Sender. */
+  movedBytes = 0;
   #unsentBytes = 0;
   /** Length of the longest frame that is not sent yet. */
   #longestUnsentBytes = 0;
@@ -290,6 +300,11 @@ export class ClientConnection
     return this.#input.isPaused;
   }
 
+  /** Offset of the type in the frame of a request. */
+  get typeOffset(): number {
+    return this.#output.wideXids === null ? 8 : 8 + WIDE_XID_EXTRA_BYTES;
+  }
+
   get awaitsShare(): boolean {
     return this.#input.awaitsShare;
   }
@@ -301,9 +316,17 @@ export class ClientConnection
 
   /** As in SessionConnection; false if the client does not read its replies. */
   get hasWaitingRequests(): boolean {
+    return this.isHeldBack || (!this.queue.isEmpty && this.#readsReplies);
+  }
+
+  /** As in Sender. */
+  get isHeldBack(): boolean {
+    return this.#readsReplies && this.#input.isPausedFor(WAITING_REASONS);
+  }
+
+  get #readsReplies(): boolean {
     if (this.#state === 'closed' || this.#input.isPausedFor(PauseReason.BACKLOG)) return false;
-    if (this.hasLateReply && this.#unsentBytes > 0) return false;
-    return !this.queue.isEmpty || this.#input.isPausedFor(WAITING_REASONS);
+    return !this.hasLateReply || this.#unsentBytes === 0;
   }
 
   /** Size of the replies that were written and are not sent yet, in bytes. */
@@ -315,6 +338,7 @@ export class ClientConnection
     if (this.#state === 'closed') return;
     this.receivedMs = this.#context.clock.monotonicMs();
     this.heardMs = this.receivedMs;
+    this.movedBytes += chunk.length;
     this.#context.metrics.bytesReceivedCount.add(chunk.length);
     this.#context.host.touch(this, this.receivedMs);
     this.#input.push(chunk, this.#context.requestBuffers);
@@ -422,6 +446,7 @@ export class ClientConnection
 
   #sendLate(bytes: Buffer, done: () => void): void {
     this.#write(bytes, () => {
+      this.movedBytes += bytes.length;
       // The client's pings wait unread, but it is alive as long as it receives.
       this.heardMs = this.#context.clock.monotonicMs();
       if (this.#state === 'open') this.#context.host.requestDeferred(this);
@@ -431,6 +456,7 @@ export class ClientConnection
 
   #onCaughtUp(): void {
     if (this.#state !== 'closed') {
+      if (this.#reservedFor === 'reply') this.#release();
       this.#context.host.output.onReply(this);
       this.resumeFor(PauseReason.LATE_REPLY);
       return;
@@ -531,6 +557,15 @@ export class ClientConnection
     this.destroy();
   }
 
+  /** As in Sender. */
+  disconnectStalled(requestBytes: number): void {
+    if (this.#state === 'closed') return;
+    this.#context.metrics.stalledRequestCount.add(1);
+    this.#warn('stalledRequest', { requestBytes });
+    this.endReason = REFUSALS.stalledRequest.reason;
+    this.destroy();
+  }
+
   /** Sends the output of this turn. */
   flush(): void {
     if (this.#output.bytes === 0 || this.#state === 'closed' || this.hasLateReply) return;
@@ -585,7 +620,7 @@ export class ClientConnection
       return true;
     }
     if (this.#state === 'new' && this.#answerFourLetterWord(frames)) return false;
-    if (frames.bufferedBytes >= 4 && !host.admit(this)) return false;
+    if (frames.bufferedBytes >= 4 && !host.admit(this, frames)) return false;
     const extended = this.#state === 'new' ? takeExtendedHandshake(frames) : null;
     if (extended === 'more') return false;
     if (extended !== null) {
@@ -597,14 +632,38 @@ export class ClientConnection
     if (maxFrameBytes !== null) found = frames.next(maxFrameBytes);
     switch (found) {
       case 'more':
+        // A mere length reserves nothing.
+        if (frames.bufferedBytes >= POOLED_FRAME_BYTES) this.#onLongPart(frames.peekInt() ?? 0);
         return false;
       case 'invalid':
         this.#onInvalidLength(frames, frames.peekInt() ?? 0);
         return false;
       case 'frame':
         this.#onFrame(frames);
+        if (this.#reservedFor === 'request') this.#onLongFrameDone(frames);
         return true;
     }
+  }
+
+  /** Called with each part of a long frame but the last. */
+  #onLongPart(frameBytes: number): void {
+    const { host } = this.#context;
+    // The client cannot send a ping before the rest.
+    host.requestDeferred(this);
+    if (this.#reservedFor !== 'nothing') return;
+    this.#reservedFor = 'request';
+    host.budget.reserve(this, frameBytes);
+  }
+
+  #onLongFrameDone(frames: FrameReader): void {
+    frames.forgetFrame();
+    if (this.hasLateReply) this.#reservedFor = 'reply';
+    else this.#release();
+  }
+
+  #release(): void {
+    this.#reservedFor = 'nothing';
+    this.#context.host.budget.release(this);
   }
 
   onDeferred(): void {
@@ -774,6 +833,7 @@ export class ClientConnection
       this.#warn('longRequest', this.#longRequest.facts);
     }
     this.#state = 'closed';
+    if (this.#reservedFor !== 'nothing') this.#release();
     if (this.#lingering === null) this.#dropLateReplies();
     this.#context.host.closed(this);
   }

@@ -226,6 +226,6 @@ function hasSession({ session }: ClientConnection): boolean {
 }
 
 /** Whether a client waits for nothing, and is probably not about to send a request. */
-function isQuiet({ queue, heardMs }: ClientConnection, nowMs: number): boolean {
-  return queue.isEmpty && nowMs - heardMs >= QUIET_MS;
+function isQuiet({ queue, heardMs, isHeldBack }: ClientConnection, nowMs: number): boolean {
+  return queue.isEmpty && !isHeldBack && nowMs - heardMs >= QUIET_MS;
 }

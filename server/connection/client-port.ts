@@ -27,6 +27,7 @@ export type ClientPortParts = {
   readonly metrics: ServerMetrics;
   /** As in ClientServiceParts. */
   readonly readers: TreeReaders | null;
+  readonly memory: ClientServiceParts['memory'];
   readonly render: ClientServiceParts['render'];
   readonly server: ClientServiceParts['server'];
   /** As in QuorumPeerPorts. */
@@ -84,10 +85,14 @@ export class ClientPort {
       metrics,
       readers,
       sessionLog: new SessionLog({ access, clock, log, serverId: config.serverId }),
+      memory: parts.memory,
       render,
       server: parts.server,
       onConnectionClosed: (connection) => this.#listener.closed(connection),
     });
+    const { registry } = metrics;
+    registry.gauge('request_budget_used_bytes', 'integer', () => this.clients.budget.usedBytes);
+    registry.gauge('backpressured_connections', 'integer', () => this.clients.backpressuredCount);
     this.#listener = new ClientListener({
       maxCnxns: config.maxCnxns,
       maxOpenCnxns: openFileLimit <= 0 ? null : clientsWithin(openFileLimit),

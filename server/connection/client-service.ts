@@ -6,6 +6,7 @@ import type { Log } from '../../lib/log.ts';
 import { TurnQueue, visitInTurns } from '../../lib/turn-queue.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
+import type { FrameReader } from '../../protocol/framing.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
@@ -19,6 +20,8 @@ import {
 } from '../admin/four-letter-word.ts';
 import type { Config } from '../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../config/four-letter-words.ts';
+import { bufferLimit } from '../memory/buffer-limit.ts';
+import type { MemorySource } from '../memory/memory-levels.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { AnsweredReads, Clock, TreeReaders } from '../ports.ts';
@@ -37,6 +40,7 @@ import { KeeperClients } from './keeper-clients.ts';
 import { LeaseGuard } from './lease-guard.ts';
 import { PauseReason } from './pause-reason.ts';
 import { recordReads } from './record-reads.ts';
+import { MAX_BUDGET_BYTES, RequestBudget } from './request-budget.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
 import type { Service } from './service.ts';
 import { SERVICE_TRANSITIONS, type ServiceState } from './service-state.ts';
@@ -53,6 +57,8 @@ export type ClientServiceParts = {
   /** Null if only the main thread answers requests. */
   readonly readers: TreeReaders | null;
   readonly sessionLog: SessionLog;
+  /** Null if the size of the memory is unknown. */
+  readonly memory: Pick<MemorySource, 'totalBytes'> | null;
   /** Returns the reply to a four-letter word that is allowed. */
   readonly render: (word: FourLetterWord | OwnWord, argument: Buffer | undefined) => string;
   /** Called when a connection was closed. */
@@ -80,7 +86,8 @@ const ELECTION_LIMIT_MS = 500;
 const ELECTION_LIMIT_PART = 1 / 8;
 
 /** Reasons for a pause that end with a service. The admission of the next service decides anew. */
-const OF_SERVICE = PauseReason.DEFERRED | PauseReason.OUTSTANDING | PauseReason.THROTTLED;
+const OF_SERVICE =
+  PauseReason.DEFERRED | PauseReason.OUTSTANDING | PauseReason.THROTTLED | PauseReason.WINDOW;
 
 const REFUSING: ServiceState = { kind: 'refusing', service: null };
 
@@ -98,6 +105,7 @@ export class ClientService implements ConnectionHost {
   readonly #idle: ExpiryQueue<ClientConnection>;
   readonly #idleTimer: DeadlineTimer;
   readonly output: TurnOutput<ClientConnection>;
+  readonly budget: RequestBudget;
   /** Moves clients to other servers. */
   readonly moves: ClientMoves;
   /** Null without `clickhouse.enabled`. */
@@ -118,6 +126,11 @@ export class ClientService implements ConnectionHost {
       config.keeper === null
         ? null
         : new KeeperClients({ ...parts, connections: this.#connections, moves: this.moves });
+    this.budget = new RequestBudget({
+      limitBytes: bufferLimit(parts.memory, MAX_BUDGET_BYTES),
+      uncommittedBytes: () => this.current?.pipeline.window.bytes ?? 0,
+      clock,
+    });
     this.output = new TurnOutput({
       clock,
       isDeferred: () => this.defersEvents,
@@ -209,6 +222,11 @@ export class ClientService implements ConnectionHost {
 
   get connections(): ReadonlySet<ClientConnection> {
     return this.#connections;
+  }
+
+  /** Number of connections that are not read because too many bytes of requests are pending. */
+  get backpressuredCount(): number {
+    return this.budget.waitingCount + (this.current?.admission.waitingCount ?? 0);
   }
 
   /** Connections by the time at which they are closed if they stay silent (monotonic ms). */
@@ -464,7 +482,7 @@ export class ClientService implements ConnectionHost {
     this.output.sendIfLate(nowMs);
   }
 
-  admit(connection: ClientConnection): boolean {
+  admit(connection: ClientConnection, frames: FrameReader): boolean {
     if (this.#state.kind === 'deferring' || this.defersEvents) {
       connection.pauseFor(PauseReason.DEFERRED);
       return false;
@@ -472,7 +490,7 @@ export class ClientService implements ConnectionHost {
     // A handshake is not a request.
     if (connection.session === null) return true;
     const service = this.#service;
-    const isAdmitted = service.admission.admit(connection);
+    const isAdmitted = service.admission.admit(connection, frames);
     // The client's request waits unread, but it shows that the client is alive.
     if (!isAdmitted) {
       service.sessions.touch(connection.session, connection.heardMs);

@@ -16,4 +16,8 @@ export const PauseReason = {
   SHARE: 64,
   /** A reply takes several turns. */
   LATE_REPLY: 128,
+  /** A long request waits for memory; see RequestBudget. */
+  BUDGET: 256,
+  /** Too many bytes wait for their commit; see ByteWindow. */
+  WINDOW: 512,
 } as const;

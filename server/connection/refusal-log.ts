@@ -13,6 +13,10 @@ export const REFUSALS = {
     reason: 'the large requests in progress exceed largeRequestMaxBytes',
     remedy: 'send fewer large requests at once, or increase largeRequestMaxBytes',
   },
+  stalledRequest: {
+    reason: 'it has stalled in a long request while others wait for the memory',
+    remedy: 'check the network of the client, and whether its process pauses',
+  },
   staleRequest: {
     reason: 'a request waited longer than the session timeout',
     remedy: 'reduce the load, or increase request_throttle_max_requests',

@@ -27,7 +27,7 @@ export type HistoryLogOptions = {
   readonly isLogging: boolean;
   /** zxid of the last transaction that recovery has found. */
   readonly lastZxid: Zxid;
-  /** Size of transactions that wait for the disk above which `onBehind` is called. */
+  /** Size of transactions that wait for the disk above which the log is behind. */
   readonly maxQueuedBytes: number;
 };
 
@@ -49,8 +49,6 @@ export interface HistoryLogEvents {
     zxid: Zxid,
     added: { readonly txnCount: number; readonly byteCount: number; readonly file: Zxid },
   ): void;
-  /** Called at the end of a turn that has added to a queue above `maxQueuedBytes`. */
-  onBehind(): void;
   /** Called when the log cannot be written. */
   onFailed(error: Error): void;
   /** Called when the disk is low or full. */
@@ -103,6 +101,10 @@ export class HistoryLog {
     return this.#txnLog.pausedMs;
   }
 
+  get isBehind(): boolean {
+    return this.#txnLog.queuedBytes > this.#options.maxQueuedBytes;
+  }
+
   /**
    * Adds a transaction and copies its bytes. Everything that is added in one turn is written at the
    * end of the turn, in one write.
@@ -120,7 +122,6 @@ export class HistoryLog {
     this.#ports.clock.afterTurn(() => {
       this.#isFlushScheduled = false;
       this.#txnLog.flush();
-      if (this.#txnLog.queuedBytes > this.#options.maxQueuedBytes) this.#ports.events.onBehind();
     });
   }
 

@@ -47,11 +47,6 @@ export type LeaderEpochs = {
 export interface LogListener {
   /** Called with the zxid up to which the log is durable, each time that the zxid increases. */
   onDurable(zxid: Zxid): void;
-  /**
-   * Called when so much waits for the disk that this server must not add more. In an ensemble, the
-   * other voters can commit without this log, so nothing else would limit the queue.
-   */
-  onBehind?(): void;
 }
 
 const SNAP = 'replaced by the history of a leader, which sent SNAP';
@@ -68,8 +63,8 @@ const SKIP_CHECKPOINT_MS = 3000;
 const LEAVE_STORAGE_MS = 2000;
 const LEAVE_FULL_DISK_MS = 1000;
 const MAX_WINDOW_BYTES = 64 << 20;
-/** Largest size of transactions that wait for the disk of the log. */
-const MAX_LOG_QUEUE_BYTES = 256 << 20;
+/** Size of the transactions that wait for the disk above which the log is behind. */
+const MAX_LOG_QUEUE_BYTES = 32 << 20;
 /** For a standalone server, which has no learners. */
 const MIN_COMMIT_LOG_COUNT = 500;
 
@@ -180,6 +175,14 @@ export class History {
   /** Time for which the log has been waiting for free disk space, in ms; 0 if it does not wait. */
   get pausedMs(): number {
     return this.#log.pausedMs;
+  }
+
+  /**
+   * Whether so much waits for the disk that this server must not add more. In an ensemble, the
+   * other voters can commit without this log, so nothing else would limit its queue.
+   */
+  get isLogBehind(): boolean {
+    return this.#log.isBehind;
   }
 
   /** Reports the progress of the log to `listener`, in place of an earlier listener. */
@@ -530,7 +533,6 @@ export class History {
             // Each logged byte has passed through buffers, and may have replaced one of the tree.
             garbage.add(byteCount);
           },
-          onBehind: () => this.#listener?.onBehind?.(),
           onFailed: (error) => this.#ports.onFatal(error),
           freeDiskSpace: () => this.#freeDiskSpace(),
         },

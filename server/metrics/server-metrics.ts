@@ -49,6 +49,8 @@ export class ServerMetrics {
   readonly slowReaderDisconnectCount: Counter = this.registry.counter(
     'slow_reader_disconnect_count',
   );
+  /** Okapi's own: clients that were disconnected because they stalled in a long request. */
+  readonly stalledRequestCount: Counter = this.registry.counter('stalled_request_count');
   /** Okapi's own: requests that were rejected for their size. */
   readonly longRequestCount: Counter = this.registry.counter('long_request_count');
   readonly connectionDropCount: Counter = this.registry.counter('connection_drop_count');

@@ -15,11 +15,14 @@ import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';
 import { TurnBudget } from '../turn-budgets.ts';
+import { ByteWindow } from './byte-window.ts';
 import { ListRunner } from './read/list-runner.ts';
 import type { ReadContext } from './read/read-context.ts';
+import { replyBytesOf } from './read/reply-size.ts';
 import { ping } from './read/sync.ts';
 import type { ReplyReports } from './reply-reports.ts';
 import {
+  bytesOfIds,
   originOf,
   ownOrigin,
   Request,
@@ -96,6 +99,8 @@ export type PipelineParts = {
 export class RequestPipeline {
   /** What clients may request. */
   readonly operations: OperationTable;
+  /** The waiting requests of this server's clients. */
+  readonly window: ByteWindow = new ByteWindow();
   readonly #parts: PipelineParts;
   /** Syncs of the server itself, with what waits for each. */
   readonly #ownSyncs = new Map<Request, () => void>();
@@ -130,7 +135,7 @@ export class RequestPipeline {
     start: number,
     end: number,
   ): boolean {
-    const { writes, confirmsSyncs } = this.#parts;
+    const { writes, confirmsSyncs, database } = this.#parts;
     const isWaiting = operation.kind === 'write' || (type === OpCode.sync && confirmsSyncs);
     if (!isWaiting && connection.queue.isEmpty) {
       this.#answerRead(
@@ -149,6 +154,10 @@ export class RequestPipeline {
     const request = new Request(origin, xid, type, connection.receivedMs, buffer, start, end);
     request.readMs = connection.heardMs;
     request.isWaiting = isWaiting;
+    request.windowBytes = request.bytes;
+    if (isWaiting) request.windowBytes += bytesOfIds(origin.ids);
+    else request.replyBytes = replyBytesOf(request, database.tree, connection.queue.longestBytes);
+    this.window.add(request.windowBytes, connection.heardMs);
     connection.queue.push(request);
     this.#requestCount += 1;
     if (isWaiting) writes.submit(request, this);
@@ -203,17 +212,23 @@ export class RequestPipeline {
    * a client. Never resolves if the role ends before that.
    */
   sync(): Promise<void> {
+    return new Promise((resolve) => this.#sync(resolve));
+  }
+
+  #sync(done: () => void): void {
     const { confirmsSyncs, clock, writes } = this.#parts;
-    if (!confirmsSyncs) return Promise.resolve();
-    return new Promise((resolve) => {
-      const request = new Request(ownOrigin(), 0, OpCode.sync, clock.monotonicMs(), SYNC_ROOT);
-      this.#ownSyncs.set(request, resolve);
-      writes.submit(request, this);
-    });
+    if (!confirmsSyncs) {
+      done();
+      return;
+    }
+    const request = new Request(ownOrigin(), 0, OpCode.sync, clock.monotonicMs(), SYNC_ROOT);
+    this.#ownSyncs.set(request, done);
+    writes.submit(request, this);
   }
 
   /** Removes the requests of a closed connection. Its reads are discarded; its writes continue. */
   forget(connection: Requester): void {
+    let forwardedBytes = 0;
     for (
       let request = connection.queue.shift();
       request !== null;
@@ -221,9 +236,23 @@ export class RequestPipeline {
     ) {
       // A write that was proposed here is counted until `committed`. A forwarded write has no
       // request any more when it returns.
-      if (request.txn === null && !request.isDeferred) this.#requestCount -= 1;
+      if (request.txn === null && !request.isDeferred) {
+        this.#requestCount -= 1;
+        if (request.isWaiting) forwardedBytes += request.windowBytes;
+        else this.window.remove(request.windowBytes);
+      }
       if (request.isWaiting) this.#parts.observer.onAbandoned(request);
     }
+    if (forwardedBytes < ABANDONED_BYTES) {
+      this.window.remove(forwardedBytes);
+      return;
+    }
+    // Otherwise, clients that write and leave would have no limit.
+    this.#sync(() => {
+      const nowMs = this.#parts.clock.monotonicMs();
+      this.window.commit(forwardedBytes, nowMs);
+      this.#parts.owner.onRequestDone(null, forwardedBytes, nowMs);
+    });
   }
 
   /**
@@ -238,7 +267,10 @@ export class RequestPipeline {
     const sinceMs = clock.recent.wallMs() - int64ToNumber(txn.header.time);
     metrics.propagationLatency.add(Math.max(0, sinceMs));
     this.#parts.observer.onApplied(txn, result, request);
-    if (request !== null) this.#requestCount -= 1;
+    if (request !== null) {
+      this.#requestCount -= 1;
+      this.window.commit(request.windowBytes, nowMs);
+    }
     if (txn.type === OpCode.createSession) {
       const opened = sessionEvents.onSessionCreated(clientId);
       if (opened !== null) this.#answered(opened, SESSION, 0, opened.receivedMs, false, nowMs);
@@ -286,6 +318,7 @@ export class RequestPipeline {
       if (request === null || request.isWaiting) return;
       connection.queue.shift();
       this.#requestCount -= 1;
+      this.window.remove(request.windowBytes);
       const operation = this.#operationOf(request);
       if (request.verdict !== null) {
         this.#parts.observer.onRefused(request, request.verdict);
@@ -427,6 +460,9 @@ export class RequestPipeline {
     return latencyMs;
   }
 }
+
+/** Forwarded bytes of a closed connection from which on they count until they are committed. */
+const ABANDONED_BYTES = 16 << 10;
 
 /** Body of a sync of the path `/`. */
 const SYNC_ROOT = Buffer.from([0, 0, 0, 1, 0x2f]);

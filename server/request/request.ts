@@ -96,6 +96,8 @@ export type SessionOwner = {
   readonly sid?: number | null;
   /** The last PING that the learner has answered, and a time in ms at which it was not sent yet. */
   readonly answeredPing?: { readonly sentMs: number };
+  /** Whether the learner is alive, and load delays its reports of active sessions. */
+  readonly areReportsDelayed?: boolean;
   /** Tells the learner to close the connection of a session, which has moved or is about to end. */
   sessionMoved?(sessionId: Int64): void;
 };
@@ -198,6 +200,10 @@ export class Request {
    * executed.
    */
   verdict: ErrorCode | null = null;
+  /** Its size in the window of the pipeline; 0 unless a client of this server has sent it. */
+  windowBytes = 0;
+  /** Expected length of the reply to a read. */
+  replyBytes = 0;
   next: Request | null = null;
 
   constructor(
@@ -238,6 +244,13 @@ export function originOf(connection: Requester): RequestOrigin {
   return connection.origin;
 }
 
+/** Returns about the size of identities. A learner forwards them with each request. */
+export function bytesOfIds(ids: readonly Id[]): number {
+  let bytes = 0;
+  for (let i = 0; i < ids.length; i++) bytes += 16 + (ids[i]?.id?.length ?? 0);
+  return bytes;
+}
+
 /** Returns the origin of the server's own requests, for which no client waits. */
 export function ownOrigin(session: Session | null = null): RequestOrigin {
   const sessionId = session?.id ?? INT64_ZERO;
@@ -250,6 +263,10 @@ keepExample(new Request(ownOrigin(), 0, 0, 0));
 export class RequestQueue {
   #head: Request | null = null;
   #tail: Request | null = null;
+  /** Expected length of the replies to the reads. */
+  replyBytes = 0;
+  /** Length of the longest request since the queue was empty. */
+  longestBytes = 0;
 
   get isEmpty(): boolean {
     return this.#head === null;
@@ -263,13 +280,19 @@ export class RequestQueue {
     if (this.#tail === null) this.#head = request;
     else this.#tail.next = request;
     this.#tail = request;
+    this.replyBytes += request.replyBytes;
+    this.longestBytes = Math.max(this.longestBytes, request.bytes);
   }
 
   shift(): Request | null {
     const request = this.#head;
     if (request === null) return null;
     this.#head = request.next;
-    if (this.#head === null) this.#tail = null;
+    this.replyBytes -= request.replyBytes;
+    if (this.#head === null) {
+      this.#tail = null;
+      this.longestBytes = 0;
+    }
     request.next = null;
     return request;
   }

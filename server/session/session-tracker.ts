@@ -85,13 +85,14 @@ export class SessionTracker {
 
   /**
    * Returns the sessions that have expired, and marks them as closing. A session whose client waits
-   * for this server gets more time.
+   * for this server gets more time, and so does one whose learner cannot report it in time.
    */
   takeExpired(nowMs: number): Session[] {
     const expired: Session[] = [];
     for (const session of this.#expiry.poll(nowMs - this.#excludedMs)) {
       if (session.closing) continue;
-      if (session.connection?.hasWaitingRequests === true || nowMs < session.minExpiryMs) {
+      const isWaiting = session.connection?.hasWaitingRequests === true;
+      if (isWaiting || session.owner?.areReportsDelayed === true || nowMs < session.minExpiryMs) {
         this.touch(session, nowMs);
       } else {
         session.closing = true;

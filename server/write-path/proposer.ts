@@ -12,6 +12,8 @@ import type { Preparer } from '../request/write/preparer.ts';
 
 /** The voters that commit the transactions of a server that leads. */
 export interface Quorum {
+  /** Whether it keeps pace with the proposals, so that another one may follow. */
+  readonly hasRoom: boolean;
   /**
    * Logs and replicates the transaction of `request`. When a quorum has it on disk, `apply` and
    * `committed` of the LeaderService follow. The bytes are only valid until this method returns.

@@ -6,9 +6,13 @@ import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
 import type { Request } from '../request/request.ts';
 import type { LeaderSessions } from '../session/leader-sessions.ts';
 import { TurnBudget } from '../turn-budgets.ts';
-import type { Proposer } from './proposer.ts';
+import type { Proposer, Quorum } from './proposer.ts';
+
+/** Interval at which waiting writes ask the quorum for room if nothing is committed, in ms. */
+const RETRY_MS = 10;
 
 export type WriteQueueParts = {
+  readonly quorum: Pick<Quorum, 'hasRoom'>;
   readonly proposer: Proposer;
   readonly tree: DataTree;
   /** The sessions are stopped when this server no longer leads. */
@@ -19,25 +23,46 @@ export type WriteQueueParts = {
 /**
  * Passes writes to the Proposer in order, on a server that leads. A write that changes thousands of
  * nodes is prepared in steps of a few ms. In between, the server executes reads and answers pings.
- * Other writes wait here, because each is prepared against the changes of the earlier writes.
+ * Other writes wait here, because each is prepared against the changes of the earlier writes. They
+ * also wait while the quorum has no room.
  */
 export class WriteQueue implements WritePath {
   readonly #parts: WriteQueueParts;
   /** Steps of the long write in preparation; null if there is none. */
   #steps: Generator<void, void> | null = null;
-  /** Jobs that wait for the long write, in order. */
+  /** Jobs that wait, in order. */
   readonly #waiting = new Fifo<() => void>();
   /** Whether the oldest waiting job is running. Its write precedes the other waiting jobs. */
   #isDraining = false;
   #isHeld = false;
+  #isDrainDue = false;
+  #isRetryDue = false;
 
   constructor(parts: WriteQueueParts) {
     this.#parts = parts;
   }
 
-  /** Whether a write must wait: for a hold, a long write in preparation, or earlier writes. */
+  /**
+   * Whether a write must wait: for a hold, a long write in preparation, earlier writes, or room.
+   */
   get isBusy(): boolean {
-    return this.#isHeld || this.#steps !== null || (this.#waiting.count > 0 && !this.#isDraining);
+    if (this.#isHeld || this.#steps !== null) return true;
+    return !this.#isDraining && (this.#waiting.count > 0 || !this.#parts.quorum.hasRoom);
+  }
+
+  /** Whether jobs wait for something other than the end of a hold. */
+  get hasBacklog(): boolean {
+    return !this.#isHeld && this.#waiting.count > 0;
+  }
+
+  /** Called after each commit, which can make room. */
+  onCommitted(): void {
+    if (this.#waiting.count === 0 || this.#isDrainDue) return;
+    this.#isDrainDue = true;
+    this.#parts.clock.afterTurn(() => {
+      this.#isDrainDue = false;
+      this.#drain();
+    });
   }
 
   /** Lets all writes wait for this time. It must be called before the first one. */
@@ -56,15 +81,26 @@ export class WriteQueue implements WritePath {
     else this.#parts.proposer.submit(request, pipeline);
   }
 
-  /** Calls `run` as soon as writes can be prepared, in the order of the calls. */
+  /**
+   * For a busy queue: calls `run` as soon as a write can be prepared, in the order of the calls.
+   */
   whenIdle(run: () => void): void {
-    if (this.isBusy) this.#waiting.push(run);
-    else run();
+    this.#waiting.push(run);
+    this.#retryLater();
+  }
+
+  #retryLater(): void {
+    if (this.#isRetryDue || this.#isHeld || this.#steps !== null) return;
+    this.#isRetryDue = true;
+    this.#parts.clock.setTimer(RETRY_MS, () => {
+      this.#isRetryDue = false;
+      this.#drain();
+    });
   }
 
   #defer(request: Request, pipeline: RequestPipeline): void {
     request.isDeferred = true;
-    this.#waiting.push(() => this.submit(request, pipeline));
+    this.whenIdle(() => this.submit(request, pipeline));
   }
 
   #isLong({ type, start, end, origin }: Request): boolean {
@@ -96,11 +132,15 @@ export class WriteQueue implements WritePath {
     if (!this.#isDraining) this.#drain();
   }
 
-  /** Runs the waiting jobs, up to the next long write. */
+  /** Runs the waiting jobs, up to the next long write, while there is room. */
   #drain(): void {
-    while (this.#steps === null && !this.#parts.sessions.isStopped) {
-      const run = this.#waiting.shift();
-      if (run === undefined) return;
+    const { sessions, quorum } = this.#parts;
+    while (this.hasBacklog && this.#steps === null && !sessions.isStopped) {
+      if (!quorum.hasRoom) {
+        this.#retryLater();
+        return;
+      }
+      const run = this.#waiting.shift() as () => void;
       this.#isDraining = true;
       run();
       this.#isDraining = false;

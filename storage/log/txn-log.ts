@@ -134,9 +134,8 @@ const CLOSE_HOLD_MS = 5000;
  * never written to.
  *
  * The log keeps everything that waits for a slow disk in memory and rejects nothing. So the caller
- * must limit what it appends: a standalone server by its outstanding requests
- * (`globalOutstandingLimit`), a member by `queuedBytes`, because others can commit without its log.
- * A full disk is treated like a slow one: see DiskFullRetry.
+ * must limit what it appends by `queuedBytes`. A full disk is treated like a slow one: see
+ * DiskFullRetry.
  */
 export class TxnLog {
   readonly stats: TxnLogStats = new TxnLogStats();

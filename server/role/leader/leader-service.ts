@@ -92,7 +92,7 @@ export class LeaderService {
       metrics,
     });
     const { sessions } = this;
-    this.writes = new WriteQueue({ proposer, tree: database.tree, sessions, clock });
+    this.writes = new WriteQueue({ quorum, proposer, tree: database.tree, sessions, clock });
     if (options.isRestored === true || isFirstState(database)) {
       parts.log.info(
         { ms: EXPIRY_NOTICE_MS },
@@ -117,6 +117,7 @@ export class LeaderService {
     this.#metrics.commitCount.add(1);
     this.#pending.applied(request.zxid);
     this.service.pipeline.committed(txn, result, request);
+    this.writes.onCommitted();
   }
 
   /** Processes a request that a learner has forwarded. Its body must not change. */

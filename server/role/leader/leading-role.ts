@@ -23,15 +23,17 @@ import type { LogListener } from '../../history/history.ts';
 import { FollowersMemory } from '../../memory/followers-memory.ts';
 import { BufferStats } from '../../metrics/buffer-stats.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
-import type { Request } from '../../request/request.ts';
+import { bytesOfIds, type Request } from '../../request/request.ts';
 import { CombinedGrowthLimits } from '../../request/write/combined-growth-limits.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { Quorum } from '../../write-path/proposer.ts';
 import { ClientBalance } from '../client-balance.ts';
 import type { Role, RoleParts } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
+import { ForwardedBytes } from './forwarded-bytes.ts';
 import { KeeperMembers } from './keeper-members.ts';
 import { LeaderMembers } from './leader-members.ts';
+import { LeaderPace } from './leader-pace.ts';
 import { LeaderService } from './leader-service.ts';
 import { LearnerConnections } from './learner-connections.ts';
 import { Resignation } from './resignation.ts';
@@ -57,6 +59,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
   readonly #leader: Leader<Request>;
   readonly #members: LeaderMembers;
   readonly #connections: LearnerConnections;
+  readonly #pace: LeaderPace;
+  readonly #forwarded: ForwardedBytes;
   /**
    * Null until this leader is established, and for good if it then makes another server lead.
    * Requests and reports that learners send meanwhile are dropped.
@@ -139,6 +143,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
       () => this.#leader.deadlineMs,
       (nowMs) => {
         this.#leader.onTimeout(nowMs);
+        this.#forwarded.onStep(nowMs);
         this.#connections.logProgress();
         this.#followers.update(this.#leader.learners);
         if (this.#service !== null) this.#updateAbilities();
@@ -165,6 +170,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
     });
     const { memory } = parts.serviceParts();
     this.#connections = new LearnerConnections({ ...parts, host: this.#leader, memory });
+    this.#pace = new LeaderPace({ clock, history, leader: this.#leader });
+    this.#forwarded = new ForwardedBytes({
+      leader: this.#leader,
+      throttle: (learner, isThrottled) => this.#connections.throttle(learner, isThrottled),
+    });
   }
 
   get leader(): Leader<Request> {
@@ -320,7 +330,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
         const { txn } = request;
         if (txn?.type === OpCode.multi && txn.ops.length > TurnBudget.APPLIED_OPS) this.#yield();
       },
-      committed: (request) => this.#running.committed(request),
+      committed: (request) => {
+        this.#pace.onCommitted(request.packet.length);
+        this.#forwarded.onCommitted();
+        this.#running.committed(request);
+      },
       activate: (_request, designatedLeader) => this.#members.activate(designatedLeader),
       onRequest: this.#onRequest,
       onRevalidate: this.#onRevalidate,
@@ -336,7 +350,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
         this.#parts.directory.onLearnerActive(learner);
         if (joined === 'later' && this.#parts.ensemble.rebalancesClients) this.balance.onJoined();
       },
-      isIdle: () => this.#running.service.pipeline.requestCount === 0,
+      isIdle: () =>
+        this.#running.service.pipeline.requestCount === 0 && !this.#running.writes.hasBacklog,
       handedOver: (next) => {
         this.#handOverLimit?.cancel();
         log.info({ leader: next }, 'handing the leadership over');
@@ -414,7 +429,12 @@ export class LeadingRole implements Role, Quorum, LogListener {
   readonly #execute: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
     const service = this.#service;
     if (service?.writes.isBusy === true) {
-      service.writes.whenIdle(() => this.#execute(learner, request, ids));
+      const bytes = request.body.length + bytesOfIds(ids);
+      this.#forwarded.add(learner, bytes);
+      service.writes.whenIdle(() => {
+        this.#forwarded.remove(learner, bytes);
+        this.#execute(learner, request, ids);
+      });
     } else if (request.type === OpCode.sync) {
       this.#leader.sync(learner);
     } else {
@@ -455,6 +475,10 @@ export class LeadingRole implements Role, Quorum, LogListener {
     host.serve(service.service, zxid.hi);
   }
 
+  get hasRoom(): boolean {
+    return this.#pace.hasRoom;
+  }
+
   propose(request: Request, txn: Uint8Array): void {
     const { zxid } = request;
     this.#times.note(zxid, txn);
@@ -462,6 +486,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
     request.packet = encodePacket(PacketType.PROPOSAL, zxid, txn);
     this.#expectPauseFor(request);
     if (this.#isOver || !this.#leader.propose(request, this.#members.propose(request))) return;
+    this.#pace.onProposed(request.packet.length);
     this.#parts.history.append(zxid, txn);
     if (request.type === OpCode.reconfig) this.#updateAbilities();
   }
@@ -481,10 +506,6 @@ export class LeadingRole implements Role, Quorum, LogListener {
     const ms = this.#times.since(zxid, clock.wallMs());
     if (ms !== undefined) metrics.proposalAckCreationLatency.add(ms);
     host.membership.whenStored(zxid, () => this.#leader.onDurable(zxid));
-  }
-
-  onBehind(): void {
-    this.#leader.end('the disk of its log is full or too slow');
   }
 
   #end(why: string): void {

@@ -180,6 +180,20 @@ export class LearnerConnections {
     connection.snapshot = new SnapshotSource(history.database, clock);
   }
 
+  /** Stops or resumes reading from a learner. */
+  throttle(learner: LearnerHandler, isThrottled: boolean): void {
+    const link = this.#connections.get(learner)?.link;
+    if (link === undefined || learner.isThrottled === isThrottled) return;
+    learner.isThrottled = isThrottled;
+    if (isThrottled) link.pause();
+    else link.resume();
+  }
+
+  /** Resumes reading from all learners. */
+  resumeAll(): void {
+    for (const learner of this.#connections.keys()) this.throttle(learner, false);
+  }
+
   close(learner: LearnerHandler): void {
     this.#connections.get(learner)?.link.close();
     this.#forget(learner);

@@ -42,6 +42,11 @@ export class StandAlone implements Quorum, LogListener, BroadcastEffects<Request
     history.subscribe(this);
   }
 
+  /** The window of the pipeline limits requests, but their transactions can be much longer. */
+  get hasRoom(): boolean {
+    return !this.#history.isLogBehind;
+  }
+
   propose(request: Request, txn: Uint8Array): void {
     this.#broadcast.propose(request);
     this.#history.append(request.zxid, txn);

@@ -19,10 +19,13 @@ export class LeaderConnection {
   readonly #masters: readonly LearnerMasterAddress[];
   readonly #learner: Learner;
   readonly #clock: Clock;
+  readonly #history: RoleParts['history'];
   readonly #timer: DeadlineTimer;
   readonly #dial: LeaderDial;
   /** Monotonic time in ms at which the connection was established. */
   connectedMs = 0;
+  /** Called when the connection has sent its backlog. */
+  onDrain: () => void = () => {};
   #link: QuorumLink | null = null;
   #stream: LeaderStream | null = null;
   #isClosed = false;
@@ -32,7 +35,7 @@ export class LeaderConnection {
    * @param onFailed called if none can be reached; the end of a connection ends the learner
    */
   constructor(
-    { config, ensemble, network, clock, host, log }: RoleParts,
+    { config, ensemble, network, clock, host, log, history }: RoleParts,
     masters: readonly LearnerMasterAddress[],
     learner: Learner,
     onFailed: (why: string) => void,
@@ -40,6 +43,7 @@ export class LeaderConnection {
     this.#masters = masters;
     this.#learner = learner;
     this.#clock = clock;
+    this.#history = history;
     const syncLog = new SyncLog({ clock, log });
     this.#timer = new DeadlineTimer(
       clock,
@@ -69,6 +73,11 @@ export class LeaderConnection {
   /** The server that sends transactions to this one. */
   get masterId(): ServerId | null {
     return this.#masters[this.#dial.endpointIndex]?.sid ?? null;
+  }
+
+  /** As in QuorumLink. */
+  get isFull(): boolean {
+    return this.#link?.isFull === true;
   }
 
   start(): void {
@@ -107,7 +116,12 @@ export class LeaderConnection {
   #connected(link: QuorumLink): QuorumLinkHandler {
     const learner = this.#learner;
     this.#link = link;
-    const stream = new LeaderStream({ maxDataBytes: MAX_PACKET_DATA_BYTES }, learner, link);
+    const stream = new LeaderStream(
+      { maxDataBytes: MAX_PACKET_DATA_BYTES },
+      learner,
+      link,
+      () => this.#history.isLogBehind,
+    );
     this.#stream = stream;
     this.connectedMs = this.#clock.monotonicMs();
     learner.start();
@@ -116,7 +130,7 @@ export class LeaderConnection {
       onBytes: (chunk) => {
         if (!this.#isClosed) stream.onBytes(chunk);
       },
-      onDrain: () => {},
+      onDrain: () => this.onDrain(),
       onClosed: (why) => {
         if (!this.#isClosed) learner.end(`lost the connection to server ${this.masterId}: ${why}`);
       },

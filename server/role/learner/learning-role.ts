@@ -127,10 +127,6 @@ export class LearningRole implements Role, LogListener, CommitListener {
     });
   }
 
-  onBehind(): void {
-    this.#learner.end('the disk of the log of this server is full or too slow');
-  }
-
   /** Records how long the last transaction of each sync took until it could be acknowledged. */
   #onAcknowledging(zxid: Zxid): void {
     if (this.#kind !== 'follower' || !this.#learner.isServing) return;
@@ -309,7 +305,11 @@ export class LearningRole implements Role, LogListener, CommitListener {
     });
     const port = this.#kind === 'follower' ? ensemble.observerMasterPort : null;
     if (port !== null) {
-      this.#observers = new ObserverMasterPort(this.#parts, port, this.#learner, this.#service);
+      this.#observers = new ObserverMasterPort(this.#parts, port, {
+        learner: this.#learner,
+        service: this.#service,
+        toLeader: this.#connection,
+      });
     }
     host.serve(this.#service.service, epoch);
     this.#observers?.start();

@@ -21,9 +21,17 @@ import {
 } from '../../../protocol/quorum-bodies.ts';
 import { LearnerConnections } from '../leader/learner-connections.ts';
 import type { RoleParts } from '../role.ts';
+import type { LeaderConnection } from './leader-connection.ts';
 import type { LearnerService } from './learner-service.ts';
 
 const MAX_OBSERVERS = 1000;
+
+/** This server as a follower. */
+export type Following = {
+  readonly learner: Learner;
+  readonly service: LearnerService;
+  readonly toLeader: Pick<LeaderConnection, 'isFull' | 'onDrain'>;
+};
 
 /**
  * Port on which a follower serves observers (`observerMasterPort`). It forwards requests and
@@ -34,6 +42,7 @@ export class ObserverMasterPort {
   readonly #port: number;
   readonly #learner: Learner;
   readonly #service: LearnerService;
+  readonly #toLeader: Following['toLeader'];
   readonly #master: ObserverMaster;
   readonly connections: LearnerConnections;
   /**
@@ -53,8 +62,9 @@ export class ObserverMasterPort {
   #listenTimer: Timer | null = null;
   readonly #listenDelay: RetryDelay = new RetryDelay({ firstMs: 1000, maxMs: 60_000 });
 
-  /** @param learner state machine of this server, which serves clients with `service` */
-  constructor(parts: RoleParts, port: number, learner: Learner, service: LearnerService) {
+  constructor(parts: RoleParts, port: number, { learner, service, toLeader }: Following) {
+    this.#toLeader = toLeader;
+    toLeader.onDrain = () => this.connections.resumeAll();
     this.#parts = parts;
     this.#port = port;
     this.#learner = learner;
@@ -94,6 +104,8 @@ export class ObserverMasterPort {
       clock,
       () => host.deadlineMs,
       (nowMs) => {
+        // The clients of this server can keep the connection from draining.
+        if (!toLeader.isFull) this.connections.resumeAll();
         host.onTimeout(nowMs);
         this.connections.logProgress();
       },
@@ -220,6 +232,7 @@ export class ObserverMasterPort {
         if (!this.#learner.isServing) return;
         const passedOn = this.#hasMoved(observer, request) ? failing(request) : request;
         this.#service.forwarder.relay(passedOn, ids, () => this.#master.onSynced(observer));
+        if (this.#toLeader.isFull) this.connections.throttle(observer, true);
       },
       onTouched: (sessionId, timeoutMs) =>
         this.#service.sessions.relayTouched(sessionId, timeoutMs),

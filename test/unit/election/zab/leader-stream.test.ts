@@ -19,13 +19,22 @@ function signature(text: string): Buffer {
 }
 
 /** Returns a learner with its stream, and whether its connection is being read. */
-function connected(): { script: LearnerScript; stream: LeaderStream; flow: string[] } {
+function connected(log = { isBehind: false }): {
+  script: LearnerScript;
+  stream: LeaderStream;
+  flow: string[];
+} {
   const script = new LearnerScript();
   const flow: string[] = [];
-  const stream = new LeaderStream({ maxDataBytes: 1000 }, script.learner, {
-    pause: () => flow.push('pause'),
-    resume: () => flow.push('resume'),
-  });
+  const stream = new LeaderStream(
+    { maxDataBytes: 1000 },
+    script.learner,
+    {
+      pause: () => flow.push('pause'),
+      resume: () => flow.push('resume'),
+    },
+    () => log.isBehind,
+  );
   script.take();
   return { script, stream, flow };
 }

@@ -490,41 +490,24 @@ test('learners that wait for another one get only packets that Apache ignores', 
   assert.match(script.take().join(), /^to 2: PING[^,]*$/);
 });
 
-test('the leader disconnects a learner when too many bytes are queued for it', () => {
-  const script = new LeaderScript({ history: '1:1', learnerQueueLimitBytes: 100, voters: 3 });
+test('a learner gets each transaction once when a commit disconnects the learner that it has waited for', () => {
+  const script = new LeaderScript({ history: '1:1', maxConcurrentDiffSyncs: 1, voters: 3 });
   script.establish('1:1');
-  for (let i = 1; i <= 5; i++) script.proposes(`2:${i}`);
-  assert.deepEqual(script.take(), ['close 2: it reads too slowly: more than 100 bytes are queued']);
+  for (const sid of [3, 4]) {
+    script.greets(sid, 1);
+    script.acksEpoch(sid, 1, '1:1');
+  }
+  script.proposes('2:1');
+  script.leader.onDurable(zxid('2:1'));
+  const sent = script.take();
+  assert.equal(sent.filter((line) => line.startsWith('to 4: DIFF')).length, 0, 'it waits');
+  for (let i = 0; i < 2; i++) script.learner(3).queue.push(Buffer.alloc(20_000));
+  script.acks(2, '2:1');
+  const packets = script
+    .take()
+    .flatMap((line) => /^to 4: ((?:PROPOSAL|COMMIT) [\d:]+)/.exec(line)?.[1] ?? []);
+  assert.deepEqual(packets, ['PROPOSAL 2:1', 'COMMIT 2:1']);
 });
-
-/**
- * Learner 3 is being synchronized and does not read, so a packet disconnects it. Learner 4 has
- * waited for that, and its synchronization includes everything up to now.
- */
-for (const [what, act, expected] of [
-  ['proposal', (script) => script.proposes('2:2'), ['PROPOSAL 2:1', 'PROPOSAL 2:2']],
-  ['commit', (script) => script.acks(2, '2:1'), ['PROPOSAL 2:1', 'COMMIT 2:1']],
-] as const satisfies readonly (readonly [string, (script: LeaderScript) => void, string[]])[]) {
-  test(`a learner gets each transaction once when a ${what} disconnects the learner that it has waited for`, () => {
-    const script = new LeaderScript({ history: '1:1', maxConcurrentDiffSyncs: 1, voters: 3 });
-    script.establish('1:1');
-    for (const sid of [3, 4]) {
-      script.greets(sid, 1);
-      script.acksEpoch(sid, 1, '1:1');
-    }
-    script.proposes('2:1');
-    script.leader.onDurable(zxid('2:1'));
-    const sent = script.take();
-    assert.equal(sent.filter((line) => line.startsWith('to 4: DIFF')).length, 0, 'it waits');
-    script.learner(3).queue.push(Buffer.alloc(20_000));
-    act(script);
-    script.learner(3).queue.clear();
-    const packets = script
-      .take()
-      .flatMap((line) => /^to 4: ((?:PROPOSAL|COMMIT) [\d:]+)/.exec(line)?.[1] ?? []);
-    assert.deepEqual(packets, expected);
-  });
-}
 
 test('connect returns null when there are maxLearners', () => {
   const script = new LeaderScript({ maxLearners: 1 });

@@ -1,11 +1,12 @@
-import { JuteReader } from 'jute-ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { pathText } from '../../protocol/path-bytes.ts';
+import { isCreate } from '../../protocol/write-request.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { zxidOf } from '../../storage/log/log-search.ts';
 import { isExcluded } from '../../storage/tree/digest.ts';
 import { pathOf, type SnapshotNode, statOf } from '../../storage/tree/node-record.ts';
-import { decodeTxn } from '../../storage/txn/txn-codec.ts';
+import { TxnScanner } from '../../storage/txn/txn-scanner.ts';
 import { BackupReader } from '../read/backup-reader.ts';
 import { checkedChunks } from '../store/checksum.ts';
 import type { BackupFile } from '../store/manifest.ts';
@@ -85,20 +86,20 @@ export class RecentWrites {
   }
 
   #addTxn(bytes: Buffer): void {
-    const { txn } = decodeTxn(new JuteReader({ maxBufferBytes: bytes.length }).reset(bytes));
+    const txn = new TxnScanner().scan(bytes);
     const { zxid } = txn.header;
-    const ops = txn.type === OpCode.multi ? txn.body.ops : [txn];
+    const ops = txn.type === OpCode.multi ? txn.ops : [txn.op];
     if (ops.some(({ type }) => type === OpCode.error)) return;
-    for (const { type, body } of ops) {
-      if (body === null || !('path' in body)) continue;
-      const path = body.path === '/' ? '' : (body.path ?? '');
-      if (type === OpCode.setData) keep(this.#versions, path, { zxid, value: body.version });
+    for (const op of ops) {
+      const { type, value } = op;
+      const path = op.pathBytes <= 1 ? '' : pathText(op);
+      if (type === OpCode.setData) keep(this.#versions, path, { zxid, value });
       if (type === OpCode.delete) keep(this.#versions, path, { zxid, value: Infinity });
-      if (!('parentCVersion' in body)) continue;
+      if (!isCreate(type)) continue;
       // A multi can delete a znode and create it again, with one zxid.
       this.#versions.delete(path);
       this.#creates.delete(path);
-      keep(this.#creates, parentOf(path), { zxid, value: body.parentCVersion });
+      keep(this.#creates, parentOf(path), { zxid, value });
     }
   }
 

@@ -1,4 +1,4 @@
-import { type Int64, JuteError, JuteReader } from 'jute-ts';
+import { type Int64, JuteError } from 'jute-ts';
 import { viewOf } from '../../lib/view-of.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import { isSuccessor, mayFollow, zxidToString } from '../../protocol/zxid.ts';
@@ -9,7 +9,8 @@ import { TXN_TIME_OFFSET } from '../log/txn-log-format.ts';
 import type { CheckpointStore } from '../ports.ts';
 import { RecoveryError } from '../recovery-error.ts';
 import { longAt } from '../txn/long-view.ts';
-import { DIGEST_VERSION, decodeTxn, UnsupportedTxnError } from '../txn/txn-codec.ts';
+import { UnsupportedTxnError } from '../txn/txn-codec.ts';
+import { TxnScanner } from '../txn/txn-scanner.ts';
 
 /**
  * A file beside the checkpoint with which the operator confirms, for one start, that the logs are
@@ -95,9 +96,7 @@ export function checkpointMismatch(
 
 function digestOf(txn: Buffer): CheckpointMeta['digest'] {
   try {
-    const reader = new JuteReader({ maxBufferBytes: 0x7fff_ffff }).reset(txn);
-    const { digest } = decodeTxn(reader);
-    return digest?.version === DIGEST_VERSION ? digest.treeDigest : null;
+    return new TxnScanner().scan(txn).digest;
   } catch (error) {
     // The transaction is not applied, so it need not be valid.
     if (error instanceof JuteError || error instanceof UnsupportedTxnError) return null;

@@ -1,4 +1,4 @@
-/** ClickHouse's present client: a process of `chdb-core`, which is ClickHouse as a library. */
+/** ClickHouse's client: a process of chdb, which is ClickHouse as a library. */
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,14 @@ import { makeFolder } from '../support/temp-dir.ts';
 import { assertLoopbackOnly } from './loopback-only.ts';
 
 const SOURCES = path.resolve(import.meta.dirname, '../../../test/apps/python');
-const PYTHON = path.join(SOURCES, 'target/venv/bin/python');
+
+/** Releases of ClickHouse. The first is the default. */
+export const CHDB_RELEASES = ['26.11', '25.8'] as const;
+type Release = (typeof CHDB_RELEASES)[number];
+
+function pythonOf(release: Release = '26.11'): string {
+  return path.join(SOURCES, release === '26.11' ? '' : release, 'target/venv/bin/python');
+}
 
 /** If it were `config.xml`, the import of the library would also start on it. */
 const CONFIG_FILE = 'chdb.xml';
@@ -20,6 +27,7 @@ const CONFIG_FILE = 'chdb.xml';
 export const MAPS = '/maps';
 
 export type ChdbOptions = {
+  readonly release?: Release;
   readonly connectString: string;
   /** Further elements of `<zookeeper>`: text by name. */
   readonly settings?: Readonly<Record<string, string>>;
@@ -30,8 +38,8 @@ export type ChdbOptions = {
 type Result = { readonly ms: number } & ({ readonly rows: string } | { readonly error: string });
 
 /** Returns the `skip` option of a test that needs chdb. */
-export function skipWithoutChdb(): string | false {
-  return skipUnless(existsSync(PYTHON), 'chdb-core is not installed: see docs/testing.md');
+export function skipWithoutChdb(release?: Release): string | false {
+  return skipUnless(existsSync(pythonOf(release)), 'chdb is not installed: see docs/testing.md');
 }
 
 /** Runs one query at a time. It connects at the first query that needs the ensemble. */
@@ -46,7 +54,8 @@ export class Chdb {
     assertLoopbackOnly();
     writeFileSync(path.join(this.#folder, CONFIG_FILE), configOf(options));
     const args = [path.join(SOURCES, 'queries.py'), 'data', CONFIG_FILE];
-    const child = spawn(PYTHON, args, { cwd: this.#folder });
+    const env = { ...process.env, AWS_EC2_METADATA_DISABLED: 'true', no_proxy: '*' };
+    const child = spawn(pythonOf(options.release), args, { cwd: this.#folder, env });
     this.child = new ChildHandle(child);
     // If the process has ended, the missing result reports it.
     this.#queries = child.stdin.on('error', () => undefined);

@@ -125,20 +125,22 @@ export class RequestBudget {
   #watchStalls(): void {
     if (this.#stallTimer !== null || this.#waiting.size === 0) return;
     const { clock } = this.#parts;
+    let checkCount = 0;
     this.#stallTimer = silenceTimer(
       clock,
       () => clock.monotonicMs() + CHECK_MS,
-      () => this.#disconnectStalled(),
+      () => this.#checkSenders(++checkCount),
     );
     this.#stallTimer.start();
   }
 
-  #disconnectStalled(): void {
+  /** @param checkCount number of checks for which the same request has been the first to wait */
+  #checkSenders(checkCount: number): void {
     for (const [sender, reservation] of this.#reservations) {
       if (sender.isHeldBack || sender.movedBytes - reservation.movedBytes >= STALL_BYTES) {
         reservation.movedBytes = sender.movedBytes;
         reservation.checkCount = 0;
-      } else if (++reservation.checkCount >= STALL_CHECKS) {
+      } else if (Math.min(++reservation.checkCount, checkCount) >= STALL_CHECKS) {
         sender.disconnectStalled(reservation.bytes);
       }
     }

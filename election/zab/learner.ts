@@ -204,11 +204,13 @@ export class Learner {
     else this.#stepBytes += count;
   }
 
-  /** Records whether the leader is not read because of the log. Only `syncLimit` applies then. */
+  /**
+   * Records whether the leader is not read because of the log. If the log then stands still for the
+   * silence limit, this learner ends, so that its clients can move while their sessions last.
+   */
   setLogBehind(isLogBehind: boolean): void {
     if (!isLogBehind && !this.#isLogBehind) return;
     this.#isLogBehind = isLogBehind;
-    this.#silence.setLimit(null);
     // Each call follows received bytes or a completed write.
     this.#silence.end();
   }
@@ -296,9 +298,9 @@ export class Learner {
       if (this.wants === 'snapshot' && this.progress.hasUsedDisk) this.#silence.end();
       if (this.#isProgressWanted) this.tell('PROGRESS', Buffer.from(this.progress.text));
     }
-    // The PINGs wait behind long proposals, so the leader would hear nothing from this server.
-    const isReceiving = this.isServing && this.#stepBytes >= BUSY_STEP_BYTES;
-    if (isReceiving && this.#isProgressWanted) this.tell('PROGRESS', NOTHING);
+    // The PINGs wait behind proposals, so the leader would hear nothing from this server.
+    const isReceiving = this.#stepBytes >= BUSY_STEP_BYTES || this.#isLogBehind;
+    if (isReceiving && this.isServing && this.#isProgressWanted) this.tell('PROGRESS', NOTHING);
     this.#stepBytes = 0;
     // The connection is not read in this state, so the leader is not silent.
     if (this.wants === 'nothing') return;

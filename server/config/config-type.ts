@@ -391,8 +391,9 @@ export type EnsembleConfig = {
   readonly snapshotSizeFactor: number | null;
   /**
    * Okapi's own `learnerQueueLimitInKb`: with more waiting for a learner, its connection is closed.
+   * Null if it is not set.
    */
-  readonly learnerQueueLimitBytes: number;
+  readonly learnerQueueLimitBytes: number | null;
 
   // -- observers --
   /** Whether an observer writes logs and snapshots. */

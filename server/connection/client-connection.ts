@@ -446,7 +446,6 @@ export class ClientConnection
 
   #sendLate(bytes: Buffer, done: () => void): void {
     this.#write(bytes, () => {
-      this.movedBytes += bytes.length;
       // The client's pings wait unread, but it is alive as long as it receives.
       this.heardMs = this.#context.clock.monotonicMs();
       if (this.#state === 'open') this.#context.host.requestDeferred(this);
@@ -577,6 +576,7 @@ export class ClientConnection
     this.#unsentBytes += bytes.length;
     this.transport.write(bytes, () => {
       this.#unsentBytes -= bytes.length;
+      if (this.isPaused) this.movedBytes += bytes.length;
       if (this.unsentBytes === 0) this.#longestUnsentBytes = 0;
       if (done === null) this.#output.release(bytes);
       else done();

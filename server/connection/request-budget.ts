@@ -9,10 +9,12 @@ export const MAX_BUDGET_BYTES: number = 64 << 20;
 const STALL_BYTES = 16 << 10;
 const STALL_CHECKS = 8;
 const CHECK_MS = 250;
+/** The same as a part of its request, so that none takes more than about a minute. */
+const STALL_PART = 1 / 32;
 
 /** A connection with a long request. */
 export interface Sender {
-  /** Number of bytes that the client has sent, and has received of late replies. */
+  /** Number of bytes that the client has sent, or has received while it was not read. */
   readonly movedBytes: number;
   /** Whether this server keeps the client from moving more. */
   readonly isHeldBack: boolean;
@@ -137,7 +139,8 @@ export class RequestBudget {
   /** @param checkCount number of checks for which the same request has been the first to wait */
   #checkSenders(checkCount: number): void {
     for (const [sender, reservation] of this.#reservations) {
-      if (sender.isHeldBack || sender.movedBytes - reservation.movedBytes >= STALL_BYTES) {
+      const minBytes = Math.max(STALL_BYTES, reservation.bytes * STALL_PART);
+      if (sender.isHeldBack || sender.movedBytes - reservation.movedBytes >= minBytes) {
         reservation.movedBytes = sender.movedBytes;
         reservation.checkCount = 0;
       } else if (Math.min(++reservation.checkCount, checkCount) >= STALL_CHECKS) {

@@ -111,6 +111,8 @@ export class Session {
   closing = false;
   /** Learner to which the client is connected; null if the client is connected to the leader. */
   owner: SessionOwner | null = null;
+  /** Number of times that the client has moved to another server under this leader. */
+  moveCount = 0;
   /** Whether a server has reported the client since this leader was elected. */
   isPlaced = false;
   /** Whether the session exists only on this server (`localSessionsEnabled`). */

@@ -218,6 +218,11 @@ export class LeaderSessions implements Sessions {
     return { connection: null, session, sessionId, ids, owner };
   }
 
+  /** As in Session; 0 if there is no such session. */
+  moveCountOf(sessionId: Int64): number {
+    return this.#parts.tracker.get(sessionId)?.moveCount ?? 0;
+  }
+
   /** Tracks a session that a learner creates for a client. The transaction follows. */
   adopt(owner: SessionOwner, sessionId: Int64, timeoutMs: number): void {
     const { tracker, clock } = this.#parts;
@@ -310,6 +315,7 @@ export class LeaderSessions implements Sessions {
       session.otherLeasesEndMs = Math.max(session.otherLeasesEndMs, tracker.expiryOf(session));
       session.owner.sessionMoved?.(session.id);
     }
+    if (session.owner !== owner) session.moveCount += 1;
     session.owner = owner;
     session.isPlaced = true;
     session.timeoutMs = timeoutMs;

@@ -225,7 +225,10 @@ export class LearnerSessions implements Sessions {
    * active.
    */
   relayTouched(id: Int64, timeoutMs: number): void {
-    this.#relayed.set(int64Key(id), { id, timeoutMs });
+    const key = int64Key(id);
+    // A lease can rest on the longer timeout.
+    if (timeoutMs >= (this.#relayed.get(key)?.timeoutMs ?? 0))
+      this.#relayed.set(key, { id, timeoutMs });
   }
 
   #create(connection: SessionConnection, timeoutMs: number): void {

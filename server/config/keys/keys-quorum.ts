@@ -82,7 +82,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
   own(
     'learnerQueueLimitInKb',
     integer(131_072, { min: 1, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB of unsent data for a follower above which its connection is closed',
+    'KiB of unsent data above which a follower is disconnected, unless the quorum needs it; the default is lower with less than 1 GiB of memory',
   ),
   notApplicable(
     'forward_learner_requests_to_commit_processor_disabled',

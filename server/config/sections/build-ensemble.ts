@@ -51,7 +51,10 @@ export function readEnsemble(
     forceSnapshotSync: settings.boolean('forceSnapshotSync'),
     commitLogCount: settings.number('commitLogCount'),
     snapshotSizeFactor: snapshotSizeFactor < 0 ? null : snapshotSizeFactor,
-    learnerQueueLimitBytes: settings.number('learnerQueueLimitInKb') * KIB,
+    learnerQueueLimitBytes:
+      settings.get('learnerQueueLimitInKb') === undefined
+        ? null
+        : settings.number('learnerQueueLimitInKb') * KIB,
     observerLogs: settings.boolean(wins ? 'observer.syncEnabled' : 'syncEnabled'),
     observerReconnectDelayMs: settings.number('observer.reconnectDelayMs'),
     observerElectionDelayMs: settings.number('observer.election.DelayMs'),

@@ -13,7 +13,11 @@ const THROTTLED_WINDOW_BYTES = 16 << 20;
 export type LeaderPaceParts = {
   readonly clock: Clock;
   readonly history: { readonly isLogBehind: boolean };
-  readonly leader: { readonly longestQueueBytes: number; readonly needsThrottled: boolean };
+  readonly leader: {
+    readonly longestQueueBytes: number;
+    readonly needsThrottled: boolean;
+    readonly handOver: { readonly isPreparing: boolean };
+  };
 };
 
 /**
@@ -32,8 +36,9 @@ export class LeaderPace {
 
   get hasRoom(): boolean {
     const { clock, history, leader } = this.#parts;
-    if (history.isLogBehind) return false;
-    if (this.#dueMs !== null && clock.monotonicMs() < this.#dueMs) return false;
+    const isEarly = this.#dueMs !== null && clock.monotonicMs() < this.#dueMs;
+    // A hand-over admits no new requests, and must complete the others even if this log hangs.
+    if ((isEarly || history.isLogBehind) && !leader.handOver.isPreparing) return false;
     if (this.#window.hasRoom) return true;
     // The ACKs of a throttled follower wait behind its requests, in the buffers of its connection.
     return this.#window.bytes < THROTTLED_WINDOW_BYTES && leader.needsThrottled;

@@ -10,11 +10,16 @@ import { listenQuorum } from '../../../election/zab/quorum-link.ts';
 import { silenceLimitOf } from '../../../election/zab/silence.ts';
 import type { Timer } from '../../../lib/clock.ts';
 import { DeadlineTimer } from '../../../lib/deadline-timer.ts';
+import type { Id } from '../../../protocol/generated/data.ts';
 import { compareInt64, equalInt64, int64ToHex } from '../../../protocol/int64.ts';
 import { NO_KEEPER } from '../../../protocol/keeper.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { PacketType, packetTypeName } from '../../../protocol/packet-type.ts';
-import { LEASE_QUESTION, type LeaderAbilities } from '../../../protocol/quorum-bodies.ts';
+import {
+  LEASE_QUESTION,
+  type LeaderAbilities,
+  type LearnerRequest,
+} from '../../../protocol/quorum-bodies.ts';
 import { encodePacket } from '../../../protocol/quorum-packet.ts';
 import { type Zxid, zxidToString } from '../../../protocol/zxid.ts';
 import type { ObserverStatus } from '../../admin/server-status.ts';
@@ -23,14 +28,14 @@ import type { LogListener } from '../../history/history.ts';
 import { FollowersMemory } from '../../memory/followers-memory.ts';
 import { BufferStats } from '../../metrics/buffer-stats.ts';
 import type { Gauges } from '../../metrics/role-gauges.ts';
-import { bytesOfIds, type Request } from '../../request/request.ts';
+import { bytesOfIds, type Request, type SessionOwner } from '../../request/request.ts';
 import { CombinedGrowthLimits } from '../../request/write/combined-growth-limits.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import type { Quorum } from '../../write-path/proposer.ts';
 import { ClientBalance } from '../client-balance.ts';
 import type { Role, RoleParts } from '../role.ts';
 import { TxnTimes } from '../txn-times.ts';
-import { ForwardedBytes } from './forwarded-bytes.ts';
+import { ForwardedRequests } from './forwarded-requests.ts';
 import { KeeperMembers } from './keeper-members.ts';
 import { LeaderMembers } from './leader-members.ts';
 import { LeaderPace } from './leader-pace.ts';
@@ -41,8 +46,14 @@ import { Resignation } from './resignation.ts';
 /** Largest number of connections on the quorum port, including those of observers. */
 const MAX_LEARNERS = 1000;
 
+/** Default of `learnerQueueLimitInKb`, if the machine has enough memory. */
+const LEARNER_QUEUE_BYTES = 128 << 20;
+
 /** Shortest time between two PINGs in ms, however short sessions can be. */
 const MIN_PING_INTERVAL_MS = 10;
+
+/** Owns no session, so that its requests fail with SESSIONMOVED. */
+const EARLIER_OWNER: SessionOwner = {};
 
 const NO_CLIENTS: BalancedClients = { balancedCount: -1, balance: () => {} };
 /**
@@ -60,7 +71,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   readonly #members: LeaderMembers;
   readonly #connections: LearnerConnections;
   readonly #pace: LeaderPace;
-  readonly #forwarded: ForwardedBytes;
+  readonly #forwarded: ForwardedRequests;
   /**
    * Null until this leader is established, and for good if it then makes another server lead.
    * Requests and reports that learners send meanwhile are dropped.
@@ -96,6 +107,9 @@ export class LeadingRole implements Role, Quorum, LogListener {
     // The whole history of a leader will be committed; otherwise this server does not come to lead.
     history.live.commit(null);
     history.live.markConsistent();
+    const { memory } = parts.serviceParts();
+    // An eighth of the memory, for each direction.
+    const peerLimitBytes = 2 * (memory?.bufferLimit(Infinity) ?? Infinity);
     const { membership } = parts.host;
     const members = new LeaderMembers(
       parts,
@@ -129,7 +143,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
         maxPingIntervalMs: Math.max(MIN_PING_INTERVAL_MS, config.minSessionTimeoutMs / 4),
         maxConcurrentSnapSyncs: ensemble.maxConcurrentSnapSyncs,
         maxConcurrentDiffSyncs: ensemble.maxConcurrentDiffSyncs,
-        learnerQueueLimitBytes: ensemble.learnerQueueLimitBytes,
+        learnerQueueLimitBytes:
+          ensemble.learnerQueueLimitBytes ?? Math.min(LEARNER_QUEUE_BYTES, peerLimitBytes),
         maxLearners: MAX_LEARNERS,
         forceSnapshotSync: ensemble.forceSnapshotSync,
         isDiskSlow: () => parts.progress.isDiskSlow,
@@ -168,10 +183,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
       learners: () => this.#leader.learners,
       clock,
     });
-    const { memory } = parts.serviceParts();
     this.#connections = new LearnerConnections({ ...parts, host: this.#leader, memory });
     this.#pace = new LeaderPace({ clock, history, leader: this.#leader });
-    this.#forwarded = new ForwardedBytes({
+    this.#forwarded = new ForwardedRequests({
+      limitBytes: peerLimitBytes,
+      whenIdle: (run) => this.#running.writes.whenIdle(run),
       leader: this.#leader,
       throttle: (learner, isThrottled) => this.#connections.throttle(learner, isThrottled),
     });
@@ -428,19 +444,28 @@ export class LeadingRole implements Role, Quorum, LogListener {
    */
   readonly #execute: LeaderEffects<Request>['onRequest'] = (learner, request, ids) => {
     const service = this.#service;
-    if (service?.writes.isBusy === true) {
-      const bytes = request.body.length + bytesOfIds(ids);
-      this.#forwarded.add(learner, bytes);
-      service.writes.whenIdle(() => {
-        this.#forwarded.remove(learner, bytes);
-        this.#execute(learner, request, ids);
-      });
-    } else if (request.type === OpCode.sync) {
-      this.#leader.sync(learner);
-    } else {
-      service?.onRequest(learner, request, ids);
+    if (service?.writes.isBusy !== true) {
+      this.#executeNow(learner, request, ids, learner);
+      return;
     }
+    const { sessions } = service;
+    const moveCount = sessions.moveCountOf(request.sessionId);
+    this.#forwarded.add(learner, request.body.length + bytesOfIds(ids), () => {
+      // If the client has left and returned, its requests through another server can have passed.
+      const hasMoved = sessions.moveCountOf(request.sessionId) > moveCount;
+      this.#executeNow(learner, request, ids, hasMoved ? EARLIER_OWNER : learner);
+    });
   };
+
+  #executeNow(
+    learner: LearnerHandler,
+    request: LearnerRequest,
+    ids: readonly Id[],
+    owner: SessionOwner,
+  ): void {
+    if (request.type === OpCode.sync) this.#leader.sync(learner);
+    else this.#service?.onRequest(owner, request, ids);
+  }
 
   #serve(zxid: Parameters<LeaderEffects<Request>['established']>[0]): void {
     const { history, serviceParts, host, clock, log } = this.#parts;

@@ -107,6 +107,7 @@ export class ObserverMasterPort {
         // The clients of this server can keep the connection from draining.
         if (!toLeader.isFull) this.connections.resumeAll();
         host.onTimeout(nowMs);
+        this.#touchDelayed();
         this.connections.logProgress();
       },
     );
@@ -207,6 +208,15 @@ export class ObserverMasterPort {
     const owner = this.#owners.get(key);
     const isElsewhere = owner !== undefined && owner !== observer;
     return isElsewhere || this.#service.sessions.connectionOf(sessionId) !== null;
+  }
+
+  /** Reports the sessions of observers that cannot do so in time; see `areReportsDelayed`. */
+  #touchDelayed(): void {
+    const { sessions } = this.#parts.history.database;
+    for (const [key, observer] of this.#owners) {
+      const session = observer?.areReportsDelayed === true ? sessions.get(key) : undefined;
+      if (session !== undefined) this.#service.sessions.relayTouched(session.id, session.timeoutMs);
+    }
   }
 
   /** Answers an observer with the lease of this server, when the leader has its reports. */

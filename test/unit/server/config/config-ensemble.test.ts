@@ -77,7 +77,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper for a member of an ensem
     forceSnapshotSync: false,
     commitLogCount: 500,
     snapshotSizeFactor: 0.33,
-    learnerQueueLimitBytes: 128 * 1024 * 1024,
+    learnerQueueLimitBytes: null,
     observerLogs: true,
     observerReconnectDelayMs: 0,
     rebalancesClients: false,

@@ -5,7 +5,7 @@ import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';
-import type { Requester } from '../request/request.ts';
+import { bytesOfIds, type Requester } from '../request/request.ts';
 import { TurnBudget } from '../turn-budgets.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { PauseReason } from './pause-reason.ts';
@@ -19,8 +19,10 @@ export type AdmissionParts = {
 
 /** Expected size of the replies to a client's waiting reads above which it is not read. */
 const MAX_AWAITED_REPLY_BYTES = 1 << 20;
-/** Length up to which a request other than a write passes a full window. */
-const SHORT_READ_BYTES = 4096;
+/** Length up to which a read, or the only write of a client, passes a full window. */
+const SHORT_BYTES = 4096;
+/** Size of the writes that pass between two turns. More could keep the window full for ever. */
+const MAX_PASSED_BYTES = 64 << 10;
 
 /**
  * Limits the requests in the pipeline.
@@ -46,6 +48,7 @@ export class Admission {
   /** The connection whose turn it is, while it is resumed. */
   #inTurn: ClientConnection | undefined;
   #areTurnsDue = false;
+  #passedBytes = 0;
 
   constructor(parts: AdmissionParts) {
     this.#parts = parts;
@@ -86,10 +89,15 @@ export class Admission {
     const bytes = frames.peekInt() ?? 0;
     if (bytes < connection.typeOffset || frames.bufferedBytes < 4 + bytes) return true;
     const type = frames.peek(connection.typeOffset, 4)?.readInt32BE() ?? 0;
-    const { pipeline } = this.#parts;
+    const { pipeline, metrics } = this.#parts;
     const isWrite = pipeline.operations.get(type)?.kind === 'write';
     const isAnsweredAtOnce = type !== OpCode.sync && connection.queue.isEmpty;
-    if (!isWrite && (isAnsweredAtOnce || bytes <= SHORT_READ_BYTES)) return true;
+    if (!isWrite && (isAnsweredAtOnce || bytes <= SHORT_BYTES)) return true;
+    if (bytes <= SHORT_BYTES && connection.queue.isEmpty && this.#passedBytes < MAX_PASSED_BYTES) {
+      this.#passedBytes += bytes + bytesOfIds(connection.ids);
+      return true;
+    }
+    metrics.backpressureWaitCount.add(1);
     connection.pauseFor(PauseReason.WINDOW);
     this.#waiting.push(connection, bytes);
     this.#scheduleTurns();
@@ -102,6 +110,7 @@ export class Admission {
     this.#areTurnsDue = true;
     clock.afterTurn(() => {
       for (let left = TurnBudget.INPUTS; left > 0 && pipeline.window.hasRoom; left--) {
+        this.#passedBytes = 0;
         this.#inTurn = this.#waiting.shift();
         if (this.#inTurn === undefined) break;
         this.#inTurn.resumeFor(PauseReason.WINDOW);

@@ -25,6 +25,7 @@ export const OWN_DESCRIPTIONS: Readonly<Record<string, string>> = {
   slow_reader_disconnect_count: 'Clients that were disconnected because they did not read replies.',
   stalled_request_count: 'Clients that were disconnected because they stalled in a long request.',
   request_budget_used_bytes: 'Size of the requests that are arriving or wait for their commit.',
+  backpressure_wait_count: 'Requests that have waited until earlier ones were committed.',
   backpressured_connections: 'Connections that are not read until earlier requests are committed.',
   socket_thread_count: 'Socket threads that run; 0 if the main thread serves the clients.',
   available_processor_count:

@@ -49,6 +49,8 @@ export class ServerMetrics {
   readonly slowReaderDisconnectCount: Counter = this.registry.counter(
     'slow_reader_disconnect_count',
   );
+  /** Okapi's own: requests that have waited for room in the window of uncommitted bytes. */
+  readonly backpressureWaitCount: Counter = this.registry.counter('backpressure_wait_count');
   /** Okapi's own: clients that were disconnected because they stalled in a long request. */
   readonly stalledRequestCount: Counter = this.registry.counter('stalled_request_count');
   /** Okapi's own: requests that were rejected for their size. */

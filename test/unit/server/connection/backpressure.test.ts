@@ -57,7 +57,7 @@ test('a burst waits unread for a slow disk, keeps its sessions, and lets others 
   light.send(setData('/', 'x'.repeat(10)));
   server.advance(8000);
   assert.ok(usedBytes() <= BUDGET_BYTES + LONG.length);
-  assert.equal(waitingCount(), 40);
+  assert.equal(waitingCount(), 39);
   assert.ok(heavy.filter(({ connection }) => connection.unreadBytes > 800_000).length >= 20);
   server.isDiskHeld = false;
   server.settle();
@@ -110,6 +110,18 @@ for (const [how, bytesPerSecond, isClosed] of [
     assert.equal(server.log.matching('stalled in a long request').length, isClosed ? 1 : 0);
   });
 }
+
+test('only so many short writes pass a full window that it can empty', async () => {
+  const { server, sessions, waitingCount } = await start();
+  const [heavy, ...light] = sessions(31);
+  server.isDiskHeld = true;
+  send(heavy!, LONG);
+  server.settle();
+  for (const client of light) send(client, write(4000));
+  server.settle();
+  assert.equal(waitingCount(), 13);
+  assert.equal(server.peer.metrics.backpressureWaitCount.value, 13);
+});
 
 test('a mere length takes nothing from the budget', async () => {
   const { server, sessions, usedBytes } = await start();

@@ -9,6 +9,7 @@ import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
 import type { Request } from '../request/request.ts';
 import type { RequestIds } from '../request/request-ids.ts';
 import type { Preparer } from '../request/write/preparer.ts';
+import { TurnBudget } from '../turn-budgets.ts';
 
 /** The voters that commit the transactions of a server that leads. */
 export interface Quorum {
@@ -19,6 +20,8 @@ export interface Quorum {
    * `committed` of the LeaderService follow. The bytes are only valid until this method returns.
    */
   propose(request: Request, txn: Uint8Array): void;
+  /** Tells the other members, at the end of the turn, that this server is about to stall. */
+  expectPause?(): void;
   /** Calls `confirmed` once it is certain that this server still leads. */
   confirm(confirmed: () => void): void;
 }
@@ -64,14 +67,21 @@ export class Proposer implements WritePath {
 
   /** Prepares a write that can be long in steps, and proposes it; see `WriteQueue`. */
   *proposeInSteps(request: Request): Generator<void, void> {
-    const { preparer, clock } = this.#parts;
+    const { preparer, quorum, clock } = this.#parts;
     const { session, owner } = request.origin;
     // The session must not be resumed between the steps.
     if (request.type === OpCode.closeSession && session?.owner === owner) session.closing = true;
     this.#identify(request);
+    const isStalling = request.end - request.start > TurnBudget.STALLING_TXN_BYTES;
+    if (isStalling) {
+      quorum.expectPause?.();
+      yield;
+    }
     const prepared = yield* preparer.prepareInSteps(request, clock.wallMs());
+    // The steps can have taken longer than the others expect the pause.
+    if (isStalling) quorum.expectPause?.();
     // Most writes of ClickHouse are short, and are proposed in the turn in which they arrive.
-    if (!isKeeperWrite(request.type) || prepared.ops.length >= OPS_PER_STEP) yield;
+    if (isStalling || !isKeeperWrite(request.type) || prepared.ops.length >= OPS_PER_STEP) yield;
     this.#propose(request, prepared);
   }
 

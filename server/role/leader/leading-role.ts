@@ -517,8 +517,11 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   #expectPauseFor({ packet }: Request): void {
-    if (packet !== null && packet.length > TurnBudget.STALLING_TXN_BYTES)
-      this.#leader.expectPause(this.#parts.clock.monotonicMs());
+    if (packet !== null && packet.length > TurnBudget.STALLING_TXN_BYTES) this.expectPause();
+  }
+
+  expectPause(): void {
+    this.#leader.expectPause(this.#parts.clock.monotonicMs());
   }
 
   confirm(confirmed: () => void): void {

@@ -42,7 +42,7 @@ export class KeeperWorkload {
       return { kind: 'flags', path };
     }
     const { maxBufferBytes } = this.#flags;
-    if (told === 'announced' && maxBufferBytes < 100_000 && random.chance(6)) {
+    if (told === 'announced' && maxBufferBytes < 100_000 && random.chance(15)) {
       return longMultiOf(random.pick(this.#ordinary.paths), maxBufferBytes);
     }
     if (!random.chance(told === 'announced' ? 70 : 35)) return this.#ordinary.next();

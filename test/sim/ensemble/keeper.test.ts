@@ -36,6 +36,7 @@ test(`no client gets a wrong answer, whichever servers have the key (${SEEDS} se
 test('a client must connect again when a server without the key leads, and when it has the key', async () => {
   const scenario = await Scenario.start({ settings: { 'clickhouse.enabled': true } });
   const { leader, checkers } = scenario;
+  checkers.flags.start(scenario.ensemble.members, scenario.ensemble.initialMembers);
   const [home, older] = [scenario.followers[0]!, scenario.followers[1]!];
   const client = await scenario.client([home]);
   const codeOf = async (path: string): Promise<number> =>

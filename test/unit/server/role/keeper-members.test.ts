@@ -7,6 +7,7 @@ import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { writeReconfigRequest } from '../../../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import type { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
 import { API_VERSION_PATH, encodeRequest, FLAGS_PATH } from '../../../support/keeper-requests.ts';
 import { create, createTtl, read } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
@@ -252,3 +253,16 @@ for (const stalling of ['leader', 'follower']) {
     assert.notDeepEqual(epochs(), before, 'a later stall is a failure again');
   });
 }
+
+test('the pause is announced before the step that proposes a long multi, which stalls', async (t) => {
+  const script = await start([1, 2, 3]);
+  await announcing(script);
+  const { sid, peer } = script.ensemble.member(script.inMode('leader'));
+  const { client } = await connect(script, sid);
+  const calls: string[] = [];
+  t.mock.method(peer!.member!.role as LeadingRole, 'expectPause', () => calls.push('pause'));
+  t.mock.method(peer!.metrics.proposalCount, 'add', () => calls.push('propose'));
+  await client.ask(encodeRequest(longMulti('/short')));
+  await client.ask(encodeRequest(longMulti('/a', { count: 2200 })));
+  assert.match(calls.join(), /^propose,(pause,)+propose/);
+});

@@ -1,4 +1,5 @@
 /** Copies from and to a mock of ClickHouse Keeper, and the commands with `clickhouse.enabled`. */
+
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { hexText } from '../../cli/output/value-text.ts';
 import { CreateMode, connect, digestId, type OkapiClient } from '../../client/index.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { newSession, RawConnection, requestOf } from '../soak/raw-connection.ts';
+import { sendLongMulti } from '../support/long-multi.ts';
 import { MockKeeper } from '../support/mock-keeper.ts';
 import { startOkapi } from '../support/okapi-server.ts';
 import { okapiOutput } from '../support/run-okapi.ts';
@@ -168,6 +170,21 @@ test('the doctor names a stored /keeper, and its remedy works with the key', asy
     await examine('clickhouse.enabled=true', 'multiRead.maxOps=1000', 'extendedTypesEnabled=false'),
     /^warning .*more than 1,000 reads.*\nwarning .*CREATE_TTL/,
   );
+});
+
+test('the doctor says what the way back needs, also after the key was removed', async (t) => {
+  const [dataDir, file] = [join(folder.path, 'long'), join(folder.path, 'long.cfg')];
+  const examine = async (line: string): Promise<string> => {
+    await writeFile(file, `dataDir=${dataDir}\nclientPort=0\n${line}`);
+    const { out } = await runOkapiTool(['doctor', file]);
+    return /^(\w+) +way back: .*\n.*Apache.*earlier release/m.exec(out.join('\n'))?.[1] ?? '';
+  };
+  await mkdir(dataDir);
+  const keyed = await startOkapi({ dataDir, config: KEY });
+  t.after(() => keyed.stop());
+  assert.deepEqual([await examine(''), await examine('clickhouse.enabled=true')], ['', 'note']);
+  assert.equal(await sendLongMulti(keyed.port, '/long'), 0);
+  assert.deepEqual([await examine(''), await examine('jute.maxbuffer=101000000')], ['warning', '']);
 });
 
 test('history shows a recursive remove, and undo restores its subtree', async (t) => {

@@ -35,8 +35,9 @@ test('every metric is measured in the code or has a reason why it is not', async
     const folder = path.join(REPOSITORY, part);
     for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
       if (!entry.isFile() || !entry.name.endsWith('.ts')) continue;
-      if (entry.name === 'server-metrics.ts') continue;
-      texts.push(await readFile(path.join(entry.parentPath, entry.name), 'utf8'));
+      const text = await readFile(path.join(entry.parentPath, entry.name), 'utf8');
+      // Methods of ServerMetrics measure, too.
+      texts.push(entry.name === 'server-metrics.ts' ? text.replaceAll('this.', 'metrics.') : text);
     }
   }
   const sources = texts.join('\n');

@@ -25,7 +25,7 @@ import { drawCatalog } from './catalog.ts';
 import { judgeMemory, type MemoryVerdict } from './checks/memory-trend.ts';
 import { type Check, Violation, violationAt } from './checks/violation.ts';
 import { INCIDENTS, type IncidentName } from './incidents/table.ts';
-import type { Member, OpenFiles } from './member.ts';
+import type { Member, OpenFiles, Wrap } from './member.ts';
 import { Members } from './members.ts';
 import { type ClientTls, HOST } from './raw-connection.ts';
 import { pause, type Stage, type Tally } from './stage.ts';
@@ -47,6 +47,8 @@ export type BusyOptions = {
   readonly incidentMs?: number;
   /** Arguments of Node.js, up to the main file of the servers. Default: this build. */
   readonly program?: readonly string[];
+  /** Returns the command that starts a member, for instance in a cgroup. */
+  readonly wrap?: Wrap;
   /** Lines of the servers' logs that are no failure, although their level is `error`. */
   readonly expectedErrors?: readonly RegExp[];
   /** Is told of each incident. */
@@ -120,6 +122,7 @@ export class BusyEnsemble {
       folder: busy.#temp.path,
       config: { socketThreads: String(busy.#socketThreads), ...options.config },
       program: options.program ?? [OKAPI_MAIN],
+      wrap: options.wrap,
       expectedErrors: options.expectedErrors ?? [],
       signal: busy.#failure.signal,
       onViolation: (violation) => busy.#fail(violation),
@@ -278,7 +281,7 @@ export class BusyEnsemble {
         // The first round is dense, so that a minute has every incident.
         await pause(round === 0 ? incidentMs / 4 : 3 * incidentMs, calming);
         if (round > 0 && calming.aborted) return;
-        const scene = { members: this.#members, veteran, random, ms: incidentMs };
+        const scene = { members: this.#members, veteran, random, round, ms: incidentMs };
         const what = await INCIDENTS[name](scene).catch((error) => {
           throw violationAt(name, error);
         });

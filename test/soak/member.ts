@@ -14,6 +14,12 @@ export type MemberPorts = {
   readonly election: number;
 };
 
+export type Wrap = (
+  sid: number,
+  program: string,
+  args: readonly string[],
+) => readonly [program: string, args: readonly string[]];
+
 export type MemberOptions = {
   readonly sid: number;
   readonly ports: MemberPorts;
@@ -21,6 +27,8 @@ export type MemberOptions = {
   readonly folder: string;
   /** Arguments of Node.js, up to the main file. */
   readonly program: readonly string[];
+  /** Returns the command that starts a member, for instance in a cgroup. */
+  readonly wrap?: Wrap | undefined;
   /** Errors in the log that are no failure. */
   readonly expectedErrors: readonly RegExp[];
   readonly onViolation: (violation: Violation) => void;
@@ -68,11 +76,19 @@ export class Member {
     return this.#child.pid;
   }
 
+  /** The most resident memory that the present process has had, in bytes. */
+  get peakBytes(): number {
+    const status = readFileSync(`/proc/${this.pid}/status`, 'latin1');
+    return Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) * 1024;
+  }
+
   /** Starts the process, unless it runs. */
   start(): void {
     if (this.#child !== null) return;
-    const { folder, program } = this.#options;
-    const spawned = spawn(process.execPath, [...program, 'server', 'zoo.cfg'], {
+    const { folder, program, wrap } = this.#options;
+    const plain = [process.execPath, [...program, 'server', 'zoo.cfg']] as const;
+    const [command, args] = wrap?.(this.sid, ...plain) ?? plain;
+    const spawned = spawn(command, args, {
       cwd: folder,
       stdio: ['ignore', 'pipe', 'pipe'],
     });

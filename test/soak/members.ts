@@ -8,7 +8,10 @@ import { Member, type MemberOptions, type MemberPorts } from './member.ts';
 import { HOST } from './raw-connection.ts';
 import type { Addresses } from './stage.ts';
 
-export type MembersOptions = Pick<MemberOptions, 'program' | 'expectedErrors' | 'onViolation'> & {
+export type MembersOptions = Pick<
+  MemberOptions,
+  'program' | 'wrap' | 'expectedErrors' | 'onViolation'
+> & {
   readonly folder: string;
   /** Further lines of each zoo.cfg. */
   readonly config: Readonly<Record<string, string>>;

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { RawConnection } from '../at-size/raw-connection.ts';
+import type { RawConnection } from '../at-size/raw-connection.ts';
 import { dataOf, RequestEncoder } from '../at-size/tree.ts';
-import { closeSession, createZnode } from './send-burst.ts';
+import { closeSession, createZnode, openSession } from './send-burst.ts';
 
 /** What the bystanders have noticed. One that fails sends nothing more. */
 export type Disturbance = { longestReadMs: number; longestWriteMs: number; failedCount: number };
@@ -37,8 +37,8 @@ export async function withBystanders<T>(
   const running: Promise<void>[] = [];
   try {
     for (const port of ports) {
-      running.push(repeat(await RawConnection.open(port), 'longestReadMs'));
-      running.push(repeat(await RawConnection.open(port), 'longestWriteMs'));
+      running.push(repeat(await openSession(port), 'longestReadMs'));
+      running.push(repeat(await openSession(port), 'longestWriteMs'));
     }
     return [await work(), seen];
   } finally {

@@ -17,20 +17,28 @@ export type Burst = {
 /** Sends all writes at once, as a bulk load does. Resolves with the number that have failed. */
 export async function sendBurst({ ports, writeCount, dataBytes, path }: Burst): Promise<number> {
   const frame = new RequestEncoder().setData(1, path, randomBytes(dataBytes));
-  const clients = await Promise.all(ports.map((port) => RawConnection.open(port)));
-  const results = await Promise.allSettled(
-    Array.from({ length: writeCount }, (_, i) => clients[i % clients.length]!.request(frame)),
-  );
-  await Promise.all(clients.map(closeSession));
+  const clients = await Promise.all(ports.map(openSession));
+  const send = async (client: RawConnection, index: number) => {
+    const length = Math.ceil((writeCount - index) / clients.length);
+    const own = await Promise.allSettled(Array.from({ length }, () => client.request(frame)));
+    await closeSession(client);
+    return own;
+  };
+  const results = (await Promise.all(clients.map(send))).flat();
   return results.filter((result) => result.status === 'rejected' || result.value !== 0).length;
 }
 
 /** Creates an empty znode, unless it exists. */
 export async function createZnode(port: number, path: string): Promise<void> {
-  const client = await RawConnection.open(port);
+  const client = await openSession(port);
   const step = { type: OpCode.create, path, data: Buffer.alloc(0) };
   assert.equal(await client.request(new RequestEncoder().multi(1, [step])), 0);
   await closeSession(client);
+}
+
+/** Connects from an address of its own, so that other clients do not count for `maxClientCnxns`. */
+export function openSession(port: number): Promise<RawConnection> {
+  return RawConnection.open(port, 30_000, '127.0.9.1');
 }
 
 /** Ends a session, so that it does not expire. Does nothing if its connection is lost. */

@@ -15,6 +15,7 @@ export type Check =
   | 'Probe'
   | 'Progress'
   | 'SessionsFirst'
+  | 'Backpressure'
   | 'OpenFiles'
   | 'AtRest'
   | 'Memory'

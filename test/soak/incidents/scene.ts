@@ -10,6 +10,8 @@ export type Scene = {
    */
   readonly veteran: Member;
   readonly random: Random;
+  /** Number of the round of incidents, from 0. */
+  readonly round: number;
   /** About how long the incident lasts. */
   readonly ms: number;
 };

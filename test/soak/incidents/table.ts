@@ -1,12 +1,19 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { burst } from './burst.ts';
 import { flood } from './flood.ts';
 import { outage } from './outage.ts';
 import type { Incident, Scene } from './scene.ts';
 
-export type IncidentName = 'flood' | 'kill' | 'freeze' | 'outage';
+export type IncidentName = 'burst' | 'flood' | 'kill' | 'freeze' | 'outage';
 
 /** In the order of a round. */
-export const INCIDENTS: Readonly<Record<IncidentName, Incident>> = { flood, kill, freeze, outage };
+export const INCIDENTS: Readonly<Record<IncidentName, Incident>> = {
+  burst,
+  flood,
+  kill,
+  freeze,
+  outage,
+};
 
 /** Kills the leader, unless that is the veteran, or now and then a follower. */
 async function kill({ members, veteran, random, ms }: Scene): Promise<string> {

@@ -189,7 +189,7 @@ export class QuorumPeer {
     });
     this.progress = new ProgressWatch(progressOptionsOf(config), {
       ...ports,
-      logPausedMs: () => this.history.pausedMs,
+      logPausedMs: () => (this.position ?? this.history).pausedMs,
       waitsAfter: () => (this.member?.state === 'established' ? this.history.waitsAfter : null),
       onStep: () => this.member?.checkDisk(),
       onFatal: (error) => this.#fatal(error, 'cannot sync a data directory'),
@@ -332,7 +332,7 @@ export class QuorumPeer {
           isDraining: this.#clients.moves.isDraining,
           mode: this.mode,
           acceptsClients: this.#clients.serving,
-          diskProblem: this.progress.diskProblem,
+          diskProblem: this.progress.logProblem,
           commitProblem: this.progress.commitProblem,
           delayMs: this.#readyDelay.remainingMs,
         }),

@@ -20,6 +20,9 @@ export type NoReply =
   | { readonly kind: 'timeout'; readonly afterMs: number }
   | { readonly kind: 'failed'; readonly reason: string };
 
+/** Begins the text of a stall that only a separate `dataDir` has. Other releases search for it. */
+export const LOG_WORKS = 'its transaction log works, but ';
+
 /** Parses the reply to `srvr`, of this server or Apache ZooKeeper's. */
 export function parseSrvrAnswer(text: string): SrvrAnswer {
   const mode = /^Mode: (.+)$/m.exec(text)?.[1];

@@ -9,7 +9,7 @@ import type {
   OtherAddress,
   ServerDifference,
 } from './learned-ensemble.ts';
-import { roleOf, type Sighting, stallOf } from './sighting.ts';
+import { logsDespiteStall, roleOf, type Sighting, stallOf } from './sighting.ts';
 
 const UNPROVEN = 'does not tell its id and its members; add conf to its 4lw.commands.whitelist';
 const NAME_IT = 'name its address, or add ;<clientPort> to its server line';
@@ -65,12 +65,14 @@ function serverOfLine(line: ServerLine, evidence: Evidence): KnownServer {
     const problem = instead === null ? failure.why : whoIsAt(instead, evidence);
     return { ...base, state: 'missing', problem };
   }
+  if (instead?.id === null && roleOf(instead) !== 'standalone' && stallOf(instead) !== null) {
+    const mayStillLog = logsDespiteStall(instead);
+    return { ...base, state: 'missing', isStalled: true, mayStillLog, problem: stallOf(instead) };
+  }
   if (evidence.learnerOf(id)?.isStalled === true) {
     const problem = 'is stalled: it waits for its disk, as the leader says';
-    return { ...base, state: 'missing', isStalled: true, problem };
+    return { ...base, state: 'missing', isStalled: true, mayStillLog: true, problem };
   }
-  const stall = instead?.id === null && roleOf(instead) !== 'standalone' ? stallOf(instead) : null;
-  if (stall !== null) return { ...base, state: 'missing', isStalled: true, problem: stall };
   if (role !== null) {
     const why =
       instead === null ? `its client port is unknown; ${NAME_IT}` : whoIsAt(instead, evidence);
@@ -108,8 +110,10 @@ function provenServer(
   const base = { id, line, isAttested, address: seen.address, sighting: seen, instead: null };
   const role = roleOf(seen);
   const stall = stallOf(seen);
-  if (stall !== null)
-    return { ...base, state: 'missing', isStalled: true, role: null, problem: stall };
+  if (stall !== null) {
+    const mayStillLog = logsDespiteStall(seen) && evidence.isInQuorum(seen);
+    return { ...base, state: 'missing', isStalled: true, mayStillLog, role: null, problem: stall };
+  }
   if (evidence.isInQuorum(seen)) return { ...base, state: 'serves', role, problem: null };
   return { ...base, state: 'missing', role: null, problem: whyNotInQuorum(seen, evidence) };
 }

@@ -1,4 +1,3 @@
-import type { QuorumConfig } from '../../election/quorum-config.ts';
 import type { ServerId } from '../../election/server-id.ts';
 import { addressText } from './address.ts';
 import { toleratedFailureCount } from './fault-tolerance.ts';
@@ -8,7 +7,7 @@ import {
   nameOf,
   servingIdsOf,
 } from './learned-ensemble.ts';
-import { roleOf, type Sighting, stallOf } from './sighting.ts';
+import { logsDespiteStall, roleOf, type Sighting, stallOf } from './sighting.ts';
 
 /** Exit codes of `okapi status`. */
 export const StatusExit = {
@@ -57,9 +56,9 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   ];
   const copies = [...serving].filter((id) => config.voters.has(id) && !witnesses.has(id)).length;
   const mayHaveQuorum = config.verifier.containsQuorum(new Set(possible));
-  const isStuck = lacksWorkingQuorum(ensemble, config);
-  const servingCount = isStuck ? 0 : serving.size;
-  const withoutService = isStuck ? STUCK_QUORUM : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM;
+  const blocked = blockedByStalls(ensemble);
+  const servingCount = blocked ? 0 : serving.size;
+  const withoutService = blocked ? BLOCKED[blocked] : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM;
   const parts = [
     servingCount > 0 ? toleranceText(least, isCertain) : withoutService,
     ...(witnesses.size > 0 && servingCount > 0
@@ -78,7 +77,9 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   ];
   const missing = [...absent, ...unknown, ...outside];
   return {
-    exitCode: exitCodeOf(servingCount, serving.size + missing.length),
+    exitCode: exitCodeOf(servingCount, serving.size + missing.length, {
+      mayCommit: blocked === 'elections',
+    }),
     toleratedFailureCount: isCertain ? least : null,
     missing,
     unknown,
@@ -86,16 +87,21 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
   };
 }
 
-/** Returns whether the quorum needs a stalled member. The others can still seem to serve then. */
-function lacksWorkingQuorum(
-  { members, witnesses }: LearnedEnsemble,
-  config: QuorumConfig,
-): boolean {
-  if (!members.some(({ id, isStalled }) => isStalled && config.voters.has(id))) return false;
+/**
+ * Returns what is impossible because the quorum needs a stalled member; null if it needs none. The
+ * others can still seem to serve then. An election writes to `dataDir`, and a commit does not.
+ */
+export function blockedByStalls(ensemble: LearnedEnsemble): 'writes' | 'elections' | null {
+  const { config, members, witnesses } = ensemble;
+  if (config === null) return null;
+  if (!members.some(({ id, isStalled }) => isStalled && config.voters.has(id))) return null;
+  const isQuorum = (servers: readonly KnownServer[]): boolean =>
+    toleratedFailureCount(config, new Set(servers.map(({ id }) => id)), witnesses) >= 0;
   const working = members.filter(
     (it) => !it.isStalled && (it.state !== 'missing' || it.isAttested),
   );
-  return toleratedFailureCount(config, new Set(working.map(({ id }) => id)), witnesses) < 0;
+  if (isQuorum(working)) return null;
+  return isQuorum([...working, ...members.filter((it) => it.mayStillLog)]) ? 'elections' : 'writes';
 }
 
 /** Adds to a verdict that the server whose zoo.cfg was named is not a member. */
@@ -143,15 +149,16 @@ export function saysItServes(seen: Sighting): boolean {
 function judgeServers(servers: readonly Sighting[]): Verdict {
   const missing = servers.filter((it) => !saysItServes(it)).map(nameAt);
   const standalone = servers.filter((it) => roleOf(it) === 'standalone').map(nameAt);
+  const mayCommit = servers.some(logsDespiteStall);
   return {
-    exitCode: exitCodeOf(servers.length - missing.length, servers.length),
+    exitCode: exitCodeOf(servers.length - missing.length, servers.length, { mayCommit }),
     toleratedFailureCount: standalone.length > 0 ? 0 : null,
     missing,
     unknown: [],
     text:
       servers.length === 1
         ? singleText(servers[0]!)
-        : severalText(servers.length, { missing, standalone }),
+        : severalText(servers.length, { missing, standalone, mayCommit }),
   };
 }
 
@@ -160,13 +167,18 @@ function severalText(
   {
     missing,
     standalone,
-  }: { readonly missing: readonly string[]; readonly standalone: readonly string[] },
+    mayCommit,
+  }: {
+    readonly missing: readonly string[];
+    readonly standalone: readonly string[];
+    readonly mayCommit: boolean;
+  },
 ): string {
   if (standalone.length > 0) {
     return `These servers are not one ensemble: ${standalone.join(', ')} ${isOrAre(standalone)} standalone.`;
   }
   const absent = `${missing.length} of ${counted(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
-  if (missing.length === count) return `${NO_QUORUM}; ${absent}.`;
+  if (missing.length === count && !mayCommit) return `${NO_QUORUM}; ${absent}.`;
   const unknown =
     'It is unknown how many failures the ensemble tolerates, because no server tells its members';
   return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
@@ -179,15 +191,21 @@ function singleText(seen: Sighting): string {
   return saysItServes(seen) ? 'The server serves clients.' : 'The server does not serve clients.';
 }
 
-function exitCodeOf(servingCount: number, count: number): number {
+function exitCodeOf(
+  servingCount: number,
+  count: number,
+  { mayCommit }: { readonly mayCommit: boolean },
+): number {
   if (servingCount === count) return StatusExit.ALL_SERVE;
   if (count === 1) return StatusExit.DOES_NOT_SERVE;
-  return servingCount === 0 ? StatusExit.NO_QUORUM : StatusExit.SOME_DO_NOT_SERVE;
+  return servingCount === 0 && !mayCommit ? StatusExit.NO_QUORUM : StatusExit.SOME_DO_NOT_SERVE;
 }
 
 const NO_QUORUM = 'The ensemble has no quorum, as far as this machine can reach it';
-const STUCK_QUORUM =
-  'The ensemble cannot commit writes: it has no quorum without its stalled members';
+const BLOCKED = {
+  writes: 'The ensemble cannot commit writes: it has no quorum without its stalled members',
+  elections: 'The ensemble has a leader, but cannot elect another one without its stalled members',
+} as const;
 const UNKNOWN_QUORUM = 'It is unknown whether the ensemble has a quorum';
 
 /** A server that serves proves that there is a quorum, even if few members can be reached. */

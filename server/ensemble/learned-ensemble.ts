@@ -42,6 +42,8 @@ export type KnownServer = {
   readonly state: 'serves' | 'missing' | 'unknown';
   /** Present if it is `missing` because its disk or its quorum makes no progress. */
   readonly isStalled?: true;
+  /** Whether it is stalled, but in the quorum, and its log is not known to be affected. */
+  readonly mayStillLog?: boolean;
   /** As `Mode:` of `srvr`; null if it does not serve. */
   readonly role: string | null;
   /** Whether another server says that a server with this id leads or follows. */

@@ -11,6 +11,7 @@ import {
 } from '../../lib/json-shape.ts';
 import { MEMBERS } from '../admin/four-letter-word.ts';
 import { type MemberReport, parseMemberReport } from '../admin/member-report.ts';
+import { LOG_WORKS } from '../admin/srvr-answer.ts';
 import type { SettingValues } from '../config/shared-settings.ts';
 import type { Address } from './address.ts';
 import type { EnsemblePorts } from './ensemble-ports.ts';
@@ -43,6 +44,12 @@ export function roleOf({ answer }: Sighting): string | null {
 export function stallOf({ answer, report }: Sighting): string | null {
   const stall = report?.stall ?? (answer.kind === 'serves' ? answer.facts.stall : undefined);
   return stall === undefined ? null : `is stalled: ${stall}`;
+}
+
+/** Returns whether a server is stalled, but says that it still takes part in writes. */
+export function logsDespiteStall(seen: Sighting): boolean {
+  const role = roleOf(seen);
+  return role !== null && role !== 'read-only' && stallOf(seen)?.includes(LOG_WORKS) === true;
 }
 
 /** Returns a sighting without an identity. */

@@ -21,7 +21,7 @@ import type { Clock } from '../ports.ts';
 
 export type EpochsPorts = {
   readonly disk: Disk;
-  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly clock: Pick<Clock, 'setTimer' | 'monotonicMs'>;
   readonly log: Log;
   readonly onFatal: (error: Error) => void;
 };

@@ -2,28 +2,34 @@ import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
+import { isVolumeFailure } from '../../storage/disk/disk-full.ts';
 import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
+import { LOG_WORKS } from '../admin/srvr-answer.ts';
 import type { Config } from '../config/config-type.ts';
+import { isWitness } from '../config/read-witnesses.ts';
 
 export type ProgressWatchOptions = {
   /** Time after which pending work counts as stalled, in ms. */
   readonly limitMs: number;
-  /** Directories to probe, so that an idle server has pending work, too. */
-  readonly dirs: readonly string[];
+  /** Directory that each acknowledgement needs. For a witness, it is `snapDir`. */
+  readonly logDir: string;
+  readonly snapDir: string;
+  /** Whether both are probed, so that an idle server has pending work, too. */
+  readonly isProbing: boolean;
 };
 
 export type ProgressWatchPorts = {
   readonly disk: WatchedDisk;
   readonly clock: MonotonicClock;
   readonly log: Log;
-  /** Returns the time for which the log has been waiting for free space, in ms; else 0. */
+  /** Returns the time for which the log or a witness has been waiting for space, in ms; else 0. */
   readonly logPausedMs: () => number;
   /** Returns the last committed zxid if this server serves and has later proposals; else null. */
   readonly waitsAfter: () => Zxid | null;
   /** Called at each step, after the times were updated. */
   readonly onStep: () => void;
-  /** Called when the disk has lost a write. */
+  /** Called when the disk of the log has lost a write. */
   readonly onFatal: (error: Error) => void;
 };
 
@@ -33,7 +39,7 @@ export const FASTER_PART: number = 1 / 4;
 /** A standalone server has no `syncLimit`; this is the usual one. */
 const STANDALONE_LIMIT_TICKS = 5;
 /** A busy disk may take this long, however short the ticks are. */
-const MIN_LIMIT_MS = 2000;
+const MIN_LIMIT_MS = 4000;
 const STEPS_OF_LIMIT = 20;
 /**
  * If all disks stall at once, each server has waited for half of the limit when the first one
@@ -49,7 +55,9 @@ export function progressOptionsOf(config: Config): ProgressWatchOptions {
   const { logDir, snapDir } = dataDirectories(config);
   return {
     limitMs: Math.max(MIN_LIMIT_MS, ticks * config.tickTimeMs),
-    dirs: config.forceSync ? [...new Set([logDir, snapDir])] : [],
+    logDir: isWitness(config) ? snapDir : logDir,
+    snapDir,
+    isProbing: config.forceSync,
   };
 }
 
@@ -63,6 +71,8 @@ export class ProgressWatch {
   readonly #options: ProgressWatchOptions;
   readonly #ports: ProgressWatchPorts;
   readonly #probed = new Set<string>();
+  /** Failed probes by directory, oldest first. They age as pending ones, until one succeeds. */
+  readonly #failures = new Map<string, { readonly error: NodeJS.ErrnoException; ageMs: number }>();
   /** `diskWaitMs` at each step within the limit. */
   readonly #waitsMs: number[] = Array(STEPS_OF_LIMIT).fill(0);
   readonly #waiters = new Set<(result: null) => void>();
@@ -83,7 +93,9 @@ export class ProgressWatch {
 
   /** Time for which this server has been waiting for its disk, or for space on it, in ms. */
   get diskWaitMs(): number {
-    return Math.max(this.#ports.disk.slowest?.lateMs ?? 0, this.#ports.logPausedMs());
+    const { disk, logPausedMs } = this.#ports;
+    const [failure] = this.#failures.values();
+    return Math.max(disk.slowest?.lateMs ?? 0, failure?.ageMs ?? 0, logPausedMs());
   }
 
   /** Highest `diskWaitMs` within the limit. It stays high between the operations of a slow disk. */
@@ -100,7 +112,7 @@ export class ProgressWatch {
     return this.diskWaitMs >= this.#options.limitMs;
   }
 
-  /** `diskWaitMs` while there is a `diskProblem`; else 0. */
+  /** `diskWaitMs` while the disk is stalled or full; else 0. */
   get heldMs(): number {
     return this.isDiskStalled ? this.diskWaitMs : this.#ports.logPausedMs();
   }
@@ -112,11 +124,27 @@ export class ProgressWatch {
     return after !== null && commit !== null && equalInt64(after, commit.after) ? commit.waitMs : 0;
   }
 
-  /** Why this server cannot store anything; else null. It is public, so it names no path. */
-  get diskProblem(): string | null {
+  /** Why this server cannot acknowledge writes; else null. */
+  get logProblem(): string | null {
+    const { logDir, snapDir, limitMs } = this.#options;
+    const { disk, logPausedMs } = this.#ports;
+    const isLogAffected =
+      logDir === snapDir ||
+      logPausedMs() > 0 ||
+      this.#failures.has(logDir) ||
+      (disk.slowestBelow(logDir)?.lateMs ?? 0) > limitMs * FASTER_PART;
+    return isLogAffected ? this.#diskProblem : null;
+  }
+
+  /** What is wrong with any of the disks; else null. Anyone can read it, so it names no path. */
+  get #diskProblem(): string | null {
     const pausedMs = this.#ports.logPausedMs();
     if (pausedMs > 0) {
       return `writes have waited ${seconds(pausedMs)} for space on the disk of the transaction log; free some`;
+    }
+    const [failure] = this.#failures.values();
+    if (failure !== undefined) {
+      return `a data directory cannot be written (${failure.error.code}); check the volumes of this server`;
     }
     if (!this.isDiskStalled) return null;
     return `a disk operation has been pending for ${seconds(this.diskWaitMs)}; check the volumes of this server`;
@@ -131,7 +159,8 @@ export class ProgressWatch {
 
   /** Why this server makes no progress; null if it does. */
   get problem(): string | null {
-    return this.diskProblem ?? this.commitProblem;
+    const disk = this.#diskProblem;
+    return this.logProblem ?? this.commitProblem ?? (disk && `${LOG_WORKS}${disk}`);
   }
 
   /** Resolves with the result of work on the disk, or with null as soon as the disk is stalled. */
@@ -162,8 +191,10 @@ export class ProgressWatch {
 
   #step(): void {
     const { disk, waitsAfter, onStep } = this.#ports;
-    const { dirs, limitMs } = this.#options;
-    if (++this.#stepCount % STEPS_OF_PROBE === 0) for (const dir of dirs) this.#probe(dir);
+    const { logDir, snapDir, isProbing, limitMs } = this.#options;
+    const isDue = ++this.#stepCount % STEPS_OF_PROBE === 0 && isProbing;
+    for (const dir of isDue ? [logDir, snapDir] : this.#failures.keys()) this.#probe(dir);
+    for (const failure of this.#failures.values()) failure.ageMs += this.#stepMs;
     disk.advance(this.#stepMs);
     this.#waitsMs[this.#stepCount % STEPS_OF_LIMIT] = this.diskWaitMs;
     const [after, before] = [waitsAfter(), this.#commit];
@@ -172,6 +203,8 @@ export class ProgressWatch {
     this.#commit = after && { after, waitMs };
     const { action, path, ageMs, lateMs = 0 } = disk.slowest ?? {};
     this.#report('disk', lateMs >= limitMs ? { action, path, ms: ageMs } : null);
+    const [failed] = this.#failures;
+    this.#report('probe', failed ? { path: failed[0], error: failed[1].error.message } : null);
     this.#report('commit', waitMs >= limitMs ? { ms: waitMs } : null);
     if (this.isDiskStalled) for (const resolve of this.#waiters) resolve(null);
     onStep();
@@ -182,12 +215,20 @@ export class ProgressWatch {
     this.#probed.add(dir);
     void this.#ports.disk
       .probe(dir)
-      .catch((error: NodeJS.ErrnoException) => {
-        // The system may report a lost write only once, and it can be the name of a new log file.
-        // Any other error is left to the next operation that needs the disk.
-        if (error.code === 'EIO') this.#ports.onFatal(error);
-      })
+      .then(
+        () => this.#failures.delete(dir),
+        (error) => this.#onProbeError(dir, error),
+      )
       .then(() => this.#probed.delete(dir));
+  }
+
+  #onProbeError(dir: string, error: NodeJS.ErrnoException): void {
+    // The system may report a lost write only once, and it can be the name of a new log file.
+    if (dir === this.#options.logDir && error.code === 'EIO' && error.syscall === 'fsync') {
+      this.#ports.onFatal(error);
+    } else if (isVolumeFailure(error) && !this.#failures.has(dir)) {
+      this.#failures.set(dir, { error, ageMs: 0 });
+    }
   }
 
   /** Logs the start and the end of a stall. @param facts null if there is no such stall */
@@ -205,8 +246,13 @@ export class ProgressWatch {
 const MESSAGES = {
   disk: {
     stalled:
-      'the disk is stalled: an operation is still pending, and this server is not ready until it completes; check the volume and the log of the kernel',
+      'the disk is stalled: an operation is still pending; check the volume and the log of the kernel',
     ended: 'the disk responds again',
+  },
+  probe: {
+    stalled:
+      'cannot write a data directory: its volume is damaged, read-only or gone; repair it, and restart this server if it was mounted again',
+    ended: 'the data directories can be written again',
   },
   commit: {
     stalled:

@@ -44,6 +44,7 @@ export class WitnessPosition {
   #wanted: HistoryPosition;
   #blockIndex = 0;
   #isWriting = false;
+  #pausedSinceMs: number | null = null;
   #written: Promise<void> = Promise.resolve();
   #waiters: (() => void)[] = [];
 
@@ -83,6 +84,12 @@ export class WitnessPosition {
   /** The position on disk. */
   get current(): HistoryPosition {
     return this.#stored;
+  }
+
+  /** Time for which a position has been waiting for free disk space, in ms; 0 if none waits. */
+  get pausedMs(): number {
+    const sinceMs = this.#pausedSinceMs;
+    return sinceMs === null ? 0 : this.#ports.clock.monotonicMs() - sinceMs;
   }
 
   /** Whether this witness has acknowledged any transaction. */
@@ -127,8 +134,12 @@ export class WitnessPosition {
           await retryWhileDiskFull(
             () => writeBytes(this.#file, blockOf(position), offset),
             clock,
-            (error) => log.error({ error: error.message }, CANNOT_STORE),
+            (error) => {
+              this.#pausedSinceMs = clock.monotonicMs();
+              log.error({ error: error.message }, CANNOT_STORE);
+            },
           );
+          this.#pausedSinceMs = null;
           this.#stored = position;
         }
         for (const done of waiters) done();

@@ -464,7 +464,11 @@ export class Member implements RoleHost {
 
   /** Each role begins with a write, so the others would wait for a server whose disk hangs. */
   #voteWhenAble(): void {
-    if (this.#parts.progress.isDiskSlow) this.#after(DISK_RETRY_MS, () => this.#voteWhenAble());
+    const { progress, clock } = this.#parts;
+    // The operations of a slow disk can overlap for ever, and the quorum may need this vote.
+    const isOverdue = clock.monotonicMs() - this.#lookingSinceMs >= progress.limitMs;
+    const waits = isOverdue ? progress.isDiskStalled : progress.isDiskSlow;
+    if (waits) this.#after(DISK_RETRY_MS, () => this.#voteWhenAble());
     else this.#vote();
   }
 

@@ -21,6 +21,21 @@ export function isTemporary(error: Error): boolean {
   return isDiskFull(error) || isOutOfFiles(error);
 }
 
+/** Returns whether an error on a directory means that its volume is damaged, read-only or gone. */
+export function isVolumeFailure(error: Error): boolean {
+  const { code = '' } = error as NodeJS.ErrnoException;
+  return [
+    'EIO',
+    'EROFS',
+    'ESTALE',
+    'ENOTCONN',
+    'ENOENT',
+    'ENODEV',
+    'EHOSTDOWN',
+    'ETIMEDOUT',
+  ].includes(code);
+}
+
 /** Returns the cause of a temporary error and its remedy, for a log message. */
 export function temporaryCause(error: Error): string {
   return isOutOfFiles(error)

@@ -42,10 +42,15 @@ export class WatchedDisk implements Disk {
 
   /** The operation that is most overdue; null if none is late. */
   get slowest(): PendingOperation | null {
+    return this.slowestBelow('');
+  }
+
+  /** As `slowest`, among the operations whose paths begin with `prefix`. */
+  slowestBelow(prefix: string): PendingOperation | null {
     let slowest: PendingOperation | null = null;
     for (const { action, path, allowedMs, ageMs } of this.#pending) {
       if (ageMs === null || ageMs - allowedMs <= (slowest?.lateMs ?? 0)) continue;
-      slowest = { action, path, ageMs, lateMs: ageMs - allowedMs };
+      if (path.startsWith(prefix)) slowest = { action, path, ageMs, lateMs: ageMs - allowedMs };
     }
     return slowest;
   }

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { isVolumeFailure } from '../disk/disk-full.ts';
 import type {
   CreateFileDone,
   CreateFileOptions,
@@ -92,8 +93,9 @@ export class FileDisk implements Disk {
   async probe(directory: string): Promise<void> {
     // The sync of an unchanged directory need not reach the device. Only its owner can set a time.
     const now = new Date();
-    await Promise.allSettled([promises.utimes(directory, now, now)]);
+    const [touch] = await Promise.allSettled([promises.utimes(directory, now, now)]);
     await promisify(syncDirectory)(directory);
+    if (touch.status === 'rejected' && isVolumeFailure(touch.reason)) throw touch.reason;
   }
 
   async makeDirectory(directory: string): Promise<void> {

@@ -1,6 +1,6 @@
 /** Real servers whose disks stop answering, as a detached volume or a lost NFS server does. */
 import { doesNotMatch, equal, match, notEqual } from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../client/index.ts';
@@ -24,6 +24,19 @@ async function get(port: number, route: string): Promise<string> {
 
 function untilReadiness(port: number, text: RegExp): Promise<void> {
   return until(async () => text.test(await get(port, '/readyz')), `/readyz has ${text}`);
+}
+
+async function untilStatus(servers: string, code: number, text: RegExp): Promise<string> {
+  let last = '';
+  await until(
+    async () => {
+      const { stdout, exitCode } = await runOkapi(['status', servers]);
+      last = stdout;
+      return exitCode === code && text.test(stdout);
+    },
+    () => `expected exit code ${code} and ${text}: ${last}`,
+  );
+  return last;
 }
 
 for (const volume of ['dataDir', 'dataLogDir'] as const) {
@@ -60,11 +73,16 @@ for (const volume of ['dataDir', 'dataLogDir'] as const) {
       match(status.stdout, PENDING);
       equal(status.exitCode, 1);
     }
+    const config = path.join(temp.path, 'zoo.cfg');
+    await writeFile(config, `dataDir=${dirs.dataDir}\nclientPort=${port}\n`);
+    const asZkServer = await runOkapi(['status', config, '--own']);
+    match(asZkServer.stdout, /^Mode: standalone\n.* is stalled: /);
+    equal(asZkServer.exitCode, 0);
 
     await disk.recover();
     await untilReadiness(port, /^ok/);
     await until(() => isLogged('the disk responds again'));
-    equal((await runOkapi(['status', `127.0.0.1:${port}`])).exitCode, 0);
+    await untilStatus(`127.0.0.1:${port}`, 0, /^Mode/);
   });
 }
 
@@ -92,22 +110,19 @@ test('a stalled leader hands over if it can, and the commands do not count on it
   await stopped!.end('SIGTERM');
   await disk.hang(leader.dataDir);
   await untilReadiness(leader.ports.client, PENDING);
-  const stuck = await runOkapi(['status', servers]);
-  match(stuck.stdout, /The ensemble cannot commit writes/);
-  equal(stuck.exitCode, 4);
+  await untilStatus(servers, 4, /The ensemble cannot commit writes/);
   await until(async () => (await inConsole()).verdict.summary === 'stalled');
 
   await ensemble.start(stopped!.sid);
   await leader.untilLogged(/giving up the leadership/);
   await until(async () => ![null, leader.sid].includes((await inConsole()).leaderId));
+  match(await untilStatus(servers, 3, /tolerates no more failures/), PENDING);
   const client = await connect({ servers: address });
   await client.create('/after', null);
   await client.close();
-  const degraded = await runOkapi(['status', servers]);
-  match(degraded.stdout, PENDING);
-  match(degraded.stdout, /tolerates no more failures/);
-  equal(degraded.exitCode, 3);
-  equal((await inConsole()).members.find(({ isStalled }) => isStalled)?.id, leader.sid);
+  await until(
+    async () => (await inConsole()).members.find((it) => it.isStalled)?.id === leader.sid,
+  );
   await disk.recover();
   await until(async () => (await runOkapi(['status', servers])).exitCode === 0);
 
@@ -120,4 +135,36 @@ test('a stalled leader hands over if it can, and the commands do not count on it
     doesNotMatch(restart.stdout, /restarting/);
     notEqual(restart.exitCode, 0);
   }
+});
+
+test('members whose separate dataDir hangs are reported, stay ready, and commit', {
+  skip,
+}, async (t) => {
+  const disk = await hangingDisk(t);
+  if (disk === null) return;
+  const plan = { kind: 'okapi' } as const;
+  const ensemble = await Ensemble.make(
+    { 1: plan, 2: plan, 3: plan },
+    { config: { syncLimit: '8' }, env: disk.env },
+  );
+  t.after(() => ensemble.remove());
+  const logs = await makeTempDir('logs');
+  t.after(() => logs.remove());
+  await Promise.all(
+    [1, 2, 3].map((sid) =>
+      ensemble.start(sid, { config: { dataLogDir: `${logs.path}/${sid}/log` } }),
+    ),
+  );
+  const { address, dataDir, ports } = await ensemble.leader();
+
+  await disk.hang(path.dirname(dataDir));
+  const verdict = /has a leader, but cannot elect another one.*3 of 3/;
+  match(await untilStatus(ensemble.connectString, 3, verdict), PENDING);
+  const client = await connect({ servers: address });
+  await client.create('/during', null);
+  await client.close();
+  for (const it of ensemble.running) await untilReadiness(it.ports.client, /^ok/);
+  await until(async () => /"disk stalled"/.test(await get(ports.client, '/api/v1/ensemble')));
+  await disk.recover();
+  await untilStatus(ensemble.connectString, 0, /tolerates 1 more failure/);
 });

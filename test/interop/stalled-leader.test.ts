@@ -21,15 +21,16 @@ test('followers of Apache ZooKeeper replace a leader whose disk hangs', {
   const okapi = await ensemble.leader();
   equal(okapi.sid, 3);
 
-  await disk.hang(okapi.dataDir);
   const before = await connect({ servers: ensemble.member(1).address });
-  await before.create('/during', null);
-  await before.close();
+  await disk.hang(okapi.dataDir);
+  // The leader resigns only after both followers have logged this write. Its reply can be lost.
+  await Promise.allSettled([before.create('/during', null)]);
   await until(async () => {
     const states = await Promise.all(apaches.map((it) => it.figure('zk_server_state')));
     return states.sort().join() === 'follower,leader';
   });
 
+  await before.close();
   await disk.recover();
   await until(async () => (await okapi.figure('zk_server_state')) === 'follower');
   const after = await connect({ servers: okapi.address });

@@ -16,7 +16,7 @@ export const statusText: CommandText = {
     'several servers, it is 3 if some do not serve or are unknown, and 4 if none serves, as ' +
     'without a quorum. It is also 3 for the zoo.cfg of a server that was removed or replaced. ' +
     'A server whose disk is stalled or full, or whose writes are not committed, counts as not ' +
-    'serving. If the quorum needs it, the exit code is 4.',
+    'serving. If that stops the writes, the exit code is 4. With --own, it is 0.',
   operands: [
     {
       name: 'servers',

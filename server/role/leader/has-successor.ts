@@ -22,7 +22,8 @@ export type Follower = Pick<
 /** A leader that waits for its disk. */
 export type StalledLeader = {
   readonly nowMs: number;
-  readonly diskWaitMs: number;
+  /** Time that it has waited at least. A longer wait does not make a slow follower any better. */
+  readonly limitMs: number;
   /** Last transaction on its disk. */
   readonly durable: Zxid;
   /** The rules of the committed and of the proposed members. */
@@ -50,9 +51,9 @@ export function hasSuccessor(leader: StalledLeader): boolean {
   });
 }
 
-function isFaster(follower: Follower, { nowMs, diskWaitMs, durable }: StalledLeader): boolean {
+function isFaster(follower: Follower, { nowMs, limitMs, durable }: StalledLeader): boolean {
   const silentMs = nowMs - follower.answeredPing.sentMs;
-  if (Math.max(silentMs, follower.diskWaitMs ?? 0) > diskWaitMs * FASTER_PART) return false;
+  if (Math.max(silentMs, follower.diskWaitMs ?? 0) > limitMs * FASTER_PART) return false;
   if (follower.diskWaitMs !== null) return true;
   // Apache's servers and earlier releases do not report their disks, so only a write is a proof.
   return follower.awaitedSteps < LATE_STEPS && compareInt64(follower.lastAcknowledged, durable) > 0;

@@ -49,7 +49,7 @@ export class Resignation {
     const { committed, proposed } = host.membership;
     return hasSuccessor({
       nowMs: clock.monotonicMs(),
-      diskWaitMs: progress.diskWaitMs,
+      limitMs: progress.limitMs,
       durable: history.lastDurable,
       verifiers: [committed.verifier, proposed.verifier],
       learners: this.#role.leader.learners,

@@ -2,6 +2,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { diskError } from '../disk.ts';
 import type { ClientOperation } from './client-operation.ts';
 import type { EnsembleOptions } from './ensemble.ts';
 import { Scenario } from './scenario.ts';
@@ -158,4 +159,55 @@ test('an idle follower, witness and observer report their disks, and the leader 
     await heal(scenario);
   }
   equal(epochOf(leader), epoch);
+});
+
+test('however long a leader has waited, a stalled follower is no successor', async () => {
+  const scenario = await start();
+  const { leader, world } = scenario;
+  const [first, second] = scenario.followers as [SimMember, SimMember];
+  const { role } = leader.peer!.member!;
+  leader.isDiskHung = first.isDiskHung = true;
+  await world.run(30 * LIMIT_MS);
+  second.isDiskHung = true;
+  await world.run(2 * LIMIT_MS);
+  first.isDiskHung = false;
+  await world.run(4 * LIMIT_MS);
+  ok(leader.peer!.member!.role === role);
+});
+
+test('a follower on a failing volume is no successor until that is repaired', async () => {
+  const scenario = await start();
+  const { leader, world } = scenario;
+  const follower = scenario.followers[0]!;
+  follower.disk.probe = () => Promise.reject(diskError('EIO', 'utime'));
+  leader.isDiskHung = true;
+  await world.run(4 * LIMIT_MS);
+  match(problemOf(follower)!, /EIO/);
+  ok(scenario.leads(leader));
+  follower.disk.probe = async () => {};
+  await untilReplaced(scenario, leader);
+});
+
+test('a member votes although one of its two slow probes is always pending', async () => {
+  const scenario = await start({ settings: { dataLogDir: '/logs' } });
+  const { leader, world } = scenario;
+  let count = 0;
+  scenario.followers[0]!.disk.probe = () =>
+    new Promise((resolve) => world.clock.setTimer(count++ === 0 ? 0 : 0.9 * LIMIT_MS, resolve));
+  await world.run(2 * LIMIT_MS);
+  leader.stop('kill');
+  await untilReplaced(scenario, leader);
+});
+
+test('a witness reports its full disk', async () => {
+  const scenario = await start({ settings: { witness: 3 } });
+  const witness = scenario.followers.find(({ sid }) => sid === 3)!;
+  const client = await scenario.client([scenario.leader]);
+  await scenario.until('its disk is idle', () => witness.disk.pendingCount === 0);
+  witness.disk.failAt(witness.disk.steps, diskError('ENOSPC', 'write'));
+  // A witness writes only while the quorum needs it.
+  scenario.followers.find((it) => it !== witness)!.isDiskHung = true;
+  client.send(create('/full'), () => {});
+  await scenario.until('it says so', () => /for space/.test(problemOf(witness) ?? ''));
+  await heal(scenario);
 });

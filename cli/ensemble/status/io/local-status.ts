@@ -23,7 +23,8 @@ export async function printLocalStatus(
   const answer = await askServerAt(place, TIMEOUT_MS);
   const { text, exitCode } = statusReport(answer, `${place.host ?? 'localhost'}:${place.port}`);
   const isLive = ['serving', 'notServing', 'loading'].includes(answer.kind);
-  const isFine = exitCode === Exit.FINE || (question === 'live' && isLive);
-  out.line(isFine || answer.kind === 'serving' ? text : `${text}\n${NOT_RUNNING}`);
+  // A stall is only printed: scripts restart the server after a failure, which repairs no disk.
+  const isFine = answer.kind === 'serving' || (question === 'live' && isLive);
+  out.line(isFine ? text : `${text}\n${NOT_RUNNING}`);
   return isFine ? Exit.FINE : exitCode;
 }

@@ -1,10 +1,11 @@
 import { toServerId } from '../../../../election/server-id.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { addressText } from '../../../ensemble/address.ts';
-import { judgeEnsemble, StatusExit } from '../../../ensemble/ensemble-verdict.ts';
+import { blockedByStalls, judgeEnsemble, StatusExit } from '../../../ensemble/ensemble-verdict.ts';
 import { keepsQuorumWithout } from '../../../ensemble/fault-tolerance.ts';
 import type { LearnedEnsemble } from '../../../ensemble/learned-ensemble.ts';
 import { NO_FACTS } from '../../../ensemble/member-answer.ts';
+import { logsDespiteStall } from '../../../ensemble/sighting.ts';
 import type { ApiEnsemble, ApiMember, ApiVerdict } from '../ensemble-types.ts';
 import type { EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';
@@ -55,6 +56,11 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
     summary,
     text,
   });
+  const mayCommit =
+    ensemble.config === null
+      ? ensemble.others.some(({ sighting }) => logsDespiteStall(sighting))
+      : blockedByStalls(ensemble) === 'elections';
+  if (mayCommit) return verdict('degraded', 'disk stalled');
   const isDown = exitCode === StatusExit.NO_QUORUM || exitCode === StatusExit.DOES_NOT_SERVE;
   if (isDown && rows.some(({ isStalled }) => isStalled)) return verdict('noQuorum', 'stalled');
   if (rows.every(({ state }) => state !== 'serves')) {

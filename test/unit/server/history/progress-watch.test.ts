@@ -2,12 +2,15 @@ import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Zxid } from '../../../../protocol/zxid.ts';
-import { ProgressWatch } from '../../../../server/history/progress-watch.ts';
+import {
+  ProgressWatch,
+  type ProgressWatchOptions,
+} from '../../../../server/history/progress-watch.ts';
 import { createFile } from '../../../../storage/disk/disk-promises.ts';
 import { WatchedDisk } from '../../../../storage/disk/watched-disk.ts';
 import type { Disk, WritableFile } from '../../../../storage/ports.ts';
 import { SimClock } from '../../../sim/clock.ts';
-import { diskError, SimDisk } from '../../../sim/disk.ts';
+import { SimDisk } from '../../../sim/disk.ts';
 import { Random } from '../../../support/random.ts';
 import { NotedLog } from '../../storage/txn-log-fixtures.ts';
 
@@ -25,10 +28,10 @@ class Scene {
   pausedMs = 0;
   waitsAfter: Zxid | null = null;
 
-  constructor(dirs: readonly string[] = []) {
+  constructor(options: Partial<ProgressWatchOptions> = {}) {
     const { disk, clock, log } = this;
     this.watch = new ProgressWatch(
-      { limitMs: LIMIT_MS, dirs },
+      { limitMs: LIMIT_MS, logDir: '/d', snapDir: '/d', isProbing: false, ...options },
       {
         disk,
         clock,
@@ -46,6 +49,13 @@ class Scene {
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       this.clock.pass(STEP_MS);
       this.clock.fireTimers();
+    }
+  }
+
+  async runAnswering(ms: number): Promise<void> {
+    for (let passed = 0; passed < ms; passed += STEP_MS) {
+      this.run(STEP_MS);
+      await turn();
     }
   }
 
@@ -99,20 +109,52 @@ test('a process that was suspended blames neither its disk nor its quorum', () =
 });
 
 test('an idle server notices a stall, with one pending probe', () => {
-  const scene = new Scene(['/d']);
+  const scene = new Scene({ isProbing: true });
   scene.run(1.5 * LIMIT_MS);
   deepEqual([scene.watch.isDiskStalled, scene.device.pendingCount], [true, 1]);
 });
 
-test('a probe stops the server only if the disk fails', async () => {
-  const scene = new Scene(['/d']);
-  const errors = [diskError('ENOSPC', 'sync'), diskError('EIO', 'sync')];
-  for (const error of errors) {
-    scene.device.failAt(scene.device.steps, error);
-    scene.run(LIMIT_MS / 2);
-    await scene.answer();
-  }
-  deepEqual(scene.fatals, [errors[1]]);
+for (const [dir, code, syscall, expected] of [
+  ['/d', 'EIO', 'fsync', 'fatal'],
+  ['/d', 'EIO', 'utime', 'unready'],
+  ['/d', 'EROFS', 'utime', 'unready'],
+  ['/d', 'ESTALE', 'open', 'unready'],
+  ['/d', 'ENOTCONN', 'open', 'unready'],
+  ['/d', 'ENOENT', 'open', 'unready'],
+  ['/s', 'EIO', 'fsync', 'reported'],
+  ['/d', 'EMFILE', 'open', 'ignored'],
+  ['/d', 'ENOSPC', 'fsync', 'ignored'],
+] as const) {
+  test(`${code} from ${syscall} in a probe of ${dir}: ${expected}`, async () => {
+    const scene = new Scene({ snapDir: '/s', isProbing: true });
+    const { device, watch, fatals } = scene;
+    device.probe = async (path) => {
+      if (path === dir) throw Object.assign(new Error(code), { code, syscall });
+    };
+    const isProblem = expected === 'unready' || expected === 'reported';
+    await scene.runAnswering(LIMIT_MS / 2);
+    equal(fatals.length, expected === 'fatal' ? 1 : 0);
+    equal(watch.logProblem !== null, expected === 'unready');
+    equal(watch.problem?.includes(code), isProblem ? true : undefined);
+    equal(watch.isDiskStalled, false, 'one error does not move the leadership');
+    await scene.runAnswering(LIMIT_MS);
+    deepEqual([watch.isDiskStalled, scene.log.notes.length], [isProblem, Number(isProblem)]);
+    device.probe = async () => {};
+    await scene.runAnswering(STEP_MS);
+    deepEqual([watch.problem, watch.diskWaitMs], [null, 0]);
+  });
+}
+
+test('a stalled dataDir is no problem of a separate log, until that is late too', () => {
+  const scene = new Scene({ snapDir: '/s' });
+  scene.disk.syncDirectory('/s', ignore);
+  scene.run(2 * LIMIT_MS);
+  match(scene.watch.problem!, /^its transaction log works, but a disk operation/);
+  equal(scene.watch.logProblem, null);
+  scene.disk.createFile('/d/log.1', { synchronous: true }, ignore);
+  scene.run(LIMIT_MS / 2);
+  match(scene.watch.problem!, /^a disk operation/);
+  equal(scene.watch.logProblem, scene.watch.problem);
 });
 
 test('a full disk is a problem at once, and a stall after the limit', () => {

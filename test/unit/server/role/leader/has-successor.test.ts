@@ -44,7 +44,7 @@ for (const [name, [expected, ...followers]] of Object.entries(CASES)) {
   test(`a stalled leader ${expected ? 'resigns' : 'stays'} with ${name}`, () => {
     const learners = followers.map((it, i) => ({ ...HEALTHY, sid: toServerId(i + 1), ...it }));
     const verifiers = [new MajorityVerifier([1, 2, 3].map(toServerId))];
-    const leader = { nowMs: NOW_MS, diskWaitMs: 10_000, durable: DURABLE, verifiers, learners };
+    const leader = { nowMs: NOW_MS, limitMs: 10_000, durable: DURABLE, verifiers, learners };
     equal(hasSuccessor(leader), expected);
   });
 }

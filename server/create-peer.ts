@@ -38,8 +38,11 @@ export async function createPeer(
   { config, version, hashSeed }: CreatePeerOptions,
   given: CreatePeerPorts,
 ): Promise<CreatedPeer> {
-  const ports = { ...given, disk: new WatchedDisk(given.disk) };
-  const pending = await pendingRestore(dataDirectories(config).snapDir, ports.disk);
+  const { logDir, snapDir } = dataDirectories(config);
+  const isBesideLog = (path: string): boolean =>
+    snapDir !== logDir && (path === config.dataDir || path.startsWith(snapDir));
+  const ports = { ...given, disk: new WatchedDisk(given.disk, isBesideLog) };
+  const pending = await pendingRestore(snapDir, ports.disk);
   if (pending !== null) throw pending;
   const tree = {
     digestEnabled: config.digestEnabled,

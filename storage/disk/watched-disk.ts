@@ -35,9 +35,13 @@ const WHOLE_FILE_MS = 60_000;
 export class WatchedDisk implements Disk {
   readonly #disk: Disk;
   readonly #pending = new Set<Entry>();
+  readonly #isBesideLog: (path: string) => boolean;
+  #lastQuery: Promise<unknown> = Promise.resolve();
 
-  constructor(disk: Disk) {
+  /** @param isBesideLog whether a path is in a `dataDir` that the log does not use */
+  constructor(disk: Disk, isBesideLog: (path: string) => boolean = () => false) {
     this.#disk = disk;
+    this.#isBesideLog = isBesideLog;
   }
 
   /** The operation that is most overdue; null if none is late. */
@@ -89,7 +93,7 @@ export class WatchedDisk implements Disk {
   }
 
   listDirectory(path: string): Promise<readonly DirectoryEntry[] | null> {
-    return this.#watch('list', path, this.#disk.listDirectory(path));
+    return this.#query('list', path, () => this.#disk.listDirectory(path));
   }
 
   async openForReading(path: string): Promise<ReadableFile> {
@@ -127,7 +131,19 @@ export class WatchedDisk implements Disk {
   }
 
   space(path: string): Promise<DiskSpace> {
-    return this.#watch('measure', path, this.#disk.space(path));
+    return this.#query('measure', path, () => this.#disk.space(path));
+  }
+
+  /**
+   * Queries of a separate `dataDir` take turns. If it hangs, periodic checks would otherwise occupy
+   * all four threads of libuv, and stop a log whose disk works.
+   */
+  #query<T>(action: string, path: string, ask: () => Promise<T>): Promise<T> {
+    const begin = (): Promise<T> => this.#watch(action, path, ask());
+    if (!this.#isBesideLog(path)) return begin();
+    const result = this.#lastQuery.then(begin, begin);
+    this.#lastQuery = result;
+    return result;
   }
 
   #writable(file: WritableFile, path: string): WritableFile {

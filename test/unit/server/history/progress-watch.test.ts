@@ -185,3 +185,28 @@ test('work that has begun before a stall is given up', async () => {
   scene.run(LIMIT_MS + STEP_MS);
   equal(await result, null);
 });
+
+test('queries of a separate dataDir take turns, also after an error, and the log passes', async () => {
+  const device = new SimDisk({ random: new Random(1) }, ['/d', '/s']);
+  const asked: string[] = [];
+  let fail: (error: Error) => void = ignore;
+  device.space = () =>
+    new Promise((_, reject) => {
+      fail = reject;
+    });
+  device.listDirectory = async (path) => {
+    asked.push(path);
+    return [];
+  };
+  const disk = new WatchedDisk(device, (path) => path === '/s');
+  const all = Promise.allSettled([
+    disk.space('/s'),
+    disk.listDirectory('/s'),
+    disk.listDirectory('/d'),
+  ]);
+  await turn();
+  deepEqual(asked, ['/d']);
+  fail(new Error('ESTALE'));
+  await all;
+  deepEqual(asked, ['/d', '/s']);
+});

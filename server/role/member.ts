@@ -9,7 +9,13 @@ import type { Outcome } from '../../election/vote/poll.ts';
 import type { LeaderEnd } from '../../election/zab/leader-effects.ts';
 import type { Rejection } from '../../election/zab/learner-effects.ts';
 import type { Timer } from '../../lib/clock.ts';
-import { equalInt64, INT64_MINUS_ONE, int64FromNumber, int64ToHex } from '../../protocol/int64.ts';
+import {
+  compareInt64,
+  equalInt64,
+  INT64_MINUS_ONE,
+  int64FromNumber,
+  int64ToHex,
+} from '../../protocol/int64.ts';
 import type { PeerState } from '../../protocol/notification.ts';
 import { epochOf, zxidToString } from '../../protocol/zxid.ts';
 import type { HistoryPosition, MemberStatus, QuorumStatus } from '../admin/server-status.ts';
@@ -524,6 +530,10 @@ export class Member implements RoleHost {
     this.#readOnly.end();
     this.#retries.onStarted();
     this.leaderId = vote.leader;
+    // A leader with a shorter history fails again and again if its quorum needs this server.
+    const { epoch, zxid } = this.position;
+    const isAhead = (epoch - vote.peerEpoch.lo || compareInt64(zxid, vote.zxid)) > 0;
+    if (isAhead && this.#retries.hasFailedRepeatedly) this.#canLead = true;
     // Apache's leaders cannot be told which clients have stayed.
     if (role !== 'LEADING' && !this.isOkapi(vote.leader)) this.#parts.clients.disconnectClients();
     const next = this.#newRole(role, vote.leader);

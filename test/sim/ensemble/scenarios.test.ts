@@ -201,3 +201,17 @@ test('the history of a leader waits for room on a full disk', async () => {
   await scenario.until('it serves', () => scenario.serves(late));
   notEqual(scenario.checkers.probeOf(late)?.service, null);
 });
+
+test('a server that stands aside leads again if no other one has its history', async () => {
+  const scenario = await Scenario.start();
+  const { leader } = scenario;
+  const [behind, other] = scenario.followers as [SimMember, SimMember];
+  behind.stop('kill');
+  equal((await scenario.ask(await scenario.client([leader]), create('/a'))).err, ErrorCode.OK);
+  // This is what a stall of its disk leaves behind.
+  leader.peer?.member?.cannotLead();
+  other.stop('kill');
+  await scenario.until('no leader', () => !scenario.leads(leader));
+  behind.start();
+  await scenario.until('both serve', () => [leader, behind].every(scenario.serves));
+});

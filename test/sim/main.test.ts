@@ -13,6 +13,7 @@ const RUNS = [
   ['elections', ['--filter', 'election-all'], 20],
   ['ensembles', ['--filter', 'ensemble'], 5],
   ['ensembles with wrong elections', ['--filter', 'zab'], 3],
+  ['overload', ['--filter', 'overload'], 1],
   ['leases', ['--filter', 'failover'], 5],
   ['recipes', ['--filter', 'recipes'], 5],
   ['socket threads', ['--filter', 'threads'], 10],

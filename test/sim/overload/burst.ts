@@ -11,7 +11,7 @@ export const BURST_PATHS: readonly string[] = ['/burst-a', '/burst-b'];
 
 const STEP_MS = 20;
 const STALLED_WRITE_BYTES = 1_000_000;
-const MAX_QUITS = 6;
+const MAX_QUITS = 3;
 
 /** Clients that pipeline large writes as a bulk load does, and repeat those that get no reply. */
 export class Burst {
@@ -53,17 +53,25 @@ export class Burst {
 
   start(): void {
     this.#isStarted = true;
-    const { world, profile } = this.#stage;
+    const { world, profile, machines } = this.#stage;
+    // Writers that time out before their turn can repeat committed writes for ever (limits.md).
+    const patientFromMs = world.nowMs + (profile.burst.isPatient ? 0 : machines.syncLimitMs);
     world.tell('world', 'the burst starts');
-    for (const client of this.stallers) {
-      const sentBytes = this.#random.pick([4, 1000, STALLED_WRITE_BYTES]);
+    for (const [i, client] of this.stallers.entries()) {
+      // Most send nearly all of it, so that 30 of them use up a small budget.
+      const sentBytes = i % 3 === 1 ? this.#random.pick([4, 1000, 100_000]) : STALLED_WRITE_BYTES;
       client.stallIn(this.#newWrite(STALLED_WRITE_BYTES), sentBytes);
       world.count('stalled requests');
     }
     const step = (): void => {
       if (this.isDone) return;
-      if (profile.burst.hasQuitters && this.#random.chance(3)) this.#quit();
-      for (const client of this.#writers) this.#fillSocket(client);
+      if (profile.burst.hasQuitters) this.#quitIfDue();
+      for (const client of this.#writers) {
+        const server = machines.named(client.server);
+        client.isPatient =
+          world.nowMs >= patientFromMs && machines.works(server) && !machines.mayLag(server);
+        this.#fillSocket(client);
+      }
       world.in(STEP_MS, step);
     };
     step();
@@ -90,10 +98,11 @@ export class Burst {
     this.#stage.world.count('large writes');
   }
 
-  #quit(): void {
-    const at = this.#random.below(this.#writers.length);
-    const client = this.#writers[at]!;
-    if (client.sentCount === 0 || this.#quitCount === MAX_QUITS) return;
+  #quitIfDue(): void {
+    const donePart = 1 - this.missingBytes / this.#stage.profile.burst.totalBytes;
+    const busy = this.#writers.filter(({ sentCount }) => sentCount > 0);
+    if (busy.length === 0 || this.#quitCount >= donePart * MAX_QUITS) return;
+    const client = this.#random.pick(busy);
     this.#quitCount += 1;
     this.#stage.world.count('clients that quit');
     if (this.#random.chance(50)) {
@@ -101,7 +110,7 @@ export class Burst {
       return;
     }
     client.die();
-    this.#writers[at] = this.#stage.addClient(client.server);
+    this.#writers[this.#writers.indexOf(client)] = this.#stage.addClient(client.server);
   }
 
   #newWrite(length: number): ClientOperation {

@@ -7,7 +7,7 @@ export type Condition =
   /** These have little throughput, but work. */
   | 'slow link'
   | 'slow disk'
-  /** An operation takes about `syncLimit`, so the disk may count as working or not. */
+  /** An operation takes seconds, so the disk may count as working or not. */
   | 'crawling disk'
   | 'hung disk'
   | 'down';
@@ -61,6 +61,10 @@ export class Machines {
     }
   }
 
+  named(host: string): SimMember {
+    return this.all.find(({ name }) => name === host)!;
+  }
+
   conditionOf(member: SimMember): Condition {
     return this.#conditions.get(member) ?? 'well';
   }
@@ -89,6 +93,11 @@ export class Machines {
     return this.conditionOf(member) === 'well' && !(hasMaster && this.hasSlowMember);
   };
 
+  /** Whether the quorum can commit faster than a member follows. */
+  readonly mayLag = (member: SimMember): boolean =>
+    !this.keepsUp(member) &&
+    (!this.voters.includes(member) || this.voters.filter(this.keepsUp).length >= this.majority);
+
   /** Time at which the servers must have noticed the last failure or repair. */
   get noticedAtMs(): number {
     return this.#changedAtMs + this.syncLimitMs + 2 * this.#profile.tickTimeMs;
@@ -109,7 +118,8 @@ export class Machines {
   }
 
   #diskMs(condition: Condition): readonly [number, number] {
-    if (condition === 'crawling disk') return [0.3 * this.syncLimitMs, 1.3 * this.syncLimitMs];
+    const crawlMs = Math.round(this.#profile.crawlPart * this.syncLimitMs);
+    if (condition === 'crawling disk') return [crawlMs >> 2, crawlMs];
     return [0, condition === 'slow disk' ? 50 : 2];
   }
 }

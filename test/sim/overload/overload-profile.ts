@@ -32,6 +32,8 @@ export type BurstProfile = {
   readonly stallerCount: number;
   /** Whether clients disconnect or die with requests on their way. */
   readonly hasQuitters: boolean;
+  /** Whether they wait for a healthy server without a timeout at once, or only later. */
+  readonly isPatient: boolean;
 };
 
 export type OverloadProfile = {
@@ -47,6 +49,9 @@ export type OverloadProfile = {
   readonly linkRate: number;
   readonly diskRate: number;
   readonly slowRate: number;
+  readonly slowPart: 'slow link' | 'slow disk';
+  /** Longest operation of a crawling disk, as a part of `syncLimit`. */
+  readonly crawlPart: number;
   readonly socketBufferBytes: number;
   readonly latencyMs: number;
 };
@@ -54,7 +59,7 @@ export type OverloadProfile = {
 export const SYNC_LIMIT_TICKS = 5;
 export const INIT_LIMIT_TICKS = 10;
 
-/** Consecutive seeds take the troubles in turn, so that few seeds cover all of them. */
+/** Consecutive seeds take the troubles and the kinds of clients in turn, so that few cover all. */
 export function drawOverload(seed: number, random: Random): OverloadProfile {
   const trouble = TROUBLES[(seed - 1) % TROUBLES.length]!;
   const route = random.pick(['leader', 'follower', 'observer', 'all'] as const);
@@ -65,12 +70,13 @@ export function drawOverload(seed: number, random: Random): OverloadProfile {
   return {
     trouble,
     burst: {
-      totalBytes: isQuiet ? 0 : random.pick([12, 32, 32]) * MIB,
+      totalBytes: isQuiet ? 0 : random.pick([12, 32]) * MIB,
       writeBytes: random.pick([30_000, 200_000, 900_000, 1_040_000]),
-      clientCount: random.pick([1, 1, 4, 40]),
+      clientCount: [40, 1, 4][seed % 3]!,
       route,
       stallerCount: random.pick([0, 0, 0, 2, 30]),
-      hasQuitters: random.chance(30),
+      hasQuitters: seed % 4 === 2,
+      isPatient: !/hang|crawl/.test(trouble) && random.chance(30),
     },
     voterCount: random.pick([3, 3, 3, 5]),
     observerCount,
@@ -82,6 +88,8 @@ export function drawOverload(seed: number, random: Random): OverloadProfile {
     linkRate: random.pick([12_500, 25_000, 125_000]),
     diskRate: random.pick([20_000, 200_000]),
     slowRate: random.pick([2000, 5000]),
+    slowPart: random.pick(['slow link', 'slow disk'] as const),
+    crawlPart: random.pick([0.3, 0.7, 1.3]),
     socketBufferBytes: random.pick([128 << 10, MIB]),
     latencyMs: random.pick([1, 1, 5]),
   };

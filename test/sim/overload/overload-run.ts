@@ -84,7 +84,7 @@ class Overload implements Applications {
     const { world, machines, profile, clients } = stage;
     const burst = new Burst(stage);
     const leadership = new Leadership(stage);
-    const checkers = [leadership, queues, new Liveness(stage, burst)];
+    const checkers = [leadership, queues, new Liveness(stage, burst, leadership)];
     const status = new StatusTruth(stage);
     stage.every(CHECK_MS, () => {
       for (const checker of checkers) checker.check();

@@ -16,7 +16,7 @@ export async function causeTrouble(
   const follower = random.pick(voters.filter((it) => it !== leader));
   // Without these, the quorum needs every other voter.
   const spares = voters.filter((it) => it !== leader && it !== follower).slice(majority - 2);
-  const slow = random.pick(['slow link', 'slow disk'] as const);
+  const slow = profile.slowPart;
   const intoBurst = async (): Promise<void> => {
     const restBytes = (burst.missingBytes * random.between(30, 99)) / 100;
     burst.start();

@@ -21,6 +21,10 @@ export class Leadership {
     this.#firstEpochCount = stage.run.checkers.proposals.epochCount;
   }
 
+  get mayChange(): boolean {
+    return this.#allowedCount > 0;
+  }
+
   /** Permits elections or hand-overs. */
   allow(count: number): void {
     this.#allowedCount += count;

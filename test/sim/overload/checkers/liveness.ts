@@ -7,6 +7,7 @@ import type { SimClient } from '../../ensemble/sim-client.ts';
 import type { Burst } from '../burst.ts';
 import { MIB } from '../overload-profile.ts';
 import type { Stage } from '../stage.ts';
+import type { Leadership } from './leadership.ts';
 
 export const PROBE_PATH = '/probe';
 
@@ -18,13 +19,13 @@ const AHEAD_BYTES = 8 * MIB;
 /** Least part of the possible throughput that a burst must get. */
 const EFFICIENCY = 1 / 4;
 /** Time for which each stalled client may delay a burst. */
-const STALLER_MS = 1000;
+const STALLER_MS = 200;
 
 type Probe = { readonly client: SimClient; dueAtMs: number };
 
 /**
- * Checks progress while a majority works, from the time at which the last failure or repair must
- * have been dealt with. Its probes are clients with small writes, at first one on each member.
+ * Checks progress while a majority works. Only a justified election or a hung disk gives the
+ * servers time to settle. The probes are clients with small writes, at first one on each member.
  *
  * - WritesComplete: a small write succeeds in a time that does not depend on the size of a burst.
  * - BurstsComplete: a burst succeeds in a time that is proportional to its size.
@@ -34,13 +35,16 @@ export class Liveness {
   readonly #stage: Stage;
   readonly #burst: Burst;
   readonly #probes: readonly Probe[];
+  readonly #leadership: Leadership;
+  #excusedUntilMs = -Infinity;
   #burstCreditBytes = 0;
   #checkedAtMs: number;
 
-  constructor(stage: Stage, burst: Burst) {
+  constructor(stage: Stage, burst: Burst, leadership: Leadership) {
     const { machines, world, run } = stage;
     this.#stage = stage;
     this.#burst = burst;
+    this.#leadership = leadership;
     this.#checkedAtMs = world.nowMs;
     this.#probes = machines.all.map(({ name }) => ({
       client: stage.addClient(name),
@@ -54,14 +58,20 @@ export class Liveness {
     const elapsedMs = world.nowMs - this.#checkedAtMs;
     this.#checkedAtMs = world.nowMs;
     for (const probe of this.#probes) this.#write(probe);
-    if (!machines.hasWorkingMajority || world.nowMs < machines.settledAtMs) return;
+    if (this.#leadership.mayChange || machines.all.some(({ isDiskHung }) => isDiskHung)) {
+      this.#excusedUntilMs = machines.hasWorkingMajority ? machines.settledAtMs : Infinity;
+    }
+    if (world.nowMs < this.#excusedUntilMs) return;
     for (const probe of this.#probes) this.#checkProbe(probe);
     if (this.#burst.isRunning) this.#checkBurst(elapsedMs);
   }
 
   #write(probe: Probe): void {
-    const { world } = this.#stage;
+    const { world, machines } = this.#stage;
     const { client } = probe;
+    // The bound can exceed the client's timeout, and each move would start the wait again.
+    const server = machines.named(client.server);
+    client.isPatient = world.nowMs >= this.#excusedUntilMs && !machines.mayLag(server);
     if (!client.isConnected || client.sentCount > 0 || world.nowMs < probe.dueAtMs) return;
     const data = this.#stage.newData(0);
     client.send({ kind: 'setData', path: PROBE_PATH, data, version: -1 }, ({ err }) => {
@@ -73,7 +83,7 @@ export class Liveness {
 
   #checkProbe({ client, dueAtMs }: Probe): void {
     const { machines, world, profile } = this.#stage;
-    const waitedMs = world.nowMs - Math.max(dueAtMs, machines.settledAtMs);
+    const waitedMs = world.nowMs - Math.max(dueAtMs, this.#excusedUntilMs);
     // A slow member can lag behind the quorum. Its clients then time out, and go to another one.
     const moveMs = machines.hasSlowMember ? profile.sessionTimeoutMs : 0;
     if (waitedMs <= WRITE_MS + AHEAD_BYTES / machines.rate + moveMs) return;
@@ -86,7 +96,7 @@ export class Liveness {
     const { totalBytes, stallerCount } = profile.burst;
     const bytesPerMs = EFFICIENCY * machines.rate;
     this.#burstCreditBytes += elapsedMs * bytesPerMs;
-    const graceMs = profile.sessionTimeoutMs + stallerCount * STALLER_MS;
+    const graceMs = machines.syncLimitMs + stallerCount * STALLER_MS;
     if (this.#burstCreditBytes <= totalBytes + graceMs * bytesPerMs) return;
     const what = `${this.#burst.missingBytes} of ${totalBytes} bytes are still not written`;
     throw new Violation('BurstsComplete', what);
@@ -94,11 +104,11 @@ export class Liveness {
 
   #onCommitted({ txn, proposedAtMs }: Proposal): void {
     if (txn.type !== OpCode.closeSession) return;
-    const { machines, clients, profile } = this.#stage;
+    const { clients, profile } = this.#stage;
     const client = clients.find(({ sessionId }) => equalInt64(sessionId, txn.header.clientId));
     if (client === undefined || client.isOver || this.#burst.stallers.includes(client)) return;
     const silentFromMs = proposedAtMs - profile.sessionTimeoutMs;
-    if (!machines.hasWorkingMajority || silentFromMs < machines.settledAtMs) return;
+    if (silentFromMs < this.#excusedUntilMs) return;
     throw new Violation('LoadExpiresNoSession', `the session of ${client.name} has expired`);
   }
 }

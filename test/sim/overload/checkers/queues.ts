@@ -36,8 +36,8 @@ export class Queues {
       const own = clients.filter(({ server, isConnected }) => isConnected && server === name);
       const requestBytes = own.reduce((sum, client) => sum + client.heldBytes, 0);
       this.#judge(`the unanswered requests on ${name}`, requestBytes);
-      for (const { unsentBytes, outgoing } of run.ensemble.network.hostOf(name)?.links ?? []) {
-        this.#judge(`the output of ${name} for ${outgoing?.to}`, unsentBytes);
+      for (const { outgoing } of run.ensemble.network.hostOf(name)?.links ?? []) {
+        this.#judge(`the output of ${name} for ${outgoing?.to}`, outgoing?.waitingBytes ?? 0);
       }
     }
   }

@@ -135,7 +135,8 @@ test('a leader whose log waits for a full disk hands over before its memory is u
     });
     await scenario.until('an answer, or no leader', () => isAnswered || !scenario.leads(leader));
   }
-  ok(count > 200 && count < 400, `${count}`);
+  // The leader stops proposing when 32 MiB wait for its log.
+  ok(count > 30 && count < 40, `${count}`);
   await scenario.until('another leads', () =>
     scenario.ensemble.members.some((member) => member !== leader && scenario.leads(member)),
   );

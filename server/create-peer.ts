@@ -10,6 +10,7 @@ import type { Config } from './config/config-type.ts';
 import { isWitness } from './config/read-witnesses.ts';
 import { openEpochs } from './history/open-epochs.ts';
 import { openWitness } from './history/open-witness.ts';
+import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
 import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
 
 export type CreatePeerOptions = {
@@ -24,6 +25,8 @@ export type CreatePeerPorts = Omit<QuorumPeerPorts, 'disk'> & {
   readonly disk: Disk;
   /** Receives the progress of recovery; by default, it is not reported. */
   readonly progress?: Progress;
+  /** Receives what watches the disk until the server is created. */
+  readonly onStartWatch?: (watch: ProgressWatch) => void;
 };
 
 /** A server that is about to start, and how its data was recovered. */
@@ -35,14 +38,33 @@ export type CreatedPeer = { readonly peer: QuorumPeer; readonly recovery: Recove
  * @throws RecoveryError if the data is invalid; the disk's errors
  */
 export async function createPeer(
-  { config, version, hashSeed }: CreatePeerOptions,
+  options: CreatePeerOptions,
   given: CreatePeerPorts,
 ): Promise<CreatedPeer> {
+  const { config } = options;
   const { logDir, snapDir } = dataDirectories(config);
   const isBesideLog = (path: string): boolean =>
     snapDir !== logDir && (path === config.dataDir || path.startsWith(snapDir));
   const ports = { ...given, disk: new WatchedDisk(given.disk, isBesideLog) };
-  const pending = await pendingRestore(snapDir, ports.disk);
+  // No probes: the directories may not exist yet, and recovery keeps the disk busy.
+  const watch = new ProgressWatch(
+    { ...progressOptionsOf(config), isProbing: false },
+    { ...ports, logPausedMs: () => 0, waitsAfter: () => null, onStep: () => {}, onFatal: () => {} },
+  );
+  given.onStartWatch?.(watch);
+  watch.start();
+  try {
+    return await recoverPeer(options, ports);
+  } finally {
+    watch.stop();
+  }
+}
+
+async function recoverPeer(
+  { config, version, hashSeed }: CreatePeerOptions,
+  ports: CreatePeerPorts & QuorumPeerPorts,
+): Promise<CreatedPeer> {
+  const pending = await pendingRestore(dataDirectories(config).snapDir, ports.disk);
   if (pending !== null) throw pending;
   const tree = {
     digestEnabled: config.digestEnabled,

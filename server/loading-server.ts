@@ -6,6 +6,7 @@ import type { Environment, ServerStatus } from './admin/server-status.ts';
 import { AccessControl } from './auth/access-control.ts';
 import type { Config } from './config/config-type.ts';
 import { ClientPort } from './connection/client-port.ts';
+import type { ProgressWatch } from './history/progress-watch.ts';
 import type { HttpBackend } from './http/http-backend.ts';
 import { DEFAULT_TRACE_MASK } from './management/status-reporter.ts';
 import { roleFamily } from './metrics/okapi-families.ts';
@@ -36,6 +37,8 @@ export type LoadingServerPorts = {
  * words, and closes the connections of clients that request a session.
  */
 export class LoadingServer implements Progress {
+  /** Null until recovery begins. */
+  watch: Pick<ProgressWatch, 'diskProblem' | 'heldMs'> | null = null;
   readonly #port: ClientPort;
   readonly #prometheus: PrometheusExposition;
   readonly #settings: Config['given'];
@@ -47,6 +50,7 @@ export class LoadingServer implements Progress {
 
   constructor(config: Config, { clock, log, environment, processMetrics }: LoadingServerPorts) {
     const metrics = new ServerMetrics();
+    metrics.registry.gauge('txn_log_held_time_ms', 'integer', () => this.watch?.heldMs ?? 0);
     this.#prometheus = new PrometheusExposition({
       registry: metrics.registry,
       nowMs: () => clock.monotonicMs(),
@@ -146,6 +150,11 @@ export class LoadingServer implements Progress {
 
   /** Describes the current step of recovery. */
   get progressText(): string {
+    const problem = this.watch?.diskProblem ?? null;
+    return problem === null ? this.#stepText : `${this.#stepText}; stalled: ${problem}`;
+  }
+
+  get #stepText(): string {
     const total = this.#totalBytes;
     if (total === null || total === 0) {
       const megabytes = Math.floor(this.#doneBytes / 1e6);

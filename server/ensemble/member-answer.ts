@@ -1,6 +1,7 @@
 import type { Int64 } from 'jute-ts';
 import { int64FromHex } from '../../protocol/int64.ts';
-import { LOADING, NOT_SERVING } from '../admin/four-letter-word.ts';
+import { LOADING, MEMBERS, NOT_SERVING } from '../admin/four-letter-word.ts';
+import { parseMemberReport } from '../admin/member-report.ts';
 import type { NoReply } from '../admin/srvr-answer.ts';
 
 /** What a serving member reports. A field is null if the member does not tell it. */
@@ -75,6 +76,12 @@ export async function examineMember(ask: Ask): Promise<MemberAnswer> {
       ? 'closes the connection: it is another kind of server, expects TLS, or requires a certificate'
       : 'is not a ZooKeeper server',
   );
+}
+
+/** Asks a member without a leader for its stall. Its `srvr` has only Apache's fixed text. */
+export async function askStall(ask: Ask): Promise<string | null> {
+  const report = await ask(MEMBERS);
+  return typeof report === 'string' ? (parseMemberReport(report)?.stall ?? null) : null;
 }
 
 async function whyNotServing(ask: Ask): Promise<{ why: string; isLoading?: true }> {

@@ -232,7 +232,7 @@ export class History {
       storage.checkpointer?.skipFinal();
       log.warn(
         {},
-        'the stop has no time for a checkpoint; no data is lost, but the next start replays the log; raise stopTimeoutMs if the service manager allows it',
+        'the stop has no time for a checkpoint; no data is lost, but the next start replays the log; check that the disk responds, and if it does, raise stopTimeoutMs as far as the service manager allows',
       );
       hasEnded = await settledInTime(ended, limit.leftMs(LEAVE_STORAGE_MS), clock);
     }

@@ -133,11 +133,11 @@ export class ProgressWatch {
       logPausedMs() > 0 ||
       this.#failures.has(logDir) ||
       (disk.slowestBelow(logDir)?.lateMs ?? 0) > limitMs * FASTER_PART;
-    return isLogAffected ? this.#diskProblem : null;
+    return isLogAffected ? this.diskProblem : null;
   }
 
   /** What is wrong with any of the disks; else null. Anyone can read it, so it names no path. */
-  get #diskProblem(): string | null {
+  get diskProblem(): string | null {
     const pausedMs = this.#ports.logPausedMs();
     if (pausedMs > 0) {
       return `writes have waited ${seconds(pausedMs)} for space on the disk of the transaction log; free some`;
@@ -159,7 +159,7 @@ export class ProgressWatch {
 
   /** Why this server makes no progress; null if it does. */
   get problem(): string | null {
-    const disk = this.#diskProblem;
+    const disk = this.diskProblem;
     return this.logProblem ?? this.commitProblem ?? (disk && `${LOG_WORKS}${disk}`);
   }
 

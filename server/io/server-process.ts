@@ -192,6 +192,9 @@ export async function startServer(
       checkpoints,
       gzip: new NodeGzip(),
       progress: loading,
+      onStartWatch: (watch) => {
+        loading.watch = watch;
+      },
       log,
       random: Math.random,
       newNonce: () => randomBytes(NONCE_BYTES).toString('base64'),

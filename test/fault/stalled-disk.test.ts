@@ -117,6 +117,8 @@ test('a stalled leader hands over if it can, and the commands do not count on it
   await leader.untilLogged(/giving up the leadership/);
   await until(async () => ![null, leader.sid].includes((await inConsole()).leaderId));
   match(await untilStatus(servers, 3, /tolerates no more failures/), PENDING);
+  await untilStatus(leader.address, 1, /does not serve clients: it is stalled/);
+  match((await runOkapi(['status', leader.address, '--json'])).stdout, PENDING);
   const client = await connect({ servers: address });
   await client.create('/after', null);
   await client.close();
@@ -167,4 +169,25 @@ test('members whose separate dataDir hangs are reported, stay ready, and commit'
   await until(async () => /"disk stalled"/.test(await get(ports.client, '/api/v1/ensemble')));
   await disk.recover();
   await untilStatus(ensemble.connectString, 0, /tolerates 1 more failure/);
+});
+
+test('a server that starts on a hung disk says so', { skip }, async (t) => {
+  const disk = await hangingDisk(t);
+  if (disk === null) return;
+  const temp = await makeTempDir('stalled');
+  const [port, dataDir] = [await freePort(), `${temp.path}/data`];
+  const place = { dataDir, port, config: { tickTime: '500' }, env: disk.env };
+  const first = await OkapiRun.start(t, place);
+  await first.whenServing();
+  await (await connect({ servers: `127.0.0.1:${port}` })).close();
+  await first.end('SIGKILL');
+
+  await disk.hang(`${dataDir}/version-2/log.`);
+  const run = await OkapiRun.start(t, place);
+  t.after(() => temp.remove());
+  match(await untilStatus(`127.0.0.1:${port}`, 1, PENDING), /is loading its data/);
+  match(await get(port, '/readyz'), PENDING);
+  match(await get(port, '/metrics'), /^txn_log_held_time_ms [1-9]/m);
+  await disk.recover();
+  await run.whenServing();
 });

@@ -147,7 +147,7 @@ function targetsOf(
 }
 
 function whyNotRestarted(name: string, problem: string | null): string {
-  return `${name}: ${problem}. A rolling restart needs each of its servers to serve, and to prove its id; bring it back first, or name only the others`;
+  return `${name}: ${problem}. A rolling restart needs each of its servers to serve, and to prove its id; bring it back first, or name only the others if the quorum can spare one more`;
 }
 
 /** Returns the server to restart now, or the reason why none may be. */

@@ -18,7 +18,7 @@ import {
   serverOf,
   withholdsKeeperFlags,
 } from '../../../server/ensemble/learned-ensemble.ts';
-import { examineMember } from '../../../server/ensemble/member-answer.ts';
+import { type Ask, askStall, examineMember } from '../../../server/ensemble/member-answer.ts';
 import { namedServers } from '../../../server/ensemble/named-servers.ts';
 import { areDifferentLines } from '../../../server/ensemble/same-ensemble.ts';
 import { anonymousSighting, roleOf } from '../../../server/ensemble/sighting.ts';
@@ -51,7 +51,10 @@ export async function askStatus(
   if (address === undefined || more.length > 0 || showsAll) {
     ensemble = await learnEnsemble(hints, ports);
   } else {
-    const answer = await examineMember((word) => ports.askWord(address, word));
+    const ask: Ask = (word) => ports.askWord(address, word);
+    let answer = await examineMember(ask);
+    const stall = answer.kind === 'unavailable' && answer.isStarting ? await askStall(ask) : null;
+    if (stall !== null) answer = { kind: 'unavailable', why: `is stalled: ${stall}` };
     ensemble = conclude(new Evidence(hints, [anonymousSighting(address, answer)], ports));
   }
   const ownId = hints.config === undefined ? undefined : (hints.own?.id ?? hints.unlistedId);

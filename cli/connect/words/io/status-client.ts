@@ -9,6 +9,7 @@ import {
   statusReport,
 } from '../../../../server/admin/srvr-answer.ts';
 import { type Address, addressText } from '../../../../server/ensemble/address.ts';
+import { askStall } from '../../../../server/ensemble/member-answer.ts';
 import { askWord, opened } from '../../../../server/io/ask-word.ts';
 
 export type AskOptions = {
@@ -36,6 +37,8 @@ export async function askServer(address: Address, options: AskOptions): Promise<
     // Apache's server has no such command, and closes the connection.
     const loading = await ask(address, LOADING, options);
     if (typeof loading === 'string' && loading !== '') return { kind: 'loading', what: loading };
+    const stall = await askStall((word) => ask(address, word, options));
+    if (stall !== null) return { kind: 'notServing', text: `it is stalled: ${stall}` };
   }
   return parseSrvrAnswer(answer);
 }

@@ -57,7 +57,7 @@ export class FrameReader {
    * A long frame can get a buffer of `pool` for itself alone. When `next` has returned that frame,
    * the reader does not use the buffer any more, and the caller may release it.
    */
-  pushCopy(chunk: Buffer, pool: BufferPool): void {
+  pushCopy(chunk: Buffer, pool: BufferPool | null): void {
     const received = this.#received;
     const isFirst = received.length === 0 && chunk.length >= 4;
     const length = (isFirst ? readInt32(chunk, 0) : this.peekInt()) ?? -1;
@@ -65,7 +65,7 @@ export class FrameReader {
     if (this.#following === null) {
       // A mere length must not make the server take memory.
       const isDue = missingBytes > 0 && 4 * (received.length + chunk.length) >= length;
-      if (length < POOLED_FRAME_BYTES || length > this.#acceptedBytes || !isDue) {
+      if (length < POOLED_FRAME_BYTES || length > this.#acceptedBytes || !isDue || pool === null) {
         received.pushCopy(chunk, length < 0 ? undefined : 4 + length);
         return;
       }

@@ -74,7 +74,8 @@ export class RequestInput {
 
   /** Copies a chunk, which is valid only during the call; a long request to a buffer of `pool`. */
   push(chunk: Buffer, pool: BufferPool): void {
-    this.#frames.pushCopy(chunk, pool);
+    // A request that waits for the budget must not take memory for its whole length.
+    this.#frames.pushCopy(chunk, this.isPausedFor(PauseReason.BUDGET) ? null : pool);
     if (this.#pausedFor !== 0) return;
     if (this.#isSingleRequest()) {
       this.#isGreedy = false;

@@ -4,7 +4,7 @@ import type { SocketTurns } from '../sockets/socket-turns.ts';
 import { TcpTransport } from '../sockets/tcp-transport.ts';
 import { ClientReads } from './client-reads.ts';
 import { encodePeer } from './peer-record.ts';
-import { RecordKind, WINDOW_BYTES } from './record-kind.ts';
+import { encodeCount, INPUT_WINDOW_BYTES, RecordKind, WINDOW_BYTES } from './record-kind.ts';
 import type { ThreadLink } from './thread-link.ts';
 import type { ThreadReads } from './thread-reads.ts';
 
@@ -27,6 +27,8 @@ export class ClientSocket {
   #isPaused = false;
   /** Whether the link was congested when this client sent something. */
   #isHeld = false;
+  /** Number of bytes of the client that were passed, and not reported as taken. */
+  #untakenBytes = 0;
   /** Number of bytes for the client that the main thread has passed. */
   #passedBytes = 0;
   /** Number of these bytes that were reported as sent. */
@@ -78,7 +80,11 @@ export class ClientSocket {
         break;
       case RecordKind.RESUME:
         this.#isPaused = false;
-        if (!this.#isHeld) transport.resume();
+        this.#resumeIfFree();
+        break;
+      case RecordKind.TAKEN:
+        this.#untakenBytes -= bytes.readInt32LE();
+        this.#resumeIfFree();
         break;
       case RecordKind.END:
         this.#isPaused = false;
@@ -94,7 +100,12 @@ export class ClientSocket {
   onSpace(): void {
     if (!this.#isHeld) return;
     this.#isHeld = false;
-    if (!this.#isPaused) this.#transport.resume();
+    this.#resumeIfFree();
+  }
+
+  #resumeIfFree(): void {
+    if (this.#isPaused || this.#isHeld || this.#untakenBytes > INPUT_WINDOW_BYTES) return;
+    this.#transport.resume();
   }
 
   #onData(chunk: Buffer): void {
@@ -102,9 +113,9 @@ export class ClientSocket {
     const answeredBytes = this.#reads.answer(chunk);
     if (answeredBytes === chunk.length) return;
     this.#link.send(this.#id, RecordKind.DATA, chunk, answeredBytes);
-    if (!this.#link.isCongested) return;
-    this.#isHeld = true;
-    this.#transport.pause();
+    this.#untakenBytes += chunk.length - answeredBytes;
+    if (this.#link.isCongested) this.#isHeld = true;
+    if (this.#isHeld || this.#untakenBytes > INPUT_WINDOW_BYTES) this.#transport.pause();
   }
 
   readonly #onSent = (): void => {
@@ -112,8 +123,6 @@ export class ClientSocket {
     const newBytes = sentBytes - this.#reportedBytes;
     if (newBytes < WINDOW_BYTES / 2) return;
     this.#reportedBytes = sentBytes;
-    const count = Buffer.alloc(4);
-    count.writeInt32LE(newBytes);
-    this.#link.send(this.#id, RecordKind.SENT, count);
+    this.#link.send(this.#id, RecordKind.SENT, encodeCount(newBytes));
   };
 }

@@ -24,6 +24,8 @@ export const RecordKind = {
   RESUME: 7,
   END: 8,
   DESTROY: 9,
+  /** Bytes of the client were received, and more are wanted: their number as int32. */
+  TAKEN: 23,
   /** Further bytes for the client wait on the main thread, until CAUGHT_UP. */
   BEHIND: 13,
   CAUGHT_UP: 14,
@@ -45,3 +47,16 @@ export const RecordKind = {
  * where their limits are.
  */
 export const WINDOW_BYTES: number = 128 * 1024;
+
+/**
+ * Number of passed bytes of one client without a TAKEN above which its socket is not read. A PAUSE
+ * alone would come too late: each client could fill the whole ring before it.
+ */
+export const INPUT_WINDOW_BYTES: number = 96 * 1024;
+
+/** Returns the content of a SENT or TAKEN. */
+export function encodeCount(bytes: number): Buffer {
+  const count = Buffer.alloc(4);
+  count.writeInt32LE(bytes);
+  return count;
+}

@@ -3,7 +3,7 @@ import type { AnsweredReads, Transport, TransportTls } from '../../ports.ts';
 import { decodeReads } from './answered-reads.ts';
 import type { Peer } from './peer-record.ts';
 import { aclIdOfQuery } from './read-grants.ts';
-import { RecordKind, WINDOW_BYTES } from './record-kind.ts';
+import { encodeCount, INPUT_WINDOW_BYTES, RecordKind, WINDOW_BYTES } from './record-kind.ts';
 import type { ThreadLink } from './thread-link.ts';
 
 /** Receives what a socket thread reports about a connection. */
@@ -43,6 +43,9 @@ export class ThreadConnection implements Transport {
   readonly #waiting = new Fifo<Write>();
   /** Number of bytes that the socket thread has and has not reported as sent. */
   #passedBytes = 0;
+  /** Number of received bytes that the socket thread was not told of. */
+  #takenBytes = 0;
+  #isPaused = false;
   /** Whether `end` or `destroy` was called, or the connection is closed. */
   #isOver = false;
   /** Whether the id was released, and may belong to another connection. */
@@ -74,11 +77,20 @@ export class ThreadConnection implements Transport {
   }
 
   pause(): void {
+    this.#isPaused = true;
     this.#control(RecordKind.PAUSE);
   }
 
   resume(): void {
+    this.#isPaused = false;
     this.#control(RecordKind.RESUME);
+    this.#reportTaken();
+  }
+
+  #reportTaken(): void {
+    if (this.#takenBytes < INPUT_WINDOW_BYTES / 2 || this.#isPaused || this.#isReleased) return;
+    this.#link.send(this.#id, RecordKind.TAKEN, encodeCount(this.#takenBytes));
+    this.#takenBytes = 0;
   }
 
   end(): void {
@@ -101,7 +113,9 @@ export class ThreadConnection implements Transport {
   receive(kind: number, bytes: Buffer): void {
     switch (kind) {
       case RecordKind.DATA:
+        this.#takenBytes += bytes.length;
         this.events?.onData(bytes);
+        this.#reportTaken();
         break;
       case RecordKind.SENT:
         this.#passedBytes -= bytes.readInt32LE();

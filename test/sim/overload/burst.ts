@@ -43,6 +43,10 @@ export class Burst {
     return this.#missingCount * this.#stage.profile.burst.writeBytes;
   }
 
+  get writtenBytes(): number {
+    return Math.max(0, this.#stage.profile.burst.totalBytes - this.missingBytes);
+  }
+
   get isDone(): boolean {
     return this.#missingCount === 0;
   }
@@ -99,7 +103,7 @@ export class Burst {
   }
 
   #quitIfDue(): void {
-    const donePart = 1 - this.missingBytes / this.#stage.profile.burst.totalBytes;
+    const donePart = this.writtenBytes / this.#stage.profile.burst.totalBytes;
     const busy = this.#writers.filter(({ sentCount }) => sentCount > 0);
     if (busy.length === 0 || this.#quitCount >= donePart * MAX_QUITS) return;
     const client = this.#random.pick(busy);

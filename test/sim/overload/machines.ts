@@ -18,6 +18,8 @@ export class Machines {
   readonly voters: readonly SimMember[];
   readonly majority: number;
   readonly syncLimitMs: number;
+  /** Time until which no commit is possible, because a needed follower takes its backlog. */
+  caughtUpAtMs: number = -Infinity;
   readonly #run: EnsembleRun;
   readonly #profile: OverloadProfile;
   readonly #conditions = new Map<SimMember, Condition>();
@@ -105,7 +107,7 @@ export class Machines {
 
   /** Time at which the election and the synchronizations that follow must be over, too. */
   get settledAtMs(): number {
-    return this.noticedAtMs + this.syncLimitMs;
+    return Math.max(this.noticedAtMs, this.caughtUpAtMs) + this.syncLimitMs;
   }
 
   /** Bytes per ms that all members can take: the leader sends a copy to each of the others. */

@@ -43,6 +43,7 @@ export async function causeTrouble(
       // The leader may have dropped it while it was not needed.
       if (!leadership.isFollowedBy(follower)) leadership.allow(1);
       machines.set(spares, 'down');
+      machines.caughtUpAtMs = world.nowMs + Math.ceil(burst.writtenBytes / profile.slowRate);
       return untilJudged();
     case 'a member rejoins':
       machines.set([learner], 'down');

@@ -83,7 +83,7 @@ export class Liveness {
 
   #checkProbe({ client, dueAtMs }: Probe): void {
     const { machines, world, profile } = this.#stage;
-    const waitedMs = world.nowMs - Math.max(dueAtMs, this.#excusedUntilMs);
+    const waitedMs = world.nowMs - Math.max(dueAtMs, this.#excusedUntilMs, machines.caughtUpAtMs);
     // A slow member can lag behind the quorum. Its clients then time out, and go to another one.
     const moveMs = machines.hasSlowMember ? profile.sessionTimeoutMs : 0;
     if (waitedMs <= WRITE_MS + AHEAD_BYTES / machines.rate + moveMs) return;

@@ -19,7 +19,7 @@ export const LONG_TXN_EXTRA_BYTES: number = 32 << 20;
 export const MAX_MULTI_WEIGHT: number = 1 << 20;
 
 export type MultiSize = {
-  /** Number of operations, where a create counts twice. Counting ends above MAX_MULTI_WEIGHT. */
+  /** Number of operations, where a create counts twice. */
   readonly weight: number;
   readonly longestOpBytes: number;
 };
@@ -35,7 +35,6 @@ export function measureMulti(buffer: Buffer, start: number, end: number): MultiS
       weight += isCreate(type) || type === OpCode.createIfNotExists ? 2 : 1;
       longestOpBytes = Math.max(longestOpBytes, reader.offset - opStart);
       opStart = reader.offset;
-      if (weight > MAX_MULTI_WEIGHT) break;
     }
   } catch (error) {
     if (!isMalformed(error)) throw error;

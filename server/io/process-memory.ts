@@ -46,6 +46,7 @@ export class ProcessMemory implements MemorySource {
   collectGarbage(when: 'always' | 'if quick'): void {
     if (when === 'if quick' && getHeapStatistics().used_heap_size > MAX_COLLECTED_BYTES) return;
     this.#collector.collect();
+    this.#heap.onCollected();
   }
 }
 

@@ -16,6 +16,11 @@ const LOW_WATER_PART = 1 / 5;
 export class LiveHeap {
   readonly #usedBytes: number[] = [];
 
+  /** Called after a garbage collection, which makes the next reading exact. */
+  onCollected(): void {
+    this.#usedBytes.length = 0;
+  }
+
   /** Adds a reading, and returns the current level. */
   level(limitBytes: number, usedBytes: number): MemoryLevel {
     this.#usedBytes.push(usedBytes);

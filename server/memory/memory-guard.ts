@@ -52,6 +52,8 @@ type Reading = {
   readonly isLow: boolean;
 };
 
+const NO_NEED: MemoryNeed = { heapBytes: 0, bufferBytes: 0 };
+
 const READ_MS = 1000;
 /** Minimum interval between garbage collections. One is made before growth is rejected. */
 const COLLECT_MS = 10_000;
@@ -79,8 +81,8 @@ export class MemoryGuard implements GrowthLimit {
   #tightest: MarkedLevel | null = null;
   /** The limits of the process at the last reading. */
   #levels: readonly MemoryLevel[] = [];
-  /** Whether work has lacked memory since the last garbage collection. */
-  #wasShort = false;
+  /** Memory that was promised to work since `reclaim`. Readings show it late, or not at all. */
+  #reserved: MemoryNeed = NO_NEED;
   #isLow = false;
   /** Size that the tree may reach before memory is read again. */
   #treeLimitBytes: number = Infinity;
@@ -170,14 +172,28 @@ export class MemoryGuard implements GrowthLimit {
   }
 
   /** Returns whether short-lived work fits into the memory. It may use the low-water mark. */
-  hasSpaceFor({ heapBytes, bufferBytes }: MemoryNeed): boolean {
+  hasSpaceFor(need: MemoryNeed): boolean {
+    const { heapBytes, bufferBytes } = sumOf(need, this.#reserved);
     // Only the heap has a mark of its own.
-    const fits = this.#levels.every(
+    return this.#levels.every(
       (level) =>
         level.availableBytes >= heapBytes + (level.lowWaterBytes === null ? bufferBytes : 0),
     );
-    if (!fits) this.#wasShort = true;
-    return fits;
+  }
+
+  /** Counts the memory of such work as used, until `reclaim` shows how much of it still is. */
+  reserve(need: MemoryNeed): void {
+    this.#reserved = sumOf(need, this.#reserved);
+  }
+
+  /** Collects garbage, and begins a reading. Does nothing during another reading. */
+  reclaim(): void {
+    if (this.#isReading) return;
+    this.collectGarbage();
+    const reserved = this.#reserved;
+    void this.#read().then(() => {
+      if (this.#reserved === reserved) this.#reserved = NO_NEED;
+    });
   }
 
   /** See `bufferLimit`. */
@@ -214,9 +230,8 @@ export class MemoryGuard implements GrowthLimit {
     try {
       let reading = this.#judge(await source.levels());
       const nowMs = clock.monotonicMs();
-      if ((reading?.isLow === true || this.#wasShort) && nowMs - this.#collectedMs >= COLLECT_MS) {
+      if (reading?.isLow === true && nowMs - this.#collectedMs >= COLLECT_MS) {
         this.#collectedMs = nowMs;
-        this.#wasShort = false;
         source.collectGarbage('if quick');
         reading = this.#judge(await source.levels());
       }
@@ -352,6 +367,10 @@ function arenaLevels({ reservedBytes, memory }: TreeMemory): readonly MemoryLeve
 /** Returns the size of the gaps between nodes. */
 function gapBytesOf(memory: TreeMemory['memory']): number {
   return memory.arenaReservedBytes - memory.arenaUsedBytes - memory.arenaSpareBytes;
+}
+
+function sumOf(a: MemoryNeed, b: MemoryNeed): MemoryNeed {
+  return { heapBytes: a.heapBytes + b.heapBytes, bufferBytes: a.bufferBytes + b.bufferBytes };
 }
 
 function headroomOf({ availableBytes, lowWaterBytes }: MarkedLevel): number {

@@ -26,6 +26,9 @@ export interface Quorum {
   confirm(confirmed: () => void): void;
 }
 
+/** A step yields a number of ms to wait, or nothing to continue after the turn. */
+export type WriteSteps = Generator<unknown, void>;
+
 export type ProposerParts = {
   readonly preparer: Preparer;
   /** Has the bytes of the transaction that `preparer` has returned last. */
@@ -66,7 +69,7 @@ export class Proposer implements WritePath {
   }
 
   /** Prepares a write that can be long in steps, and proposes it; see `WriteQueue`. */
-  *proposeInSteps(request: Request): Generator<void, void> {
+  *proposeInSteps(request: Request): WriteSteps {
     const { preparer, quorum, clock } = this.#parts;
     const { session, owner } = request.origin;
     // The session must not be resumed between the steps.
@@ -77,6 +80,7 @@ export class Proposer implements WritePath {
       quorum.expectPause?.();
       yield;
     }
+    yield* preparer.awaitMemory(request);
     const prepared = yield* preparer.prepareInSteps(request, clock.wallMs());
     // The steps can have taken longer than the others expect the pause.
     if (isStalling) quorum.expectPause?.();

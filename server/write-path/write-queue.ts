@@ -6,7 +6,7 @@ import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
 import type { Request } from '../request/request.ts';
 import type { LeaderSessions } from '../session/leader-sessions.ts';
 import { TurnBudget } from '../turn-budgets.ts';
-import type { Proposer, Quorum } from './proposer.ts';
+import type { Proposer, Quorum, WriteSteps } from './proposer.ts';
 
 /** Interval at which waiting writes ask the quorum for room if nothing is committed, in ms. */
 const RETRY_MS = 10;
@@ -29,7 +29,7 @@ export type WriteQueueParts = {
 export class WriteQueue implements WritePath {
   readonly #parts: WriteQueueParts;
   /** Steps of the long write in preparation; null if there is none. */
-  #steps: Generator<void, void> | null = null;
+  #steps: WriteSteps | null = null;
   /** Jobs that wait, in order. */
   readonly #waiting = new Fifo<() => void>();
   /** Whether the oldest waiting job is running. Its write precedes the other waiting jobs. */
@@ -120,11 +120,13 @@ export class WriteQueue implements WritePath {
     this.#step(this.#steps);
   }
 
-  #step(steps: Generator<void, void>): void {
+  #step(steps: WriteSteps): void {
     const { sessions, clock } = this.#parts;
     if (sessions.isStopped) return;
-    if (steps.next().done !== true) {
-      clock.afterTurn(() => this.#step(steps));
+    const { done, value } = steps.next();
+    if (done !== true) {
+      if (typeof value === 'number') clock.setTimer(value, () => this.#step(steps));
+      else clock.afterTurn(() => this.#step(steps));
       return;
     }
     this.#steps = null;

@@ -8,14 +8,21 @@ import {
   measureMulti,
 } from '../../../protocol/long-multi.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { TurnBudget } from '../../turn-budgets.ts';
 import type { Request } from '../request.ts';
 
 export type LongMultisParts = {
   /** `jute.maxbuffer`. */
   readonly maxBufferBytes: number;
+  /** The ordinary limit of a transaction, and of a forwarded request. */
+  readonly maxTxnBytes: number;
   readonly members: { readonly takeLongMultis: boolean };
   /** Null if the memory of this server is not limited. */
-  readonly memory: { hasSpaceFor(need: MemoryNeed): boolean } | null;
+  readonly memory: {
+    hasSpaceFor(need: MemoryNeed): boolean;
+    reserve(need: MemoryNeed): void;
+    reclaim(): void;
+  } | null;
   readonly warnings: RepeatLimit;
   readonly log: Pick<Log, 'warn'>;
 };
@@ -28,19 +35,38 @@ const COPY_COUNT = 7;
 const HEAP_BYTES_PER_WEIGHT = 250;
 /** The header of a request, which ClickHouse may not count. */
 const SLACK_BYTES = 12;
+/** Pauses in which earlier multis can release their memory. All other writes wait, too. */
+const PAUSES_MS = [20, 80, 200, 700, 1000, 1000, 1000, 1000];
 
 export const LACKING_MEMBERS: string =
   'multi rejected: it is longer than jute.maxbuffer, and not every member is known to take such multis; the log of the leader names the members; start or upgrade them with clickhouse.enabled=true, or increase jute.maxbuffer of all servers';
 
 /**
  * Decides on a leader whether a long multi may have a transaction that Apache ZooKeeper could not
- * read. The server of the client has checked it, but the members can have changed since.
+ * read. The server of the client has checked it, but the members can have changed since. Also keeps
+ * heavy multis within the memory, whatever `jute.maxbuffer` is.
  */
 export class LongMultis {
   readonly #parts: LongMultisParts;
+  readonly #weights = new WeakMap<Request, number | null>();
+  /** Whether a multi has got memory since the last one was refused. */
+  #hasReserved = false;
 
   constructor(parts: LongMultisParts) {
     this.#parts = parts;
+  }
+
+  /** Yields pauses in ms while a multi lacks memory that may be released. Precedes `admit`. */
+  *awaitMemory(request: Request): Generator<number, void> {
+    const { memory } = this.#parts;
+    const weight = this.#weightOf(request);
+    if (memory === null || weight === null) return;
+    // A client that repeats a hopeless multi must not hold up the others each time.
+    for (const ms of this.#hasReserved ? PAUSES_MS : PAUSES_MS.slice(0, 2)) {
+      if (memory.hasSpaceFor(needOf(request, weight))) return;
+      memory.reclaim();
+      yield ms;
+    }
   }
 
   /**
@@ -48,26 +74,29 @@ export class LongMultis {
    * limits apply.
    */
   admit(
-    { type, buffer, start, end }: Request,
+    request: Request,
     nowMs: number,
   ): { readonly txnBytes: number } | { readonly refusal: ErrorCode } | null {
-    const { maxBufferBytes, members, memory, warnings, log } = this.#parts;
-    const requestBytes = end - start;
-    if (requestBytes <= maxBufferBytes || requestBytes > LONG_MULTI_BYTES + SLACK_BYTES)
-      return null;
-    if (type !== OpCode.multi && type !== OpCode.keeperMulti) return null;
-    if (!members.takeLongMultis) {
+    const weight = this.#weightOf(request);
+    if (weight === null) return null;
+    const { maxBufferBytes, maxTxnBytes, members, memory, warnings, log } = this.#parts;
+    const requestBytes = request.end - request.start;
+    const isLong =
+      requestBytes > maxBufferBytes &&
+      requestBytes <= LONG_MULTI_BYTES + SLACK_BYTES &&
+      weight <= MAX_MULTI_WEIGHT;
+    if (requestBytes > maxTxnBytes && !isLong) return null;
+    if (requestBytes > maxTxnBytes && !members.takeLongMultis) {
       if (warnings.passes('members', nowMs)) log.warn({ requestBytes }, LACKING_MEMBERS);
       return { refusal: ErrorCode.BADARGUMENTS };
     }
-    const size = measureMulti(buffer, start, end);
-    if (size === null || size.weight > MAX_MULTI_WEIGHT) return null;
-    const need = {
-      heapBytes: size.weight * HEAP_BYTES_PER_WEIGHT,
-      bufferBytes: requestBytes * COPY_COUNT,
-    };
-    if (memory?.hasSpaceFor(need) !== false)
-      return { txnBytes: requestBytes + LONG_TXN_EXTRA_BYTES };
+    const need = needOf(request, weight);
+    this.#hasReserved = memory?.hasSpaceFor(need) !== false;
+    if (this.#hasReserved) {
+      memory?.reserve(need);
+      const txnBytes = requestBytes + LONG_TXN_EXTRA_BYTES;
+      return isLong && members.takeLongMultis ? { txnBytes } : null;
+    }
     if (warnings.passes('memory', nowMs)) {
       log.warn(
         { requestBytes, ...need },
@@ -76,4 +105,19 @@ export class LongMultis {
     }
     return { refusal: ErrorCode.SYSTEMERROR };
   }
+
+  /** Returns null if the request is short, malformed, or no multi. */
+  #weightOf(request: Request): number | null {
+    const { type, buffer, start, end } = request;
+    if (type !== OpCode.multi && type !== OpCode.keeperMulti) return null;
+    const shortBytes = Math.min(this.#parts.maxBufferBytes, TurnBudget.STALLING_TXN_BYTES);
+    if (end - start <= shortBytes) return null;
+    if (!this.#weights.has(request))
+      this.#weights.set(request, measureMulti(buffer, start, end)?.weight ?? null);
+    return this.#weights.get(request) ?? null;
+  }
+}
+
+function needOf({ start, end }: Request, weight: number): MemoryNeed {
+  return { heapBytes: weight * HEAP_BYTES_PER_WEIGHT, bufferBytes: (end - start) * COPY_COUNT };
 }

@@ -96,6 +96,11 @@ export class Preparer {
     }
   }
 
+  /** See `LongMultis.awaitMemory`. */
+  awaitMemory(request: Request): Iterable<number> {
+    return this.#context.longMultis?.awaitMemory(request) ?? [];
+  }
+
   #originOf(request: Request, wallMs: number): WriteOrigin {
     const { session, sessionId, ids, owner } = request.origin;
     const zxid = incrementInt64(this.#lastZxid);

@@ -160,7 +160,15 @@ function makePreparer(
     growthLimit,
     keeper,
     longMultis:
-      keeper && new LongMultis({ maxBufferBytes, members: keeper, memory, warnings, log }),
+      keeper &&
+      new LongMultis({
+        maxBufferBytes,
+        maxTxnBytes: maxTxnBytesOf(config),
+        members: keeper,
+        memory,
+        warnings,
+        log,
+      }),
     warnings,
     onTooLong: (bytes: number) => metrics.onTooLong(bytes),
     onQuotaExceeded: (path: string) =>

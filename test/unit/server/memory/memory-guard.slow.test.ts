@@ -129,11 +129,11 @@ test('a restore gets no room for its tree from memory that cannot be read', asyn
 });
 
 test('with low memory, ClickHouse can remove and read, but neither create nor get a very long list', async () => {
-  const memory = new Memory(200 * MIB);
+  const memory = new Memory(300 * MIB);
   const server = await memory.start(8 * MIB, { ...WITH_KEY, juteMaxBufferBytes: 32 * MIB });
   const client = server.session({ timeOutMs: 40_000 });
   fill(client, '/a', 300, DATA);
-  memory.othersBytes = 200 * MIB;
+  memory.othersBytes = 300 * MIB;
   await pass(server, 1000);
   const list = {
     kind: 'listWithStatAndData',

@@ -1,10 +1,14 @@
 /** Multis of ClickHouse above `jute.maxbuffer`, on a standalone server. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
+import { RepeatLimit } from '../../../../lib/repeat-limit.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { writeMultiEnd, writeMultiResultHeader } from '../../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import type { Config } from '../../../../server/config/config-type.ts';
 import type { MemoryLevel } from '../../../../server/memory/memory-levels.ts';
+import type { Request } from '../../../../server/request/request.ts';
+import { LongMultis } from '../../../../server/request/write/long-multis.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
 import { encodeRequest, FLAGS_PATH } from '../../../support/keeper-requests.ts';
@@ -101,27 +105,91 @@ test('a refused read fires the alert', async () => {
   assertAlert(server, 'multiRead rejected');
 });
 
+/** Starts a server whose memory is `level`, which the test can change. */
+async function startWithMemory(level: MemoryLevel, buffer: Partial<Config> = SMALL_BUFFER) {
+  const memory = {
+    totalBytes: 1 << 30,
+    levels: async () => [{ ...level }],
+    collectGarbage: mock.fn(),
+  };
+  const config = { ...WITH_KEY, ...buffer, memoryLowWaterBytes: 1 };
+  const server = await InProcessServer.start({ config, memory });
+  const pass = async (ms: number): Promise<void> => {
+    for (let passed = 0; passed < ms; passed += 10) {
+      server.advance(10);
+      await new Promise(setImmediate);
+    }
+  };
+  await pass(10);
+  const [client, reader] = [clickHouseOf(server), server.session()];
+  const has = (path: string) => ask(reader, { kind: 'getData', path, watch: false }).err === 0;
+  return { server, client, has, pass, collections: memory.collectGarbage.mock };
+}
+
 for (const [limitedBy, lowWaterBytes, availableBytes] of [
   ['cgroup', null, 500_000],
   ['heap', 1, 20_000],
 ] as const) {
-  test(`it is refused while it does not fit into the ${limitedBy}`, async () => {
-    let level: MemoryLevel = { limitedBy, lowWaterBytes, availableBytes, limitBytes: 1 << 30 };
-    const memory = {
-      totalBytes: 1 << 30,
-      levels: async () => [level],
-      collectGarbage: () => {
-        level = { ...level, availableBytes: 1 << 29 };
-      },
-    };
-    const config = { ...WITH_KEY, ...SMALL_BUFFER, memoryLowWaterBytes: 1 };
-    const server = await InProcessServer.start({ config, memory });
-    await new Promise(setImmediate);
-    const client = clickHouseOf(server);
-    assert.equal(ask(client, longMulti('/a')).err, ErrorCode.SYSTEMERROR);
-    assertAlert(server, 'too little memory for it');
-    server.advance(1000);
-    await new Promise(setImmediate);
-    assert.equal(ask(client, longMulti('/a')).results?.at(-1)?.err, ErrorCode.OK);
+  test(`it waits for the ${limitedBy} that an earlier one holds, but not forever`, async () => {
+    const level = { limitedBy, lowWaterBytes, availableBytes: 1 << 29, limitBytes: 1 << 30 };
+    const { server, client, has, pass } = await startWithMemory(level);
+    ask(client, longMulti('/a'));
+    for (const [path, shortMs, succeeds] of [
+      ['/b', 2000, true],
+      ['/c', 5500, false],
+      ['/d', 200, false],
+    ] as const) {
+      level.availableBytes = availableBytes;
+      await pass(1000);
+      client.send(encodeRequest(longMulti(path)));
+      await pass(shortMs);
+      assert.equal(has(path), false);
+      level.availableBytes = 1 << 29;
+      await pass(2100);
+      assert.equal(has(path), succeeds, path);
+    }
+    assert.equal(server.peer.metrics.longRequestCount.value, 2);
   });
 }
+
+const CGROUP = { limitedBy: 'cgroup', lowWaterBytes: null, limitBytes: 1 << 30 };
+
+test('two multis do not get the same memory', async () => {
+  const { client, has, pass, collections } = await startWithMemory({
+    ...CGROUP,
+    availableBytes: 25e6,
+  });
+  for (const [count, path] of ['/a', '/b'].entries()) {
+    client.send(encodeRequest(longMulti(path, { count: 2200 })));
+    await pass(300);
+    assert.deepEqual([has(path), collections.callCount()], [true, count]);
+  }
+});
+
+test('the memory is checked also below a large jute.maxbuffer', async () => {
+  const level = { ...CGROUP, availableBytes: 10e6 };
+  const { server, client, has, pass } = await startWithMemory(level, { juteMaxBufferBytes: 101e6 });
+  client.send(encodeRequest(longMulti('/a', { count: 2200 })));
+  await pass(300);
+  assert.equal(has('/a'), false);
+  assertAlert(server, 'too little memory for it');
+});
+
+test('a forwarded multi that commits without the key needs nothing of the members', () => {
+  const multis = new LongMultis({
+    maxBufferBytes: 20_000,
+    maxTxnBytes: 40_000,
+    members: { takeLongMultis: false },
+    memory: null,
+    warnings: new RepeatLimit({ intervalMs: 1 }),
+    log: { warn: () => {} },
+  });
+  const verdicts = [30, 50].map((count) => {
+    const buffer = requestFrame(encodeRequest(longMulti('/a', { count })), 1);
+    return multis.admit(
+      { type: OpCode.multi, buffer, start: 12, end: buffer.length } as Request,
+      0,
+    );
+  });
+  assert.deepEqual(verdicts, [null, { refusal: ErrorCode.BADARGUMENTS }]);
+});

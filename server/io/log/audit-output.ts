@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { getHeapStatistics } from 'node:v8';
 import {
   AUDIT_FILE_NAME,
   type AuditEvent,
@@ -15,6 +16,8 @@ import { RollingFile } from './rolling-file.ts';
 /** Limits that Apache ZooKeeper's logback.xml has for the audit log. */
 const MAX_BYTES = 10 << 20;
 const KEPT_COUNT = 10;
+/** Limits of the waiting lines. A multi adds a line for each of its operations in one turn. */
+const WAITING = { maxBytes: 64 << 20, heapPart: 1 / 16 } as const;
 
 /**
  * Opens the audit log: a file in Apache ZooKeeper's format, or lines of the logger `audit` in the
@@ -24,10 +27,13 @@ const KEPT_COUNT = 10;
  */
 export async function openAudit(
   { directory }: AuditConfig,
-  { log, audit }: ServerLog,
+  { log, audit, output: standardOutput }: ServerLog,
 ): Promise<{ readonly output: AuditOutput; readonly serverUser: string }> {
   const serverUser = currentUser().username;
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  const waitingBytes = Math.min(WAITING.maxBytes, heapBytes * WAITING.heapPart);
   if (directory === null) {
+    standardOutput.allowWaiting(waitingBytes);
     return { output: { write: (event) => audit.info({}, auditText(event)) }, serverUser };
   }
   const file = path.join(directory, AUDIT_FILE_NAME);
@@ -46,8 +52,12 @@ export async function openAudit(
         'cannot write the audit log: its disk is stalled or full, and lines wait in memory; check that volume',
       ),
     onResumed: (lines) =>
-      log.error({ file, lines }, 'lines of the audit log are missing: the file was not writable'),
+      log.error(
+        { file, lines },
+        'lines of the audit log are missing: the file was not writable, or too many came at once',
+      ),
   });
+  output.allowWaiting(waitingBytes);
   process.on('exit', () => output.flushNow());
   log.info({ file }, 'audit log is enabled');
   return {

@@ -33,6 +33,7 @@ export class LogOutput {
   readonly #ports: LogOutputPorts;
   #waiting: string[] = [];
   #waitingBytes = 0;
+  #maxWaitingBytes = MAX_WAITING_BYTES;
   /** Bytes of the last chunk that the sink has not accepted yet; null if there are none. */
   #chunk: Buffer | null = null;
   #state: 'idle' | 'scheduled' | 'writing' | 'failed' = 'idle';
@@ -51,9 +52,14 @@ export class LogOutput {
     return this.#droppedCount;
   }
 
+  /** Lets more lines wait, for a log that gets very many in one turn. */
+  allowWaiting(bytes: number): void {
+    this.#maxWaitingBytes = Math.max(this.#maxWaitingBytes, bytes);
+  }
+
   /** Adds a line, including its newline. Never throws. */
   write(line: string): void {
-    if (this.#gapCount > 0 || this.#waitingBytes + line.length > MAX_WAITING_BYTES) {
+    if (this.#gapCount > 0 || this.#waitingBytes + line.length > this.#maxWaitingBytes) {
       this.#gapCount++;
       this.#droppedCount++;
       return;
@@ -78,7 +84,7 @@ export class LogOutput {
   flushNow(): void {
     // A pending write completes without this process, or not at all.
     const chunk = this.#state === 'writing' ? null : this.#chunk;
-    const rest = Buffer.from(this.#takeWaiting(MAX_WAITING_BYTES));
+    const rest = Buffer.from(this.#takeWaiting(this.#maxWaitingBytes));
     this.#ports.sink.writeNow(chunk === null ? rest : Buffer.concat([chunk, rest]));
   }
 

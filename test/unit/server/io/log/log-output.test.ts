@@ -1,5 +1,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { openAudit } from '../../../../../server/io/log/audit-output.ts';
+import type { ServerLog } from '../../../../../server/io/log/log.ts';
 import { LogOutput } from '../../../../../server/io/log/log-output.ts';
 import type { LogSink, LogSinkDone } from '../../../../../server/io/log/log-sink.ts';
 
@@ -158,4 +160,16 @@ test('a sink that accepts nothing for ten steps is reported once, and a slow one
   equal(count, 0);
   for (let step = 0; step < 30; step++) scene.wait();
   equal(count, 1);
+});
+
+test('the audit lines of a long multi, which come in one turn, are all written', async () => {
+  const scene = new Scene();
+  const audit = { info: (_: object, text: string) => scene.output.write(`${text}\n`) };
+  const log = { audit, output: scene.output } as ServerLog;
+  const { output } = await openAudit({ directory: null, excludedSetData: [] }, log);
+  const znode = '/n'.repeat(100);
+  for (let i = 0; i < 20_000; i++) output.write({ operation: 'create', znode, result: 'success' });
+  scene.endTurn();
+  scene.takeAll();
+  equal(scene.written.trimEnd().split('\n').length, 20_000);
 });

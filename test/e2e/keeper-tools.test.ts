@@ -184,7 +184,10 @@ test('the doctor says what the way back needs, also after the key was removed', 
   t.after(() => keyed.stop());
   assert.deepEqual([await examine(''), await examine('clickhouse.enabled=true')], ['', 'note']);
   assert.equal(await sendLongMulti(keyed.port, '/long'), 0);
-  assert.deepEqual([await examine(''), await examine('jute.maxbuffer=101000000')], ['warning', '']);
+  assert.deepEqual(
+    [await examine(''), await examine('jute.maxbuffer=101000000')],
+    ['warning', 'warning'],
+  );
 });
 
 test('history shows a recursive remove, and undo restores its subtree', async (t) => {

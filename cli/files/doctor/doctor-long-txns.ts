@@ -10,6 +10,7 @@ import { dataDirectoriesOf } from '../load-data.ts';
 import type { Diagnosis } from './diagnosis.ts';
 
 const TOPIC = 'way back';
+const DEFAULT_LIMIT_BYTES = 2 * DEFAULT_MAX_REPLY_BYTES;
 /** Apache's server keeps at least this many snapshots, and can start from each of them. */
 const SNAPSHOT_COUNT = 3;
 /** A round `jute.maxbuffer` that is enough for each long multi, also in the logs of others. */
@@ -24,19 +25,23 @@ export async function examineLongTxns(
   const { config } = source;
   const limitBytes =
     config === null
-      ? 2 * DEFAULT_MAX_REPLY_BYTES
+      ? DEFAULT_LIMIT_BYTES
       : config.juteMaxBufferBytes + config.juteMaxBufferExtraBytes;
   const longest = await longestTxn(source, ports);
   const setting = `jute.maxbuffer=${Math.max(ENOUGH_BYTES, longest.bytes)}`;
-  const remedy = `before a member goes back to Apache ZooKeeper, add -D${setting} to its SERVER_JVMFLAGS; before it goes back to an earlier release of Okapi, set ${setting} in the zoo.cfg of all members`;
-  if (longest.bytes > limitBytes) {
-    const what = `${longest.file} has a txn of ${toBytesText(longest.bytes)}, which exceeds jute.maxbuffer: Apache ZooKeeper can neither start on that log nor receive the txn`;
-    // Without a configuration, the limit is a guess.
-    if (config === null) diagnosis.note({ topic: TOPIC, what, remedy });
-    else diagnosis.warn({ topic: TOPIC, what, remedy });
-  } else if (config?.keeper && limitBytes < ENOUGH_BYTES) {
+  const remedy = `before a member goes back to Apache ZooKeeper, add -D${setting} to its SERVER_JVMFLAGS; an earlier release of Okapi reads such txns, but accepts new ones only with ${setting} in the zoo.cfg of all members`;
+  // Apache's server ignores jute.maxbuffer in zoo.cfg, so a larger limit here proves nothing.
+  if (longest.bytes > Math.min(limitBytes, DEFAULT_LIMIT_BYTES)) {
+    const exceeds = longest.bytes > limitBytes;
+    const limit = exceeds ? 'jute.maxbuffer' : 'the default of jute.maxbuffer';
+    const what = `${longest.file} has a txn of ${toBytesText(longest.bytes)}, which exceeds ${limit}: Apache ZooKeeper, which ignores that key in zoo.cfg, can neither start on that log nor receive the txn without a flag`;
+    // Otherwise the operator may have had that flag all along.
+    if (config !== null && (exceeds || config.keeper || limitBytes >= ENOUGH_BYTES))
+      diagnosis.warn({ topic: TOPIC, what, remedy });
+    else diagnosis.note({ topic: TOPIC, what, remedy });
+  } else if (config?.keeper) {
     const what =
-      'with clickhouse.enabled, ClickHouse can write txns that exceed jute.maxbuffer; the recent logs of this server have none';
+      'with clickhouse.enabled, ClickHouse can write txns that exceed the default of jute.maxbuffer; the recent logs of this server have none';
     diagnosis.note({ topic: TOPIC, what, remedy });
   }
 }

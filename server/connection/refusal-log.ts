@@ -7,7 +7,7 @@ export const REFUSALS = {
   longRequest: {
     reason: 'a request is longer than jute.maxbuffer',
     remedy:
-      'store less in a znode, divide a multi, or increase jute.maxbuffer of all servers and clients',
+      'store less in a znode, divide a multi, or increase jute.maxbuffer of all servers and clients; for ClickHouse, set clickhouse.enabled=true on all members, and check that the feature flags are announced',
   },
   largeRequests: {
     reason: 'the large requests in progress exceed largeRequestMaxBytes',

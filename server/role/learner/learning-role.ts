@@ -259,9 +259,9 @@ export class LearningRole implements Role, LogListener, CommitListener {
     if (this.#parts.config.keeper !== null) return;
     this.#hasWarnedOfLimits = true;
     this.#parts.log.warn(
-      { juteMaxBuffer: juteMaxBufferBytes, juteMaxBufferOfLeaderAtLeast: txnBytes },
-      'this server has a smaller jute.maxbuffer than its leader: it accepts longer transactions, ' +
-        'but its clients cannot write as much; set the same jute.maxbuffer on all servers',
+      { juteMaxBuffer: juteMaxBufferBytes, txnBytes },
+      'this server has accepted a longer transaction than its own clients could write: a leader had ' +
+        'a larger jute.maxbuffer, or clickhouse.enabled; set both keys alike on all servers',
     );
   }
 

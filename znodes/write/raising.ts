@@ -172,12 +172,16 @@ export class RaisingRules {
     this.#steps += STEPS_PER_ZNODE;
     if (lowerCounters(startOf(change), change.counters ?? NO_COUNTERS).length === 0) return null;
     this.#canRaise ??= await this.#tree.canRaise();
-    const jumps = this.#canRaise && (await this.#permits(change, Permission.ADMIN));
-    const raising = new Raising(change, { jumps });
-    for (const name of jumps ? COUNTER_NAMES : []) {
-      if (raising.lacks(name) > 0 && !canJumpTo(name, raising.wanted[name]))
-        this.giveUp(raising, { path: change.path, name, why: 'nearEnd' });
-    }
+    const counting = new Raising(change, { jumps: false });
+    const nearEnd = COUNTER_NAMES.filter(
+      (name) => counting.lacks(name) > 0 && !canJumpTo(name, counting.wanted[name]),
+    );
+    const cost = COUNTER_NAMES.reduce((sum, name) => sum + costOf(counting, change, name), 0);
+    const counts = nearEnd.length > 0 && cost <= this.#steps;
+    const jumps = this.#canRaise && !counts && (await this.#permits(change, Permission.ADMIN));
+    const raising = jumps ? new Raising(change, { jumps }) : counting;
+    for (const name of jumps ? nearEnd : [])
+      this.giveUp(raising, { path: change.path, name, why: 'nearEnd' });
     for (const name of ['version', 'aversion'] as const) {
       const isKnown = name === 'aversion' || dataOf(change) !== 'unknown';
       if (
@@ -199,8 +203,7 @@ export class RaisingRules {
       this.giveUp(raising, { path, name: 'sequence', why: 'notPermitted' });
     }
     for (const name of COUNTER_NAMES) {
-      const bytes = name === 'version' ? (dataOf(change)?.length ?? 0) : 0;
-      const cost = raising.lacks(name) * (1 + Math.floor(bytes / STEP_BYTES));
+      const cost = costOf(raising, change, name);
       if (cost <= this.#steps) this.#steps -= cost;
       else this.giveUp(raising, { path, name, why: this.#canRaise ? 'notPermitted' : 'tooFar' });
     }
@@ -233,6 +236,12 @@ export function countersError({ all, count }: Findings<BehindReason>): ApiError 
   const problem = `cannot keep the counters of ${paths[0]}${more}: ${BEHIND_REASONS[all[0]!.reason]}`;
   const remedy = '"counters": false goes on, and numbers can then be given twice';
   return new ApiError('COUNTERS', problem, remedy, { count, paths });
+}
+
+/** Returns the steps that it takes to count a counter up. */
+function costOf(raising: Raising, change: NodeCreation | NodeUpdate, name: keyof Counters): number {
+  const bytes = name === 'version' ? (dataOf(change)?.length ?? 0) : 0;
+  return raising.lacks(name) * (1 + Math.floor(bytes / STEP_BYTES));
 }
 
 /** Returns the counters that a znode has after its change, if nothing raises them. */

@@ -300,6 +300,23 @@ export function writingCases(kind: CaseServer): void {
       }
     });
 
+    if (kind.name === 'Okapi')
+      test('a counter near the end of its range is counted up over a short distance', async () => {
+        const [path, file] = ['/last', join(folder.path, 'last.jsonl')];
+        const acl = [{ scheme: 'world', id: 'anyone', permissions: 'cdrwa' }];
+        for (const more of [0, 5]) {
+          const counters = { sequence: 2.1e9 + more, version: (4.2e9 + more) | 0, aversion: more };
+          const lines = [
+            { format: 'okapi-export', version: 1, path },
+            { path, value: null, acl, counters },
+            { end: true, count: 1, denied: 0 },
+          ];
+          await writeFile(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+          await succeed(['import', file, path, '--overwrite']);
+          assert.deepEqual(await numbersOf(client, path), Object.values(counters));
+        }
+      });
+
     test('a copy that is interrupted at any write has all counters after its repetition', async () => {
       const counters = { sequence: 4, version: 2, aversion: 2 };
       const paths = ['/cut', '/cut/a', '/cut/a/b', '/cut/c'];

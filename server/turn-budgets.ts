@@ -66,6 +66,8 @@ export const TurnBudget = {
   APPLIED_OPS: 500,
   /** Length of a transaction above which the members expect each other to stall for it. */
   STALLING_TXN_BYTES: 2_097_152,
+  /** The same for the ephemeral nodes of a session that ends, whose transaction can be short. */
+  STALLING_EPHEMERALS: 30_000,
   /** Operations of an applied multi that are recorded in a turn, for metrics or `/blame`. */
   RECORDED_OPS: 2000,
 

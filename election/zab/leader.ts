@@ -455,6 +455,8 @@ export class Leader<P extends LeaderProposal> implements LearnerMaster {
   }
 
   onEpochAck(learner: LearnerHandler, currentEpoch: number): void {
+    // What this learner lacks is withdrawn now, because its synchronization can take long.
+    if (this.isEstablished) this.#effects.abilities();
     this.#start.onEpochAck(learner, currentEpoch);
   }
 

@@ -1,6 +1,7 @@
 import { isKeeperWrite } from '../../protocol/keeper.ts';
 import { OPS_PER_STEP } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { TxnWriter } from '../../storage/txn/txn-writer.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
@@ -34,6 +35,7 @@ export type ProposerParts = {
   /** Has the bytes of the transaction that `preparer` has returned last. */
   readonly writer: TxnWriter;
   readonly quorum: Quorum;
+  readonly tree: Pick<DataTree, 'ephemeralCountOf'>;
   /** Null if no other server could confuse a transaction with one of its own requests. */
   readonly requestIds: RequestIds | null;
   readonly clock: Clock;
@@ -70,12 +72,15 @@ export class Proposer implements WritePath {
 
   /** Prepares a write that can be long in steps, and proposes it; see `WriteQueue`. */
   *proposeInSteps(request: Request): WriteSteps {
-    const { preparer, quorum, clock } = this.#parts;
-    const { session, owner } = request.origin;
+    const { preparer, quorum, tree, clock } = this.#parts;
+    const { session, sessionId, owner } = request.origin;
     // The session must not be resumed between the steps.
     if (request.type === OpCode.closeSession && session?.owner === owner) session.closing = true;
     this.#identify(request);
-    const isStalling = request.end - request.start > TurnBudget.STALLING_TXN_BYTES;
+    const isStalling =
+      request.type === OpCode.closeSession
+        ? tree.ephemeralCountOf(sessionId) > TurnBudget.STALLING_EPHEMERALS
+        : request.end - request.start > TurnBudget.STALLING_TXN_BYTES;
     if (isStalling) {
       quorum.expectPause?.();
       yield;

@@ -87,6 +87,7 @@ export class LeaderService {
       preparer,
       writer,
       quorum,
+      tree: database.tree,
       requestIds: mode === 'leader' ? parts.requestIds : null,
       clock,
       metrics,

@@ -3,11 +3,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toServerId } from '../../../../election/server-id.ts';
+import { Leader } from '../../../../election/zab/leader.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { writeReconfigRequest } from '../../../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { KeeperClients } from '../../../../server/connection/keeper-clients.ts';
 import type { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
+import { DataTree } from '../../../../storage/tree/data-tree.ts';
 import { API_VERSION_PATH, encodeRequest, FLAGS_PATH } from '../../../support/keeper-requests.ts';
 import { create, createTtl, read } from '../../../vectors/requests.ts';
 import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
@@ -265,4 +268,38 @@ test('the pause is announced before the step that proposes a long multi, which s
   await client.ask(encodeRequest(longMulti('/short')));
   await client.ask(encodeRequest(longMulti('/a', { count: 2200 })));
   assert.match(calls.join(), /^propose,(pause,)+propose/);
+});
+
+test('so is the pause for the end of a session with very many ephemeral nodes', async (t) => {
+  const script = await start([]);
+  const { sid, peer } = script.ensemble.member(script.inMode('leader'));
+  const pause = t.mock.method(peer!.member!.role as LeadingRole, 'expectPause');
+  const count = t.mock.method(DataTree.prototype, 'ephemeralCountOf');
+  for (const [nodes, isAnnounced] of [
+    [3000, false],
+    [300_000, true],
+  ] as const) {
+    count.mock.mockImplementation(() => nodes);
+    await (await script.session(sid)).ask({ op: OpCode.closeSession, write: () => {} });
+    assert.equal(pause.mock.callCount() > 0, isAnnounced);
+  }
+});
+
+test('long multis stop before a member that returns without the key is synchronized', async (t) => {
+  const script = await start([1, 2, 3]);
+  await makeLeader(script, 3);
+  assert.deepEqual(await announcing(script), [1, 2, 3]);
+  const { onEpochAck } = Leader.prototype;
+  const follow = t.mock.method(KeeperClients.prototype, 'follow');
+  const decisions: unknown[] = [];
+  t.mock.method(
+    Leader.prototype,
+    'onEpochAck',
+    function (this: Leader<never>, ...args: Parameters<typeof onEpochAck>) {
+      onEpochAck.apply(this, args);
+      decisions.push(follow.mock.calls.at(-1)?.arguments[0].longMultis);
+    },
+  );
+  await restart(script, 1, false);
+  assert.deepEqual(decisions, ['withheld']);
 });

@@ -93,7 +93,7 @@ for (const socketThreads of ['0', String(USUAL_THREADS)]) {
   test(`${name}: a burst that is larger than the memory loses nothing`, { skip }, async (t) => {
     const { leader, burst } = await start(t, { socketThreads });
     // What each connection has read ahead is outside the budget, so their number matters.
-    await burst(clientsOf([leader], 60), { writeCount: 600, dataBytes: 1_000_000 });
+    await burst(clientsOf([leader], 200), { writeCount: 600, dataBytes: 1_000_000 });
   });
 
   test(`${name}: clients that stall in long requests do not block the writes of others`, {

@@ -49,11 +49,11 @@ const UNREAD_LIMIT_BYTES = 250 << 20;
 const KEPT_REPLIES_LIMIT_BYTES = 8 << 20;
 /** A server keeps 16 MiB of events for a watcher. All events of the test have 57 MiB. */
 const KEPT_EVENTS_LIMIT_BYTES = 34 << 20;
-/** The default of `globalOutstandingLimit`. */
-const OUTSTANDING_LIMIT = 1000;
+/** Requests of the floods that fit into the largest window of uncommitted bytes. */
+const OUTSTANDING_LIMIT = 170;
 /** Requests of each of three floods, 770 MiB in all. */
 const FLOOD_REQUESTS = 5400;
-/** The outstanding requests of the floods have 48 MiB, and the kernel buffers at most 108 MiB. */
+/** The outstanding requests of the floods have 8 MiB, and the kernel buffers at most 108 MiB. */
 const ACCEPTED_LIMIT_BYTES = 350 << 20;
 const PING = frame(request(-2, OpCode.ping));
 
@@ -308,15 +308,14 @@ for (const { name, usesTls, skip } of SECURITIES) {
     const floods = clients.map((client, index) => new Flood(client, index > 0));
     const outstanding = (): Promise<number> => scene.metric('zk_outstanding_requests');
     await until(
-      async () => (await outstanding()) >= OUTSTANDING_LIMIT,
-      () => 'the server does not reach globalOutstandingLimit',
+      async () => (await scene.metric('zk_backpressured_connections')) === clients.length,
+      () => 'the server does not stop reading',
     );
     const acceptedBytes = await bytesAtStandstill(floods);
     t.diagnostic(`during the stall, the clients sent ${acceptedBytes >> 20} MiB`);
     assert.ok(acceptedBytes < ACCEPTED_LIMIT_BYTES, `the clients sent ${acceptedBytes >> 20} MiB`);
-    // One request exceeds the limit, as in Apache ZooKeeper. Each client can always have one.
     const count = await outstanding();
-    assert.ok(count <= OUTSTANDING_LIMIT + 1 + clients.length, `${count} requests are outstanding`);
+    assert.ok(count <= OUTSTANDING_LIMIT, `${count} requests are outstanding`);
     assert.equal(await version(), 0, 'the disk stalls');
 
     await rm(stallFile);

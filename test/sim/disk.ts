@@ -643,7 +643,8 @@ class SimFile implements WritableFile {
           writePart(room, diskError('ENOSPC', 'write'));
           return;
         }
-        if (this.#synchronous) inode.writeThrough(position, source.subarray(offset, offset + length));
+        if (this.#synchronous)
+          inode.writeThrough(position, source.subarray(offset, offset + length));
         else inode.change({ kind: 'write', position, bytes: bytes() });
         done(null);
       },

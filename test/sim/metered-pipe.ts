@@ -49,7 +49,7 @@ export class MeteredPipe implements Pipe {
 
   get waitingBytes(): number {
     const fits = this.#writtenBytes - this.#sentBytes <= this.#bufferBytes;
-return fits ? 0 : this.#writtenBytes - this.#takenBytes;
+    return fits ? 0 : this.#writtenBytes - this.#takenBytes;
   }
 
   get unreadBytes(): number {

@@ -9,13 +9,14 @@ import { inRepository } from '../../../support/repository.ts';
 const EXAMPLE = readFileSync(inRepository('zoo.cfg.example'), 'utf8');
 const NO_PROPERTIES = { file: 'zoo.cfg.example', systemProperties: new Map<string, string>() };
 
-/** Keys that are shown with an example, because they have no default. */
+/** Keys that are shown with an example, because they have no fixed default. */
 const WITHOUT_DEFAULT = [
   'dataLogDir',
   'clientPortAddress',
   'DigestAuthenticationProvider.superDigest',
   'enforce.auth.schemes',
   'maxChildrenReplyBytes',
+  'learnerQueueLimitInKb',
 ];
 
 /** Further keys that a member of an ensemble needs. */

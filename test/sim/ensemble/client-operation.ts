@@ -1,4 +1,4 @@
-import type { JuteReader, JuteWriter } from 'jute-ts';
+import { JuteError, type JuteReader, type JuteWriter } from 'jute-ts';
 import type { CreateMode } from '../../../protocol/create-mode.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { readStat, type Stat } from '../../../protocol/generated/data.ts';
@@ -21,6 +21,7 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { takesZxid } from '../../support/keeper-model.ts';
 import { encodeRequest, type KeeperRequest } from '../../support/keeper-requests.ts';
+import { Violation } from '../checkers/violation.ts';
 import type { SentOperation } from '../network-client.ts';
 
 export type WriteOperation =
@@ -141,7 +142,7 @@ export function encodeOperation(operation: ClientOperation): SentOperation {
 }
 
 /** Decodes the body of a successful reply. */
-export function decodeResult(operation: ClientOperation, body: JuteReader): OperationResult {
+function decodeResult(operation: ClientOperation, body: JuteReader): OperationResult {
   switch (operation.kind) {
     case 'create': {
       const { path, stat } = readCreate2Response(body);
@@ -173,7 +174,7 @@ export function decodeResult(operation: ClientOperation, body: JuteReader): Oper
  * Returns the first error in the reply to a multi. Its header contains no error even if the multi
  * has failed.
  */
-export function errorOfMulti(body: JuteReader): number {
+function errorOfMulti(body: JuteReader): number {
   for (;;) {
     const { type, done, err } = readMultiHeader(body);
     if (done) return ErrorCode.OK;
@@ -215,6 +216,25 @@ export function describeOperation(operation: ClientOperation): string {
 }
 
 const NOTHING: OperationResult = { stat: null, data: null, children: null, path: null };
+
+/** Returns the error and the result of a reply, which must have the form that the request needs. */
+export function decodeReply(
+  operation: ClientOperation,
+  err: number,
+  body: JuteReader,
+): { readonly error: number; readonly result: OperationResult | null } {
+  try {
+    const error = operation.kind === 'multi' && err === ErrorCode.OK ? errorOfMulti(body) : err;
+    return { error, result: error === ErrorCode.OK ? decodeResult(operation, body) : null };
+  } catch (cause) {
+    if (!(cause instanceof JuteError)) throw cause;
+    throw new Violation(
+      'AnswersAreTheirOwn',
+      `the reply to a ${operation.kind} has another form`,
+      cause,
+    );
+  }
+}
 
 function opCodeOf({ kind }: WriteOperation | { readonly kind: 'check' }): OpCode {
   if (kind === 'create') return OpCode.create2;

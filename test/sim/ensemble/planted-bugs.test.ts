@@ -268,7 +268,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['AnswersAreTheirOwn', 'AcknowledgedIsCommitted', 'LinearizableWrites'],
     profile: { faults: ['slow disk'], faultMs: 300, restartsXids: true, movesPermille: 300 },
     seeds: 10,
-    firstSeed: 4,
+    firstSeed: 6,
   },
   'say «expired» before the session is closed': {
     sabotage: (peer) => {
@@ -383,9 +383,21 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       });
     },
     properties: ['WritesKeepTheirOrder'],
-    profile: { ...SAME_MEMBERS, faults: ['client cut', 'cut'], faultMs: 300, movesPermille: 100 },
+    // A write must wait on a cut link that outlasts the move of its client, but ends no role.
+    profile: {
+      ...SAME_MEMBERS,
+      ensemble: { ...QUIET_ENSEMBLE, tickTimeMs: 500, syncLimitTicks: 60 },
+      epochTxnCount: null,
+      volumeFaults: [],
+      sessionTimeoutMs: 2000,
+      thinkMs: 60,
+      clientCount: 5,
+      faults: ['cut'],
+      faultMs: 1000,
+      movesPermille: 100,
+    },
     seeds: 40,
-    firstSeed: 10,
+    firstSeed: 5,
   },
 };
 

@@ -13,10 +13,9 @@ import { handshakeFrame, type Received, ReceivedFrames, requestFrame } from '../
 import type { SimLink, SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
 import {
   type ClientOperation,
-  decodeResult,
+  decodeReply,
   describeOperation,
   encodeOperation,
-  errorOfMulti,
   isRead,
   keeperRequestOf,
   type OperationResult,
@@ -427,9 +426,7 @@ export class SimClient {
       return;
     }
     const { operation } = request;
-    const isMulti = operation.kind === 'multi' && err === ErrorCode.OK;
-    const error = isMulti ? errorOfMulti(body) : err;
-    const result = error === ErrorCode.OK ? decodeResult(operation, body) : null;
+    const { error, result } = decodeReply(operation, err, body);
     if (compareInt64(zxid, this.#lastZxid) > 0) this.#lastZxid = zxid;
     const asked = keeperRequestOf(operation);
     const outcome = asked && decodeOutcome(asked, err, body);

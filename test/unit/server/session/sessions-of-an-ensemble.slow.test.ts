@@ -220,5 +220,7 @@ test('no server answers «expired» while it still has the ephemerals of the ses
     const { database } = script.ensemble.member(sid).peer!.history;
     assert.equal(database.tree.find('/mine'), -1, `server ${sid}`);
     for (const member of script.ensemble.members) member.diskMs = [0, 2];
+    // A slow operation that has begun would hold the next handshake beyond its timeout.
+    await script.run(SLOW_MS);
   }
 });

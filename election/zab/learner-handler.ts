@@ -111,7 +111,7 @@ export interface LearnerMaster {
 export class LearnerHandler {
   readonly queue: LearnerQueue = new LearnerQueue();
   readonly traffic: LearnerTraffic = new LearnerTraffic();
-  /** Whether the driver does not read from the learner. Its timeouts then stand still. */
+  /** Whether the driver does not read from the learner. Its timeouts are then suspended. */
   isThrottled = false;
   readonly #master: LearnerMaster;
   #state: LearnerState = 'connected';

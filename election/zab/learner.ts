@@ -205,7 +205,7 @@ export class Learner {
   }
 
   /**
-   * Records whether the leader is not read because of the log. If the log then stands still for the
+   * Records whether the leader is not read because of the log. If the log then stalls for the
    * silence limit, this learner ends, so that its clients can move while their sessions last.
    */
   setLogBehind(isLogBehind: boolean): void {

@@ -517,7 +517,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
   }
 
   #expectPauseFor({ packet }: Request): void {
-    if (packet !== null && packet.length > TurnBudget.STALLING_TXN_BYTES) this.expectPause();
+    if (packet.length > TurnBudget.STALLING_TXN_BYTES) this.expectPause();
   }
 
   expectPause(): void {

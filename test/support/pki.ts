@@ -145,6 +145,7 @@ function signed(
 }
 
 function alternativeName(host: string): Buffer {
+  if (host === '::1') return der(0x87, Buffer.alloc(16).fill(1, 15));
   if (!/^\d+(\.\d+){3}$/.test(host)) return der(0x82, Buffer.from(host));
   return der(0x87, Buffer.from(host.split('.').map(Number)));
 }

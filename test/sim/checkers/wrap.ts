@@ -16,3 +16,19 @@ export function wrap<K extends string, T extends Record<K, Method>>(
     object[method] = original;
   };
 }
+
+/** Calls `note` with each result of an asynchronous method, before its caller gets it. */
+export function after<K extends string, T extends Record<K, Method>>(
+  object: T,
+  method: K,
+  note: (result: Awaited<ReturnType<T[K]>>, ...args: Parameters<T[K]>) => void,
+): void {
+  wrap(object, method, (args, original) => {
+    const promise = original() as Promise<Awaited<ReturnType<T[K]>>>;
+    promise.then(
+      (result) => note(result, ...args),
+      () => {},
+    );
+    return promise;
+  });
+}

@@ -5,7 +5,7 @@ import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import { Random } from '../../support/random.ts';
 import { Violation } from '../checkers/violation.ts';
 import { commitOfSeed } from '../commit-of-seed.ts';
-import type { ClientOperation } from './client-operation.ts';
+import { ClientLoad, type NextOperation } from './client-load.ts';
 import { Ensemble } from './ensemble.ts';
 import { EnsembleCheckers } from './ensemble-checkers.ts';
 import { endEpochsAfter } from './epoch-end.ts';
@@ -16,7 +16,6 @@ import { KeeperWorkload } from './keeper-workload.ts';
 import { MemberChanges } from './member-changes.ts';
 import { completeProfile, drawProfile, type Profile, ZAB } from './profile.ts';
 import { SessionEnds } from './session-ends.ts';
-import { SimClient } from './sim-client.ts';
 import type { SimMember } from './sim-member.ts';
 import { VolumeFaults } from './volume-faults.ts';
 import { Workload } from './workload.ts';
@@ -50,8 +49,6 @@ export interface Applications {
 }
 
 export type Sabotage = (peer: QuorumPeer, member: SimMember) => void;
-
-type NextOperation = (client: SimClient) => ClientOperation;
 
 /** Failure of a run that found a bug, with the information that reproduces it. */
 export class EnsembleRunFailure extends Error {
@@ -93,8 +90,6 @@ export type EnsembleCounts = Readonly<Record<string, number>>;
 
 /** Time in which an ensemble without faults must recover, in ms. */
 const CONVERGENCE_MS = 30_000;
-/** Maximum number of pending requests of a client. */
-const MAX_SENT = 4;
 
 /**
  * Simulates an ensemble with clients, determined by one seed. During a phase with faults, no
@@ -117,14 +112,7 @@ export class EnsembleRun {
   readonly #keeperWorkload: KeeperWorkload | null;
   readonly #keeperKeys: KeeperKeys | null;
   readonly #applications: Applications | null;
-  #clients: SimClient[] = [];
-  #clientCount = 0;
-  #isCalm = false;
-  /**
-   * Whether the faults ended long enough ago that no client can lose its session because of them.
-   */
-  #isWell = false;
-  #isLoading = true;
+  readonly #load: ClientLoad;
 
   constructor({ seed, profile, sabotage, narrativeLines, applications }: EnsembleRunOptions) {
     const random = new Random(seed);
@@ -139,6 +127,13 @@ export class EnsembleRun {
     if (this.#profile.volumeFaults.length === 0)
       this.checkers.checkPromises(this.#profile.ensemble);
     this.ensemble = new Ensemble(this.#profile.ensemble, this.world, this.checkers);
+    this.#load = new ClientLoad({
+      world: this.world,
+      network: this.ensemble.network,
+      observer: this.checkers,
+      profile: this.#profile,
+      servers: () => this.ensemble.members.map(({ name }) => name),
+    });
     this.#workload = new Workload(random.fork(), this.#profile.maxValueBytes);
     this.#volumeFaults = new VolumeFaults({
       world: this.world,
@@ -152,14 +147,14 @@ export class EnsembleRun {
       profile: this.#profile,
       isLeading: (member) => this.checkers.probeOf(member)?.isLeading === true,
       onProposal: (listener) => this.checkers.proposals.listen(listener),
-      clients: () => [...this.#clients, ...(this.#applications?.hosts ?? [])],
+      clients: () => [...this.#load.clients, ...(this.#applications?.hosts ?? [])],
       onFault: (fault) => this.world.count(fault),
     });
     const changes = {
       world: this.world,
       ensemble: this.ensemble,
       checkers: this.checkers,
-      clients: () => this.#clients,
+      clients: () => this.#load.clients,
     };
     // Without changes, no random numbers are drawn for them, so that these seeds remain the same.
     this.#memberChanges = this.#profile.changesMembers ? new MemberChanges(changes) : null;
@@ -195,8 +190,8 @@ export class EnsembleRun {
       const next: NextOperation = (client) => this.#keeperWorkload?.next(client) ?? workload.next();
       this.#keeperKeys?.start();
       this.ensemble.start();
-      for (let i = 0; i < this.#profile.clientCount; i++) this.#addClient(next);
-      this.#addClient(({ sessionId }) => workload.nextOfHolder(sessionId));
+      for (let i = 0; i < this.#profile.clientCount; i++) this.#load.add(next);
+      this.#load.add(({ sessionId }) => workload.nextOfHolder(sessionId));
       await this.#volumeFaults.start();
       this.#memberChanges?.start();
       this.#handOvers?.start();
@@ -211,7 +206,7 @@ export class EnsembleRun {
       this.#keeperKeys?.end();
       this.#applications?.endFaults();
       this.#faults.healAll();
-      this.#isCalm = true;
+      this.#load.phase = 'calm';
       await this.#converge();
     } finally {
       process.off('unhandledRejection', onRejection);
@@ -248,14 +243,14 @@ export class EnsembleRun {
     await world.run(2 * sessionTimeoutMs);
     checkers.life.allIsWell();
     checkers.flags.allIsWell();
-    this.#isWell = true;
+    this.#load.phase = 'well';
     await world.run(2 * sessionTimeoutMs);
     const before = checkers.order.acknowledgedCount;
     const hasWritten = (): boolean => checkers.order.acknowledgedCount > before + 10;
     if (!(await world.runUntil(hasWritten, CONVERGENCE_MS))) {
       throw new Violation('Convergence', 'no writes go through');
     }
-    this.#isLoading = false;
+    this.#load.phase = 'over';
     await this.#applications?.finish();
     const last = (): boolean => this.#difference() === null;
     if (!(await world.runUntil(last, CONVERGENCE_MS))) {
@@ -294,59 +289,10 @@ export class EnsembleRun {
       );
       if (configs.size > 1) return `the servers have ${configs.size} configurations`;
     }
-    const living = new Set(this.#clients.map(({ sessionId }) => int64Key(sessionId)));
+    const living = new Set(this.#load.clients.map(({ sessionId }) => int64Key(sessionId)));
     for (const key of this.checkers.tree.sessions.keys()) {
       if (!living.has(key)) return `session ${key} lives, and its client does not`;
     }
     return null;
-  }
-
-  // -- clients ------------------------------------------------------------------------------------
-
-  #addClient(next: NextOperation): void {
-    const { world, ensemble, checkers } = this;
-    const client = new SimClient(
-      {
-        name: `10.0.0.${++this.#clientCount}`,
-        sessionTimeoutMs: this.#profile.sessionTimeoutMs,
-        servers: ensemble.members.map(({ name }) => name),
-        restartsXids: this.#profile.restartsXids,
-      },
-      world,
-      ensemble.network,
-      checkers,
-    );
-    this.#clients.push(client);
-    client.start();
-    this.#drive(client, next);
-  }
-
-  #drive(client: SimClient, next: NextOperation): void {
-    const { random } = this.world;
-    this.world.in(random.below(this.#profile.thinkMs), () => {
-      if (client.isOver) {
-        this.#clients = this.#clients.filter((each) => each !== client);
-        if (this.#isLoading) this.#addClient(next);
-        return;
-      }
-      if (client.isConnected && this.#isLoading) this.#act(client, next);
-      this.#drive(client, next);
-    });
-  }
-
-  /** Stops a client forever, or for about the duration of its session timeout. */
-  #vanish(client: SimClient): void {
-    const { random } = this.world;
-    if (random.chance(40)) client.die();
-    else client.rest(Math.floor((client.timeoutMs * random.between(80, 150)) / 100));
-  }
-
-  #act(client: SimClient, next: NextOperation): void {
-    const { random } = this.world;
-    const { movesPermille } = this.#profile;
-    if (!this.#isCalm && random.below(1000) < 10) this.#vanish(client);
-    else if (random.below(1000) < (this.#isWell ? 20 : movesPermille)) client.move();
-    else if (random.below(1000) < 4) client.send({ kind: 'close' });
-    else if (client.sentCount < MAX_SENT) client.send(next(client));
   }
 }

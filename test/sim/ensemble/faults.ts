@@ -12,6 +12,8 @@ export type FaultsParts = {
   readonly world: World;
   readonly ensemble: Ensemble;
   readonly profile: Pick<Profile, 'ensemble' | 'faults' | 'faultMs'>;
+  /** Returns the members that a fault may choose, at least one; absent for all. */
+  readonly targets?: () => readonly SimMember[];
   readonly isLeading: (member: SimMember) => boolean;
   readonly onProposal: (listener: ProposalListener) => void;
   readonly clients: () => readonly { readonly name: string }[];
@@ -70,7 +72,8 @@ export class Faults {
     const random = this.#random;
     const { world, ensemble, isLeading, clients } = this.#parts;
     const { members, network } = ensemble;
-    const member = random.pick(members);
+    const targets = this.#parts.targets?.() ?? members;
+    const member = random.pick(targets);
     switch (fault) {
       case 'crash':
         this.#stop(member);
@@ -89,7 +92,7 @@ export class Faults {
         for (const each of members) if (isLeading(each)) this.#stop(each);
         break;
       case 'cut':
-        this.#block(member.name, random.pick(members).name);
+        this.#block(member.name, random.pick(targets).name);
         this.#healLater();
         break;
       case 'partition':

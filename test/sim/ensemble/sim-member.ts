@@ -111,11 +111,9 @@ export class SimMember implements Actor {
     this.startedConfig = options.config;
     this.isWitness = isWitness(options.config);
     this.#random = new Random(options.seed);
-    // A server may reject data whose writes were torn by sectors. `sim/storage` tests this case;
-    // see also `txn-log-tail.ts`.
-    const disk = { random: this.#random.fork(), tearMode: 'prefix' } as const;
-    this.#disk = new SimDisk({ ...disk, totalBytes: options.diskBytes });
-    this.#checkpoints = new SimCheckpointStore(this.#random.fork());
+    const { disk, checkpoints } = this.emptyVolume();
+    this.#disk = disk;
+    this.#checkpoints = checkpoints;
     if (options.file !== null) this.configure(options.file.text);
   }
 
@@ -137,6 +135,17 @@ export class SimMember implements Actor {
 
   get checkpoints(): SimCheckpointStore {
     return this.#checkpoints;
+  }
+
+  /** Returns a new volume of the size of this machine's. */
+  emptyVolume(): Volume {
+    // A server may reject data whose writes were torn by sectors. `sim/storage` tests this case;
+    // see also `txn-log-tail.ts`.
+    const disk = { random: this.#random.fork(), tearMode: 'prefix' } as const;
+    return {
+      disk: new SimDisk({ ...disk, totalBytes: this.#options.diskBytes }),
+      checkpoints: new SimCheckpointStore(this.#random.fork()),
+    };
   }
 
   /** Returns a copy of the volume as it would be after a power failure. */

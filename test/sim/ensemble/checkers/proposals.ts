@@ -41,6 +41,8 @@ export class Proposals {
   readonly #onCommitted: (proposal: Proposal) => void;
   readonly #nowMs: () => number;
   readonly #listeners: ProposalListener[] = [];
+  /** Last epoch of the data with which the ensemble began. Its transactions are not modelled. */
+  inheritedEpoch = -1;
 
   /**
    * @param onCommitted called once for each transaction, in order, when the first server delivers
@@ -129,6 +131,7 @@ export class Proposals {
    * it.
    */
   onAppended(sid: number, before: Zxid, zxid: Zxid, bytes: Uint8Array): void {
+    if (epochOf(zxid) <= this.inheritedEpoch) return;
     const key = int64Key(zxid);
     const known = this.#proposals.get(key);
     if (known === undefined) {
@@ -188,6 +191,7 @@ export class Proposals {
    * before it. Returns null if there is none.
    */
   #find(zxid: Zxid, who: string): Proposal | null {
+    if (epochOf(zxid) <= this.inheritedEpoch) return null;
     if (zxid.lo === 0) return this.#starts.get(zxid.hi)?.last ?? null;
     const proposal = this.#proposals.get(int64Key(zxid));
     if (proposal === undefined) {

@@ -7,7 +7,7 @@ import { type Zxid, zxidToString } from '../../../../protocol/zxid.ts';
 import type { QuorumPeer } from '../../../../server/quorum-peer.ts';
 import type { Database } from '../../../../storage/database.ts';
 import { Violation } from '../../checkers/violation.ts';
-import { type Method, wrap } from '../../checkers/wrap.ts';
+import { after, type Method, wrap } from '../../checkers/wrap.ts';
 import type { SimMember } from '../sim-member.ts';
 import type { World } from '../world.ts';
 import type { Proposals } from './proposals.ts';
@@ -184,22 +184,6 @@ export class ZabPromises {
       return original();
     });
   }
-}
-
-/** Calls `note` with each result of an asynchronous method, before its caller gets it. */
-function after<K extends string, T extends Record<K, Method>>(
-  object: T,
-  method: K,
-  note: (result: Awaited<ReturnType<T[K]>>, ...args: Parameters<T[K]>) => void,
-): void {
-  wrap(object, method, (args, original) => {
-    const promise = original() as Promise<Awaited<ReturnType<T[K]>>>;
-    promise.then(
-      (result) => note(result, ...args),
-      () => {},
-    );
-    return promise;
-  });
 }
 
 function acceptedEpochOf({ disk }: SimMember): number {

@@ -30,7 +30,7 @@ FROM ${NODE_IMAGE}
 # Health checks of existing containers call nc, curl and wget. Users and groups of the images: 1000,
 # and 1001:0. /bitnami and /var/lib/zookeeper must not exist here: they show that there is a volume.
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends netcat-openbsd curl wget \
+  && apt-get install -y --no-install-recommends netcat-openbsd curl wget ca-certificates \
   && rm -rf /var/lib/apt/lists/* \
   && groupmod --new-name zookeeper node \
   && usermod --login zookeeper --home /data node \
@@ -66,11 +66,21 @@ RUN bin=/opt/okapi/cli/container/bin bitnami=/opt/bitnami/scripts/zookeeper \
   && ln -s $bin/zkServer.sh /usr/local/bin/zookeeper-server-start \
   && for name in run configure ensure launch; do \
     ln -s $bin/zkServer.sh /etc/confluent/docker/$name; done
+# Commands for the official image call the scripts by the directory of a release, or as bin/… in
+# the working directory. That must stay /data, where relative paths are on a volume.
+RUN for home in /data $(seq -f /zookeeper-3.4.%g 8 14) $(seq -f /apache-zookeeper-3.5.%g-bin 5 10) \
+    $(seq -f /apache-zookeeper-3.6.%g-bin 0 4) $(seq -f /apache-zookeeper-3.7.%g-bin 0 2) \
+    $(seq -f /apache-zookeeper-3.8.%g-bin 0 6) $(seq -f /apache-zookeeper-3.9.%g-bin 0 5); do \
+    mkdir -p $home && ln -s /opt/okapi/cli/container/bin $home/bin || exit; done
+RUN install -d -o 1000 -g 0 -m 775 /run/okapi
 
+# For scripts, as in the official image. The server ignores exactly these values.
+ENV ZOO_CONF_DIR=/conf/. ZOO_DATA_DIR=/data/. ZOO_DATA_LOG_DIR=/datalog/.
 WORKDIR /data
 VOLUME ["/data", "/datalog", "/logs"]
 # The console is at /ui/ on port 2181.
 EXPOSE 2181 2888 3888 8080
-HEALTHCHECK --interval=15s --timeout=10s --start-period=2m CMD ["zkServer.sh", "status"]
+# The check needs no quorum: Swarm publishes the name of a member only when that is healthy.
+HEALTHCHECK --interval=15s --timeout=10s --start-period=30m CMD ["zkServer.sh", "health"]
 ENTRYPOINT ["/docker-entrypoint.sh"]
 CMD ["zkServer.sh", "start-foreground"]

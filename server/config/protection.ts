@@ -3,6 +3,11 @@ import type { ConfigKey } from './keys/key.ts';
 import { findKey, KEY_NAMES } from './keys/keys.ts';
 import { findSlip } from './value-slip.ts';
 
+/** Keys that protect only the ports between members, which a standalone server does not open. */
+const BETWEEN_MEMBERS = /^(quorum\.auth\.|sslQuorum|portUnification$)/;
+/** Keys with which a server can be a member, whatever the number of its server lines. */
+const OTHER_MEMBERS: readonly string[] = ['dynamicConfigFile', 'reconfigEnabled', 'declaredSize'];
+
 /** Whether a server can be less protected if this value of a key is lost. See `protects`. */
 export function asksForProtection(key: ConfigKey, text: string): boolean {
   const { protects = false, type } = key;
@@ -35,15 +40,29 @@ export function intendedName(written: string): string | undefined {
  * Whether the feature to which a key belongs is switched on. See `onlyWith`.
  *
  * @param settings all settings of the server, with or without `zookeeper.` before their names
+ * @param hasStoredMembers whether the data can make the server a member, whatever its settings
  */
 export function isInUse(
-  { onlyWith }: ConfigKey,
+  { name, onlyWith }: ConfigKey,
   settings: Iterable<{ readonly name: string; readonly text: string }>,
+  { hasStoredMembers }: { readonly hasStoredMembers: boolean },
 ): boolean {
-  if (onlyWith === undefined) return true;
-  return [...settings].some(({ name, text }) => {
-    const key = findKey(name.replace(/^zookeeper\./, ''));
-    if (key === undefined || !onlyWith.includes(key.name)) return false;
-    return key.type.kind === 'boolean' ? !meansFalse(text) : text !== '';
+  const given = [...settings].flatMap(({ name: written, text }) => {
+    const key = findKey(written.replace(/^zookeeper\./, ''));
+    if (key === undefined) return [];
+    return {
+      name: key.name,
+      text,
+      isOn: key.type.kind === 'boolean' ? !meansFalse(text) : text !== '',
+    };
   });
+  const hasOneOf = (names: readonly string[]): boolean =>
+    given.some((it) => it.isOn && names.includes(it.name));
+  const isStandalone =
+    !hasStoredMembers &&
+    given.filter((it) => it.name === 'server.N').length <= 1 &&
+    given.every((it) => it.name !== 'standaloneEnabled' || /^true$/i.test(it.text)) &&
+    !hasOneOf(OTHER_MEMBERS);
+  if (isStandalone && BETWEEN_MEMBERS.test(name)) return false;
+  return onlyWith === undefined || hasOneOf(onlyWith);
 }

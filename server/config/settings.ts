@@ -20,6 +20,8 @@ export type SettingSources = {
   readonly systemProperties: ReadonlyMap<string, string>;
   /** JVM flags of Apache ZooKeeper; absent if there are none. */
   readonly jvmFlags?: readonly JvmFlag[];
+  /** The members that are stored with the data; null or absent if there are none. */
+  readonly membersFile?: object | null;
 };
 
 /** A line or a flag that has no effect. That is an error if it asks for a protection. */
@@ -50,9 +52,11 @@ export class Settings {
   readonly #lookalikes: Map<string, Place & { readonly written: string }> = new Map();
   readonly #values: Map<Setting, Value | undefined> = new Map();
   readonly #lost: LostSetting[] = [];
+  readonly #hasStoredMembers: boolean;
 
   constructor(sources: SettingSources, findings: Findings) {
     this.#findings = findings;
+    this.#hasStoredMembers = (sources.membersFile ?? null) !== null;
     const { file, properties, systemProperties, jvmFlags = [] } = sources;
     for (const [name, text] of systemProperties) {
       this.#add({ source: `-D${name}`, line: null }, name, { text, raw: text });
@@ -144,11 +148,14 @@ export class Settings {
   /** Converts a setting only once, so that an error is reported once. */
   #read(setting: Setting): Value | undefined {
     if (!this.#values.has(setting)) {
-      const isProtecting =
-        setting.key.protects === true && isInUse(setting.key, this.#byName.values());
+      const isProtecting = setting.key.protects === true && this.#isInUse(setting.key);
       this.#values.set(setting, readValue(setting, this.#findings, { isProtecting }));
     }
     return this.#values.get(setting);
+  }
+
+  #isInUse(key: ConfigKey): boolean {
+    return isInUse(key, this.#byName.values(), { hasStoredMembers: this.#hasStoredMembers });
   }
 
   #add(place: Place, written: string, value: Pick<Setting, 'text' | 'raw'>): void {
@@ -216,12 +223,7 @@ export class Settings {
   #reportLost({ place, code, written, meant, text, message }: LostSetting): void {
     const key = meant === undefined ? undefined : findKey(meant);
     const isSet = this.#byName.has(key?.family === undefined ? (key?.name ?? '') : (meant ?? ''));
-    if (
-      key !== undefined &&
-      !isSet &&
-      asksForProtection(key, text) &&
-      isInUse(key, this.#byName.values())
-    ) {
+    if (key !== undefined && !isSet && asksForProtection(key, text) && this.#isInUse(key)) {
       this.#findings.error('MISSING_KEY', place, written, message);
     } else this.#findings.warn(code, place, written, message);
   }

@@ -27,6 +27,8 @@ is_config() {
   esac
 }
 
+is_up() { "$0" health "$@" > /dev/null 2>&1; }
+
 case $command in
   start-foreground)
     trap '' QUIT USR1 USR2
@@ -37,14 +39,29 @@ case $command in
     # shellcheck disable=SC2086
     exec node $options "$okapi" "$@"
     ;;
+  start)
+    if is_config "$@" && ! is_up "$@"; then
+      "$0" start-foreground "$@" &
+      until is_up "$@"; do
+        kill -0 $! 2> /dev/null || { echo 'Starting zookeeper ... FAILED TO START' && exit 1; }
+        sleep 0.2
+      done
+      echo 'Starting zookeeper ... STARTED'
+    else
+      echo 'zkServer.sh start: the server is already running, or the argument is no zoo.cfg;' \
+        'see zkServer.sh status' >&2
+      exit 1
+    fi
+    ;;
   status)
     if is_config "$@"; then exec node "$okapi" container-start --status "$@"; fi
     exec node "$okapi" status "$@"
     ;;
+  health) exec node "$okapi" container-start --health "$@" ;;
   version) exec node "$okapi" version ;;
   *)
-    echo "zkServer.sh $command: this image has start-foreground, status and version;" \
-      'start, stop and restart the container instead' >&2
+    echo "zkServer.sh $command: this image has start-foreground, start, status, health and version;" \
+      'stop or restart the container instead' >&2
     exit 2
     ;;
 esac

@@ -11,9 +11,12 @@ import { type DataSource, namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
 
+/** What the file system and the container image put into a new volume. */
+const IN_NEW_VOLUME: readonly string[] = ['lost+found', 'bin'];
+
 /** @throws CommandError if the directory is not empty, or is a file */
 export async function checkIsFree(target: string, ports: DiskPorts): Promise<void> {
-  const names = await namesIn(target, ports);
+  const names = (await namesIn(target, ports))?.filter((it) => !IN_NEW_VOLUME.includes(it)) ?? null;
   if (names !== null && names.length > 0) {
     throw new CommandError(
       `${target} is not empty (it contains ${names[0]}); name a new or empty directory`,

@@ -112,7 +112,8 @@ export async function planContainer(
   const systemProperties = systemPropertiesOf(variables, configFile);
   const keys = keysOf(text, systemProperties);
   const existingFile = config === null ? configFile : null;
-  const warnings = [...checkVariables(variables, { image, keys, existingFile })];
+  const hasStoredMembers = volumes.directories.get(layout.dataDir)?.hasMembers === true;
+  const warnings = [...checkVariables(variables, { image, keys, existingFile, hasStoredMembers })];
   warnings.push(...directoryWarnings(variables, layout, configFile));
 
   // A mounted zoo.cfg may name other directories than those of the images; they are left alone.

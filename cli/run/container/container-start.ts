@@ -19,6 +19,11 @@ export const containerStartText: CommandText = {
   options: [
     { name: 'prepare', value: null, describe: 'only check the variables, and write the files' },
     {
+      name: 'draft',
+      value: null,
+      describe: 'only write the official image’s zoo.cfg; a start replaces it unless it is edited',
+    },
+    {
       name: 'node-options',
       value: null,
       describe: 'only print the options of Node.js for the memory of this container',
@@ -29,15 +34,21 @@ export const containerStartText: CommandText = {
       describe: 'only print the mode of its server; the exit code is 0 if that serves clients',
     },
     { name: 'live', value: null, describe: 'the same, but 0 if the server answers at all' },
+    {
+      name: 'health',
+      value: null,
+      describe: 'the same, but 0 if the server has loaded its data, also without a quorum',
+    },
   ],
   examples: [],
 };
 
+const OTHER_ACTIONS = ['prepare', 'draft', 'node-options', 'status', 'live', 'health'] as const;
+
 /** What `okapi container-start` does: start the server, or tell about the container. */
-export type ContainerAction = 'start' | 'prepare' | 'node-options' | 'status' | 'live';
+export type ContainerAction = 'start' | (typeof OTHER_ACTIONS)[number];
 
 /** Returns what the options ask for. */
 export function containerAction(args: Arguments): ContainerAction {
-  const others = ['prepare', 'node-options', 'status', 'live'] as const;
-  return others.find((name) => args.flag(name)) ?? 'start';
+  return OTHER_ACTIONS.find((name) => args.flag(name)) ?? 'start';
 }

@@ -11,6 +11,7 @@ export type DirectoryFacts = {
   /** Whether it has snapshots or a checkpoint. */
   readonly hasSnapshots: boolean;
   readonly hasLogs: boolean;
+  readonly hasMembers: boolean;
 };
 
 /** The directories of a container. */

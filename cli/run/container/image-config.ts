@@ -1,6 +1,12 @@
 import { findKey, KEY_NAMES } from '../../../server/config/keys/keys.ts';
 import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
-import { EXTRA_LINES, type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
+import {
+  EXTRA_LINES,
+  type ImageKind,
+  KEY_PREFIX,
+  NUMBERED_PROVIDER,
+  VARIABLES,
+} from './variable-table.ts';
 import { ZooCfg, type ZooCfgLine } from './zoo-cfg.ts';
 
 const DEFAULT_SERVER = 'server.1=localhost:2888:3888;2181';
@@ -62,14 +68,17 @@ export function tableLinesOf(image: ImageKind, variables: Variables): readonly Z
 }
 
 /**
- * Returns the lines of ZOO_CFG_EXTRA and of variables such as ZOO_CFG_jute_maxbuffer, which count
- * for every image.
+ * Returns the lines of ZOO_CFG_EXTRA and of variables such as ZOO_CFG_jute_maxbuffer and
+ * ZOOKEEPER_AUTH_PROVIDER_1, which count for every image.
  *
  * @throws VariableError
  */
 export function freeLinesOf(variables: Variables): readonly ZooCfgLine[] {
   const lines = [...linesOfWords(EXTRA_LINES, variables.get(EXTRA_LINES) ?? '')];
   for (const [variable, value] of variables) {
+    const number = NUMBERED_PROVIDER.exec(variable)?.[1];
+    // authProvider.1 would replace the provider that a flag or another variable has under that key.
+    if (number !== undefined) lines.push({ key: `authProvider.env${number}`, value, variable });
     if (!variable.startsWith(KEY_PREFIX) || variable === EXTRA_LINES) continue;
     lines.push({ key: keyOfVariable(variable), value, variable });
   }

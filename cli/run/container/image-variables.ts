@@ -24,7 +24,7 @@ export async function readVariables(
   const files: [name: string, path: string][] = [];
   for (const [name, text = ''] of Object.entries(environment)) {
     const value = plainValue(name, text);
-    if (value === '' || isServiceLink(name, value)) continue;
+    if (value === '' || isServiceLink(name, value) || OF_DOCKERFILE.get(name) === value) continue;
     if (namesFile(name)) files.push([name, value]);
     else variables.set(name, value);
   }
@@ -42,6 +42,12 @@ export async function readVariables(
   return variables;
 }
 
+/** For scripts only. The `/.` tells them from a setting, which would move the data. */
+const OF_DOCKERFILE: Variables = new Map([
+  ['ZOO_CONF_DIR', '/conf/.'],
+  ['ZOO_DATA_DIR', '/data/.'],
+  ['ZOO_DATA_LOG_DIR', '/datalog/.'],
+]);
 const FILE_SUFFIX = '_FILE';
 const SERVER_PAIR = /(^["']?|\s)server\.\d+\s*=/;
 

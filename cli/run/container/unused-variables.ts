@@ -4,7 +4,13 @@ import { findKey, KEY_NAMES } from '../../../server/config/keys/keys.ts';
 import { isInUse, isProtection } from '../../../server/config/protection.ts';
 import { freeLinesOf, tableLinesOf } from './image-config.ts';
 import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
-import { IMAGES, type ImageKind, KEY_PREFIX, VARIABLES } from './variable-table.ts';
+import {
+  IMAGES,
+  type ImageKind,
+  KEY_PREFIX,
+  NUMBERED_PROVIDER,
+  VARIABLES,
+} from './variable-table.ts';
 import { onOneLine, type ZooCfgLine } from './zoo-cfg.ts';
 
 /** The configuration with which the server of a container starts. */
@@ -14,6 +20,7 @@ export type ActualConfig = {
   readonly keys: ReadonlyMap<string, string>;
   /** Path of zoo.cfg if it has existed before; null if it is made from the variables. */
   readonly existingFile: string | null;
+  readonly hasStoredMembers: boolean;
 };
 
 const IMAGE_NAMES: Readonly<Record<ImageKind, string>> = {
@@ -53,7 +60,7 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
     const { key, value, variable } = line;
     if (variable === null || !variables.has(variable)) continue;
     if (keys.get(key) === onOneLine(value).trim()) continue;
-    if (isLessProtected(line, keys)) report(errors, variable, key);
+    if (isLessProtected(line, actual)) report(errors, variable, key);
     else if (!isOverridden(line, actual)) report(warnings, variable, key);
   }
   for (const name of ['ZOO_SERVERS', 'ZOOKEEPER_SERVERS']) {
@@ -74,8 +81,12 @@ export function checkVariables(variables: Variables, actual: ActualConfig): read
   for (const [name, value] of variables) {
     const { images, effect } = VARIABLES.get(name) ?? {};
     if (images === undefined || effect === undefined) {
-      if (/^ZOO(KEEPER)?_/.test(name) && !name.startsWith(KEY_PREFIX)) {
-        (isLostProtection(name, variables, keys) ? errors : warnings).set(name, unknownText(name));
+      const isFree = name.startsWith(KEY_PREFIX) || NUMBERED_PROVIDER.test(name);
+      if (/^ZOO(KEEPER)?_/.test(name) && !isFree) {
+        (isLostProtection(name, variables, actual) ? errors : warnings).set(
+          name,
+          unknownText(name),
+        );
       }
     } else if (effect.kind === 'refused') {
       errors.set(name, `${name} is not supported: ${effect.why}; remove it`);
@@ -121,7 +132,8 @@ function isOverridden({ key, value, variable }: ZooCfgLine, actual: ActualConfig
 }
 
 /** Whether a configuration without this line lacks a protection. */
-function isLessProtected({ key, value }: ZooCfgLine, keys: ActualConfig['keys']): boolean {
+function isLessProtected({ key, value }: ZooCfgLine, config: ActualConfig): boolean {
+  const { keys } = config;
   const asked = value.trim().toLowerCase();
   const actual = keys.get(key)?.toLowerCase();
   if (key === 'secureClientPort') return actual === undefined;
@@ -136,8 +148,8 @@ function isLessProtected({ key, value }: ZooCfgLine, keys: ActualConfig['keys'])
   const known = findKey(key.replace(/^zookeeper\./, ''));
   if (known === undefined || !isProtection({ name: key, value })) return false;
   const settings = [...keys].map(([name, text]) => ({ name, text }));
-  if (known.type.kind !== 'boolean') return !keys.has(known.name) && isInUse(known, settings);
-  if (known.protects === 'ifFalse' && !isInUse(known, settings)) return false;
+  if (!isInUse(known, settings, config)) return false;
+  if (known.type.kind !== 'boolean') return !keys.has(known.name);
   return (keys.get(known.name)?.toLowerCase() ?? '') !== asked;
 }
 
@@ -145,9 +157,9 @@ function isLessProtected({ key, value }: ZooCfgLine, keys: ActualConfig['keys'])
  * Whether a variable that no image reads was meant to set a protection that the configuration
  * lacks: it is a misspelled variable, or has the name of a key in upper case.
  */
-function isLostProtection(name: string, variables: Variables, keys: ActualConfig['keys']): boolean {
+function isLostProtection(name: string, variables: Variables, actual: ActualConfig): boolean {
   const value = variables.get(name) ?? '';
-  const lacks = (key: string): boolean => isLessProtected({ key, value, variable: name }, keys);
+  const lacks = (key: string): boolean => isLessProtected({ key, value, variable: name }, actual);
   const key = keyNamedBy(name);
   if (key !== undefined) return lacks(key);
   const meant = nearestName(name, VARIABLES.keys());

@@ -47,6 +47,8 @@ export type ImageVariable = {
 export const KEY_PREFIX = 'ZOO_CFG_';
 /** Variable with whole lines, in the official image. */
 export const EXTRA_LINES = 'ZOO_CFG_EXTRA';
+/** Many files for Confluent's image have such variables, although it does not read them. */
+export const NUMBERED_PROVIDER: RegExp = /^ZOOKEEPER_AUTH_PROVIDER_(\d+)$/;
 
 type Effects = Readonly<Record<string, VariableEffect>>;
 type KeyEffect = Extract<VariableEffect, { kind: 'key' }>;

@@ -27,7 +27,7 @@ export async function checkFlagsOfShell(
     (flag) =>
       flag.isCertain &&
       isProtection(flag) &&
-      isInUse(findKey(keyOf(flag))!, settings) &&
+      isInUse(findKey(keyOf(flag))!, settings, { hasStoredMembers: true }) &&
       !given.some((it) => keyOf(it) === keyOf(flag)) &&
       !ofUnit.some((it) => it.name === flag.name && it.value === flag.value && it.isCertain),
   );

@@ -75,7 +75,7 @@ function configOf(stage: readonly Instruction[]): object {
   const last = (name: string): string | undefined => stage.findLast((it) => it.name === name)?.text;
   const list = (name: string): string[] => JSON.parse(last(name) ?? '[]');
   return {
-    Env: [IMAGE_PATH],
+    Env: [IMAGE_PATH, ...(last('ENV')?.split(' ') ?? [])],
     WorkingDir: last('WORKDIR'),
     Entrypoint: list('ENTRYPOINT'),
     Cmd: list('CMD'),

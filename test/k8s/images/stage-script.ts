@@ -6,7 +6,16 @@ import { CACHE } from './cache.ts';
 
 export const IMAGE_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** Instructions that change no file. */
-const DESCRIPTIVE = ['FROM', 'VOLUME', 'EXPOSE', 'HEALTHCHECK', 'ENTRYPOINT', 'CMD', 'LABEL'];
+const DESCRIPTIVE = [
+  'FROM',
+  'VOLUME',
+  'EXPOSE',
+  'HEALTHCHECK',
+  'ENTRYPOINT',
+  'CMD',
+  'LABEL',
+  'ENV',
+];
 
 /** Returns the script that mounts a writable view of `lower` at `root`, with `ROOT.changes`. */
 export function mountStage({ root, lower }: { root: string; lower: string }): string {

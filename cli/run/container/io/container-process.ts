@@ -1,4 +1,4 @@
-import { mkdir } from 'node:fs/promises';
+import { mkdir, rm, symlink } from 'node:fs/promises';
 import { exists } from '../../../../lib/io/exists.ts';
 import { ConfigError } from '../../../../server/config/config-error.ts';
 import { JVM_FLAG_VARIABLES } from '../../../../server/config/flags/jvm-flags.ts';
@@ -9,21 +9,28 @@ import { readTextFile } from '../../../../server/io/text-file.ts';
 import type { Arguments } from '../../../command/arguments.ts';
 import type { Command } from '../../../command/command.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
-import { printLocalStatus } from '../../../ensemble/status/io/local-status.ts';
+import { type LocalQuestion, printLocalStatus } from '../../../ensemble/status/io/local-status.ts';
 import type { Output } from '../../../output/output.ts';
 import { readServerConfig } from '../../server/io/server-config.ts';
 import {
   type ContainerFacts,
   type ContainerPlan,
+  configFileOf,
   planContainer,
   systemPropertiesOf,
 } from '../container-plan.ts';
 import { containerAction, containerStartText } from '../container-start.ts';
+import { isUneditedDraft, toDraft } from '../draft-config.ts';
 import { heapMib } from '../heap-size.ts';
 import { isYes, readVariables, VariableError, type Variables } from '../image-variables.ts';
 import { UNPROTECTED_MARK } from '../protect-root.ts';
 import { giveTo, writeNewFile } from './container-files.ts';
 import { findContainer } from './find-container.ts';
+
+/** The scripts of the image. */
+const SCRIPTS = '/opt/okapi/cli/container/bin';
+/** Has the path of the zoo.cfg that the command has named. The health check does not see that. */
+const NAMED_CONFIG = '/run/okapi/config-path';
 
 export const containerStart: Command = {
   text: containerStartText,
@@ -50,14 +57,50 @@ async function run(args: Arguments, out: Output): Promise<number> {
   }
   // For tests, which keep their user: the directory that stands for `/`.
   const root = variables.get('OKAPI_ROOT') ?? '';
-  const facts = await findContainer(variables, { root, operand: args.optionalOperand(0) });
-  if (action === 'status' || action === 'live') return printStatus(facts, action, out);
+  const operand = args.optionalOperand(0);
+  if (action === 'status' || action === 'live' || action === 'health') {
+    const named = operand ?? (action === 'health' ? await readText(root + NAMED_CONFIG) : null);
+    return printStatus(await findContainer(variables, { root, operand: named }), action, out);
+  }
+  await linkScripts(root);
+  await removeDraft(configFileOf('official', variables, root));
+  const facts = await findContainer(variables, { root, operand });
+  if (action === 'draft') return writeDraft(facts);
   const plan = await planContainer(facts, readId);
   for (const line of plan.warnings) out.error(`okapi container-start: ${line}`);
   await writeFiles(facts.configFile, plan);
   if (facts.image === 'confluent') await checkJaasFile(facts.configFile, plan);
   if (facts.image === 'bitnami') await checkUsers(facts, plan);
-  return action === 'start' ? startServer(facts.configFile, plan, root === '') : Exit.FINE;
+  if (action === 'prepare') return Exit.FINE;
+  // The root file system can be read-only.
+  if (facts.isNamed) await writeNewFile(root + NAMED_CONFIG, facts.configFile).catch(() => {});
+  return startServer(facts.configFile, plan, root === '');
+}
+
+/**
+ * Commands for the official image call `bin/zkServer.sh` in the working directory. Here that is
+ * /data, where a volume can hide the link of the image.
+ */
+async function linkScripts(root: string): Promise<void> {
+  // The name can exist, and the volume can be read-only.
+  if (await exists(root + SCRIPTS))
+    await symlink(root + SCRIPTS, `${root}/data/bin`).catch(() => {});
+}
+
+async function removeDraft(file: string): Promise<void> {
+  // A copy that is mounted, or belongs to another user, stays and counts as any other zoo.cfg.
+  const text = await readText(file).catch(() => null);
+  if (text !== null && isUneditedDraft(text)) await rm(file).catch(() => {});
+}
+
+/** Writes the files that a command finds in the official image. The other images have none yet. */
+async function writeDraft(facts: ContainerFacts): Promise<number> {
+  if (facts.image !== 'official' || facts.configText !== null) return Exit.FINE;
+  const plan = await planContainer(facts, readId);
+  // `myid` is never replaced, and the command may still set the variable.
+  const newId = facts.variables.has('ZOO_MY_ID') ? plan.newId : null;
+  await writeFiles(facts.configFile, { ...plan, config: toDraft(plan.config!), newId });
+  return Exit.FINE;
 }
 
 /** Creates the directories, and the files that do not exist. */
@@ -141,7 +184,7 @@ async function nodeOptionsOf(variables: Variables): Promise<string> {
 /** Asks the server of this container, and no other member. Resolves with the exit code. */
 async function printStatus(
   { configFile, variables }: ContainerFacts,
-  action: 'status' | 'live',
+  action: LocalQuestion,
   out: Output,
 ): Promise<number> {
   const source = { kind: 'file', path: configFile } as const;

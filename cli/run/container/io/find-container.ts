@@ -76,6 +76,7 @@ async function survey(paths: readonly string[]): Promise<ReadonlyMap<string, Dir
     found.set(directory, {
       identity: `${stats.dev}:${stats.ino}`,
       hasSnapshots: names.includes('checkpoint') || files.some((it) => it.startsWith('snapshot.')),
+      hasMembers: names.includes('members'),
       hasLogs: files.some((name) => name.startsWith('log.')),
     });
   }

@@ -101,7 +101,9 @@ async function outcomeOf(key: ConfigKey, name: string, place: Place, line = '') 
   const feature = key.onlyWith?.includes('admin.serverPort')
     ? ['admin.serverPort', '8080']
     : key.onlyWith?.map((it) => requestOf(findKey(it)!)).find(Boolean);
-  const { properties } = parseProperties(`${feature?.join('=') ?? ''}\n${line}`);
+  const { properties } = parseProperties(
+    `standaloneEnabled=false\n${feature?.join('=') ?? ''}\n${line}`,
+  );
   const findings = new Findings();
   const { jvmFlags } = await flagsAt(place);
   const sources = { file: FILE, properties, systemProperties: new Map(), jvmFlags };
@@ -218,5 +220,25 @@ test('argumentsOf splits 300 random lists of quoted arguments into those argumen
     );
     const text = words.map((word) => `"${word.replace(/["\\]/g, '\\$&')}"`).join(' # x\n');
     assert.deepEqual(argumentsOf(text), words, text);
+  }
+});
+
+test('a lost protection between members is a warning only if the server is standalone', async () => {
+  const isRefused = async (flag: string, lines: string, membersFile: object | null = null) => {
+    const findings = new Findings();
+    const { jvmFlags } = await flagsAt({ env: { JVMFLAGS: `-D${flag}=true` } });
+    const { properties } = parseProperties(`server.1=a:1:2\n${lines}`);
+    new Settings(
+      { file: FILE, properties, systemProperties: new Map(), jvmFlags, membersFile },
+      findings,
+    );
+    return findings.take(() => true).length > 0;
+  };
+  for (const flag of ['quorum.auth.enableSasl', 'quorum.auth.serverRequireSasl', 'sslQuorum']) {
+    assert.equal(await isRefused(flag, 'standaloneEnabled=true'), false, flag);
+    assert.equal(await isRefused(flag, '', {}), true, flag);
+    for (const line of ['server.2=b:1:2', 'standaloneEnabled=false', 'dynamicConfigFile=x']) {
+      assert.equal(await isRefused(flag, line), true, `${flag} ${line}`);
+    }
   }
 });

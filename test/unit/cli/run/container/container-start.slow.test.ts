@@ -37,7 +37,10 @@ test('a container with the variables of the official image serves clients and ke
   assert.doesNotMatch(first.log, /D\/InIHSb7yEEbrWz8b9l71RjZJU/);
 
   // An existing zoo.cfg takes precedence over the variables.
-  const second = scripts.start([], { ...variables, ZOO_SERVERS: 'nonsense' });
+  const second = scripts.start(['zkServer.sh', 'start-foreground'], {
+    ...variables,
+    ZOO_SERVERS: 'nonsense',
+  });
   t.after(() => second.end());
   const again = await connectTo(port).catch((error: Error) => assert.fail(`${error}${second.log}`));
   assert.equal((await again.getData('/app')).data?.toString(), 'hello');
@@ -78,7 +81,7 @@ test('a container with users lets only them change znodes, as Bitnami’s image 
   await mkdir(`${root.path}/bitnami/zookeeper/data`, { recursive: true });
   await writeFile(`${root.path}/bitnami/zookeeper/data/myid`, '1\n');
   const port = await freePort();
-  const server = scripts.start([], {
+  const server = scripts.start(['zkServer.sh', 'start-foreground'], {
     OKAPI_ROOT: root.path,
     ZOO_ENABLE_AUTH: 'yes',
     ZOO_SERVER_USERS: 'bob,eve',
@@ -164,7 +167,7 @@ test('a container that cannot start says which variable is wrong, and any other 
     code: 2,
     stderr: /^okapi container-start: ZOO_ENABLE_AUTH=yes: nobody could authenticate/,
   });
-  assert.equal(await scripts.run(['docker-entrypoint.sh', 'echo', 'a  b'], {}), 'a  b\n');
+  assert.equal(await scripts.run(['docker-entrypoint.sh', 'echo', 'a  b'], variables), 'a  b\n');
 });
 
 test('the first quorum protects / before any session, also after a restart and without server 1', async (t) => {
@@ -178,7 +181,7 @@ test('the first quorum protects / before any session, also after a restart and w
       `ZOO_CFG_server_${it}`,
       `127.0.0.1:${ports[it + 2]}:${ports[it + 5]};127.0.0.1:${ports[it - 1]}`,
     ]);
-    const server = scripts.start([], {
+    const server = scripts.start(['zkServer.sh', 'start-foreground'], {
       ...{ OKAPI_ROOT: `${root.path}/${id}`, ZOO_SERVER_ID: `${id}`, ZOO_ENABLE_AUTH: 'yes' },
       ...{ ZOO_SERVER_USERS: 'bob', ZOO_SERVER_PASSWORDS: 'b0b', 'ZOO_CFG_fips-mode': 'false' },
       ...{ ZOO_PORT_NUMBER: `${ports[id - 1]}`, ...Object.fromEntries(lines) },

@@ -86,7 +86,10 @@ test('the files that the Dockerfile copies suffice to build and to start the ser
     ZOO_SERVERS: `server.1=localhost:2888:3888;127.0.0.1:${port}`,
     ZOO_ADMINSERVER_ENABLED: 'false',
   };
-  const server = new ContainerScripts(`${root}/opt/okapi`).start([], variables);
+  const server = new ContainerScripts(`${root}/opt/okapi`).start(
+    ['zkServer.sh', 'start-foreground'],
+    variables,
+  );
   t.after(() => server.end());
   const client = await connectTo(port).catch((error: Error) =>
     assert.fail(`${error}${server.log}`),

@@ -120,11 +120,8 @@ for (const image of IMAGES) {
 test('a protection or an ensemble that would be ignored prevents the start', async () => {
   const asked: Texts = {
     ZOO_ENABLE_AUTH: 'yes',
-    ZOO_ENABLE_QUORUM_AUTH: 'yes',
     ZOO_TLS_CLIENT_ENABLE: 'true',
-    ZOO_TLS_QUORUM_ENABLE: 'true',
     ZOOKEEPER_SECURE_CLIENT_PORT: '2182',
-    ZOOKEEPER_SSL_QUORUM: 'true',
     ZOOKEEPER_CLIENT_PORT_ADDRESS: '127.0.0.1',
     ZOOKEEPER_AUTH_PROVIDER_SASL: 'org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
     ZOOKEEPER_SERVERS: 'a:2888:3888;b:2888:3888',
@@ -145,6 +142,23 @@ test('a protection or an ensemble that would be ignored prevents the start', asy
   await assert.rejects(planOf({ ALLOW_ANONYMOUS_LOGIN: 'yes', ZOO_ENABLE_AUTH: '"yes"' }), {
     message: /^ZOO_ENABLE_AUTH="yes" has no effect: it is neither yes nor no/,
   });
+});
+
+test('an ignored protection between members stops every server that can be a member', async () => {
+  const alone = 'conf/zoo.cfg: dataDir=%/data\nclientPort=2181\nserver.1=a:1:2';
+  const lines = ['server.2=b:1:2', 'standaloneEnabled=false', 'dynamicConfigFile=x'];
+  const members = [...lines.map((it) => [`${alone}\n${it}`]), [alone, 'data/version-2/members']];
+  for (const name of [
+    'ZOO_ENABLE_QUORUM_AUTH',
+    'ZOO_TLS_QUORUM_ENABLE',
+    'ZOOKEEPER_SSL_QUORUM',
+    'ZOOKEEPER_QUORUM_AUTH_ENABLE_SASL',
+  ]) {
+    const message = new RegExp(`^${name} has no effect: `);
+    assert.match((await planOf({ [name]: 'true' }, [alone])).warnings.join(), message);
+    for (const files of members)
+      await assert.rejects(planOf({ [name]: 'true' }, files), { message });
+  }
 });
 
 test('a variable that agrees with the configuration is not named, and a misspelled one is', async () => {

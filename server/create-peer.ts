@@ -12,6 +12,7 @@ import { openEpochs } from './history/open-epochs.ts';
 import { openWitness } from './history/open-witness.ts';
 import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';
 import { QuorumPeer, type QuorumPeerPorts } from './quorum-peer.ts';
+import { checkedForLostLog } from './role/declared/lost-log.ts';
 
 export type CreatePeerOptions = {
   readonly config: Config;
@@ -98,7 +99,15 @@ async function recoverPeer(
   const position = witness?.position ?? null;
   const configFiles = await openConfigFiles(config, ports);
   const peer = new QuorumPeer(
-    { config, version, start, tree, epochs, position, configFiles },
+    {
+      config: await checkedForLostLog(config, ports),
+      version,
+      start,
+      tree,
+      epochs,
+      position,
+      configFiles,
+    },
     ports,
   );
   countRecovery(peer, recovery);
@@ -110,10 +119,12 @@ async function openConfigFiles(
   { file, dataDir, ensemble, reconfigEnabled }: Config,
   ports: CreatePeerPorts,
 ): Promise<ConfigFiles | null> {
-  if (file === null || ensemble === null || !reconfigEnabled) return null;
-  const path = withSlashes(normalize(pathFrom(ports.system.workingDirectory(), file)));
   const onFatal = (error: Error): void =>
     ports.onFatal(error, `cannot store the members of the ensemble in ${dataDir}`);
+  if (ensemble?.declared)
+    return new ConfigFiles({ file: null, dataDir, ensemble }, { ...ports, onFatal });
+  if (file === null || ensemble === null || !reconfigEnabled) return null;
+  const path = withSlashes(normalize(pathFrom(ports.system.workingDirectory(), file)));
   const files = new ConfigFiles({ file: path, dataDir, ensemble }, { ...ports, onFatal });
   if (ensemble.hasServerLinesInFile) await files.backUp();
   return files;

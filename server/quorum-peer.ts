@@ -83,6 +83,8 @@ export type QuorumPeerPorts = Omit<HistoryPorts, 'memory' | 'stats' | 'metrics' 
   readonly saslCredentials?: SaslCredentials | null;
   /** Connections to the other servers; null for a standalone server. */
   readonly network: Network | null;
+  /** Reads `declaredSize`, or rejects with reason and remedy. Absent without that key. */
+  readonly readDeclaredSize?: () => Promise<number>;
   /** Absent or null unless the members of the ensemble use Kerberos. */
   readonly peerKerberos?: PeerKerberos | null;
   /** Provides the memory limits; null if the tree may grow without a limit. */
@@ -332,6 +334,7 @@ export class QuorumPeer {
           isDraining: this.#clients.moves.isDraining,
           mode: this.mode,
           acceptsClients: this.#clients.serving,
+          memberProblem: this.member?.declared?.readinessProblem ?? null,
           diskProblem: this.progress.logProblem,
           commitProblem: this.progress.commitProblem,
           delayMs: this.#readyDelay.remainingMs,
@@ -416,6 +419,12 @@ export class QuorumPeer {
     this.#clients.isReserved = false;
   }
 
+  /** Resolves when this server may stop. One that is no longer declared is removed first. */
+  async leave(): Promise<void> {
+    this.announceStop();
+    await this.member?.declared?.leave();
+  }
+
   /** Makes `/readyz` report that this server will stop. It still serves clients. */
   announceStop(): void {
     this.#isStopAnnounced = true;
@@ -497,10 +506,10 @@ export class QuorumPeer {
   #announceMembers(): void {
     if (this.member === null) return;
     const { committed, proposed } = this.member.membership;
-    this.#ports.peerKerberos?.setMembers([committed, proposed]);
-    this.#ports.network?.setMemberHosts?.(
-      [...hostsOfMembers([committed, proposed]).values()].flat(),
-    );
+    // Servers ask each other before they know the size or the members.
+    const all = [committed, proposed, this.#options.config.ensemble?.declared?.lines ?? []].flat();
+    this.#ports.peerKerberos?.setMembers(all);
+    this.#ports.network?.setMemberHosts?.([...hostsOfMembers(all).values()].flat());
   }
 
   /** Returns the parts for a service on the current database. */

@@ -6,7 +6,7 @@ import type { Oracle } from '../oracle.ts';
 import type { QuorumConfig } from '../quorum-config.ts';
 import type { ServerId } from '../server-id.ts';
 import type { ListDifference } from './other-lists.ts';
-import type { Vote } from './vote.ts';
+import type { Candidate, Vote } from './vote.ts';
 
 export type ElectionOptions = {
   readonly myId: ServerId;
@@ -44,6 +44,8 @@ export type ElectionOptions = {
    * epoch has begun with it. Absent if every result is final.
    */
   readonly isTentative?: () => boolean;
+  /** Returns comment lines for the configuration in the reply to a probe. */
+  readonly onProbe?: () => string;
 };
 
 /**
@@ -67,6 +69,10 @@ export type LookInput = {
    * the election has stalled, because it may be unable to connect to that leader. Defaults to true.
    */
   readonly completesQuorum?: boolean;
+  /** Whether this server may vote for another one. By default it may. */
+  readonly votesFor?: (candidate: Candidate) => boolean;
+  /** Whether this server may follow a leader that others have elected. By default it may. */
+  readonly follows?: (leader: Candidate) => boolean;
 };
 
 export type ElectionInput =

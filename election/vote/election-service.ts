@@ -38,6 +38,8 @@ import type { Outcome } from './poll.ts';
 import type { Candidate, Vote } from './vote.ts';
 
 export type ElectionServiceOptions = ElectionOptions & {
+  /** Line of this server, if neither `committed` nor `lastSeen` has it. */
+  readonly line?: ServerLine | undefined;
   /** Endpoints on which this server listens for election connections. */
   readonly listen: readonly ListenEndpoint[];
   /**
@@ -137,7 +139,7 @@ export class ElectionService {
     const { bindRetryDelayMs: firstMs } = options;
     this.#bindDelay = new RetryDelay({ firstMs, maxMs: 10 * firstMs });
     const { myId, committed, lastSeen } = options;
-    const own = committed.servers.get(myId) ?? lastSeen?.servers.get(myId);
+    const own = committed.servers.get(myId) ?? lastSeen?.servers.get(myId) ?? options.line;
     assert(own !== undefined, 'a server must have its own server line to vote');
     this.#configVersions = new ConfigVersions(options.committed);
     this.#election = new FastLeaderElection(options, ports.trace);

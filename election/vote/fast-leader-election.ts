@@ -192,7 +192,7 @@ export class FastLeaderElection {
   #becomeLooking(): void {
     assert(this.#look !== null, 'the history of this server must be known before an election');
     const { zxid, currentEpoch: peerEpoch, completesQuorum = true } = this.#look;
-    const { stands = true, standsByChange = false } = this.#look;
+    const { stands = true, standsByChange = false, votesFor = () => true } = this.#look;
     const { myId, oracle = null, isWitness = false } = this.#options;
     const self: Candidate = { leader: myId, zxid, peerEpoch };
     const { committed, voters } = this.#view;
@@ -206,7 +206,6 @@ export class FastLeaderElection {
       this.#isOkapi(candidate.leader) &&
       compareHistories(candidate, self) >= 0 &&
       !equalInt64(self.zxid, INT64_MINUS_ONE);
-    const rule = isWitness ? { accepts } : {};
     const poll = new Poll({
       myId,
       view: this.#view,
@@ -215,7 +214,7 @@ export class FastLeaderElection {
       own,
       round,
       completesQuorum,
-      ...rule,
+      accepts: isWitness ? accepts : votesFor,
     });
     const leadsAtOnce = (id: ServerId): boolean => id === myId || this.#isOkapi(id);
     const options = { ...this.#options, leadsAtOnce };
@@ -275,9 +274,12 @@ export class FastLeaderElection {
     return look && { leader: this.#options.myId, zxid: look.zxid, peerEpoch: look.currentEpoch };
   }
 
-  /** Sends `okapi recover` the leader of this server or, during an election, its history. */
+  /** Replies with the leader of this server or, during an election, its history. */
   #onProbe(to: ServerId): void {
-    this.#send(to, this.#state.kind === 'looking' ? this.#own : this.vote, this.#round);
+    const candidate = this.#state.kind === 'looking' ? this.#own : this.vote;
+    const reply = this.#notificationOf(candidate, this.#round);
+    const config = reply.config + (this.#options.onProbe?.() ?? '');
+    this.#out.push({ kind: 'send', to, notification: { ...reply, config } });
   }
 
   /** Handles a notification of a voter during the election. */
@@ -418,6 +420,7 @@ export class FastLeaderElection {
           if (from === vote.leader) this.#onUnsupportedLeader(from);
           break;
         }
+        if (this.#look?.follows?.(vote) === false) break;
         this.#settleWith(state, poll.onSettledVote(from, vote) ?? state.count(this.#now));
         break;
       }

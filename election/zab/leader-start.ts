@@ -135,6 +135,10 @@ export class LeaderStart {
   onGreeting(learner: LearnerHandler, greeting: Greeting): void {
     const { options, learners, effects } = this.#parts;
     const { sid, configVersion } = options;
+    if (options.admits?.(greeting.sid) === false) {
+      learners.refuse(learner, 'it is neither a member nor declared');
+      return;
+    }
     if (compareInt64(greeting.configVersion, configVersion) > 0) {
       learners.refuse(learner, 'it has seen a later configuration of the ensemble');
       return;

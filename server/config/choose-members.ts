@@ -2,6 +2,7 @@ import { QuorumConfig, QuorumConfigError } from '../../election/quorum-config.ts
 import { compareInt64, equalInt64, INT64_ZERO, int64ToHex } from '../../protocol/int64.ts';
 import { Findings } from './config-error.ts';
 import type { EnsembleConfig } from './config-type.ts';
+import { type DeclaredConfig, hasAddressesOf, readSizeSource } from './declared-config.ts';
 import { nextFileOf } from './dynamic-config.ts';
 import { type Members, readMembers } from './read-members.ts';
 import type { Settings } from './settings.ts';
@@ -22,7 +23,10 @@ export type MemberSources = {
 };
 
 /** The members with which a server starts, and where they are from. */
-export type ChosenMembers = Members & Pick<EnsembleConfig, 'proposed' | 'stored' | 'overridden'>;
+export type ChosenMembers = Members &
+  Pick<EnsembleConfig, 'proposed' | 'stored' | 'overridden'> & {
+    readonly declared?: DeclaredConfig;
+  };
 
 /**
  * Chooses between the members in zoo.cfg, or in its `dynamicConfigFile`, and those that are stored
@@ -39,6 +43,9 @@ export function chooseMembers(
 ): ChosenMembers {
   const { file, dynamicText, membersFile } = sources;
   const stored = membersFile === null ? null : readStored(membersFile, findings);
+  if (settings.text('declaredSize') !== null) {
+    return fromDeclared(readMembers(settings, dynamicText, findings), stored, settings, findings);
+  }
   const committed = stored?.committed ?? null;
   if (membersFile === null || stored === null || committed === null) {
     return fromFile(readMembers(settings, dynamicText, findings), stored, sources, {
@@ -89,6 +96,30 @@ export function chooseMembers(
   const text = `the server lines are ignored, because they differ from ${learned}; change members with okapi member; ${remedy}`;
   findings.warn('STORED_MEMBERS', place, 'server.N', text);
   return fromData(given.quorum);
+}
+
+/** With `declaredSize`, the server lines only list who can be a member. */
+function fromDeclared(
+  given: Members,
+  stored: StoredMembers | null,
+  settings: Settings,
+  findings: Findings,
+): ChosenMembers {
+  const lines = given.quorum;
+  const source = readSizeSource(lines, settings, findings);
+  const chosen = { ...given, proposed: null, stored, overridden: null };
+  if (source === null || lines === null) return chosen;
+  const committed = stored?.committed ?? null;
+  // A copy of the data must not join the ensemble that it was taken from.
+  const knowsMembers = committed !== null && hasAddressesOf(committed, lines);
+  const declared = { source, lines, knowsMembers };
+  if (!knowsMembers) return { ...chosen, declared };
+  const proposed = laterThan(committed, stored?.proposed ?? null);
+  // The first leader has only given the members a version.
+  const isNamed = proposed !== null && !isResultOfChange(proposed) && proposed.equals(committed);
+  return isNamed
+    ? { ...chosen, declared, quorum: proposed }
+    : { ...chosen, declared, quorum: committed, proposed };
 }
 
 function readStored({ path, content }: MembersFile, findings: Findings): StoredMembers | null {

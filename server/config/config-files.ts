@@ -25,8 +25,8 @@ import {
 } from './stored-members.ts';
 
 export type ConfigFilesOptions = {
-  /** Absolute path of zoo.cfg. */
-  readonly file: string;
+  /** Absolute path of zoo.cfg; null if the members are stored with the data only. */
+  readonly file: string | null;
   readonly dataDir: string;
   /** The members with which the server starts. */
   readonly ensemble: Pick<EnsembleConfig, 'quorum' | 'proposed' | 'stored'>;
@@ -50,7 +50,7 @@ export const UNWRITABLE_CONFIG_EFFECT =
  * depend on the second copy. Writes are executed one after the other, in the order of the calls.
  */
 export class ConfigFiles {
-  readonly #file: string;
+  readonly #file: string | null;
   readonly #membersFile: string;
   readonly #ports: ConfigFilesPorts;
   /** Content of the file `members` once all pending writes are complete. */
@@ -58,6 +58,7 @@ export class ConfigFiles {
   /** Content of that file on disk; null if it is not known. */
   #membersText: string | null = null;
   #written: Promise<void> = Promise.resolve();
+  #pendingCount = 0;
   #hasWarned = false;
 
   constructor({ file, dataDir, ensemble }: ConfigFilesOptions, ports: ConfigFilesPorts) {
@@ -76,23 +77,23 @@ export class ConfigFiles {
    * removes them.
    */
   backUp(): Promise<void> {
-    return this.#besideConfig(async (disk) => {
-      const bytes = await readSmallFile(disk, this.#file);
-      if (bytes !== null) await replaceFile(disk, `${this.#file}.bak`, bytes, this.#file);
+    return this.#besideConfig(async (disk, file) => {
+      const bytes = await readSmallFile(disk, file);
+      if (bytes !== null) await replaceFile(disk, `${file}.bak`, bytes, file);
     });
   }
 
   /** Stores a configuration that is not committed. Resolves when it is durable. */
   writeProposed(config: QuorumConfig): Promise<void> {
     const bytes = Buffer.from(proposedText(config));
-    return this.#store({ proposed: config }, (disk) =>
-      replaceFile(disk, nextFileOf(this.#file), bytes, this.#file),
+    return this.#store({ proposed: config }, (disk, file) =>
+      replaceFile(disk, nextFileOf(file), bytes, file),
     );
   }
 
   /** Removes the configuration that is not committed. */
   removeProposed(): void {
-    void this.#store({ proposed: null }, (disk) => removeIfThere(disk, nextFileOf(this.#file)));
+    void this.#store({ proposed: null }, (disk, file) => removeIfThere(disk, nextFileOf(file)));
   }
 
   /**
@@ -102,8 +103,9 @@ export class ConfigFiles {
   writeCommitted(config: QuorumConfig, options: { readonly hasClientAddress: boolean }): void {
     const { proposed } = this.#members;
     const isCommittedNow = proposed !== null && equalInt64(proposed.version, config.version);
-    void this.#store({ committed: config, proposed: isCommittedNow ? null : proposed }, (disk) =>
-      writeDynamicConfig(this.#file, config, options, disk),
+    void this.#store(
+      { committed: config, proposed: isCommittedNow ? null : proposed },
+      (disk, file) => writeDynamicConfig(file, config, options, disk),
     );
   }
 
@@ -112,18 +114,35 @@ export class ConfigFiles {
     void this.#store({ committed: config }, async () => {});
   }
 
+  /** Stores both configurations in one step, with the data only. */
+  writeBoth(committed: QuorumConfig, proposed: QuorumConfig | null): Promise<void> {
+    return this.#store({ committed, proposed }, async () => {});
+  }
+
+  /** Whether everything is durable. */
+  get isSettled(): boolean {
+    return this.#pendingCount === 0;
+  }
+
   /** Resolves when everything is durable. */
   settled(): Promise<void> {
     return this.#written;
   }
 
   /** Resolves when everything is durable. Never resolves after a failure in the data directory. */
-  #store(change: Partial<StoredMembers>, copy: (disk: Disk) => Promise<unknown>): Promise<void> {
+  #store(
+    change: Partial<StoredMembers>,
+    copy: (disk: Disk, file: string) => Promise<unknown>,
+  ): Promise<void> {
     this.#members = { ...this.#members, ...change };
     const text = formatStoredMembers(this.#members);
+    this.#pendingCount += 1;
     this.#written = this.#written
       .then(() => this.#writeMembers(text))
       .then(() => this.#besideConfig(copy))
+      .then(() => {
+        this.#pendingCount -= 1;
+      })
       .catch((error: Error) => {
         this.#ports.onFatal(error);
         return new Promise(() => {});
@@ -148,15 +167,17 @@ export class ConfigFiles {
   }
 
   /** Writes in the directory of zoo.cfg. The first failure is logged; none has another effect. */
-  async #besideConfig(write: (disk: Disk) => Promise<unknown>): Promise<void> {
+  async #besideConfig(write: (disk: Disk, file: string) => Promise<unknown>): Promise<void> {
     const { disk, log } = this.#ports;
+    const file = this.#file;
+    if (file === null) return;
     try {
-      await write(disk);
+      await write(disk, file);
     } catch (error) {
       if (this.#hasWarned) return;
       this.#hasWarned = true;
       log.warn(
-        { file: this.#file, error: (error as Error).message },
+        { file, error: (error as Error).message },
         `cannot write the members beside zoo.cfg: ${UNWRITABLE_CONFIG_EFFECT}`,
       );
     }

@@ -9,6 +9,7 @@ import type { Principal } from '../../lib/kerberos/principal.ts';
 import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
 import type { SnapshotCompression } from '../../storage/snapshot/snapshot-format.ts';
 import type { Place } from './config-error.ts';
+import type { DeclaredConfig } from './declared-config.ts';
 import type { GivenSetting } from './given-settings.ts';
 import type { StoredMembers } from './stored-members.ts';
 
@@ -337,6 +338,8 @@ export type EnsembleConfig = {
    * which are null if they form no ensemble.
    */
   readonly overridden: { readonly quorum: QuorumConfig | null } | null;
+  /** Okapi's own `declaredSize`; null if the ensemble does not change its own members. */
+  readonly declared: DeclaredConfig | null;
   /** Okapi's own `witness`: the servers that vote without data. */
   readonly witnesses: ReadonlySet<ServerId>;
   /** Whether a server without others is standalone, and reconfig needs two voters. */

@@ -11,6 +11,8 @@ export type ReadinessFacts = {
   readonly mode: ServerMode | null;
   /** Whether sessions can be opened. */
   readonly acceptsClients: boolean;
+  /** What keeps this server from being a declared member with a leader; else null or absent. */
+  readonly memberProblem?: string | null;
   /** Why the disk, or the quorum, makes no progress; else null. See `ProgressWatch`. */
   readonly diskProblem: string | null;
   readonly commitProblem: string | null;
@@ -56,7 +58,8 @@ export function readinessOf(facts: ReadinessFacts): readonly HealthCheck[] {
   ];
 }
 
-function quorumProblem({ mode }: ReadinessFacts): string | null {
+function quorumProblem({ mode, memberProblem }: ReadinessFacts): string | null {
+  if (memberProblem) return memberProblem;
   if (mode === null) return 'no leader yet: this server looks for one, or receives its data';
   if (mode === 'read-only') return 'no quorum: this server serves read-only clients';
   return null;

@@ -25,6 +25,7 @@ import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
 import { openAccessText } from '../startup/open-access.ts';
 import { StartError } from '../startup/start-error.ts';
+import { declaredSizeReader } from './declared-size.ts';
 import { startHttp } from './http/start-http.ts';
 import { openAudit } from './log/audit-output.ts';
 import type { ServerLog } from './log/log.ts';
@@ -82,6 +83,8 @@ export type RunningServer = {
   readonly port: number;
   /** Returns the present state, as fields of a line in the log. */
   readonly describe: () => Readonly<Record<string, string | number>>;
+  /** Resolves when the server may stop; see `QuorumPeer.leave`. */
+  leave(): Promise<void>;
   /** Writes what was proposed, and closes the server. Sessions remain in the log. */
   stop(limit: StopLimit): Promise<void>;
 };
@@ -184,6 +187,7 @@ export async function startServer(
   // Clients and servers can ask for the same principal, so a login must count for both.
   const replays = new ReplayCache();
   const saslCredentials = await followSaslCredentials(config, { log, clientLog }, replays);
+  const declared = config.ensemble?.declared;
   const { peer } = await createPeer(
     { config, version, hashSeed: randomInt(0x1_0000_0000) },
     {
@@ -205,6 +209,7 @@ export async function startServer(
         { ownId: config.serverId, replays },
         log,
       ),
+      ...(declared ? { readDeclaredSize: declaredSizeReader(declared.source) } : {}),
       memory: new ProcessMemory(threadCount),
       system: facts,
       revocations,
@@ -285,6 +290,7 @@ export async function startServer(
         outstandingRequests: status.outstandingRequestCount,
       };
     },
+    leave: () => peer.leave(),
     stop: async (limit) => {
       auditSelf('serverStop', 'invoked');
       onState({ kind: 'stopping' });

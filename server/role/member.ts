@@ -25,6 +25,7 @@ import type { Epochs } from '../history/epochs.ts';
 import { RoleGauges } from '../metrics/role-gauges.ts';
 import { StartError } from '../startup/start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
+import { DeclaredMembers } from './declared/declared-members.ts';
 import { ForeignData } from './foreign-data.ts';
 import { LeadingRole } from './leader/leading-role.ts';
 import { PlannedHandOver } from './leader/planned-hand-over.ts';
@@ -51,6 +52,8 @@ export type MemberParts = Omit<RoleParts, 'host'> & {
   readonly electionNetwork: Network;
   /** Null if this server has no configuration file. */
   readonly configFiles: ConfigFiles | null;
+  /** Absent without `declaredSize`. */
+  readonly readDeclaredSize?: () => Promise<number>;
 };
 
 /** Time for which a candidate with a quorum waits for a better vote (Apache's finalizeWait). */
@@ -65,8 +68,8 @@ const MAX_HANDSHAKES = 64;
 const MAX_NON_MEMBERS = 64;
 /** Time for which a server that could not lead votes only for others. */
 const STAND_ASIDE_MS = 10_000;
-/** Interval at which a server whose vote waits for its disk checks it. */
-const DISK_RETRY_MS = 50;
+/** Interval at which a server whose vote waits for its disk or its admission checks again. */
+const VOTE_RETRY_MS = 50;
 
 /**
  * A member of an ensemble. It looks for a leader, then leads, follows or observes, and starts again
@@ -78,6 +81,8 @@ export class Member implements RoleHost {
   readonly #gauges: RoleGauges;
   readonly #foreignData: ForeignData;
   readonly membership: Membership;
+  /** Null without `declaredSize`. */
+  readonly declared: DeclaredMembers | null;
   /** Leader that the previous one has designated; null if an election decides. */
   #designated: ServerId | null = null;
   readonly handOvers: PlannedHandOver;
@@ -119,7 +124,7 @@ export class Member implements RoleHost {
     this.membership = new Membership({
       serverId,
       ensemble,
-      isChangeable: config.reconfigEnabled,
+      isChangeable: config.reconfigEnabled || ensemble.declared !== null,
       tree: parts.history.database.tree,
       lastLogged: parts.history.isLogging ? parts.history.lastZxid : null,
       files: parts.configFiles,
@@ -127,12 +132,15 @@ export class Member implements RoleHost {
       versions: () => this.configVersions,
       onChanged: () => this.#onMembersChanged(),
     });
+    this.declared = this.#makeDeclared();
     this.#election = new ElectionService(
       {
         myId: serverId,
         ...this.#ensembleFacts,
         oracle: parts.oracle,
-        reconfigEnabled: config.reconfigEnabled,
+        line: this.membership.own,
+        reconfigEnabled: this.membership.isChangeable,
+        onProbe: () => this.declared?.onProbe() ?? '',
         isWitness: parts.position !== null,
         origin: () => this.#foreignData.origin,
         isTentative: () => this.role?.isTentative ?? this.#state.kind === 'electing',
@@ -166,6 +174,37 @@ export class Member implements RoleHost {
           parts.server.fatal(new StartError(reason), 'cannot listen on the election port'),
       },
     );
+  }
+
+  #makeDeclared(): DeclaredMembers | null {
+    const { ensemble, electionNetwork: network, readDeclaredSize: readSize } = this.#parts;
+    if (ensemble.declared === null) return null;
+    assert(readSize !== undefined, 'declaredSize needs a reader');
+    const isServing = (): boolean => this.state === 'established';
+    return new DeclaredMembers({
+      ...this.#parts,
+      network,
+      readSize,
+      lines: ensemble.declared.lines,
+      // The limit applies to the connection, and again to the reply.
+      timeoutMs: ensemble.electionConnectTimeoutMs / 2,
+      member: {
+        membership: this.membership,
+        position: () => ({
+          peerEpoch: int64FromNumber(this.position.epoch),
+          zxid: this.position.zxid,
+        }),
+        origin: () => this.#foreignData.origin,
+        hasRole: () => this.role !== null || this.#designated !== null,
+        leader: () => (isServing() ? this.leaderId : null),
+        leading: () => (isServing() && this.role instanceof LeadingRole ? this.role : null),
+        handOver: (to) => void this.handOvers.request(to),
+        lookAgain: () => {
+          this.#election.pause();
+          if (this.state === 'electing' || this.state === 'backoff') this.#look();
+        },
+      },
+    });
   }
 
   /** State of this server in the output of `mntr`; LOOKING while there is no leader. */
@@ -233,12 +272,14 @@ export class Member implements RoleHost {
 
   start(): void {
     this.#election.start();
+    this.declared?.start();
     this.#look();
   }
 
   stop(): void {
     const { role } = this;
     this.#enter({ kind: 'stopped' });
+    this.declared?.stop();
     this.#readOnly.stop();
     role?.stop();
     this.#election.stop();
@@ -283,6 +324,7 @@ export class Member implements RoleHost {
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
     metrics.unavailableTime.add(ms);
     this.#retries.onServing();
+    this.declared?.onServing();
     this.#canLead = true;
     if (service.mode === 'leader') metrics.leaderUnavailableTime.add(ms);
     const quorumSize = (): number => this.membership.committed.voters.size;
@@ -311,6 +353,10 @@ export class Member implements RoleHost {
     return this.#election.originOf(id)?.hasZnodes === false;
   }
 
+  admits(id: ServerId | null): boolean {
+    return this.declared === null || (id !== null && this.declared.admits(id));
+  }
+
   isOkapi(id: ServerId): boolean {
     return this.#election.originOf(id) !== undefined;
   }
@@ -336,6 +382,8 @@ export class Member implements RoleHost {
   designated(leader: ServerId): void {
     const { serverId, position } = this.#parts;
     if (leader === serverId && position !== null) return;
+    // A server that has not caught up follows only the leaders of its admission.
+    if (this.declared?.limits?.follows !== undefined) return;
     if (this.membership.committed.voters.has(leader)) this.#designated = leader;
   }
 
@@ -416,6 +464,7 @@ export class Member implements RoleHost {
     const { history, configFiles, position } = this.#parts;
     this.#parts.server.onMembersChanged();
     this.#election.reconfigure(this.#ensembleFacts);
+    this.declared?.onChanged();
     const { own } = this.membership;
     if (own?.role === 'participant' && !history.isLogging && position === null) {
       const reason =
@@ -424,7 +473,11 @@ export class Member implements RoleHost {
       void stored.then(() => this.#parts.server.fatal(new StartError(reason), 'cannot vote'));
     }
     const client = own?.client ?? null;
-    if (client !== null && !isDeepStrictEqual(client, this.#clientAddress)) {
+    if (
+      client !== null &&
+      this.declared === null &&
+      !isDeepStrictEqual(client, this.#clientAddress)
+    ) {
       this.#clientAddress = client;
       this.#parts.server.moveClientPort(client);
     }
@@ -442,6 +495,7 @@ export class Member implements RoleHost {
     this.#enter({ kind: 'preparing' });
     this.#lookingSinceMs = clock.monotonicMs();
     metrics.lookingCount.add(1);
+    if (hadRole) this.declared?.onChanged();
     this.#leaveElectionIfWaiting();
     // Without its disk, this server cannot follow the next leader, so its clients must move.
     if (this.#parts.progress.isDiskStalled && hadRole) this.#parts.clients.disconnectClients();
@@ -474,7 +528,8 @@ export class Member implements RoleHost {
     // The operations of a slow disk can overlap for ever, and the quorum may need this vote.
     const isOverdue = clock.monotonicMs() - this.#lookingSinceMs >= progress.limitMs;
     const waits = isOverdue ? progress.isDiskStalled : progress.isDiskSlow;
-    if (waits) this.#after(DISK_RETRY_MS, () => this.#voteWhenAble());
+    if (waits || this.declared?.limits === null)
+      this.#after(VOTE_RETRY_MS, () => this.#voteWhenAble());
     else this.#vote();
   }
 
@@ -492,10 +547,13 @@ export class Member implements RoleHost {
       this.#election.follow(designated, zxid, currentEpoch);
       return;
     }
+    const limits = this.declared?.limits;
+    assert(limits !== null, 'a server must be admitted to an election');
     const look = {
+      ...limits,
       zxid,
       currentEpoch,
-      stands: this.mayStand,
+      stands: this.mayStand && limits?.stands !== false,
       // No other server may be able to lead, if this one has the longest history.
       standsByChange: this.#retries.hasFailedRepeatedly,
       completesQuorum: !this.#retries.hasFailed,

@@ -17,13 +17,13 @@ export type MembershipParts = {
   readonly serverId: ServerId;
   readonly ensemble: Pick<
     EnsembleConfig,
-    'quorum' | 'proposed' | 'hasServerLinesInFile' | 'stored' | 'overridden'
+    'quorum' | 'proposed' | 'hasServerLinesInFile' | 'stored' | 'overridden' | 'declared'
   >;
   /** The recovered database, whose last transactions may not be committed. */
   readonly tree: Pick<DataTree, 'find' | 'data'>;
   /** zxid with which the recovered log ends; null if this server writes no log. */
   readonly lastLogged: Zxid | null;
-  /** Whether the ensemble can be changed while this server runs (`reconfigEnabled`). */
+  /** Whether the members can change while this server runs (`reconfigEnabled`, `declaredSize`). */
   readonly isChangeable: boolean;
   /** Null if this server has no configuration file. */
   readonly files: ConfigFiles | null;
@@ -50,6 +50,10 @@ export class Membership {
   #stored: Promise<void> = Promise.resolve();
   /** The last configuration in the recovered log; null if there is none. */
   #logged: QuorumConfig | null = null;
+  /** With `declaredSize`, a server stores no members before it has the data; see `assume`. */
+  #knowledge: 'assumed' | 'confirmed' | 'known' = 'known';
+  /** The voters that the data names, if the members were not known at the start. */
+  readonly earlierVoters: readonly ServerId[] = [];
 
   constructor({ tree, ...parts }: MembershipParts) {
     this.#parts = parts;
@@ -57,6 +61,13 @@ export class Membership {
     this.#committed = ensemble.quorum;
     this.#proposed = ensemble.proposed ?? this.#committed;
     if (!isChangeable) return;
+    if (ensemble.declared?.knowsMembers === false) {
+      this.#knowledge = 'assumed';
+      const { lines } = ensemble.declared;
+      const stored = [...(ensemble.stored?.committed?.voters ?? votersAt(lines, configIn(tree)))];
+      this.earlierVoters = stored.filter((id) => lines.voters.has(id));
+      return;
+    }
     // A proposed change is stored before its transaction. A crash in between leaves a change that
     // this server has not acknowledged, and that the other members may not know.
     const isCommitted = this.#proposed === ensemble.stored?.committed;
@@ -94,7 +105,40 @@ export class Membership {
     const logged = this.#logged;
     if (logged === null || compareInt64(logged.version, this.#proposed.version) <= 0) return;
     this.#proposed = logged;
-    void this.#parts.files?.writeProposed(logged);
+    void this.#files?.writeProposed(logged);
+  }
+
+  get #files(): ConfigFiles | null {
+    return this.#knowledge === 'assumed' ? null : this.#parts.files;
+  }
+
+  /** False from `assume` until `confirm` is durable. */
+  get isKnown(): boolean {
+    return this.#knowledge === 'known';
+  }
+
+  /** Whether no write of the members is pending. */
+  get isStored(): boolean {
+    return this.#knowledge !== 'confirmed' && this.#parts.files?.isSettled !== false;
+  }
+
+  /** Takes the members that other servers report. Nothing is stored until `confirm`. */
+  assume({ committed, proposed }: Pick<Membership, 'committed' | 'proposed'>): void {
+    this.#knowledge = 'assumed';
+    this.#logged = null;
+    this.#committed = committed;
+    this.#proposed = compareInt64(proposed.version, committed.version) > 0 ? proposed : committed;
+    this.#parts.onChanged();
+  }
+
+  /** Stores assumed members, because this server has everything that it has ever acknowledged. */
+  confirm(): void {
+    if (this.#knowledge !== 'assumed') return;
+    this.#knowledge = 'confirmed';
+    const proposed = this.isChanging ? this.#proposed : null;
+    void this.#files?.writeBoth(this.#committed, proposed).then(() => {
+      this.#knowledge = 'known';
+    });
   }
 
   get isChangeable(): boolean {
@@ -121,10 +165,11 @@ export class Membership {
 
   /**
    * Server line of this server. If it is not a member, that of the change that adds it; undefined
-   * if there is none.
+   * if there is none. With `declaredSize`, always that of zoo.cfg.
    */
   get own(): ServerLine | undefined {
-    const { serverId } = this.#parts;
+    const { serverId, ensemble } = this.#parts;
+    if (ensemble.declared) return ensemble.declared.lines.servers.get(serverId);
     return this.#committed.servers.get(serverId) ?? this.#proposed.servers.get(serverId);
   }
 
@@ -156,7 +201,8 @@ export class Membership {
    * has proposed and not committed.
    */
   propose(config: QuorumConfig): void {
-    const { files, onChanged } = this.#parts;
+    const { onChanged } = this.#parts;
+    const files = this.#files;
     if (!this.isChangeable || equalInt64(config.version, this.#proposed.version)) return;
     this.#unstored = null;
     if (compareInt64(config.version, this.#committed.version) > 0) {
@@ -195,14 +241,14 @@ export class Membership {
     // Apache's server stores the members without itself, and cannot start again.
     const isMember = this.#committed.servers.has(this.#parts.serverId);
     const isJoining = !isMember && equalInt64(before.version, INT64_ZERO);
-    if (isJoining) return;
+    if (isJoining && !this.#parts.ensemble.declared) return;
     this.#writeCommitted();
-    if (!this.isChanging) this.#parts.files?.removeProposed();
+    if (!this.isChanging) this.#files?.removeProposed();
   }
 
   #writeCommitted(): void {
     const hasClientAddress = (this.own?.client ?? null) !== null;
-    this.#parts.files?.writeCommitted(this.#committed, { hasClientAddress });
+    this.#files?.writeCommitted(this.#committed, { hasClientAddress });
   }
 
   /**
@@ -241,6 +287,14 @@ export function configIn(tree: Pick<DataTree, 'find' | 'data'>): QuorumConfig | 
     if (!(error instanceof QuorumConfigError)) throw error;
     return null;
   }
+}
+
+/** Returns the voters of `config` that have the host of their line, in whatever domain. */
+function votersAt(lines: QuorumConfig, config: QuorumConfig | null): readonly ServerId[] {
+  const hostIn = ({ servers }: QuorumConfig, id: ServerId): string | undefined =>
+    servers.get(id)?.addresses[0]?.host.replace(/\..*[a-z].*/i, '');
+  if (config === null) return [];
+  return [...config.voters].filter((id) => hostIn(config, id) === hostIn(lines, id));
 }
 
 function quorumPlaces(line: ServerLine | undefined): string {

@@ -98,6 +98,8 @@ export interface RoleHost {
   handedOver(leader: ServerId): void;
   /** Called when this leader could not hand over, and leads on. */
   handOverCancelled(why: string): void;
+  /** Returns whether a server may follow this one; null is a server without an id. */
+  admits(id: ServerId | null): boolean;
   /** Returns whether a server is known to be Okapi, not Apache ZooKeeper. */
   isOkapi(id: ServerId): boolean;
   /**

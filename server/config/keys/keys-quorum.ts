@@ -72,6 +72,11 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
   notApplicable('leader.closeSocketAsync', 'a thread that closes connections'),
   notApplicable('learner.closeSocketAsync', 'a thread that closes the connection'),
   notApplicable('learner.asyncSending', 'a thread that sends to the leader'),
+  own(
+    'declaredSize',
+    text(),
+    'the ensemble changes its members to the first N server lines: N, a file with N, or statefulset/NAME',
+  ),
   own('witness', text(), 'ids of the participants that vote without data, separated by commas'),
   used('forceSnapshotSync', boolean(false), 'always send snapshots to followers'),
   own(

@@ -16,7 +16,7 @@ export function readEnsemble(
   settings: Settings,
   findings: Findings,
 ): EnsembleConfig {
-  const { quorum, proposed, stored, overridden } = members;
+  const { quorum, proposed, stored, overridden, declared = null } = members;
   const place: Place = { source: file, line: null };
   const initLimitTicks = readLimit('initLimit', { place, example: 10 }, settings, findings);
   const snapshotSizeFactor = settings.number('snapshotSizeFactor');
@@ -28,10 +28,11 @@ export function readEnsemble(
     hasServerLinesInFile: settings.text('dynamicConfigFile') === null,
     stored,
     overridden,
+    declared,
     witnesses: readWitnesses(quorum, settings, findings),
-    standaloneEnabled: settings.boolean('standaloneEnabled'),
+    standaloneEnabled: declared === null && settings.boolean('standaloneEnabled'),
     oraclePath: settings.text('oraclePath'),
-    multiAddressEnabled: settings.boolean('multiAddress.enabled'),
+    multiAddressEnabled: declared !== null || settings.boolean('multiAddress.enabled'),
     initLimitTicks,
     syncLimitTicks: readLimit('syncLimit', { place, example: 5 }, settings, findings),
     connectLimitTicks: settings.limit('connectToLearnerMasterLimit') ?? initLimitTicks,

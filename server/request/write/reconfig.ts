@@ -26,7 +26,9 @@ export function prepareReconfig(
   request: ReconfigRequest,
   origin: WriteOrigin,
 ): Prepared {
-  if (!context.options.reconfigEnabled) return ErrorCode.RECONFIGDISABLED;
+  // The leader's own request, for `declaredSize`. A local session of a learner has an owner.
+  const isOwn = origin.session === null && origin.owner === null;
+  if (!context.options.reconfigEnabled && !isOwn) return ErrorCode.RECONFIGDISABLED;
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
   const { ensemble } = context;
@@ -41,7 +43,7 @@ export function prepareReconfig(
   if (!ensemble.hasQuorumOf(config.verifier)) return ErrorCode.NEWCONFIGNOQUORUM;
   const node = context.pending.find(encodePath(CONFIG_PATH));
   if (node === undefined) return ErrorCode.NONODE;
-  if (!permits(context, node, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
+  if (!isOwn && !permits(context, node, Permission.WRITE, origin)) return ErrorCode.NOAUTH;
   // All servers would keep the present members, because a change needs a later version. If the
   // leader alone applied the change, it could commit without a quorum of the others.
   // deviates: Apache's leader replies with the present members, and then RECONFIGINPROGRESS.

@@ -1,8 +1,10 @@
 import assert from 'node:assert';
-import type { Int64 } from 'jute-ts';
+import { type Int64, JuteWriter } from 'jute-ts';
 import { isFirstState } from '../../../backup/restore/new-history.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { RepeatLimit } from '../../../lib/repeat-limit.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
+import { sizeReconfigRequest, writeReconfigRequest } from '../../../protocol/generated/proto.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { LearnerRequest } from '../../../protocol/quorum-bodies.ts';
 import { TxnWriter } from '../../../storage/txn/txn-writer.ts';
@@ -16,7 +18,7 @@ import {
 import type { LiveDatabase } from '../../history/live-database.ts';
 import { namespaceOf } from '../../metrics/namespace-traffic.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
-import type { Request, SessionOwner } from '../../request/request.ts';
+import { ownOrigin, type Request, type SessionOwner } from '../../request/request.ts';
 import { LongMultis } from '../../request/write/long-multis.ts';
 import { PendingChanges } from '../../request/write/pending-changes.ts';
 import type {
@@ -119,6 +121,15 @@ export class LeaderService {
     this.#pending.applied(request.zxid);
     this.service.pipeline.committed(txn, result, request);
     this.writes.onCommitted();
+  }
+
+  /** Submits the server's own reconfig from the members with this version to those of this text. */
+  reconfigure({ text: newMembers, version: curConfigId }: QuorumConfig): Request {
+    const request = { joiningServers: null, leavingServers: null, newMembers, curConfigId };
+    const writer = new JuteWriter().reset(Buffer.allocUnsafe(sizeReconfigRequest(request)));
+    writeReconfigRequest(writer, request);
+    const { pipeline } = this.service;
+    return pipeline.submitWithoutConnection(ownOrigin(), OpCode.reconfig, writer.buffer);
   }
 
   /** Processes a request that a learner has forwarded. Its body must not change. */

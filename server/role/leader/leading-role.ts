@@ -1,6 +1,7 @@
 import assert from 'node:assert';
 import { newEpochId } from '../../../election/history-origin.ts';
 import type { Listener } from '../../../election/ports.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { listeningPlacesOfLine } from '../../../election/server-line.ts';
 import { Leader } from '../../../election/zab/leader.ts';
@@ -86,6 +87,8 @@ export class LeadingRole implements Role, Quorum, LogListener {
   #late: (() => void)[] = [];
   /** Whether a long multi was applied in this turn, so that the next commit waits for its end. */
   #isYielding = false;
+  /** The last request of `change`; null if there is none. */
+  #reconfig: Request | null = null;
   #isOver = false;
   #establishedMs = 0;
   readonly #times = new TxnTimes();
@@ -148,6 +151,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         maxLearners: MAX_LEARNERS,
         forceSnapshotSync: ensemble.forceSnapshotSync,
         isDiskSlow: () => parts.progress.isDiskSlow,
+        admits: (sid) => parts.host.admits(sid),
       },
       history.live.window,
       this.#effects(),
@@ -290,6 +294,18 @@ export class LeadingRole implements Role, Quorum, LogListener {
       this.#leader.handOver.cancel('requests are still pending'),
     );
     return null;
+  }
+
+  /** Whether the members or the leader are about to change. */
+  get isChanging(): boolean {
+    const { isLeaving, handOver } = this.#leader;
+    const isRequested = this.#reconfig !== null && this.#reconfig.txn === null;
+    return isRequested || this.#members.isChanging || isLeaving || handOver.isPreparing;
+  }
+
+  /** Requests a reconfig, which is rejected unless the members still have the version of `to`. */
+  change(to: QuorumConfig): void {
+    this.#reconfig = this.#running.reconfigure(to);
   }
 
   /** Steps down if this ensemble has no data, because a voter has data of `historyEpoch`. */

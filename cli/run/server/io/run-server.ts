@@ -138,11 +138,15 @@ async function serve(
     );
     describe = server.describe;
     if (logFormat === 'text') output.write(welcomeText(config, server.port));
-    const stop = (signal: NodeJS.Signals): void => {
-      if (stopLimit !== null) return;
+    let isStopping = false;
+    const stop = async (signal: NodeJS.Signals): Promise<void> => {
+      if (isStopping) return;
+      isStopping = true;
+      log.info({ signal }, 'stopping');
+      // No time limit: without this server, the others may have no quorum.
+      await server.leave();
       const limit = new StopLimit(stopLimitMsOf(config), clock);
       stopLimit = limit;
-      log.info({ signal }, 'stopping');
       settledInTime(server.stop(limit), limit.leftMs(), clock).then(
         (isInTime) => {
           if (isInTime) return exit(0);

@@ -55,6 +55,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper for a member of an ensem
     hasServerLinesInFile: true,
     stored: null,
     overridden: null,
+    declared: null,
     standaloneEnabled: true,
     oraclePath: null,
     multiAddressEnabled: false,

@@ -18,7 +18,14 @@ function membershipOf(
 ): Membership {
   return new Membership({
     serverId: toServerId(1),
-    ensemble: { quorum, proposed, hasServerLinesInFile: true, stored: null, overridden: null },
+    ensemble: {
+      quorum,
+      proposed,
+      hasServerLinesInFile: true,
+      stored: null,
+      overridden: null,
+      declared: null,
+    },
     lastLogged,
     tree: { find: () => 0, data: () => Buffer.from(logged.text) },
     isChangeable: true,

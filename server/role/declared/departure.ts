@@ -1,0 +1,64 @@
+import { areQuorum, areUnrelated, type PeerReport, votersOf } from './peer-report.ts';
+import type { RollCall } from './roll-call.ts';
+
+/** Number of failed readings of the size after which a stop counts as a restart. */
+const MAX_READINGS = 3;
+/** Time for which a server waits for its removal when it no longer reads that it is surplus. */
+const REVERSED_LIMIT_MS = 30_000;
+
+/**
+ * The stop of a server. One that is no longer declared keeps voting until it has been removed.
+ *
+ * It is removed even if the size rises again meanwhile: all surplus servers stop at once, and they
+ * can be a majority.
+ */
+export class Departure {
+  #intent: PeerReport['intent'] = 'stopping';
+  #readingCount = 0;
+  #surplusAtMs = 0;
+
+  get intent(): PeerReport['intent'] {
+    return this.#intent;
+  }
+
+  /**
+   * Returns whether the server may stop now.
+   *
+   * @param size as read after the stop began; null if it cannot be read
+   * @param isDeclared whether that size includes this server
+   */
+  onSize(size: number | null, isDeclared: boolean, nowMs: number): boolean {
+    // All servers stop, and return as the members that they were.
+    if (size === 0) return true;
+    if (size !== null && !isDeclared) this.#onSurplus(nowMs);
+    if (this.#intent === 'leaving') return nowMs - this.#surplusAtMs >= REVERSED_LIMIT_MS;
+    return size !== null || ++this.#readingCount >= MAX_READINGS;
+  }
+
+  /** Returns whether the server may stop now. Follows a call of `onSize`. */
+  onReplies({ own, others }: RollCall, nowMs: number): boolean {
+    const leaders = others.filter(({ id, leader }) => id === leader);
+    const leader = leaders.find((it) => !areUnrelated(own, it));
+    const isListedBy = ({ members }: PeerReport): boolean => votersOf(members).includes(own.id);
+    if (this.#intent !== 'leaving') {
+      if (leader?.wanted.length && !leader.wanted.includes(own.id)) this.#onSurplus(nowMs);
+      return false;
+    }
+    if (leader === undefined) {
+      if (own.leader !== null) return false;
+      const isEmpty = own.members === null && !own.origin?.hasZnodes;
+      return leaders.length > 0 || (isEmpty && !others.some(isListedBy));
+    }
+    // A voter that has not stored the commit would need this server again after a crash.
+    const voters = others.filter(
+      (it) => it.leader === leader.id && votersOf(leader.members).includes(it.id),
+    );
+    const isForgotten = voters.every((it) => it.isSettled && !isListedBy(it));
+    return isForgotten && areQuorum(voters, leader.members) && !leader.wanted.includes(own.id);
+  }
+
+  #onSurplus(nowMs: number): void {
+    this.#intent = 'leaving';
+    this.#surplusAtMs = nowMs;
+  }
+}

@@ -1,0 +1,24 @@
+import { replaceFile } from '../../../storage/disk/replace-file.ts';
+import { newestZxidIn } from '../../../storage/files/newest-data.ts';
+import type { Disk } from '../../../storage/ports.ts';
+import type { Config } from '../../config/config-type.ts';
+import { formatStoredMembers, membersFileOf } from '../../config/stored-members.ts';
+
+/**
+ * Makes a server forget its members if the volume of its log is empty. Stored members say that a
+ * server has everything that it has acknowledged. Returns the configuration with which it starts.
+ *
+ * @throws the disk's errors
+ */
+export async function checkedForLostLog(
+  config: Config,
+  { disk }: { readonly disk: Disk },
+): Promise<Config> {
+  const { dataDir, dataLogDir, ensemble } = config;
+  if (!ensemble?.declared?.knowsMembers || dataDir === dataLogDir) return config;
+  if ((await newestZxidIn(dataLogDir, disk)) !== null) return config;
+  const text = formatStoredMembers({ committed: null, proposed: null, firstAddresses: [] });
+  await replaceFile(disk, membersFileOf(dataDir), Buffer.from(text));
+  const declared = { ...ensemble.declared, knowsMembers: false };
+  return { ...config, ensemble: { ...ensemble, declared } };
+}

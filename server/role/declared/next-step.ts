@@ -1,0 +1,85 @@
+import { isDeepStrictEqual } from 'node:util';
+import { QuorumConfig } from '../../../election/quorum-config.ts';
+import type { ServerId } from '../../../election/server-id.ts';
+import type { ServerLine } from '../../../election/server-line.ts';
+import { toleratedFailureCount } from '../../ensemble/fault-tolerance.ts';
+import { OTHER_DATA_REMEDY } from './admission.ts';
+import { areUnrelated, namesOf, type PeerReport } from './peer-report.ts';
+import { type RollCall, silentOf, startRemedy } from './roll-call.ts';
+
+/** What a leader does next to reach the declared members. */
+export type Step =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'wait'; readonly waitsFor: string }
+  /** To any of these voters. */
+  | { readonly kind: 'hand over'; readonly to: readonly ServerId[] }
+  /** `members` has the version that it replaces, and differs in one server. */
+  | { readonly kind: 'change'; readonly members: QuorumConfig; readonly what: string };
+
+/** Returns the next step of a leader with the members `committed` and no pending change. */
+export function nextStepOf(call: RollCall, committed: QuorumConfig): Step {
+  const { own, others, lines } = call;
+  const { wanted } = own;
+  const surplus = [...committed.servers.keys()].filter((id) => !wanted.includes(id)).reverse();
+  const missing = wanted.filter((id) => !hasLine(committed, lines, id));
+  if (wanted.length === 0 || surplus.length + missing.length === 0) return { kind: 'none' };
+  const withoutKey = idsOf(others.filter((it) => !it.hasKey && committed.voters.has(it.id)));
+  if (withoutKey.length > 0) {
+    return wait(
+      `the members stay until ${namesOf(withoutKey)} has been restarted with declaredSize`,
+    );
+  }
+  const followers = others.filter(
+    (it) => it.hasKey && it.leader === own.id && it.members !== null && it.intent !== 'stopping',
+  );
+  const serving = new Set([own.id, ...idsOf(followers)]);
+  // Unlike a reconfig that removes the leader, a hand-over keeps the clients connected.
+  const to = wanted.filter((id) => serving.has(id) && committed.voters.has(id));
+  if (surplus.includes(own.id) && to.length > 0) return { kind: 'hand over', to };
+  // Without a voter that is down, the others are a quorum more easily.
+  const removable = surplus.includes(own.id) ? [] : surplus;
+  const candidates = [
+    ...removable.filter((id) => !serving.has(id)),
+    ...removable.filter((id) => serving.has(id)),
+    ...missing.filter((id) => serving.has(id)),
+  ];
+  for (const id of candidates) {
+    const line = wanted.includes(id) ? lines.servers.get(id) : undefined;
+    const members = withLine(committed, id, line);
+    const margins = [committed, members].map((it) => toleratedFailureCount(it, serving, new Set()));
+    const verb = line === undefined ? 'removing' : committed.voters.has(id) ? 'updating' : 'adding';
+    if (Math.min(...margins) >= 0) return { kind: 'change', members, what: `${verb} server ${id}` };
+  }
+  const absent = wanted.filter((id) => !serving.has(id));
+  const awaited = absent.length > 0 ? absent : surplus.filter((id) => !serving.has(id));
+  return wait(`the members cannot change yet: ${obstacleOf(call, awaited)}`);
+}
+
+/** Whether a server is a member with its line of zoo.cfg. */
+export function hasLine(members: QuorumConfig, lines: QuorumConfig, id: ServerId): boolean {
+  return isDeepStrictEqual(members.servers.get(id), lines.servers.get(id));
+}
+
+function withLine(members: QuorumConfig, id: ServerId, line?: ServerLine): QuorumConfig {
+  const others = [...members.servers.values()].filter((it) => it.id !== id);
+  const servers = line === undefined ? others : [...others, line];
+  return new QuorumConfig({ version: members.version, servers, hierarchy: null });
+}
+
+function obstacleOf(call: RollCall, awaited: readonly ServerId[]): string {
+  const unrelated = idsOf(call.others.filter((it) => areUnrelated(call.own, it)));
+  if (unrelated.length > 0) {
+    return `the data of ${namesOf(unrelated)} is from another ensemble; ${OTHER_DATA_REMEDY}`;
+  }
+  const silent = silentOf(call, awaited);
+  if (silent.length > 0) return `no reply from ${namesOf(silent)}; ${startRemedy(call, silent)}`;
+  return `${namesOf(awaited)} must catch up first; if that lasts, read the log there`;
+}
+
+function idsOf(servers: readonly PeerReport[]): readonly ServerId[] {
+  return servers.map(({ id }) => id);
+}
+
+function wait(waitsFor: string): Step {
+  return { kind: 'wait', waitsFor };
+}

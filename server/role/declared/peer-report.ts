@@ -1,0 +1,152 @@
+import {
+  areOtherHistories,
+  type HistoryOrigin,
+  originConflict,
+  parseOrigin,
+} from '../../../election/history-origin.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { type ServerId, serverIdFromInt64 } from '../../../election/server-id.ts';
+import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
+import type { Candidate } from '../../../election/vote/vote.ts';
+import { int64FromHex, int64ToHex } from '../../../protocol/int64.ts';
+import type { Notification } from '../../../protocol/notification.ts';
+
+/** End of a history, in the order of elections. */
+export type Position = Pick<Candidate, 'peerEpoch' | 'zxid'>;
+
+/** The members as one server knows them. */
+export type KnownMembers = {
+  readonly committed: QuorumConfig;
+  /** Equal to `committed` if no change is pending. */
+  readonly proposed: QuorumConfig;
+};
+
+/** What a server replies to a probe of its election port. */
+export type PeerReport = {
+  readonly id: ServerId;
+  /** False for a server without `declaredSize`, which may ignore a change of the members. */
+  readonly hasKey: boolean;
+  /** Null if it has stored none. It may then have lost what it has acknowledged. */
+  readonly members: KnownMembers | null;
+  /** Whether `members` is on its disk, and it has requested no other ones. */
+  readonly isSettled: boolean;
+  /** The voters that its data names, if it has stored no members. */
+  readonly earlierVoters: readonly ServerId[];
+  /** Null if it does not tell. */
+  readonly position: Position | null;
+  readonly origin: HistoryOrigin | null;
+  /** The leader whose history it serves; null if there is none. */
+  readonly leader: ServerId | null;
+  /** The servers that it takes for declared and not leaving. */
+  readonly wanted: readonly ServerId[];
+  /** A server that is leaving stops when it has been removed. */
+  readonly intent: (typeof INTENTS)[number];
+};
+
+const INTENTS = ['staying', 'stopping', 'leaving'] as const;
+const PREFIX = '\n# declared ';
+
+/** Returns a comment for the configuration in a notification, with what that does not contain. */
+export function formatReport({ members, position, origin, hasKey, ...rest }: PeerReport): string {
+  const fields = {
+    ...rest,
+    members: members && [members.committed.text, members.proposed.text],
+    position: position && [position.peerEpoch, position.zxid].map(int64ToHex),
+  };
+  return PREFIX + JSON.stringify(fields);
+}
+
+/** Parses the reply of server `id`. Returns null if it is invalid, or from another server. */
+export function parseReport(id: ServerId, reply: Notification): PeerReport | null {
+  const origin = parseOrigin(reply.origin ?? '');
+  const [text = '', json] = (reply.config ?? '').split(PREFIX);
+  if (json === undefined) return reportOfVote({ id, origin }, reply, parseNotifiedConfig(text));
+  let fields: Record<string, unknown>;
+  try {
+    fields = JSON.parse(json) ?? {};
+  } catch {
+    return null;
+  }
+  const { isSettled, earlierVoters, leader, wanted } = fields;
+  const intent = INTENTS.find((it) => it === fields['intent']);
+  const [peerEpoch, zxid] = textsOf(fields['position']).map(int64FromHex);
+  const [committed, proposed] = textsOf(fields['members']).map(parseNotifiedConfig);
+  const members = committed && proposed ? { committed, proposed } : null;
+  // DNS can still have the address of a pod that another one has now.
+  if (fields['id'] !== id || intent === undefined || typeof isSettled !== 'boolean') return null;
+  if (!peerEpoch || !zxid || (members === null && fields['members'] !== null)) return null;
+  if (!areIds(earlierVoters) || !areIds(wanted) || !(leader === null || isId(leader))) return null;
+  const history = { position: { peerEpoch, zxid }, origin };
+  return {
+    id,
+    hasKey: true,
+    members,
+    isSettled,
+    earlierVoters,
+    ...history,
+    leader,
+    wanted,
+    intent,
+  };
+}
+
+function reportOfVote(
+  server: Pick<PeerReport, 'id' | 'origin'>,
+  { state, leader, peerEpoch, zxid }: Notification,
+  committed: QuorumConfig | null,
+): PeerReport | null {
+  if (committed === null) return null;
+  const named = serverIdFromInt64(leader) ?? null;
+  return {
+    ...server,
+    hasKey: false,
+    members: { committed, proposed: committed },
+    isSettled: true,
+    earlierVoters: [],
+    // Apache's server replies with its vote, which can be that of an earlier election.
+    position: state === 'LOOKING' && named !== null && server.origin ? { peerEpoch, zxid } : null,
+    leader: state === 'LOOKING' ? null : named,
+    wanted: [],
+    intent: 'staying',
+  };
+}
+
+function textsOf(value: unknown): readonly string[] {
+  return Array.isArray(value) && value.every((it) => typeof it === 'string') ? value : [];
+}
+
+function isId(value: unknown): value is ServerId {
+  return Number.isSafeInteger(value);
+}
+
+function areIds(value: unknown): value is readonly ServerId[] {
+  return Array.isArray(value) && value.every(isId);
+}
+
+/** Returns the servers that have a vote, or may have one. */
+export function votersOf(members: KnownMembers | null): readonly ServerId[] {
+  if (members === null) return [];
+  return [...new Set([...members.committed.voters, ...members.proposed.voters])];
+}
+
+/** Whether servers are a quorum of the committed and of the proposed members. */
+export function areQuorum(servers: readonly PeerReport[], members: KnownMembers | null): boolean {
+  const ids = new Set(servers.map(({ id }) => id));
+  if (members === null) return false;
+  return [members.committed, members.proposed].every((it) => it.verifier.containsQuorum(ids));
+}
+
+/** Whether two servers have data or members of different ensembles. */
+export function areUnrelated(a: PeerReport, b: PeerReport): boolean {
+  if (a.origin === null || b.origin === null) return false;
+  if ([a, b].some(({ members, origin }) => members === null && !origin?.hasZnodes)) return false;
+  return (
+    areOtherHistories(a.origin, b.origin) ||
+    originConflict(a.origin, b.origin) === 'another ensemble'
+  );
+}
+
+/** Returns `server 1` or `servers 1, 2`. */
+export function namesOf(ids: readonly ServerId[]): string {
+  return `${ids.length === 1 ? 'server' : 'servers'} ${[...ids].sort((a, b) => a - b).join(', ')}`;
+}

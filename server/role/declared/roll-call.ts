@@ -1,0 +1,54 @@
+import type { Clock, Network } from '../../../election/ports.ts';
+import type { QuorumConfig } from '../../../election/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import type { ServerLine } from '../../../election/server-line.ts';
+import { probeElectionPort } from '../../../election/vote/election-probe.ts';
+import { type PeerReport, parseReport } from './peer-report.ts';
+
+/** What a server knows when it has read the declared size, and then asked the others. */
+export type RollCall = {
+  readonly own: PeerReport;
+  /** The other servers that have replied. */
+  readonly others: readonly PeerReport[];
+  /** All servers that can be members. */
+  readonly lines: QuorumConfig;
+  /** The servers that should be members; none if the size is 0 or unknown. */
+  readonly declared: readonly ServerId[];
+};
+
+type RollCallPorts = {
+  readonly network: Network;
+  readonly clock: Clock;
+  readonly random: () => number;
+};
+
+/** Asks servers on their election ports, and returns the reports of those that reply in time. */
+export async function askServers(
+  servers: readonly ServerLine[],
+  timeoutMs: number,
+  ports: RollCallPorts,
+): Promise<readonly PeerReport[]> {
+  const ask = async ({ id, addresses }: ServerLine): Promise<PeerReport | null> => {
+    for (const { host, electionPort: port } of addresses) {
+      const nonce = Math.floor(ports.random() * 2 ** 32);
+      const result = await probeElectionPort({ endpoint: { host, port }, timeoutMs, nonce }, ports);
+      if (result.kind === 'answered') return parseReport(toServerId(id), result.notification);
+    }
+    return null;
+  };
+  return (await Promise.all(servers.map(ask))).filter((it) => it !== null);
+}
+
+/** Returns those of the servers that have not replied. */
+export function silentOf({ own, others }: RollCall, ids: Iterable<ServerId>): readonly ServerId[] {
+  return [...new Set(ids)].filter((id) => id !== own.id && !others.some((it) => it.id === id));
+}
+
+/** Returns what an operator does so that servers reply. */
+export function startRemedy({ lines, declared }: RollCall, silent: readonly ServerId[]): string {
+  const size = [...lines.voters].findLastIndex((id) => silent.includes(id)) + 1;
+  const them = silent.length === 1 ? 'it' : 'them';
+  return declared.length > 0 && size > declared.length
+    ? `raise the size to ${size} until the ensemble has a leader, then lower it again`
+    : `start or restart ${them} with declaredSize, and check that the election port can be reached`;
+}

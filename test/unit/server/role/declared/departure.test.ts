@@ -1,0 +1,36 @@
+import { deepEqual, equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { Departure } from '../../../../../server/role/declared/departure.ts';
+import { configOf, looking, rollCall, serving, upTo } from './reports.ts';
+
+test('a stop is a restart if the server is declared, all stop, or the size stays unreadable', () => {
+  equal(new Departure().onSize(3, true, 0), true);
+  equal(new Departure().onSize(0, false, 0), true);
+  const unread = new Departure();
+  deepEqual(
+    [0, 200, 400].map((ms) => unread.onSize(null, false, ms)),
+    [false, false, true],
+  );
+});
+
+test('a surplus server stays until the others have stored its removal', () => {
+  const departure = new Departure();
+  equal(departure.onSize(1, false, 0), false);
+  const mayStop = (leader: ReturnType<typeof serving>) =>
+    departure.onReplies(rollCall(1, serving(2, 1), leader), 0);
+  const members = { committed: configOf(2), proposed: configOf(1, '100000006') };
+  equal(mayStop(serving(1, 1, { members })), false);
+  equal(mayStop(serving(1, 1, { isSettled: false })), false);
+  equal(mayStop(serving(1, 1, { wanted: upTo(2) })), false);
+  equal(mayStop(looking(1, 2)), false);
+  equal(mayStop(serving(1, 1)), true);
+});
+
+test('after a reversal, a server waits for its removal for a limited time', () => {
+  const departure = new Departure();
+  equal(departure.onSize(1, false, 0), false);
+  equal(departure.onSize(1, false, 100_000), false);
+  equal(departure.onSize(3, true, 101_000), false);
+  equal(departure.intent, 'leaving');
+  equal(departure.onSize(3, true, 130_000), true);
+});

@@ -68,11 +68,14 @@ export async function withFreeTarget<T>(
 
 /** Returns whether the data in a directory began with a restore for this request. */
 export async function wasRestored(dataDir: string, request: string, disk: Disk): Promise<boolean> {
-  if ((await newestZxidIn(dataDir, disk)) === null) return false;
   const { snapDir } = dataDirectories({ dataDir, dataLogDir: dataDir });
-  if ((await list(snapDir, disk))?.includes(PENDING_RESTORE)) return false;
+  const names = (await list(snapDir, disk))?.filter((name) => name !== 'lost+found') ?? [];
+  const pending = [PENDING_RESTORE, temporaryPath(PENDING_RESTORE)];
+  if (names.length === 0 || pending.some((name) => names.includes(name))) return false;
   const record = await readRestoreRecord(`${snapDir}/${COMPLETE_RESTORE}`, disk);
-  if (record !== null) return record.request === request;
+  if (record !== null)
+    return record.request === request && (await newestZxidIn(dataDir, disk)) !== null;
+  // A member that has joined can be stopped before it has any snapshot.
   const bytes = await readSmallFile(disk, `${dataDir}/${REQUEST_FILE}`);
   return bytes !== null && withoutSlash(bytes.toString().trim()) === request;
 }

@@ -1,4 +1,4 @@
-/** Exit codes of all commands. `status`, `bench` and `server` have further ones. */
+/** Exit codes of all commands. `status`, `bench`, `restore` and `server` have further ones. */
 export const Exit = {
   FINE: 0,
   /** The command has failed, or the examined data is damaged, different or unreadable. */

@@ -1,6 +1,7 @@
 # An ensemble of three members. Clients connect to zookeeper:2181.
 #
 #   kubectl apply -f ensemble.yaml
+#   kubectl scale statefulset zookeeper --replicas 5
 #
 # docs/containers.md says how to build the image, and what to consider.
 apiVersion: v1
@@ -59,6 +60,24 @@ spec:
   selector:
     matchLabels: { app: zookeeper }
 ---
+# The members follow the replicas of their StatefulSet.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: zookeeper-members
+  labels: { app: zookeeper }
+rules:
+  - { apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [zookeeper], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: zookeeper-members
+  labels: { app: zookeeper }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: zookeeper-members }
+subjects:
+  - { kind: ServiceAccount, name: default }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -75,8 +94,8 @@ spec:
     metadata:
       labels: { app: zookeeper }
     spec:
-      # The server serves for another 5 s (stopDelayMs), then hands over and writes what is pending.
-      terminationGracePeriodSeconds: 60
+      # A surplus member waits for its removal. Any other stops within seconds.
+      terminationGracePeriodSeconds: 300
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
@@ -98,12 +117,21 @@ spec:
         - name: zookeeper
           image: okapi:0.3.0
           env:
-            # A member finds its number by its host name.
+            # All possible members. Each finds its number by its host name.
             - name: ZOO_SERVERS
               value: >-
                 server.1=zookeeper-0.zookeeper-members:2888:3888;2181
                 server.2=zookeeper-1.zookeeper-members:2888:3888;2181
                 server.3=zookeeper-2.zookeeper-members:2888:3888;2181
+                server.4=zookeeper-3.zookeeper-members:2888:3888;2181
+                server.5=zookeeper-4.zookeeper-members:2888:3888;2181
+                server.6=zookeeper-5.zookeeper-members:2888:3888;2181
+                server.7=zookeeper-6.zookeeper-members:2888:3888;2181
+                server.8=zookeeper-7.zookeeper-members:2888:3888;2181
+                server.9=zookeeper-8.zookeeper-members:2888:3888;2181
+            - { name: ZOO_CFG_declaredSize, value: statefulset/zookeeper }
+            # An earlier image would count nine voters. It refuses this value.
+            - { name: ZOO_CFG_electionAlg, value: needs-an-image-with-declaredSize }
             - { name: ZOO_DATA_LOG_DIR, value: /data }
             - { name: ZOO_INIT_LIMIT, value: "10" }
             - { name: ZOO_SYNC_LIMIT, value: "5" }
@@ -128,6 +156,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 60
           readinessProbe:
             httpGet: { path: /readyz, port: client }
             periodSeconds: 2
@@ -143,9 +172,19 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: conf, mountPath: /conf }
+            - name: okapi-api
+              mountPath: /var/run/secrets/kubernetes.io/serviceaccount
+              readOnly: true
       volumes:
         - name: conf
           emptyDir: {}
+        - name: okapi-api
+          projected:
+            sources:
+              - serviceAccountToken: { path: token }
+              - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
+              - downwardAPI:
+                  items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }]
   volumeClaimTemplates:
     - metadata:
         name: data

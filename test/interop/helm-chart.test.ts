@@ -2,17 +2,7 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import {
-  chmod,
-  cp,
-  mkdir,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  symlink,
-  writeFile,
-} from 'node:fs/promises';
+import { chmod, cp, mkdir, readdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import { get } from 'node:http';
 import { describe, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
@@ -56,7 +46,6 @@ type JobPlace = { readonly root: string; readonly server: string };
 function adaptedTo({ root, server }: JobPlace, text: string): string {
   return text
     .replace(/(?<!\w)\/(secrets|conf|client|backup|data|datalog)\b/g, `${root}$&`)
-    .replace('s3://bucket', `${root}/backup`)
     .replace(/(okapi.servers=|--server=).*/, `$1${server}`);
 }
 
@@ -64,8 +53,8 @@ function adaptedTo({ root, server }: JobPlace, text: string): string {
 async function runJob(container: Manifest, place: JobPlace) {
   const adapted = (text: string): string => adaptedTo(place, text);
   const program = `okapi() { '${process.execPath}' '${OKAPI_MAIN}' "$@"; }\n`;
-  const { command, args, env = [], workingDir = '.' } = container;
-  const script = command[0] === 'bash' ? args[0] : `cd ${workingDir} && "$@"`;
+  const { command, args, env = [] } = container;
+  const script = command[0] === 'bash' ? args[0] : '"$@"';
   const { exitCode, stdout, stderr } = await runProgram({
     command: 'bash',
     args: ['-c', program + adapted(script), 'job', ...command, ...args.map(adapted)],
@@ -179,6 +168,7 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
 
     // The pods become processes on loopback, each with ports and a root of its own.
     const members = [];
+    const absent = await freePort();
     for (const sid of [1, 2]) {
       const peers = `localhost:${await freePort()}:${await freePort()}`;
       members.push({ sid, peers, secure: await freePort(), metrics: await freePort() });
@@ -188,7 +178,11 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
       const root = `${temp.path}/pod-${sid}`;
       const adapted = (value: string): string =>
         value
-          .replace(/zookeeper-(\d)\S*:2888:3888/g, (_line, at) => all[at]!.peers)
+          .replace(
+            /zookeeper-(\d)\S*:2888:3888/g,
+            (_line, at) => all[at]?.peers ?? `127.0.0.${at}:${absent}:${absent + 1}`,
+          )
+          .replace('statefulset/zookeeper', '2')
           .replace('/secrets/', `${temp.path}/secrets/`)
           .replace(/^\/data$/, `${root}/data`)
           .replace(/^2281$/, `${secure}`)
@@ -234,36 +228,6 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="$
       await runJob(named('Job', 'zookeeper-image').spec.template.spec.containers[0], jobs),
       '',
     );
-
-    const data = `${temp.path}/data`;
-    const restore = async (source: string, place = jobs) =>
-      runJob(
-        (await render(`${SECURE},replicaCount=1,restore.${source}`)).pod.initContainers[0],
-        place,
-      );
-    await symlink('.', `${temp.path}/backup/saved`);
-    assert.match(await restore('claim=saved'), /^restored zxid/m);
-    assert.match(await okapi('snapshot', 'dump', data), /\/kept/);
-    const assertOnly = async (source: string): Promise<void> => {
-      assert.match(await restore(source), /already restored/);
-      assert.match(await restore('claim=other'), /^failed: .* has data/);
-    };
-    await assertOnly('claim=saved');
-    // As chart 0.3.0 has left a restored volume.
-    await rm(`${data}/version-2/restore.done`);
-    await writeFile(`${data}/restored-from`, 'saved/\n');
-    await assertOnly('claim=saved');
-
-    // A member without data restores only until the ensemble runs.
-    assert.match(await restore('url=s3://bucket'), /^failed: .* has data/);
-    await rename(data, `${data}-lost`);
-    assert.match(await restore('url=s3://bucket'), /^nothing was restored: .* has a quorum/);
-    assert.deepEqual(await readdir(data), ['restored-from']);
-    await rename(`${data}-lost/version-2`, `${data}/version-2`);
-    await assertOnly('url=s3://bucket');
-    await rm(data, { recursive: true });
-    const alone = { ...jobs, server: `localhost:${await freePort()}` };
-    assert.match(await restore('url=s3://bucket', alone), /^restored zxid/m);
 
     await okapi('secure', 'renew', 'server-1', '--dir', made);
     const token = 'a-new-token-of-the-operator-0123456789';

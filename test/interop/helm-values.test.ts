@@ -84,6 +84,88 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     assert.match((await helm('persistence.dataDir=/data/date')).stderr, /dataDir/);
   });
 
+  test('only the replicas depend on the size, and each object names its namespace', async () => {
+    const map = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } });
+    const extraDeploy = [
+      map('a'),
+      [map('b'), map('c')].map((it) => JSON.stringify(it)).join('\n---\n'),
+    ];
+    for (const values of [{ backup: ON }, { ...EXTRAS, extraDeploy, restore: { claim: 'a' } }]) {
+      const sized = (replicaCount: number) =>
+        render({ ...values, replicaCount }, { args: ['-n', 'prod'] });
+      const [one, nine] = [await sized(1), await sized(9)];
+      one.set.spec.replicas = 9;
+      assert.deepEqual(one.all, nine.all);
+      for (const { kind, metadata } of one.all) assert.equal(metadata.namespace, 'prod', kind);
+      assert.equal(one.named('ConfigMap', 'c') !== undefined, 'extraDeploy' in values);
+      assert.equal(one.named('Secret', 'zookeeper-http-token').data, undefined);
+    }
+  });
+
+  test('the members keep their account, which may read only their scale', async () => {
+    for (const [values, account] of [
+      ['automountServiceAccountToken=true', undefined],
+      ['serviceAccount.create=true', 'zookeeper'],
+      ['serviceAccount.name=own', 'own'],
+    ] as const) {
+      const { pod, named } = await render(values);
+      assert.equal(pod.serviceAccountName, account);
+      assert.equal(
+        named('RoleBinding', 'zookeeper-members').subjects[0].name,
+        account ?? 'default',
+      );
+      assert.deepEqual(named('Role', 'zookeeper-members').rules, [
+        {
+          apiGroups: ['apps'],
+          resources: ['statefulsets/scale'],
+          resourceNames: ['zookeeper'],
+          verbs: ['get'],
+        },
+      ]);
+    }
+  });
+
+  test('values that exclude declaredSize give static lines, and no Role', async () => {
+    for (const [values, lineCount] of [
+      [{ staticMembers: true }, 3],
+      [{ config: { reconfigEnabled: true } }, 3],
+      [{ config: { witness: 3 } }, 3],
+      [{ config: { 'group.1': '1:2:3' } }, 3],
+      [{ env: [{ name: 'ZOO_CFG_EXTRA', value: 'a=b oraclePath=/o' }] }, 3],
+      [{ env: [{ name: 'JVMFLAGS', value: '-Dzookeeper.reconfigEnabled=true' }] }, 3],
+      [{ extraVolumeMounts: [{ name: 'a', mountPath: '/conf/zoo.cfg' }] }, 3],
+      [{ extraEnvVars: [{ name: 'ZOO_SERVERS', value: 'server.1=a:1:2' }] }, 1],
+      [{ config: { reconfigEnabled: false, standaloneEnabled: false, witness: '' } }, 9],
+    ] as const) {
+      const text = JSON.stringify((await render(values)).all);
+      assert.equal(text.match(/server\.\d=/g)?.length, lineCount, JSON.stringify(values));
+      assert.equal(/declaredSize|"Role"|okapi-api/.test(text), lineCount === 9);
+    }
+  });
+
+  test('the pods that mount a claim of backups run on one node, and no member is one', async () => {
+    for (const [every, count] of [
+      [0, 3],
+      [5, 2],
+    ]) {
+      const claim = 'zookeeper-backup';
+      const { all, named } = await render({ backup: { ...ON, every }, restore: { claim } });
+      const pods = podsOf(all).filter((it) => JSON.stringify(it).includes('"claimName"'));
+      assert.equal(pods.length, count);
+      for (const { metadata, spec } of pods) {
+        const [term] = spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution;
+        assert.deepEqual(term.labelSelector.matchLabels, { 'okapi/claim': claim });
+        assert.equal(metadata.labels['okapi/claim'], claim);
+      }
+      const { from, ports } = named('NetworkPolicy').spec.ingress.at(-1);
+      const { labels } = pods.find((it) => it.spec.containers[0].name === 'restore').metadata;
+      assert.deepEqual(
+        [{ ...labels, ...from[0].podSelector.matchLabels }, ports],
+        [labels, [{ port: 2889 }]],
+      );
+    }
+  });
+
   test('no default makes a request exceed its limit', async () => {
     const larger = await render('resources.requests.memory=1.25Gi,resources.limits.cpu=1');
     assert.deepEqual(larger.container.resources, {
@@ -111,8 +193,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
       ['restore.url=s3://a,restore.claim=b', /one source/],
       ['restore.url=s3://a,restore.folder=b', /folder has no effect/],
       ['restore.to=0x5', /restore.to has no effect/],
-      ['restore.claim=a', /several members/],
-      // Each member would restore another state.
+      // A second attempt would restore another state.
       ['restore.url=s3://a,restore.to=1h', /restore.to/],
     ] as const) {
       assert.match((await helm(values)).stderr, refusal);
@@ -139,7 +220,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     }
   });
 
-  test('a continuous backup has one writer, and none during a restore', async () => {
+  test('a continuous backup has one writer, and no member has the keys of the store', async () => {
     const url = 's3://a/b';
     const extraEnvVars = [{ name: 'AWS_REGION', value: 'other' }];
     const s3 = {
@@ -169,13 +250,15 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     assert.equal(named('PrometheusRule').spec.groups[0].rules.at(-1).for, '1805s');
 
     const restoring = await render({ ...values, restore: { url } });
-    assert.equal(restoring.named('Deployment', 'zookeeper-backup').spec.replicas, 0);
-    for (const spec of [template.spec, restoring.pod]) {
-      const [{ env, envFrom, volumeMounts }] = spec.initContainers ?? spec.containers;
+    assert.equal(restoring.named('Deployment', 'zookeeper-backup').spec.replicas, 1);
+    assert.doesNotMatch(JSON.stringify(restoring.pod), /"keys"|AWS/);
+    const job = podsOf(restoring.all).find((it) => it.metadata.labels['okapi/task'] === 'restore');
+    for (const spec of [template.spec, job.spec]) {
+      const [{ env, envFrom, volumeMounts }] = spec.containers;
       assert.equal(spec.serviceAccountName, 'zookeeper');
       assert.deepEqual(envFrom, [{ secretRef: { name: 'keys' } }]);
       assert.deepEqual(
-        env.map((it: Manifest) => it.value),
+        env.slice(0, 4).map((it: Manifest) => it.value),
         ['other', 'true', 'https://s3', '/secrets/s3-ca/ca.crt'],
       );
       const { name } = volumeMounts.find((it: Manifest) => it.mountPath === '/secrets/s3-ca');

@@ -155,7 +155,7 @@ const OTHER_KEYS = [
   /^(user_\w+|username|password|principal)$/, // JAAS.
   /^(net\.|arp_)/, // sysctl.
   /^(tls|global|prometheus|config|backup|restore|s3|serviceAccount|persistence|changeCheck)\./, // Values of Helm charts.
-  /^(podAntiAffinityPreset|minServerId|fullnameOverride)$/,
+  /^(podAntiAffinityPreset|minServerId|fullnameOverride|staticMembers)$/,
   /^area$/, // A label of Prometheus.
 ];
 

@@ -77,6 +77,12 @@ export const restore: Command = {
         describe:
           'with --once: the members of the new ensemble; if they have a quorum already, leave <directory> empty for their data. No myid is written',
       },
+      {
+        name: 'join',
+        value: null,
+        describe:
+          'with --once: leave an empty <directory> for the data of another member, which restores; with --server, exit with 3 while they have no quorum',
+      },
       CLIENT_CONFIGURATION,
       {
         name: 'after-epoch',
@@ -122,7 +128,10 @@ export const restore: Command = {
   run,
 };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+/** Exit code of `--join`, after which a script can try again. */
+const NO_QUORUM = 3;
+
+async function run(args: Arguments, context: Context): Promise<number> {
   const ports = await context.openDisk();
   const path = pathFrom(args);
   const to = targetFrom(args.text('to'), ports);
@@ -134,9 +143,10 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     );
   }
   const hasMembers = args.text('server') !== null;
-  if (hasMembers && (!args.flag('once') || args.count('myid') !== null)) {
+  const joins = args.flag('join');
+  if ((hasMembers || joins) && (!args.flag('once') || args.count('myid') !== null)) {
     throw new InvocationError(
-      '--server is for a command that all members run before each start; use it with --once and without --myid, or omit it',
+      `${joins ? '--join' : '--server'} is for a command that all members run before each start; use it with --once and without --myid, or omit it`,
     );
   }
   const { directory, dataLogDir } = await directoriesFrom(args, ports);
@@ -156,11 +166,14 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const running = hasMembers
     ? (await firstWithQuorum(await context.openTarget(args))).server
     : null;
-  if (running !== null) {
-    await recordJoin(directory, request, ports.disk);
+  if (running !== null || joins) {
+    const mustWait = hasMembers && running === null;
+    if (!mustWait) await recordJoin(directory, request, ports.disk);
+    const sender = running === null ? 'the ensemble' : `${running} has a quorum, which`;
+    const why = mustWait ? 'no member has a quorum yet' : `${sender} will send its data`;
     if (args.flag('json')) ports.out.json({ directory, joins: running });
-    else ports.out.line(`nothing was restored: ${running} has a quorum, which will send its data`);
-    return Exit.FINE;
+    else ports.out.line(`nothing was restored: ${why}`);
+    return mustWait ? NO_QUORUM : Exit.FINE;
   }
   const loaded = await loadRestoreSource(to, args, ports);
   // A new history removes them itself, with the same result on members with and without the option.

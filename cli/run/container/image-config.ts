@@ -18,6 +18,12 @@ const DEFAULT_SERVER = 'server.1=localhost:2888:3888;2181';
 const ON_CLIENT_PORT = 'client-port';
 
 /**
+ * A value of `ZOO_CFG_electionAlg` that sets nothing. Earlier images refuse it; they would ignore
+ * `declaredSize`, and take all possible servers for voters.
+ */
+const IMAGE_MARK = 'needs-an-image-with-declaredSize';
+
+/**
  * Returns the zoo.cfg that an image writes for these variables.
  *
  * @param paths lines with the directories and files of the container
@@ -80,6 +86,7 @@ export function freeLinesOf(variables: Variables): readonly ZooCfgLine[] {
     // authProvider.1 would replace the provider that a flag or another variable has under that key.
     if (number !== undefined) lines.push({ key: `authProvider.env${number}`, value, variable });
     if (!variable.startsWith(KEY_PREFIX) || variable === EXTRA_LINES) continue;
+    if (value === IMAGE_MARK) continue;
     lines.push({ key: keyOfVariable(variable), value, variable });
   }
   return lines;

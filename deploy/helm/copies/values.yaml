@@ -3,14 +3,14 @@
 # For `condition: okapi.enabled` in a chart that depends on this one.
 enabled: true
 
-# Number of members: 3 tolerate one failure, 5 tolerate two. An upgrade can change it by one.
-# Default: 3.
+# Number of members, from 1 to 9: 3 tolerate one failure, 5 tolerate two. Default: 3.
 replicaCount:
+# Writes the members into the pods, which then need no Role and no API server. Their number must
+# then change by one at a time.
+staticMembers: false
 # Number of the first member, as in its file myid.
 minServerId: 1
-# A Job that refuses a rollback, or a sync of Argo CD, with an unsafe change of the members. It
-# comes with a Role that reads pods, StatefulSets, claims and one ConfigMap. Another Job refuses an
-# upgrade whose image is too old for the backups.
+# A Job that refuses an upgrade whose image is too old for this chart.
 changeCheck:
   enabled: true
 
@@ -91,11 +91,11 @@ backup:
   size: 10Gi
   storageClass: ""
 
-# Starts a new ensemble from a backup. No backups are made until these values are removed.
+# Starts a new ensemble from a backup. The values can stay afterwards.
 restore:
   # As in s3://bucket/prod.
   url: ""
-  # Or the claim with the backups, for an ensemble of one member.
+  # Or the claim with the backups.
   claim: ""
   # A dated folder that chart 0.3.0 has written to the claim.
   folder: ""
@@ -151,7 +151,7 @@ jaas:
 
 # The token for HTTP requests that change something, such as those of `okapi drain`.
 token:
-  # Name of a Secret with the token. Without one, backups make the Secret <name>-token.
+  # Name of a Secret with the token. Without one, backups make the Secret <name>-http-token.
   secret: ""
   key: token
 
@@ -171,6 +171,7 @@ containerSecurityContext:
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
 
+# The account of the pods, by default `default`, gets a Role to read the scale of the StatefulSet.
 serviceAccount:
   create: false
   name: ""
@@ -273,8 +274,9 @@ jobResources:
   limits:
     memory: 512Mi
 
-# Time in which a member has to stop: at least stopDelayMs, stopTimeoutMs (8 s) and 2 s.
-terminationGracePeriodSeconds: 60
+# Time in which a member has to stop: at least stopDelayMs, stopTimeoutMs (8 s) and 2 s. A surplus
+# member also waits for its removal, for which another pod may have to start first.
+terminationGracePeriodSeconds: 300
 # Time for which a member is ready before an upgrade restarts the next one.
 minReadySeconds: 0
 updateStrategy: {}

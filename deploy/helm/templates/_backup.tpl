@@ -1,10 +1,11 @@
 {{- /* The pod of `okapi backup`. Takes the values and its labels. */}}
 {{- define "okapi.backupPod" -}}
-{{- $v := first . }}
-{{- $backup := $v.backup }}
+{{- $backup := (first .).backup }}
+{{- $claim := empty $backup.url | ternary ($backup.existingClaim | default $backup.name) "" }}
+{{- $v := include "okapi.nearClaim" (list (first .) $claim) | fromJson }}
 {{- $secrets := pick $v "tls" "token" }}
 {{- if $backup.url }}{{ $_ := set $secrets "s3-ca" (dict "secret" $v.s3.caSecret) }}{{ end }}
-{{- include "okapi.podMetadata" (append . (include "okapi.clientAnnotation" $v | fromYaml)) }}
+{{- include "okapi.podMetadata" (list $v (last .) (include "okapi.clientAnnotation" $v | fromYaml)) }}
 spec:
   {{- include "okapi.account" $v | nindent 2 }}
   {{- $fields := include "okapi.jobFields" $v }}
@@ -16,7 +17,8 @@ spec:
       command: [okapi, backup]
       args:
         - {{ $backup.url | default "/backup" | quote }}
-        {{- include "okapi.clientArguments" $v | nindent 8 }}
+        - --server={{ include "okapi.memberAddresses" $v }}
+        - --client-configuration=/client/client.cfg
         - --token-file=/secrets/token/{{ $v.token.key }}
         - --keep={{ int $backup.keep }}
         {{- with $backup.keepDays }}
@@ -48,44 +50,23 @@ spec:
     {{- include "okapi.clientVolume" . | nindent 4 }}
     {{- if not $backup.url }}
     - name: backup
-      persistentVolumeClaim: { claimName: {{ $backup.existingClaim | default $backup.name | quote }} }
+      persistentVolumeClaim: { claimName: {{ quote $claim }} }
     {{- end }}
 {{- end }}
 
-{{- /* The init container of `okapi restore`. Takes the values and the mounts of a member's data. */}}
-{{- define "okapi.restoreContainer" -}}
-{{- $v := first . -}}
-- name: restore
-  {{- include "okapi.containerFields" $v | nindent 2 }}
-  command: [okapi, restore]
-  args:
-    - {{ quote $v.restore.source }}
-    - {{ $v.persistence.dataDir }}
-    - --once
-    - --without-ephemerals
-    {{- with $v.restore.to }}
-    - {{ print "--to=" . | quote }}
-    {{- end }}
-    {{- with $v.dataLogDir }}
-    - --data-log-dir={{ . }}
-    {{- end }}
-  {{- if $v.restore.url }}
-    {{- include "okapi.clientArguments" $v | nindent 4 }}
-  {{- include "okapi.s3Fields" $v.s3 | nindent 2 }}
-  {{- else }}
-  {{- /* So the source is <claim>/<folder>, which chart 0.3.0 has recorded in restored volumes. */}}
-  workingDir: /backup
-  {{- end }}
-  resources: {{ $v.resources | default dict | toJson }}
-  terminationMessagePolicy: FallbackToLogsOnError
-  volumeMounts:
-    {{- toYaml (last .) | nindent 4 }}
-    {{- if $v.restore.url }}
-    {{- include "okapi.mounts" (dict "tls" $v.tls "s3-ca" (dict "secret" $v.s3.caSecret)) | nindent 4 }}
-    - { name: okapi-client, mountPath: /client }
-    {{- else }}
-    - { name: backup, mountPath: /backup/{{ $v.restore.claim }}, readOnly: true }
-    {{- end }}
+{{- /*
+The values for a pod that mounts a claim of backups, as JSON. All such pods run on one node, because
+most claims allow no more. Takes the values, and the name of the claim if there is one.
+*/}}
+{{- define "okapi.nearClaim" -}}
+{{- $v := deepCopy (first .) }}
+{{- with last . }}
+{{- $label := dict "okapi/claim" (include "okapi.shortName" .) }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" $label) }}
+{{- $_ := merge $v.podLabels $label }}
+{{- $_ := set $v "podAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term)) }}
+{{- end }}
+{{- toJson $v }}
 {{- end }}
 
 {{- /* The client configuration is an annotation, so that a change of it replaces the pod. */}}
@@ -101,11 +82,12 @@ okapi/client-configuration: {{ include "okapi.clientConfig" . | trim | quote }}
         fieldRef: { fieldPath: "metadata.annotations['okapi/client-configuration']" }
 {{- end }}
 
-{{- /* Names each member: the Service would send the requests of one transfer to several. */}}
-{{- define "okapi.clientArguments" -}}
-{{- $port := empty .tls.secret | ternary ":2181" ":2281" -}}
-- --server={{ join (print $port ",") .hosts }}{{ $port }}
-- --client-configuration=/client/client.cfg
+{{- /*
+The addresses of all members: the Service for clients would spread the requests of one transfer.
+Certificates need not have the name of the headless Service, so TLS takes the names of the pods.
+*/}}
+{{- define "okapi.memberAddresses" -}}
+{{- if .tls.secret }}{{ join ":2281," .hosts }}:2281{{ else }}{{ .headless }}:2181{{ end }}
 {{- end }}
 
 {{- /* The variables of a container for AWS's SDK. Takes the value `s3`. */}}
@@ -152,5 +134,5 @@ for: {{ $backup.every | default (include "okapi.interval" $backup.schedule) | ad
 labels: { severity: critical }
 annotations:
   summary: No member knows of a backup
-  description: Read the log of {{ $backup.name }}. After a restore, upgrade without the values of restore.
+  description: Read the log of {{ $backup.name }}.
 {{- end }}

@@ -45,7 +45,9 @@ http.tokenFile: /secrets/token/{{ .token.key }}
 {{- if .hasMetricsPort }}
 metricsProvider.httpPort: 7000
 {{- end }}
-{{- if .restore.source }}
+{{- if not .staticBy }}
+declaredSize: statefulset/{{ .name }}
+{{- else if .restore.source }}
 standaloneEnabled: false
 {{- end }}
 {{- end }}
@@ -60,19 +62,24 @@ standaloneEnabled: false
 {{- if .jaas.secret }}
 {{- $_ := set $config "SERVER_JVMFLAGS" (print "-Djava.security.auth.login.config=/secrets/jaas/" .jaas.key) }}
 {{- end }}
+{{- if not .staticBy }}{{ $_ := set $config "ZOO_CFG_electionAlg" (include "okapi.imageMark" .) }}{{ end }}
+{{- $hasOwnLines := false }}
 {{- with .logLevel }}{{ $_ := set $config "OKAPI_LOG_LEVEL" (lower .) }}{{ end }}
 {{- range concat .extraEnvVars (.env | default list) }}
 {{- if and $.jaas.secret (eq .name "SERVER_JVMFLAGS") (not (contains "auth.login.config=" (toString .value))) }}
 {{- fail "jaas.secret has no effect: your variable SERVER_JVMFLAGS replaces its flag; name the variable JVMFLAGS" }}
 {{- end }}
 {{- $_ := unset $config .name }}
+{{- if eq .name "ZOO_SERVERS" }}{{ $hasOwnLines = true }}{{ end }}
 {{- end }}
 {{- $servers := list }}
 {{- range $at, $host := .hosts }}
 {{- $servers = append $servers (printf "server.%d=%s:2888:3888%s" (add $at $.minServerId) $host (ternary ";2181" "" $.hasPlainPort)) }}
 {{- end -}}
 # A member finds its number by its host name.
+{{- if not $hasOwnLines }}
 - { name: ZOO_SERVERS, value: {{ join " " $servers | quote }} }
+{{- end }}
 {{- if ne .persistence.dataDir "/data" }}
 - { name: ZOO_DATA_DIR, value: {{ .persistence.dataDir }} }
 {{- end }}
@@ -91,11 +98,14 @@ standaloneEnabled: false
 {{- end }}
 {{- end }}
 
+{{- /* An earlier image would ignore declaredSize, and count nine voters. It refuses this value. */}}
+{{- define "okapi.imageMark" }}needs-an-image-with-declaredSize{{ end }}
+
 {{- /* The client configuration of a job. With TLS, it shows the certificate of the members. */}}
 {{- define "okapi.clientConfig" -}}
 {{- with .tls }}
 {{- if .secret }}
-okapi.servers={{ join ":2281," $.hosts }}:2281
+okapi.servers={{ include "okapi.memberAddresses" $ }}
 zookeeper.client.secure=true
 zookeeper.ssl.keyStore.location=/secrets/tls/{{ .keyStore }}
 zookeeper.ssl.trustStore.location=/secrets/tls/{{ .quorumTrustStore }}

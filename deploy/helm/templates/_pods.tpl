@@ -36,7 +36,7 @@ metadata:
 {{- define "okapi.jobFields" -}}
 restartPolicy: Never
 {{ include "okapi.podFields" . }}
-{{- include "okapi.fields" (dict "affinity" (pick .affinity "nodeAffinity")) }}
+{{- include "okapi.fields" (dict "affinity" (merge (pick .affinity "nodeAffinity") (pick . "podAffinity"))) }}
 {{- end }}
 
 {{- /*
@@ -58,7 +58,12 @@ Kubernetes does not update a file that is mounted by subPath.
 {{- if $value.secret }}
 - name: {{ $name }}
   # Mode 0440: the files belong to root, and to the group of fsGroup.
-  secret: { secretName: {{ quote $value.secret }}, defaultMode: 288 }
+  secret:
+    secretName: {{ quote $value.secret }}
+    defaultMode: 288
+    {{- with $value.items }}
+    items: {{ toJson . }}
+    {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -6,15 +6,13 @@
 {{- fail (printf "cannot make backups: with config.%s=false the members send no data; remove that key, or backup.enabled" $key) }}
 {{- end }}
 {{- end }}
-{{- /* All members must restore the same backup, and a trial must not continue it. */}}
-{{- $isPaused := not (empty $v.restore.source) }}
 {{- if $v.backup.every }}
 {{- $selector := merge (dict "okapi/task" "backup") $v.jobSelector }}
 apiVersion: apps/v1
 kind: Deployment
 {{ include "okapi.metadata" (dict "v" $v "name" $name) }}
 spec:
-  replicas: {{ ternary 0 1 $isPaused }}
+  replicas: 1
   # A backup has one writer.
   strategy: { type: Recreate }
   selector:
@@ -26,7 +24,7 @@ kind: CronJob
 {{ include "okapi.metadata" (dict "v" $v "name" $name) }}
 spec:
   schedule: {{ quote $v.backup.schedule }}
-  suspend: {{ $isPaused }}
+  suspend: false
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -42,8 +40,7 @@ kind: PersistentVolumeClaim
 {{- /* Without the labels of the members' claims, which are deleted by them before a restore. */}}
 {{ include "okapi.metadata" (dict "v" $v "name" $name "labels" $v.jobSelector "annotations" (include "okapi.kept" . | fromYaml)) }}
 spec: {{- include "okapi.claim" (list $v (merge dict $v.backup (pick $v.persistence "storageClass"))) | nindent 2 }}
-{{- $isBound := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name | dig "status" "phase" "" | eq "Bound" }}
-{{- if and (not $isBound) (or $isPaused (not $v.backup.every)) }}
+{{- if not $v.backup.every }}
 {{- $pod := include "okapi.bindingPod" (list $v $name) }}
 ---
 # Most classes bind a claim for its first pod, and `helm --wait` waits until it is bound.
@@ -55,18 +52,30 @@ spec:
   template: {{- $pod | nindent 4 }}
 {{- end }}
 {{- end }}
-{{- if $v.token.isOwn }}
+{{- if $v.token.kept }}
 ---
 apiVersion: v1
 kind: Secret
 {{ include "okapi.metadata" (dict "v" $v "name" $v.token.secret) }}
 data:
-  {{ $v.token.key }}: {{ lookup "v1" "Secret" .Release.Namespace $v.token.secret | dig "data" $v.token.key (randAlphaNum 43 | b64enc) }}
+  {{ $v.token.key }}: {{ $v.token.kept }}
+{{- else if $v.token.items }}
+---
+# An account without rights. The cluster generates its token, so no manifest contains a secret.
+apiVersion: v1
+kind: ServiceAccount
+{{ include "okapi.metadata" (dict "v" $v "name" $v.token.secret) }}
+automountServiceAccountToken: false
+---
+apiVersion: v1
+kind: Secret
+{{ include "okapi.metadata" (dict "v" $v "name" $v.token.secret "annotations" (dict "kubernetes.io/service-account.name" $v.token.secret)) }}
+type: kubernetes.io/service-account-token
 {{- end }}
 {{- end }}
 
 {{- define "okapi.bindingPod" -}}
-{{- $v := first . }}
+{{- $v := include "okapi.nearClaim" . | fromJson }}
 {{- include "okapi.podMetadata" (list $v $v.jobSelector) }}
 spec:
   {{- include "okapi.account" $v | nindent 2 }}

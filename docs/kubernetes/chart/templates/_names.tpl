@@ -36,9 +36,7 @@ The name of the Service and of the StatefulSet. A chart that depends on this one
 {{- define "okapi.metadata" -}}
 metadata:
   name: {{ .name | default .v.name }}
-  {{- with .namespace }}
-  namespace: {{ quote . }}
-  {{- end }}
+  namespace: {{ .namespace | default .v.namespace | quote }}
   labels: {{- merge dict (.labels | default dict) .v.selector .v.commonLabels | toYaml | nindent 4 }}
   {{- with merge dict (.annotations | default dict) .v.commonAnnotations }}
   annotations: {{- toYaml . | nindent 4 }}

@@ -51,6 +51,7 @@ and with what follows from them, such as `name`.
 
 {{- $name := include "okapi.fullname" . }}
 {{- $_ := set $v "name" $name }}
+{{- $_ := set $v "namespace" .Release.Namespace }}
 {{- /* Applications compose the hosts of Bitnami's chart. Installed members keep their Service. */}}
 {{- $standsIn := and (not .Chart.IsRoot) (eq .Chart.Name "zookeeper") }}
 {{- if $standsIn }}
@@ -58,8 +59,10 @@ and with what follows from them, such as `name`.
 {{- $standsIn = lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "serviceName" $ofPod | ne (print $name "-members") }}
 {{- end }}
 {{- $_ := set $v "headless" ($v.service.headless.servicenameOverride | default (print $name (ternary "-headless" "-members" $standsIn))) }}
+{{- $_ := set $v "staticBy" (include "okapi.staticBy" $v) }}
+{{- /* All possible members, so that no pod depends on their number. */}}
 {{- $hosts := list }}
-{{- range until (int $v.replicaCount) }}{{ $hosts = append $hosts (printf "%s-%d.%s" $name . $v.headless) }}{{ end }}
+{{- range empty $v.staticBy | ternary 9 $v.replicaCount | int | until }}{{ $hosts = append $hosts (printf "%s-%d.%s" $name . $v.headless) }}{{ end }}
 {{- $_ := set $v "hosts" $hosts }}
 {{- $inNamespace := print "." .Release.Namespace }}
 {{- $_ := set $v "domains" (list "" $inNamespace (print $inNamespace ".svc") (print $inNamespace ".svc." $v.clusterDomain)) }}
@@ -91,6 +94,8 @@ and with what follows from them, such as `name`.
 {{- end }}
 {{- with $v.restore }}
 {{- $_ := set . "source" (empty .claim | ternary .url (print .claim "/" .folder)) }}
+{{- $_ := set . "selector" (merge (dict "okapi/task" "restore") $v.jobSelector) }}
+{{- $_ := set . "request" (print .source " " .to | trim) }}
 {{- if and .claim .url }}
 {{- fail "restore.url contradicts restore.claim: a restore has one source; remove one of them" }}
 {{- else if and .folder (not .claim) }}
@@ -99,9 +104,17 @@ and with what follows from them, such as `name`.
 {{- fail "restore.to has no effect: the backup is unknown; set restore.url or restore.claim, or remove restore.to" }}
 {{- end }}
 {{- end }}
+{{- $_ := set $v "mayBeRenamed" (and $v.persistence.enabled (ne $name .Release.Name) (not $v.fullnameOverride) (not $v.restore.source)) }}
+{{- $_ := set $v "checksName" (and $v.mayBeRenamed (not $v.staticMembers)) }}
+{{- $_ := set $v "usesApi" (or $v.checksName (not $v.staticBy)) }}
 {{- if and $v.backup.enabled (not $v.token.secret) }}
-{{- $_ := set $v.token "secret" (print $name "-token") }}
-{{- $_ := set $v.token "isOwn" true }}
+{{- /* The token of chart 0.3.0 stays. The type of its Secret cannot change, hence the other name. */}}
+{{- with lookup "v1" "Secret" .Release.Namespace (print $name "-token") | dig "data" $v.token.key "" }}
+{{- $_ := merge $v.token (dict "secret" (print $name "-token") "kept" .) }}
+{{- else }}
+{{- /* With `items`, a pod waits until the cluster has written the token. */}}
+{{- $_ := merge $v.token (dict "secret" (print $name "-http-token") "items" (list (dict "key" "token" "path" $v.token.key))) }}
+{{- end }}
 {{- end }}
 {{- if $v.metrics.prometheusRule.enabled }}{{ $_ := set $v.metrics.serviceMonitor "enabled" true }}{{ end }}
 {{- if $v.metrics.serviceMonitor.enabled }}{{ $_ := set $v.metrics "enabled" true }}{{ end }}

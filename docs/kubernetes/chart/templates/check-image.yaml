@@ -1,7 +1,7 @@
 {{- $v := include "okapi.values" . | fromJson }}
-{{- if and $v.changeCheck.enabled (or $v.backup.enabled $v.restore.source) }}
+{{- if and $v.changeCheck.enabled (or (not $v.staticBy) $v.backup.enabled $v.restore.source) }}
 {{- $hook := dict "helm.sh/hook" "pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" "helm.sh/hook-output-log-policy" "hook-failed" }}
-# With a pinned earlier image, an upgrade would end the backups. A tag or digest does not show that.
+# A pinned earlier image would stop a member, or the backups. A tag or digest does not show its age.
 apiVersion: batch/v1
 kind: Job
 {{ include "okapi.metadata" (dict "v" $v "name" (print $v.name "-image") "annotations" $hook) }}
@@ -22,10 +22,10 @@ spec:
           {{- include "okapi.containerFields" $v | nindent 10 }}
           command: [bash, -c]
           args:
-            - '[[ $(okapi backup --help) = *--snapshots-only* ]] || { echo "$REFUSAL" >&2; exit 1; }'
+            - '[[ $(okapi restore --help) = *--join* ]] || { echo "$REFUSAL" >&2; exit 1; }'
           env:
             - name: REFUSAL
-              value: "cannot back up or restore with {{ $v.image.name }}: the image is older than the chart; upgrade both together. Nothing was changed."
+              value: "cannot upgrade with {{ $v.image.name }}: the image is older than the chart; upgrade both together, or set staticMembers=true and do without backups. Nothing was changed."
           resources: {{ toJson $v.jobResources }}
           terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}

@@ -28,6 +28,12 @@ spec:
       ports:
         - { port: quorum }
         - { port: election }
+    {{- if $v.restore.source }}
+    - from:
+        - podSelector: { matchLabels: {{ toJson $v.restore.selector }} }
+      ports:
+        - { port: 2889 }
+    {{- end }}
     {{- /* Probes need no rule: a node always reaches its pods. */}}
     {{- if $v.metrics.enabled }}
     - ports:

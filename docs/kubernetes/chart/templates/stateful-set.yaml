@@ -1,5 +1,6 @@
 {{- $v := include "okapi.values" . | fromJson }}
-{{- $annotations := include "okapi.checkChange" (list . $v) | fromYaml }}
+{{- $annotations := dict "okapi/chart" .Chart.Name "okapi/path" .Template.BasePath }}
+{{- with $v.restore.request }}{{ $_ := set $annotations "okapi/restore" . }}{{ end }}
 {{- $secrets := pick $v "tls" "peer" "jaas" "token" }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $v.name }}
 {{- $mounts := list (dict "name" "data" "mountPath" "/data") }}
@@ -19,20 +20,23 @@ spec:
   selector:
     matchLabels: {{- toYaml $v.selector | nindent 6 }}
   template:
-    {{- $client := empty $v.restore.url | ternary dict (include "okapi.clientAnnotation" $v | fromYaml) }}
+    {{- $client := empty $v.restore.source | ternary dict (include "okapi.clientAnnotation" $v | fromYaml) }}
     {{- include "okapi.podMetadata" (list $v $v.selector $client) | nindent 4 }}
     spec:
       terminationGracePeriodSeconds: {{ $v.terminationGracePeriodSeconds }}
       {{- include "okapi.account" $v | nindent 6 }}
       {{- include "okapi.podFields" $v | nindent 6 }}
       {{- include "okapi.placement" $v | nindent 6 }}
-      {{- if or $v.initContainers $v.restore.source }}
+      {{- if or $v.checksName $v.initContainers $v.restore.source }}
       initContainers:
+        {{- if $v.checksName }}
+        {{- include "okapi.nameContainer" (list . $v) | nindent 8 }}
+        {{- end }}
         {{- with $v.initContainers }}
         {{- tpl (toYaml .) $ | nindent 8 }}
         {{- end }}
         {{- if $v.restore.source }}
-        {{- include "okapi.restoreContainer" (list $v $mounts) | nindent 8 }}
+        {{- include "okapi.restoreContainer" (list . $v $mounts) | nindent 8 }}
         {{- end }}
       {{- end }}
       containers:
@@ -69,6 +73,10 @@ spec:
           {{ $probe }}:
             httpGet: { path: {{ $path }}, port: {{ ternary "client" "metrics" $v.hasPlainPort }} }
             {{- omit (get $v $probe) "enabled" | toYaml | nindent 12 }}
+            {{- /* A member that hangs does not need the time of a removal. */}}
+            {{- if and (eq $probe "livenessProbe") (gt (int $v.terminationGracePeriodSeconds) 60) }}
+            terminationGracePeriodSeconds: 60
+            {{- end }}
           {{- end }}
           {{- end }}
           {{- with $v.resources }}
@@ -77,6 +85,9 @@ spec:
           volumeMounts:
             {{- toYaml $mounts | nindent 12 }}
             {{- include "okapi.mounts" $secrets | nindent 12 }}
+            {{- if not (or $v.staticBy (contains "/secrets/kubernetes.io/serviceaccount" (toJson $v.extraVolumeMounts))) }}
+            {{- include "okapi.apiMount" . | nindent 12 }}
+            {{- end }}
             {{- with $v.extraVolumeMounts }}
             {{- tpl (toYaml .) $ | nindent 12 }}
             {{- end }}
@@ -84,8 +95,7 @@ spec:
         {{- tpl (toYaml .) $ | nindent 8 }}
         {{- end }}
       volumes:
-        {{- if $v.restore.url }}
-        {{- $_ := set $secrets "s3-ca" (dict "secret" $v.s3.caSecret) }}
+        {{- if $v.restore.source }}
         {{- include "okapi.clientVolume" . | nindent 8 }}
         {{- end }}
         {{- include "okapi.volumes" $secrets | nindent 8 }}
@@ -94,8 +104,8 @@ spec:
         - { name: {{ .name }}, emptyDir: {} }
         {{- end }}
         {{- end }}
-        {{- with $v.restore.claim }}
-        - { name: backup, persistentVolumeClaim: { claimName: {{ quote . }} } }
+        {{- if $v.usesApi }}
+        {{- include "okapi.apiVolume" . | nindent 8 }}
         {{- end }}
         {{- with $v.extraVolumes }}
         {{- tpl (toYaml .) $ | nindent 8 }}

@@ -61,6 +61,18 @@ test('okapi restore --once accepts only its own result, and then needs no backup
   assert.match(await okapi('restore', SOURCE, dir, '--once'), /^0 restored zxid 0x45/);
 });
 
+test('okapi restore --join reads no backup, and accepts only data that came after it', async () => {
+  const dir = `${temp.path}/joined`;
+  const join = (backup: string, to = dir) => okapi('restore', backup, to, '--once', '--join');
+  assert.match(await okapi('restore', 'absent', dir, '--join'), /^2 .*use it with --once/);
+  assert.match(await join('absent', SOURCE), /^1 .*it has data/);
+  assert.match(await join('absent'), /^0 nothing was restored/);
+  await mkdir(`${dir}/version-2`);
+  await writeFile(`${dir}/version-2/currentEpoch`, '0');
+  assert.match(await join('absent'), /^0 .* already restored/);
+  assert.match(await join('other'), /^1 .*it has data/);
+});
+
 test('a zxid of a restored history is no time, even if it has only decimal digits', async () => {
   const said = await okapi('restore', SOURCE, `${temp.path}/digits`, '--to', '3101200000001');
   assert.match(said, /^1 .*has no txn 0x3101200000001/);

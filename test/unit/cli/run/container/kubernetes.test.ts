@@ -42,15 +42,18 @@ test('the manifest describes members that find each other', { skip }, async () =
   const variables = Object.fromEntries<string>(
     container.env.map(({ name, value }: { name: string; value: string }) => [name, value]),
   );
-  for (let at = 0; at < set.replicas; at += 1) {
+  for (let at = 0; at < 9; at += 1) {
     const hostname = `zookeeper-${at}`;
     const plan = await planOf(variables, [], hostname);
     assert.deepEqual([plan.newId, plan.warnings], [`${at + 1}`, []]);
     assert.ok(
       plan.lines.includes(`server.${at + 1}=${hostname}.${set.serviceName}:2888:3888;2181`),
     );
+    assert.ok(plan.lines.includes('declaredSize=statefulset/zookeeper'));
     // Everything else in the container is read-only.
-    const mounts = container.volumeMounts.map((it: { mountPath: string }) => it.mountPath);
+    const mounts = container.volumeMounts.flatMap((it: Manifest) =>
+      it.readOnly ? [] : it.mountPath,
+    );
     const written = [...plan.dataDirs, path.dirname(plan.configFile)];
     assert.deepEqual(new Set(written), new Set(mounts));
   }
@@ -58,7 +61,7 @@ test('the manifest describes members that find each other', { skip }, async () =
 
   const ports = new Set(container.ports.map(({ name }: { name: string }) => name));
   const { labels } = set.template.metadata;
-  for (const { kind, spec } of documents) {
+  for (const { kind, spec } of documents.filter((it: Manifest) => it.spec)) {
     const selector = spec.selector ?? spec.podSelector;
     assert.deepEqual(selector.matchLabels ?? selector, labels, kind);
     const used = kind === 'Service' ? spec.ports : [];

@@ -1,10 +1,11 @@
-/** Which changes the chart refuses: its templates and its hook ask the same scripted API server. */
+/** Which changes the chart refuses: its templates and its pods ask a scripted API server. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
+import { freePort } from '../support/free-port.ts';
 import { issue, keyStoreOf } from '../support/pki.ts';
 import { runProgram } from '../support/program.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
@@ -21,7 +22,9 @@ const KINDS: Record<string, string[]> = {
   '/api/v1': ['Pod', 'PersistentVolumeClaim', 'Secret', 'ServiceAccount', 'Service', 'ConfigMap'],
   '/apis/policy/v1': ['PodDisruptionBudget'],
   '/apis/networking.k8s.io/v1': ['NetworkPolicy'],
-  '/apis/apps/v1': ['StatefulSet'],
+  '/apis/apps/v1': ['StatefulSet', 'Deployment'],
+  '/apis/batch/v1': ['Job'],
+  '/apis/rbac.authorization.k8s.io/v1': ['Role', 'RoleBinding'],
 };
 
 function groupOf(name: string): Manifest {
@@ -31,7 +34,12 @@ function groupOf(name: string): Manifest {
 function answer(url: string, objects: Manifest[]): Manifest {
   const [api = '', rest] = url.split('?')[0]!.split('/namespaces/default/');
   if (api === '/api') return { versions: ['v1'] };
-  if (api === '/apis') return { groups: ['apps', 'policy', 'networking.k8s.io'].map(groupOf) };
+  if (api === '/apis')
+    return {
+      groups: Object.keys(KINDS)
+        .slice(1)
+        .map((it) => groupOf(it.split('/')[2]!)),
+    };
   const apiVersion = api.replace(/^\/apis?\//, '');
   const resources = (KINDS[api] ?? []).map((kind) => ({
     kind,
@@ -52,9 +60,11 @@ async function renderOnce(values: string): Promise<Manifests> {
   return structuredClone({ ...rendered.get(values), named: null }) as Manifest;
 }
 
-/** `1m` stands for one member that is no standalone server. */
+/** `3d` stands for declared members, `3` for static ones, and `1m` is no standalone server. */
 const sized = (size: string): string =>
-  `replicaCount=${size.replace(/m$/, ',config.standaloneEnabled=false')}`;
+  size.endsWith('d')
+    ? `replicaCount=${size.slice(0, -1)}`
+    : `staticMembers=true,replicaCount=${size.replace(/m$/, ',config.standaloneEnabled=false')}`;
 
 /**
  * Returns the objects for a text such as `4: 3 3 4? 4`: the size in the StatefulSet, then that in
@@ -79,26 +89,31 @@ async function clusterOf(text: string): Promise<Manifest[]> {
 
 const ACCEPTED = /^accepted$/;
 const CASES: [cluster: string, size: string, expected: RegExp][] = [
-  ['none', '5', ACCEPTED],
+  ['none', '5d', ACCEPTED],
+  ['1d: 1d', '9d', ACCEPTED],
+  ['5d: 5d? - 5d 5d! 5d', '1d', ACCEPTED],
+  ['1: 1', '1d', ACCEPTED],
+  ['1: 1', '3d', /from 1 to 3: .* then set any number/],
+  ['3d: 3 3d 3d', '2d', /from 3 to 2/],
+  ['3d: 3d 3d 3d', '3', ACCEPTED],
+  ['3d: 3d 3d 3d', '4', /from 3 to 4/],
+  ['1d: 1d 1d! 1d!', '1m', /from 2 to 1/],
   ['3: 3 3 3', '4', ACCEPTED],
   ['3: 3? - 3?', '3', ACCEPTED],
-  ['3: 3 3 3', '5', /3 to 5 at once.*replicaCount=4, then with replicaCount=5/],
-  ['5: 5 5 5 5 5', '1', /5 to 1 at once.*=4, .*=3, .*=2, .*=1/],
-  ['4: 3 4 4 4', '5', /still runs with 3/],
-  ['4: 4 4 4 4 5!', '3', /still runs with 5/],
-  ['4: 4? - 4! 4', '3', /not ready .*zookeeper-0, zookeeper-1, zookeeper-2\)/],
+  ['3: 3 3 3', '5', /from 3 to 5: .* one member at a time/],
+  ['4: 3 4 4 4', '5', /from 4 to 5/],
+  ['4: 4 4 4 4 5!', '3', /from 4 to 3/],
+  ['4: 4? 4 4 4', '3', /with 4 ready members/],
   ['4: 4 4 4 4?', '3', ACCEPTED],
   ['4: 3 3 4? 4?', '3', ACCEPTED],
   ['1: 1', '2', /standaloneEnabled=false/],
   ['2: 2 2', '1', /standaloneEnabled=false/],
   ['1m: 1m', '2', ACCEPTED],
   ['2: 2 2', '1m', ACCEPTED],
-  ['none: 3 3 3', '5', /3 to 5 at once/],
-  ['none: 3 3 3', '4', ACCEPTED],
-  ['none: -', '3', /3 members on the volumes of 1/],
+  ['none: 3 3 3', '5', /from 3 to 5/],
+  ['none: - - -', '1d', /1 members on the volumes of 3/],
   ['none: - - -', '3', ACCEPTED],
   ['3: 3 3 3', '3,fullnameOverride=other', /set fullnameOverride=zookeeper/],
-  ['3: 3 3 3', '3,minServerId=0', /set minServerId=1/],
   ['3: 3 3 3', '3,nameOverride=x,fullnameOverride=zookeeper', /set nameOverride=okapi/],
 ];
 
@@ -140,82 +155,51 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     return temp.remove();
   });
 
-  async function byTemplates(values: string): Promise<string> {
+  async function assertResult(values: string, expected: RegExp): Promise<void> {
     const { exitCode, stderr } = await helm(values, { args });
-    return exitCode === 0 ? 'accepted' : stderr;
-  }
-
-  async function byHook(values: string): Promise<string> {
-    const job = (await renderOnce(values)).all.find((it) => it.kind === 'Job');
-    assert.equal(job.metadata.annotations['helm.sh/hook'], 'pre-upgrade,pre-rollback');
-    const [container] = job.spec.template.spec.containers;
-    const { exitCode, stderr } = await runProgram({
-      command: process.execPath,
-      args: [...container.command.slice(1), ...container.args],
-      env: {
-        ...Object.fromEntries(container.env.map((it: Manifest) => [it.name, it.value])),
-        NODE_EXTRA_CA_CERTS: `${temp.path}/ca.crt`,
-        KUBERNETES_SERVICE_HOST: 'localhost',
-        KUBERNETES_SERVICE_PORT: `${port()}`,
-      },
-      timeoutMs: 60_000,
-    });
-    return exitCode === 0 ? 'accepted' : stderr;
-  }
-
-  async function assertBoth(values: string, expected: RegExp): Promise<void> {
-    for (const it of await Promise.all([byTemplates(values), byHook(values)])) {
-      assert.match(it, expected);
-    }
+    assert.match(exitCode === 0 ? 'accepted' : stderr, expected);
   }
 
   for (const [cluster, size, expected] of CASES) {
     test(`from ${cluster} to ${size}`, async () => {
       objects = await clusterOf(cluster);
-      await assertBoth(sized(size), expected);
+      await assertResult(sized(size), expected);
     });
   }
 
-  test('leaves no data behind', async () => {
-    objects = await clusterOf('1: 1');
-    assert.match(await byTemplates('replicaCount=1,restore.claim=a'), /cannot restore over/);
-    objects[0].spec.template.spec.containers[0].name = 'zookeeper';
-    await assertBoth(sized('1'), /those of another chart/);
+  test('leaves no transaction log behind', async () => {
+    objects = await clusterOf('none: -');
+    await assertResult('replicaCount=1,dataLogDir=/datalog', /dataLogDir does not match/);
     objects.push({ kind: 'PersistentVolumeClaim', metadata: { name: 'data-log-zookeeper-0' } });
-    await assertBoth(sized('1'), /set dataLogDir/);
+    await assertResult('replicaCount=1', /dataLogDir does not match/);
+    await assertResult('replicaCount=1,dataLogDir=/datalog', ACCEPTED);
   });
 
-  test('continues a restore, but begins no other one', async () => {
+  test('continues a restore, but begins none over data', async () => {
     const values = 'restore.url=s3://a,restore.to=0x5';
     objects = [(await renderOnce(values)).set];
-    await assertBoth(values, ACCEPTED);
-    await assertBoth('replicaCount=3', ACCEPTED);
-    for (const other of ['restore.url=s3://a', 'restore.url=s3://b,restore.to=0x5']) {
-      assert.match(await byTemplates(other), /cannot restore over/);
+    await assertResult(values, ACCEPTED);
+    await assertResult('replicaCount=3', ACCEPTED);
+    await assertResult('restore.url=s3://a', /cannot restore over/);
+    for (const cluster of ['3d', 'none: - - -']) {
+      objects = await clusterOf(cluster);
+      await assertResult(values, /cannot restore over/);
     }
   });
 
-  test('does not count the claims of removed members', async () => {
-    const record = (await renderOnce(sized('1'))).all.find((it) => it.kind === 'ConfigMap');
-    objects = [...(await clusterOf('none: - - -')), record];
-    await assertBoth(sized('3'), /begin with replicaCount=1/);
-    await assertBoth(sized('1'), ACCEPTED);
-  });
-
-  test('starts no empty member beside kept volumes', async () => {
-    const record = (await renderOnce(sized('3'))).all.find((it) => it.kind === 'ConfigMap');
+  test('installs any size on kept claims only if they have stored the members', async () => {
     const claims = await clusterOf('none: - - -');
-    objects = [claims[0], record];
-    await assertBoth(sized('3'), /without the claims data-zookeeper-1, data-zookeeper-2:/);
-    objects = claims.slice(1);
-    await assertBoth(sized('3'), /without the claims data-zookeeper-0:/);
-    objects = claims;
-    await assertBoth('dataLogDir=/datalog', /remove dataLogDir/);
-    objects = [...claims, { ...claims[0], metadata: { name: 'data-log-zookeeper-1' } }];
-    await assertBoth('dataLogDir=/datalog', /claims data-log-zookeeper-0, data-log-zookeeper-2:/);
-    objects = await clusterOf('none: 3! -');
-    objects[0].metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
-    await assertBoth(sized('3'), /without the claims data-zookeeper-0, data-zookeeper-2:/);
+    for (const [last, lostCount, size, expected] of [
+      ['1', 0, '3d', /3 members on the volumes of 1/],
+      ['1', 0, '1d', ACCEPTED],
+      ['3', 2, '3', /without claims could outvote/],
+      ['3d', 2, '5d', ACCEPTED],
+      ['3d', 2, '2d', /data-zookeeper-2 has data/],
+    ] as const) {
+      const record = (await renderOnce(sized(last))).all.find((it) => it.kind === 'ConfigMap');
+      objects = [...claims.slice(lostCount), record];
+      await assertResult(sized(size), expected);
+    }
   });
 
   test('starts no empty ensemble in place of one under another alias or chart', async () => {
@@ -225,9 +209,9 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     set.metadata = { name: 'before', labels, annotations: { 'okapi/chart': 'alias' } };
     for (const object of [set, claim]) {
       objects = [object];
-      await assertBoth(sized('3'), /its data, set fullnameOverride=before,/);
+      await assertResult(sized('3'), /its data, set fullnameOverride=before,/);
     }
-    await assertBoth('fullnameOverride=zookeeper', ACCEPTED);
+    await assertResult('fullnameOverride=zookeeper', ACCEPTED);
   });
 
   test('keeps the name and the claims of a dependency that an earlier chart has installed', async () => {
@@ -238,7 +222,6 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     assert.equal(named('ConfigMap', 'shop').data.okapi, 'zookeeper.default:2181');
     assert.equal(set.metadata.name, 'zookeeper');
     assert.deepEqual(set.spec.volumeClaimTemplates, objects[0].spec.volumeClaimTemplates);
-    assert.equal(JSON.parse(set.metadata.annotations['okapi/unchecked']).size, 3);
 
     objects[0].metadata.labels['app.kubernetes.io/name'] = 'zookeeper';
     objects[0].spec.selector.matchLabels['app.kubernetes.io/name'] = 'zookeeper';
@@ -251,16 +234,51 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     assert.equal(await serviceName(), 'zookeeper-members');
   });
 
-  test('stays near the size of revisions to which a rollback is not checked', async () => {
-    objects = await clusterOf('4: 4 4 4 4');
-    objects[0].metadata.annotations['okapi/unchecked'] = '{"revision":1,"size":3}';
-    assert.match(await byTemplates(sized('5')), ACCEPTED);
-    const labels = { owner: 'helm', name: 'zookeeper', version: '1', status: 'superseded' };
-    objects.push({ kind: 'Secret', metadata: { name: 'revision-1', labels } });
-    assert.match(await byTemplates(sized('5')), /revision 1 is of an earlier chart/);
-    assert.match(await byTemplates(sized('3')), ACCEPTED);
-    labels.status = 'deployed';
-    assert.match(await byTemplates(sized('5')), /First complete an upgrade with 4 members/);
-    assert.match(await byTemplates(sized('4')), ACCEPTED);
+  test('keeps the token of an earlier chart, and otherwise renders the same as offline', async () => {
+    const values = 'backup.enabled=true,backup.every=5';
+    objects = await clusterOf('3d: 3d 3d 3d');
+    assert.deepEqual((await render(values, { args })).all, (await render(values)).all);
+    const data = { token: 'a2VwdA==' };
+    objects.push({ kind: 'Secret', metadata: { name: 'zookeeper-token' }, data });
+    const { named, pod } = await render(values, { args });
+    assert.deepEqual(named('Secret', 'zookeeper-token').data, data);
+    assert.match(JSON.stringify(pod.volumes), /"zookeeper-token"/);
+  });
+
+  test('an empty pod of a dependency does not start beside claims of its earlier name', async () => {
+    const chart = await writeParent(`${temp.path}/offline`, ['okapi']);
+    const { pod, set, named } = await render('okapi.enabled=true', { chart });
+    const [container] = pod.initContainers;
+    const start = async (env = {}): Promise<string> => {
+      const { exitCode, stderr } = await runProgram({
+        command: process.execPath,
+        args: [...container.command.slice(1), ...container.args],
+        env: {
+          ...Object.fromEntries(container.env.map((it: Manifest) => [it.name, it.value])),
+          DATA_DIR: chart,
+          NODE_EXTRA_CA_CERTS: `${temp.path}/ca.crt`,
+          KUBERNETES_SERVICE_HOST: 'localhost',
+          KUBERNETES_SERVICE_PORT: `${port()}`,
+          ...env,
+        },
+        timeoutMs: 60_000,
+      });
+      return exitCode === 0 ? 'accepted' : stderr;
+    };
+    objects = [];
+    assert.match(await start(), ACCEPTED);
+    assert.match(await start({ KUBERNETES_SERVICE_PORT: `${await freePort()}` }), /cannot look/);
+    const [name] = named('Role', 'zookeeper-okapi-members').rules.at(-1).resourceNames;
+    const labels = { ...set.metadata.labels, 'app.kubernetes.io/name': 'shop' };
+    objects = [{ kind: 'PersistentVolumeClaim', metadata: { name, labels } }];
+    assert.match(await start(), ACCEPTED);
+    Object.assign(labels, set.metadata.labels);
+    assert.match(await start(), /earlier name; set fullnameOverride=zookeeper and/);
+    await mkdir(`${chart}/version-2`);
+    assert.match(await start(), ACCEPTED);
+    assert.match(
+      (await helm('okapi.staticMembers=true', { chart })).stderr,
+      /set fullnameOverride/,
+    );
   });
 });

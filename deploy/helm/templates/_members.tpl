@@ -1,0 +1,49 @@
+{{- /* The setting for which the members have static server lines; empty if they follow the scale. */}}
+{{- define "okapi.staticBy" -}}
+{{- $settings := list }}
+{{- if .staticMembers }}{{ $settings = list "staticMembers=true" }}{{ end }}
+{{- range $key, $value := .config }}{{ $settings = append $settings (printf "%s=%v" $key $value) }}{{ end }}
+{{- range concat .extraEnvVars (.env | default list) }}
+{{- $settings = append $settings (printf "%s=%v" (trimPrefix "ZOO_CFG_" .name) .value) }}
+{{- end }}
+{{- range .extraVolumeMounts }}{{ $settings = append $settings .mountPath }}{{ end }}
+{{- $switches := "staticMembers=true|reconfigEnabled=(?i:true)|peerType=(?i:observer)|/conf/zoo\\.cfg" }}
+{{- $keys := "witness|oraclePath|dynamicConfigFile|(server|group|weight)[._][0-9]+|ZOO_SERVERS(_FILE)?|ZOO_CONF_DIR|ZOOCFGDIR" }}
+{{- join " " $settings | regexFind (printf "%s|\\b(%s)=\\S+" $switches $keys) }}
+{{- end }}
+
+{{- /* The files of the pod's account. Unlike automountServiceAccountToken, no sidecar gets them. */}}
+{{- define "okapi.apiVolume" -}}
+- name: okapi-api
+  projected:
+    sources:
+      - serviceAccountToken: { path: token }
+      - configMap: { name: kube-root-ca.crt, items: [{ key: ca.crt, path: ca.crt }] }
+      - downwardAPI: { items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }] }
+{{- end }}
+
+{{- define "okapi.apiMount" -}}
+- { name: okapi-api, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
+{{- end }}
+
+{{- /* The init container of scripts/check-name.mjs. Takes the root and the values. */}}
+{{- define "okapi.nameContainer" -}}
+{{- $ := first . }}
+{{- $v := last . -}}
+- name: check-name
+  {{- include "okapi.containerFields" $v | nindent 2 }}
+  command: [node, --input-type=module, --eval]
+  args:
+    - {{ $.Files.Get "scripts/check-name.mjs" | toYaml | indent 4 | trim }}
+  env:
+    - { name: NAME, value: {{ quote $v.name }} }
+    - { name: RELEASE, value: {{ quote $.Release.Name }} }
+    - { name: APPS, value: {{ list $.Chart.Name "okapi" $v.nameOverride | compact | uniq | join " " | quote }} }
+    - { name: DATA_DIR, value: {{ $v.persistence.dataDir }} }
+    - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
+  resources: {{ $v.resources | default dict | toJson }}
+  terminationMessagePolicy: FallbackToLogsOnError
+  volumeMounts:
+    - { name: data, mountPath: /data }
+    {{- include "okapi.apiMount" . | nindent 4 }}
+{{- end }}

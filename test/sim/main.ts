@@ -6,11 +6,13 @@
  * simulation: `ensemble` simulates whole ensembles, `zab` those with wrong elections,
  * `keeper` those with the requests of ClickHouse Keeper, `election-all` and similar ones elections,
  * `failover` leases of virtual addresses, `recipes` the client's recipes, `backup` an operator with
- * backups and accidents, `overload` bursts and sick disks, and `threads` a server with socket
- * threads. Stops at the first failure, prints how to reproduce it, and exits with code 1.
+ * backups and accidents, `overload` bursts and sick disks, `declared` changes of `declaredSize`,
+ * and `threads` a server with socket threads. Stops at the first failure, prints how to reproduce
+ * it, and exits with code 1.
  */
 import { parseArgs } from 'node:util';
 import { BackupRun } from './backup/backup-run.ts';
+import { DeclaredRun } from './declared/declared-run.ts';
 import { FAULTS as ELECTION_FAULTS } from './election/election-profile.ts';
 import { ElectionRun, ElectionRunFailure } from './election/election-run.ts';
 import { EnsembleRun, EnsembleRunFailure } from './ensemble/ensemble-run.ts';
@@ -47,6 +49,7 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
   ['overload', async (seed) => Object.entries(await overloadRun({ seed }).run())],
   ['recipes', async (seed) => Object.entries(await recipesRun({ seed }).run())],
   ['backup', async (seed) => Object.entries(await new BackupRun({ seed }).run())],
+  ['declared', async (seed) => Object.entries(await new DeclaredRun({ seed }).run())],
   ['failover', (seed) => new FailoverRun({ seed }).run()],
   ['threads', async (seed) => (await threads.run(seed)).counts],
   ...ELECTION_FAULTS.map(

@@ -76,6 +76,8 @@ export class SimMember implements Actor {
   memory: MemorySource | null = null;
   /** Called when the server cannot start with its zoo.cfg; by default, the run fails. */
   onUnconfigured: (() => void) | null = null;
+  /** Source of the size for a server with `declaredSize`. */
+  readDeclaredSize = (): Promise<number> => Promise.reject(new Error('no size is declared'));
   /** Whether an operator keeps the server from starting. */
   isDisabled = false;
   /** Called when the machine loses its power, for its other processes. */
@@ -90,6 +92,8 @@ export class SimMember implements Actor {
   #disk: SimDisk;
   #checkpoints: SimCheckpointStore;
   #process: SimProcess | null = null;
+  /** The last process that was told to stop. */
+  #stopping: SimProcess | null = null;
   #wallAheadMs = 0;
   #isWanted = false;
   /** Whether a disk error was injected, so that the server has to end. */
@@ -171,6 +175,11 @@ export class SimMember implements Actor {
     return this.#process !== null;
   }
 
+  /** Whether the process was told to stop, and still runs. */
+  get isStopping(): boolean {
+    return this.isUp && this.#stopping === this.#process;
+  }
+
   get isPaused(): boolean {
     return this.#process?.isPaused === true;
   }
@@ -202,6 +211,7 @@ export class SimMember implements Actor {
         network: this.#network,
         memory: this.memory,
         log: this.#log(),
+        readDeclaredSize: () => this.readDeclaredSize(),
       },
       {
         onRecovered: (peer, recovery) => this.#observer.onRecovered(this, peer, recovery),
@@ -250,7 +260,11 @@ export class SimMember implements Actor {
     if (process === null || process.peer === null) return;
     this.#world.tell(this.name, 'is told to stop');
     this.#isWanted = false;
-    process.peer.stop().then(
+    const { peer } = process;
+    const isDeclared = peer.member?.declared != null;
+    if (isDeclared && this.isStopping) return;
+    this.#stopping = process;
+    (isDeclared ? peer.leave().then(() => peer.stop()) : peer.stop()).then(
       () => {
         if (this.#process !== process) return;
         this.#world.tell(this.name, 'has stopped');

@@ -39,6 +39,7 @@ export type SimProcessPorts = {
   /** Null for unlimited memory. */
   readonly memory: MemorySource | null;
   readonly log: Log;
+  readonly readDeclaredSize: () => Promise<number>;
 };
 
 export interface SimProcessEvents {
@@ -170,6 +171,7 @@ export class SimProcess {
         system: SYSTEM_FACTS,
         environment: () => [['host.name', name]],
         audit: null,
+        readDeclaredSize: () => this.#inTurn(this.#ports.readDeclaredSize()),
         onFatal: (error, what) => this.#exit(error, what),
       },
     );
@@ -195,6 +197,14 @@ export class SimProcess {
   readonly #later = (event: () => void): void => {
     if (!this.#isOver) this.#inbox.push(event);
   };
+
+  /** Delivers a result from outside in a turn, so that a paused or ended process gets none. */
+  #inTurn<T>(result: Promise<T>): Promise<T> {
+    return new Promise((resolve) => {
+      const deliver = (): void => this.#later(() => resolve(result));
+      result.then(deliver, deliver);
+    });
+  }
 
   #takeInbox(): boolean {
     if (this.#inbox.length === 0) return false;

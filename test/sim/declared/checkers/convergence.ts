@@ -1,0 +1,79 @@
+import { Violation } from '../../checkers/violation.ts';
+import { type Cluster, GRACE_MS, PATIENCE_MS } from '../cluster.ts';
+import { HistoryLost } from './limits.ts';
+
+/** Interval at which the operator reads what the servers wait for, in ms. */
+const LOOK_MS = 20_000;
+
+/**
+ * Checks Convergence: without faults, the ensemble gets the declared voters. If it waits, a server
+ * must give a reason that is true, and the remedy must help.
+ */
+export async function converge(cluster: Cluster): Promise<void> {
+  const { world, set } = cluster;
+  const { size } = set;
+  // A remedy needs an orderly stop.
+  set.options = { ...set.options, graceMs: GRACE_MS };
+  const endMs = world.nowMs + 2 * PATIENCE_MS;
+  while (!(await world.runUntil(() => cluster.isSettled, LOOK_MS))) {
+    if (world.nowMs > endMs) throw new Violation('Convergence', cluster.describe());
+    const remedy = applyRemedy(cluster);
+    if (remedy === null) continue;
+    world.count(`remedy: ${remedy}`);
+    world.tell('operator', `applies a remedy: ${remedy}`);
+  }
+  await cluster.resize(size);
+}
+
+/** Does what a server asks for, if its reason is true. Returns null if there is no such request. */
+function applyRemedy(cluster: Cluster): string | null {
+  const { set, ledger, voters, leader, checkers } = cluster;
+  const reasons = set.present.map(({ peer }) => peer?.member?.declared?.waitsFor).join('\n');
+  const pending = set.declared.filter(({ sid, isUp }) => set.pending.has(sid) && !isUp);
+  // With a leader, a voter that is down is no reason to wait.
+  const isNeeded = leader === undefined || voters.ids.length !== set.size;
+  const canTell = set.present.some(({ peer }) => peer?.member?.declared != null);
+  const isNamed = pending.some(({ sid }) => reasons.match(`no reply from [^;\n]*${sid}`));
+  if (pending.length > 0 && (isNamed || !isNeeded || !canTell)) {
+    set.pending.clear();
+    return 'start';
+  }
+  const foreign = set.present.filter((member) => ledger.isForeign(member));
+  if (foreign.length > 0 && reasons.includes('another ensemble')) {
+    for (const member of foreign) cluster.loseVolume(member);
+    return 'empty volume';
+  }
+  const size = Number(/raise the size to (\d)/.exec(reasons)?.[1] ?? 0);
+  if (size > set.size && mayVote(cluster, size) && !hasQuorum(cluster)) {
+    set.scale(size);
+    return 'raise the size';
+  }
+  const last = checkers.proposals.committed.at(-1);
+  if (last !== undefined && reasons.includes('okapi recover')) {
+    const isKept = ledger.holdersOf(last.zxid).some(({ sid }) => voters.ids.includes(sid));
+    if (!isKept) throw new HistoryLost('the voters wait for okapi recover');
+  }
+  return null;
+}
+
+/** Whether a running server has reason to take this one for a voter. */
+function mayVote({ set }: Cluster, sid: number): boolean {
+  return set.present.some(({ peer }) => {
+    if (peer?.member == null) return false;
+    const { isKnown, committed, proposed, earlierVoters } = peer.member.membership;
+    const ids = isKnown ? [...committed.voters, ...proposed.voters] : earlierVoters;
+    return ids.some((id) => id === sid);
+  });
+}
+
+/** Whether the running servers with stored members are a quorum for each of them. */
+function hasQuorum({ set, ledger }: Cluster): boolean {
+  const intact = set.present.filter(
+    (it) => it.peer?.member?.membership.isKnown === true && !ledger.isForeign(it),
+  );
+  const ids = new Set(intact.map(({ sid }) => sid));
+  return (
+    ids.size > 0 &&
+    intact.every(({ peer }) => peer!.member!.membership.verifier.containsQuorum(ids))
+  );
+}

@@ -1,0 +1,31 @@
+import type { SimMember } from '../../ensemble/sim-member.ts';
+import type { Cluster } from '../cluster.ts';
+import { idsOf } from './voters.ts';
+
+/** Ends a run whose faults exceed what an ensemble can survive. The model cannot follow it. */
+export class HistoryLost extends Error {
+  override readonly name: string = 'HistoryLost';
+}
+
+/**
+ * Recognizes the known limits: a new leader and its voters include all declared servers, and
+ * nothing on their volumes tells of the stopped ones.
+ *
+ * @throws HistoryLost
+ */
+export function endAtLimit(cluster: Cluster, leader: SimMember): void {
+  const { ensemble, ledger, reads, voters, inherited } = cluster;
+  const ids = idsOf(leader.peer!.member!.membership.committed);
+  const members = ids.map((id) => ensemble.member(id));
+  const areDeclared = reads.toldTo(ensemble.member(1), 0).some((size) => ids[size - 1] === size);
+  if (!areDeclared || (voters.ids.length === 0 && inherited === null)) return;
+  if (ledger.hasLosses && !members.some((it) => ledger.hasData(it))) {
+    throw new HistoryLost('all declared volumes are lost');
+  }
+  const namesVoters = ({ peer }: SimMember): boolean =>
+    (peer?.member?.membership.earlierVoters.length ?? 0) > 0;
+  const isFounding = leader.peer!.member!.membership.committed.version.lo === 0;
+  if (isFounding && ids.length < voters.staticIds.length && !members.some(namesVoters)) {
+    throw new HistoryLost('an upgrade has lowered the size, and the data names no voters');
+  }
+}

@@ -1,0 +1,93 @@
+import { compareInt64, INT64_ZERO } from '../../../../protocol/int64.ts';
+import type { Zxid } from '../../../../protocol/zxid.ts';
+import type { QuorumPeer } from '../../../../server/quorum-peer.ts';
+import { after, wrap } from '../../checkers/wrap.ts';
+import type { Proposals } from '../../ensemble/checkers/proposals.ts';
+import type { SimMember } from '../../ensemble/sim-member.ts';
+
+type Entry = {
+  readonly member: SimMember;
+  /** Whether it has the data of another ensemble, from the start or from its leader. */
+  isForeign: boolean;
+  /** Durable ends of the histories that the volume has had. The present one is first. */
+  readonly ends: Zxid[];
+};
+
+/**
+ * Records which volumes have stored which transactions. What a server truncates or replaces still
+ * counts, so that a server cannot excuse a loss by causing it.
+ */
+export class VolumeLedger {
+  readonly #proposals: Proposals;
+  readonly #mounted = new Map<SimMember, Entry>();
+  readonly #lost: Entry[] = [];
+
+  constructor(proposals: Proposals) {
+    this.#proposals = proposals;
+  }
+
+  get hasLosses(): boolean {
+    return this.#lost.length > 0;
+  }
+
+  /** Records that a server has lost its volume, and has got another one. */
+  onReplaced(member: SimMember, by: 'empty' | 'foreign'): void {
+    this.#lost.push(this.#entryOf(member));
+    this.#mounted.set(member, { member, isForeign: by === 'foreign', ends: [INT64_ZERO] });
+  }
+
+  isForeign(member: SimMember): boolean {
+    return this.#entryOf(member).isForeign;
+  }
+
+  /** Whether the present volume of a server has stored a transaction of this ensemble. */
+  hasData(member: SimMember): boolean {
+    return this.#entryOf(member).ends.some(({ lo }) => lo !== 0);
+  }
+
+  /** Observes a server that is about to start. */
+  watch(member: SimMember, peer: QuorumPeer): void {
+    const { history, stats } = peer;
+    const entry = this.#entryOf(member);
+    const begin = (): void => {
+      if (!entry.isForeign) entry.ends.unshift(history.lastZxid);
+    };
+    begin();
+    wrap(stats.syncTimes, 'add', ([zxid], original) => {
+      if (!entry.isForeign) entry.ends[0] = zxid;
+      return original();
+    });
+    after(history, 'truncate', begin);
+    after(history, 'replace', begin);
+    wrap(history, 'replace', (_args, original) => {
+      const leader = [...this.#mounted.keys()].find(({ sid }) => sid === peer.member?.leaderId);
+      entry.isForeign ||= this.isForeign(leader!);
+      return original();
+    });
+  }
+
+  /** Returns the servers whose present volumes have stored a transaction. */
+  holdersOf(zxid: Zxid): readonly SimMember[] {
+    return this.#having([...this.#mounted.values()], zxid);
+  }
+
+  /** Returns the servers that have stored a transaction, also on a volume that is lost. */
+  writersOf(zxid: Zxid): readonly SimMember[] {
+    return this.#having([...this.#mounted.values(), ...this.#lost], zxid);
+  }
+
+  #having(entries: readonly Entry[], zxid: Zxid): readonly SimMember[] {
+    const proposals = this.#proposals;
+    const has = (end: Zxid): boolean =>
+      zxid.hi <= proposals.inheritedEpoch
+        ? compareInt64(end, zxid) >= 0
+        : proposals.hasIn(end, zxid);
+    return entries.filter(({ ends }) => ends.some(has)).map(({ member }) => member);
+  }
+
+  #entryOf(member: SimMember): Entry {
+    const entry = this.#mounted.get(member) ?? { member, isForeign: false, ends: [INT64_ZERO] };
+    this.#mounted.set(member, entry);
+    return entry;
+  }
+}

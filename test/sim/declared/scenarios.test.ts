@@ -1,0 +1,198 @@
+/** The checkers of `Cluster` judge each step, so a scenario that settles has lost nothing. */
+import { deepEqual, equal, match, rejects } from 'node:assert/strict';
+import { test } from 'node:test';
+import { converge } from './checkers/convergence.ts';
+import { Cluster } from './cluster.ts';
+import { beginRestored, beginStandalone, beginStatic, foreignVolumes } from './origins.ts';
+import { founded, hideLastWrites, LONG_MS, nextChange, takeDown } from './steps.ts';
+
+function waitsFor({ ensemble }: Cluster, sid: number): string {
+  return ensemble.member(sid).peer?.member?.declared?.waitsFor ?? '';
+}
+
+/** Asserts that no leader is elected, and that a server gives this reason. */
+async function mustWait(cluster: Cluster, sid: number, reason: RegExp): Promise<void> {
+  await cluster.world.run(LONG_MS);
+  equal(cluster.leader?.name, undefined);
+  match(waitsFor(cluster, sid), reason);
+}
+
+test('writes go on through 1, 3, 5, 1, 9, 2 and 3 servers, on reused volumes', async () => {
+  const cluster = await founded(1, { pods: { hidesNames: true } });
+  cluster.forbidPauses();
+  for (const size of [3, 5, 1, 9, 2, 3]) await cluster.resize(size);
+  equal(cluster.world.counts['killed after the grace period'], undefined);
+});
+
+for (const [from, to] of [
+  [1, 5],
+  [5, 1],
+] as const) {
+  test(`writes go on if a change from ${from} to ${to} is reversed halfway`, async () => {
+    const cluster = await founded(from);
+    cluster.forbidPauses();
+    cluster.set.scale(to);
+    await cluster.until('three voters', () => cluster.voters.ids.length === 3);
+    await cluster.resize(from);
+  });
+}
+
+for (const [from, to] of [
+  [1, 2],
+  [2, 1],
+  [3, 5],
+  [5, 3],
+] as const) {
+  test(`a change from ${from} to ${to} survives a power cut of its leader`, async () => {
+    for (const delayMs of [0, 5, 10, 20]) {
+      const cluster = await founded(from);
+      cluster.set.scale(to);
+      const leader = await nextChange(cluster);
+      await cluster.world.run(delayMs);
+      leader.stop('crash');
+      await cluster.settle();
+    }
+  });
+}
+
+test('size 0 stops all servers, and removes none', async () => {
+  const cluster = await founded(3);
+  cluster.set.scale(0);
+  await cluster.until('no pods', () => cluster.set.present.length === 0);
+  await cluster.resize(3);
+  equal(cluster.world.counts['voters removed'], undefined);
+  equal(cluster.world.counts['killed after the grace period'], undefined);
+});
+
+test('an ensemble restarts while no server can read the size', async () => {
+  const cluster = await founded(3);
+  for (const member of cluster.set.present) {
+    cluster.reads.troubles.set(member, 'failing reads');
+    member.stop('crash');
+  }
+  await cluster.write();
+  match(waitsFor(cluster, 1), /size is unknown/);
+});
+
+test('a voter that is down keeps its vote, and a server that never starts gets none', async () => {
+  const cluster = await founded(3);
+  takeDown(cluster, 2, 4);
+  cluster.set.scale(5);
+  await cluster.world.run(LONG_MS);
+  await cluster.write();
+  deepEqual(cluster.voters.ids, [1, 2, 3, 5]);
+  match(waitsFor(cluster, cluster.leader!.sid), /no reply from servers? (2, )?4/);
+});
+
+test('if a surplus majority is killed before its removal, the rest asks for it', async () => {
+  const cluster = await founded(3, { pods: { graceMs: 0 } });
+  cluster.set.scale(1);
+  await mustWait(cluster, 1, /raise the size to 3/);
+  await converge(cluster);
+});
+
+test('an empty server and one that is behind wait for the last writes', async () => {
+  const cluster = await founded(3);
+  await hideLastWrites(cluster);
+  await mustWait(cluster, 1, /no reply from server 3/);
+  cluster.set.pending.clear();
+  await cluster.settle();
+});
+
+for (const kept of [1, 3]) {
+  test(`the volume of server ${kept} alone restores an ensemble of five`, async () => {
+    const cluster = await founded(5);
+    const last = () => cluster.checkers.proposals.committed.at(-1)!.zxid;
+    await cluster.until('five copies', () => cluster.ledger.holdersOf(last()).length === 5);
+    for (const member of cluster.set.present) if (member.sid !== kept) cluster.loseVolume(member);
+    await cluster.settle();
+  });
+}
+
+test('a server on the volume of another ensemble stays out', async () => {
+  const cluster = await founded(3);
+  const [volume] = await foreignVolumes({ seed: 2, size: 3, isStatic: false });
+  cluster.loseVolume(cluster.ensemble.member(1), volume);
+  await cluster.world.run(LONG_MS);
+  await cluster.write();
+  match(waitsFor(cluster, 1), /another ensemble/);
+  await converge(cluster);
+});
+
+test('known limit: empty declared volumes found anew while the others are stopped', async () => {
+  const cluster = await founded(3);
+  await cluster.resize(1);
+  cluster.loseVolume(cluster.ensemble.member(1));
+  await rejects(cluster.settle(), /all declared volumes are lost/);
+});
+
+test('a founding waits for each declared server, until the size excludes it', async () => {
+  const cluster = new Cluster();
+  takeDown(cluster, 3);
+  cluster.set.scale(3);
+  await mustWait(cluster, 1, /no reply from server 3/);
+  await cluster.resize(2);
+});
+
+test('empty servers wait for a restore on the first one', async () => {
+  const cluster = new Cluster();
+  await beginRestored(cluster);
+  takeDown(cluster, 1);
+  cluster.set.scale(5);
+  await mustWait(cluster, 2, /no reply from server 1/);
+  cluster.set.pending.clear();
+  await cluster.settle();
+});
+
+test('a standalone server is upgraded, and then grows to three', async () => {
+  const cluster = new Cluster();
+  await beginStandalone(cluster);
+  await cluster.settle();
+  await cluster.resize(3);
+});
+
+test('new servers found nothing beside a standalone server', async () => {
+  const cluster = new Cluster();
+  await beginStandalone(cluster);
+  cluster.set.scale(3);
+  await mustWait(cluster, 3, /no reply from server 1.*with declaredSize/);
+  cluster.set.delete(cluster.ensemble.member(1));
+  await cluster.settle();
+});
+
+for (const size of [3, 5]) {
+  for (const how of ['one by one', 'at once']) {
+    test(`three static servers are upgraded ${how}, with the size ${size}`, async () => {
+      const cluster = new Cluster();
+      await beginStatic(cluster, 3);
+      if (how === 'at once') for (const member of cluster.set.present) cluster.set.delete(member);
+      await cluster.resize(size);
+    });
+  }
+}
+
+test('an upgrade that also lowers the size asks for the stopped voter', async () => {
+  const cluster = new Cluster();
+  await beginStatic(cluster, 3);
+  for (const member of cluster.set.present) cluster.set.delete(member);
+  cluster.set.scale(2);
+  await mustWait(cluster, 1, /raise the size to 3/);
+  await converge(cluster);
+});
+
+test('a static server that is behind does not found an ensemble of one', async () => {
+  const cluster = new Cluster();
+  await beginStatic(cluster, 3);
+  cluster.set.template = 3;
+  // An orderly stop writes a checkpoint, which names the voters.
+  cluster.set.pending.add(1);
+  cluster.set.delete(cluster.ensemble.member(1));
+  await cluster.until('a stop', () => !cluster.ensemble.member(1).isUp);
+  await cluster.write();
+  cluster.set.template = 'declared';
+  cluster.set.scale(1);
+  takeDown(cluster, 1, 2, 3);
+  cluster.set.pending.clear();
+  await mustWait(cluster, 1, /raise the size to 3/);
+  await converge(cluster);
+});

@@ -104,6 +104,7 @@ const CASES: [cluster: string, size: string, expected: RegExp][] = [
   ['4: 3 4 4 4', '5', /from 4 to 5/],
   ['4: 4 4 4 4 5!', '3', /from 4 to 3/],
   ['4: 4? 4 4 4', '3', /with 4 ready members/],
+  ['4: 4! 4 4 4', '3', /with 4 ready members/],
   ['4: 4 4 4 4?', '3', ACCEPTED],
   ['4: 3 3 4? 4?', '3', ACCEPTED],
   ['1: 1', '2', /standaloneEnabled=false/],

@@ -61,7 +61,7 @@
 {{- if and (eq $size 1) (not (contains "standaloneEnabled\",\"value\":\"false" $env)) }}{{ $mayStep = false }}{{ end }}
 {{- end }}
 {{- end }}
-{{- if and (le $at $wanted) (contains "\"True\",\"type\":\"Ready\"" (toJson $pod.status)) }}{{ $ready = add1 $ready }}{{ end }}
+{{- if and (le $at $wanted) (contains "\"True\",\"type\":\"Ready\"" (toJson $pod.status)) (not ($pod.metadata).deletionTimestamp) }}{{ $ready = add1 $ready }}{{ end }}
 {{- end }}
 {{- if and $volumes (not $set) (not $sizes) }}
 {{- $record := (lookup "v1" "ConfigMap" $v.namespace (print $v.name "-ensemble")).data | default dict }}

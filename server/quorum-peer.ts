@@ -533,6 +533,7 @@ export class QuorumPeer {
       version,
       metrics: metrics.okapi,
       progress: this.progress,
+      declared: () => this.member?.declared ?? null,
       nowMs,
       wallMs: () => clock.wallMs(),
       mode: () => this.#clients.answering?.mode ?? null,

@@ -38,6 +38,16 @@ groups:
             The ensemble tolerates one failure less. `okapi status` names the server. Start it, or read
             its log if it runs.
 
+      - alert: OkapiDeclaredSizePending
+        expr: okapi_declared_size_pending{job="okapi"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The ensemble of {{ $labels.instance }} does not reach its declared size'
+          description: >-
+            A change of the members is stuck, or the server cannot read the size. `okapi status --all`
+            says what the ensemble waits for, and what to do.
+
       - alert: OkapiElections
         expr: increase(looking_count{job="okapi"}[15m]) > 2
         labels: { severity: warning }

@@ -81,7 +81,8 @@ protections, too. So are \`admin.enableServer=false\` and \`admin.serverAddress\
 the port of the AdminServer.
 
 Keys that only grant something, such as \`superUser\`, and details of a feature that is off, such as
-\`ssl.crl\` without a port for TLS, only cause a warning. \`requireClientAuthScheme\` protects
+\`ssl.crl\` without a port for TLS, only cause a warning. So do \`quorum.auth.*\` and \`sslQuorum\` on a
+standalone server, which opens no port for members. \`requireClientAuthScheme\` protects
 nothing, as in Apache ZooKeeper. A server without \`zoo.cfg\` takes only protections from the
 environment. \`okapi service install\` refuses a protection that is only in the environment, which the
 service does not receive.

@@ -38,6 +38,17 @@ export type MemberReport = {
   readonly stall?: string;
   /** Present if it has `clickhouse.enabled` and a leader, but announces no feature flags. */
   readonly withholdsKeeperFlags?: true;
+  /** Why it does not serve, or not with the declared members, with a remedy. */
+  readonly waitsFor?: string;
+  /** Present with `declaredSize`. */
+  readonly declared?: DeclaredReport;
+};
+
+export type DeclaredReport = {
+  /** Null if it cannot be read. */
+  readonly size: number | null;
+  /** If false, `members` has the servers that are expected, and no committed configuration. */
+  readonly knowsMembers: boolean;
 };
 
 /** A port for clients. The host is null for all addresses of the machine. */
@@ -79,7 +90,13 @@ export const SETTING_DIFFERENCE: Shape<SettingDifference> = objectOf<SettingDiff
   expected: TEXT,
 });
 
+const REMARK = (value: unknown): value is string | undefined => value === undefined || TEXT(value);
 const FLAG = (value: unknown): value is true | undefined => value === undefined || value === true;
+
+const DECLARED = objectOf<DeclaredReport>({
+  size: nullable(INTEGER),
+  knowsMembers: BOOLEAN,
+});
 
 const MEMBER_REPORT = objectOf<MemberReport>({
   id: INTEGER,
@@ -101,8 +118,10 @@ const MEMBER_REPORT = objectOf<MemberReport>({
     }),
   ),
   settings: nullable(recordOf(TEXT)),
-  stall: (value): value is string | undefined => value === undefined || TEXT(value),
+  stall: REMARK,
+  waitsFor: REMARK,
   withholdsKeeperFlags: FLAG,
+  declared: (value): value is DeclaredReport | undefined => value === undefined || DECLARED(value),
 });
 
 /** Parses the reply to `memb`. Returns null if it is no report, as that of any other server. */

@@ -1,5 +1,6 @@
 import type { ServerId } from '../../election/server-id.ts';
 import { addressText } from './address.ts';
+import { declaredSizeOf, waitsOf } from './declared-state.ts';
 import { toleratedFailureCount } from './fault-tolerance.ts';
 import {
   type KnownServer,
@@ -28,10 +29,27 @@ export type Verdict = {
   readonly unknown: readonly string[];
   /** The result as a sentence. */
   readonly text: string;
+  /** Null if it cannot be read; absent without that key. */
+  readonly declaredSize?: number | null;
+  /** What the servers wait for; absent if nothing. */
+  readonly waitsFor?: readonly string[];
 };
 
 /** Judges a whole ensemble, whichever of its members were named. */
 export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
+  let verdict = judgeMembers(ensemble);
+  const declaredSize = declaredSizeOf(ensemble);
+  if (declaredSize !== undefined) {
+    const text = `${verdict.text} The declared size is ${declaredSize ?? 'unknown'}.`;
+    verdict = { ...verdict, text, declaredSize };
+  }
+  const waitsFor = waitsOf(ensemble);
+  return waitsFor.length === 0
+    ? verdict
+    : withFailure({ ...verdict, waitsFor }, `${waitsFor.join('. ')}.`);
+}
+
+function judgeMembers(ensemble: LearnedEnsemble): Verdict {
   const { config, members, guests, others, witnesses } = ensemble;
   if (config === null) return judgeServers(others.map(({ sighting }) => sighting));
   const serving = servingIdsOf(ensemble);
@@ -105,10 +123,17 @@ export function blockedByStalls(ensemble: LearnedEnsemble): 'writes' | 'election
 }
 
 /** Adds to a verdict that the server whose zoo.cfg was named is not a member. */
-export function withNonMember(verdict: Verdict, id: ServerId): Verdict {
+export function withNonMember(
+  verdict: Verdict,
+  id: ServerId,
+  { isDeclared }: { readonly isDeclared: boolean },
+): Verdict {
+  const remedy = isDeclared
+    ? 'it joins by itself if it runs and the declared size includes it'
+    : 'stop it if it runs, or add it with okapi member add';
   return withFailure(
     verdict,
-    `Server ${id}, whose configuration this is, is not a member; stop it if it runs, or add it with okapi member add.`,
+    `Server ${id}, whose configuration this is, is not a member; ${remedy}.`,
   );
 }
 
@@ -147,6 +172,16 @@ export function saysItServes(seen: Sighting): boolean {
 
 /** Judges servers of which no ensemble is known. */
 function judgeServers(servers: readonly Sighting[]): Verdict {
+  if (servers.length === 0) {
+    const text = `${NO_QUORUM}; no server tells its members.`;
+    return {
+      exitCode: StatusExit.NO_QUORUM,
+      toleratedFailureCount: null,
+      missing: [],
+      unknown: [],
+      text,
+    };
+  }
   const missing = servers.filter((it) => !saysItServes(it)).map(nameAt);
   const standalone = servers.filter((it) => roleOf(it) === 'standalone').map(nameAt);
   const mayCommit = servers.some(logsDespiteStall);

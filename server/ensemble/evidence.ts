@@ -2,7 +2,9 @@ import type { QuorumConfig } from '../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../election/server-id.ts';
 import { listenHost, type ServerLine } from '../../election/server-line.ts';
 import type { LearnerReport } from '../admin/member-report.ts';
+import { hasAddressesOf } from '../config/declared-config.ts';
 import { type Address, addressText } from './address.ts';
+import { latestDeclaredMembers } from './declared-state.ts';
 import type { EnsembleHints } from './learned-ensemble.ts';
 import {
   haveCommonServers,
@@ -51,7 +53,12 @@ export class Evidence {
       this.leader !== null && (this.leader.report !== null || epochOf(this.leader) >= 0);
     const told = hasWholeList ? this.leader : this.own.find((it) => isFollowing(it));
     const isGiven = hints.isCommitted === true;
-    this.config = (isGiven ? hints.config : told?.config) ?? hints.config ?? anchor?.config ?? null;
+    this.config =
+      (isGiven ? hints.config : told?.config) ??
+      latestDeclaredMembers(this.own, hints) ??
+      hints.config ??
+      anchor?.config ??
+      null;
   }
 
   /** Returns the answer at an address; undefined if it was not asked. */
@@ -61,9 +68,11 @@ export class Evidence {
 
   /** Lines of the servers that are looked for: the members, and those of the hints. */
   get lines(): readonly ServerLine[] {
-    const { config, guest } = this.hints;
+    const { config, guest, possible, own } = this.hints;
+    const ownLine = own && possible?.servers.get(own.id);
     const all = [
-      ...(config?.servers.values() ?? []),
+      ...((possible === undefined && config?.servers.values()) || []),
+      ...(ownLine ? [ownLine] : []),
       ...(guest ? [guest] : []),
       ...(this.config?.servers.values() ?? []),
     ];
@@ -179,11 +188,13 @@ export class Evidence {
    * servers agree that the operator has named, directly or by a file.
    */
   #findAnchor(sightings: readonly Sighting[]): Sighting | null {
-    const { config, named, isCommitted } = this.hints;
+    const { named, isCommitted } = this.hints;
+    const config = this.hints.possible ?? this.hints.config;
     const isNamed = (it: Sighting): boolean => named.some((address) => this.at(address) === it);
     const fitting = sightings.filter((it) => {
       if (it.config === null) return false;
       if (config === undefined) return isNamed(it);
+      if (config === this.hints.possible && hasAddressesOf(it.config, config)) return true;
       return haveCommonServers(config, it.config) || isAtHostsOf(config, it, sightings);
     });
     // The server of the session has told the members that are in force.

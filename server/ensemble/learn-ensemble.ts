@@ -35,8 +35,11 @@ export async function learnEnsemble(
 
 /** Returns the named addresses, and those at which servers may be that have not answered yet. */
 function unaskedAddresses(evidence: Evidence, round: number): readonly Address[] {
-  const { named } = evidence.hints;
-  const sought = round === 0 && named.length > 0 ? [] : evidence.lines;
+  const { named, possible } = evidence.hints;
+  // Most of the possible servers do not exist, so they are the last resort.
+  const isLost = evidence.own.length === 0 && (round > 0 || evidence.lines.length === 0);
+  const lines = isLost && possible !== undefined ? [...possible.servers.values()] : evidence.lines;
+  const sought = round === 0 && named.length > 0 ? [] : lines;
   const places = sought
     .filter(({ id }) => !evidence.answersOf(toServerId(id)).some((it) => evidence.isInQuorum(it)))
     .map((line) => evidence.placesOf(line))

@@ -11,6 +11,8 @@ export type EnsembleHints = {
   readonly named: readonly Address[];
   /** Members by a file, or by a session. Servers without any of these lines are not counted. */
   readonly config?: QuorumConfig;
+  /** With `declaredSize`, all servers that can be members. `config` can then be outdated. */
+  readonly possible?: QuorumConfig;
   /** Whether `config` is the one in force. Otherwise that of the leader replaces it. */
   readonly isCommitted?: boolean;
   /** The server whose configuration was read, and where it accepts clients. */

@@ -78,10 +78,15 @@ export async function examineMember(ask: Ask): Promise<MemberAnswer> {
   );
 }
 
-/** Asks a member without a leader for its stall. Its `srvr` has only Apache's fixed text. */
-export async function askStall(ask: Ask): Promise<string | null> {
-  const report = await ask(MEMBERS);
-  return typeof report === 'string' ? (parseMemberReport(report)?.stall ?? null) : null;
+/**
+ * Asks a member without a leader for its stall, or what it waits for, to complete a sentence about
+ * it. Its `srvr` has only Apache's fixed text.
+ */
+export async function askObstacle(ask: Ask): Promise<string | null> {
+  const reply = await ask(MEMBERS);
+  const report = typeof reply === 'string' ? parseMemberReport(reply) : null;
+  if (report?.stall !== undefined) return `is stalled: ${report.stall}`;
+  return report?.waitsFor ? `waits: ${report.waitsFor}` : null;
 }
 
 async function whyNotServing(ask: Ask): Promise<{ why: string; isLoading?: true }> {

@@ -34,6 +34,7 @@ export function rowsOf(ensemble: LearnedEnsemble, named: readonly Address[]): re
   const rows = [
     ...ensemble.members.filter((it) => !hidden.includes(it)).map((it) => rowOfServer(it, ensemble)),
     ...ensemble.guests.map((it) => {
+      if (ensemble.config === null) return rowOfServer(it, ensemble);
       const problem = `is not a member${it.problem === null ? ', and follows without a vote' : `: ${it.problem}`}`;
       return rowOfServer({ ...it, problem }, ensemble);
     }),

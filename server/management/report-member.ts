@@ -1,6 +1,7 @@
 import { formatEpochIds } from '../../election/history-origin.ts';
 import type { LearnerReport, MemberReport } from '../admin/member-report.ts';
 import type { Config } from '../config/config-type.ts';
+import { expectedServers } from '../config/expected-servers.ts';
 import { HIDDEN } from '../config/given-settings.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Epochs } from '../history/epochs.ts';
@@ -12,7 +13,7 @@ import type { MemberDirectory } from '../role/member-directory.ts';
 export type ReportedMember = {
   readonly serverId: number;
   readonly config: Config;
-  readonly member: Pick<Member, 'role' | 'leaderId' | 'membership'>;
+  readonly member: Pick<Member, 'role' | 'leaderId' | 'membership' | 'declared'>;
   readonly directory: MemberDirectory;
   readonly epochs: Pick<Epochs, 'ids'>;
   readonly progress: Pick<ProgressWatch, 'problem' | 'limitMs'>;
@@ -28,22 +29,37 @@ export function reportMember(
   const hasLeader = mode !== null && mode !== 'read-only';
   const learners = hasLeader ? learnersOf(parts) : [];
   const stall = parts.progress.problem;
+  const waitsFor = member.declared?.waitsFor ?? null;
   return {
     id: serverId,
     instance: directory.instance,
     mode,
     leaderId: hasLeader ? member.leaderId : null,
     epochIds: formatEpochIds(epochs.ids),
-    members: member.membership.committed.text,
+    ...membersOf(parts),
     witnesses: [...(config.ensemble?.witnesses ?? [])],
     addresses: directory.addresses,
     learners: showsSettings ? learners : learners.map(withoutValues),
     settings: showsSettings ? directory.settings : null,
     ...(stall !== null && { stall }),
+    ...(waitsFor !== null && { waitsFor }),
     ...(hasLeader &&
       mode !== 'witness' &&
       keeper?.isAnnounced === false && { withholdsKeeperFlags: true }),
   };
+}
+
+function membersOf({
+  serverId,
+  config: { ensemble },
+  member: { membership, declared },
+}: ReportedMember): Pick<MemberReport, 'members' | 'declared'> {
+  const { committed } = membership;
+  if (!declared || !ensemble?.declared) return { members: committed.text };
+  const { size } = declared;
+  const knowsMembers = committed !== ensemble.declared.lines;
+  const members = knowsMembers ? committed : expectedServers(ensemble, { serverId, size });
+  return { members: members.text, declared: { size, knowsMembers } };
 }
 
 function learnersOf({

@@ -30,6 +30,11 @@ export type OkapiFamiliesParts = {
   readonly childListBytes: (nowMs: number) => number;
   /** Returns the time until the first Kerberos ticket for a member ends; null without Kerberos. */
   readonly ticketRemainingMs?: () => number | null;
+  /** Returns null without `declaredSize`. */
+  readonly declared?: () => {
+    readonly size: number | null;
+    readonly waitsFor: string | null;
+  } | null;
 };
 
 const MODES: readonly ServerMode[] = [
@@ -74,6 +79,7 @@ export class OkapiFamilies {
       ...this.#sizes(),
       this.#topClients(),
       ...this.#tickets(),
+      ...this.#declared(),
     ];
   }
 
@@ -84,6 +90,19 @@ export class OkapiFamilies {
     return [
       singleValue('okapi_disk_wait_seconds', 'gauge', diskHelp, diskWaitMs / 1000),
       singleValue('okapi_commit_wait_seconds', 'gauge', commitHelp, commitWaitMs / 1000),
+    ];
+  }
+
+  #declared(): readonly MetricFamily[] {
+    const declared = this.#parts.declared?.() ?? null;
+    if (declared === null) return [];
+    const { size, waitsFor } = declared;
+    const sizeHelp = 'Number of members that the ensemble should have.';
+    const waitHelp =
+      '1 while the ensemble does not serve at its declared size, or that is unknown.';
+    return [
+      ...(size === null ? [] : [singleValue('okapi_declared_size', 'gauge', sizeHelp, size)]),
+      singleValue('okapi_declared_size_pending', 'gauge', waitHelp, Number(waitsFor !== null)),
     ];
   }
 

@@ -1,4 +1,5 @@
 import type { Config } from '../config/config-type.ts';
+import { expectedServers } from '../config/expected-servers.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import { ownLineOf } from './listening-place.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
@@ -113,10 +114,11 @@ function isLocal(host: string): boolean {
  * Names of other servers never prevent a start, because they can appear later, as in Kubernetes.
  */
 async function checkOthers(
-  { servers, serverId }: Config,
+  { ensemble, serverId }: Config,
   machine: StartMachine,
 ): Promise<readonly Finding[]> {
-  const lines = servers.filter(({ id }) => id !== serverId);
+  const { servers } = expectedServers(ensemble!, { serverId });
+  const lines = [...servers.values()].filter(({ id }) => id !== serverId);
   const hosts = [...new Set(lines.flatMap((line) => line.addresses.map(({ host }) => host)))];
   const found = await Promise.all(hosts.map((host) => machine.resolve(host)));
   const unknown = hosts.filter((_, index) => found[index]!.length === 0);

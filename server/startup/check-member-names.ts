@@ -9,6 +9,7 @@ import {
 } from '../../lib/tls/certificate-names.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
 import type { Config, PeerTls } from '../config/config-type.ts';
+import { expectedServers } from '../config/expected-servers.ts';
 import { isLoopback } from '../ensemble/same-ensemble.ts';
 import { type Finding, finding } from './finding.ts';
 import type { OwnCertificate, StartMachine } from './start-machine.ts';
@@ -31,7 +32,7 @@ export async function checkMemberNames(
 ): Promise<readonly Finding[]> {
   const tls = ensemble!.tls!;
   if (!tls.checksNames || serverId === null) return [];
-  const hosts = hostsOfMembers([ensemble!.quorum]);
+  const hosts = hostsOfMembers([expectedServers(ensemble!, { serverId })]);
   const ownHosts = hosts.get(toServerId(serverId)) ?? [];
   const otherHosts = [...hosts].flatMap(([id, each]) => (id === serverId ? [] : each));
   const place = { tls, ownHosts, otherHosts, machine };

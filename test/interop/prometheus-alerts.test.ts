@@ -38,6 +38,7 @@ const PROVOKED = {
     'OkapiZxidRollover',
     'OkapiDataDiffers',
     'OkapiKerberosTicketEnds',
+    'OkapiDeclaredSizePending',
   ],
 } as const;
 
@@ -262,6 +263,7 @@ class SlowEvents {
       maxBufferBytes: 0xfffff,
       childListBytes: () => 0,
       ticketRemainingMs: () => 130 * 60_000 - this.nowMs,
+      declared: () => ({ size: 3, waitsFor: this.nowMs > 0 ? 'no reply from server 3' : null }),
     });
     this.#exposition = new PrometheusExposition({
       registry: this.metrics.registry,

@@ -47,7 +47,7 @@ async function unlistedIdOf(
   { ensemble, dataDir }: Config,
   { readText }: ConfigPorts,
 ): Promise<ServerId | null> {
-  if (ensemble === null || ensemble.stored === null) return null;
+  if (ensemble === null || ensemble.stored === null || ensemble.declared !== null) return null;
   const myid = await readText(`${dataDir}/myid`).catch(() => null);
   const digits = /^\s*(\d{1,15})\s*$/.exec(myid?.text ?? '')?.[1];
   if (digits === undefined) return null;
@@ -155,9 +155,16 @@ export function hintsOfConfig(
     const address = { host: ownHost ?? LOCAL_HOST, port };
     return { named: [address], own: { id: toServerId(0), address } };
   }
-  const hints = { named: [], config: ensemble.quorum, witnesses: ensemble.witnesses };
+  const { quorum, declared, witnesses } = ensemble;
+  const hints = {
+    named: [],
+    ...(declared?.knowsMembers !== false && { config: quorum }),
+    ...(declared && { possible: declared.lines }),
+    witnesses,
+  };
   if (port <= 0) return hints;
-  const line = serverId === null ? undefined : ensemble.quorum.servers.get(toServerId(serverId));
+  const { servers } = declared?.lines ?? quorum;
+  const line = serverId === null ? undefined : servers.get(toServerId(serverId));
   if (line === undefined) return { ...hints, usualPort: port };
   const host = ownHost ?? listenHost(line.addresses[0]?.host ?? '') ?? LOCAL_HOST;
   return { ...hints, usualPort: port, own: { id: toServerId(line.id), address: { host, port } } };

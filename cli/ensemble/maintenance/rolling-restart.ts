@@ -130,10 +130,15 @@ function targetsOf(
   const other = others.find(({ kind }) => kind !== 'duplicate');
   if (other !== undefined)
     throw new CommandError(whyNotRestarted(addressText(other.sighting.address), other.problem));
+  if (hints.possible !== undefined && members.length === 0) {
+    throw new CommandError('cannot restart the members: no server answers; start them first');
+  }
   const names = hints.named.map(addressText);
   const placeOf = (it: KnownServer): number => names.indexOf(nameOf(it));
   const isNamed = (it: KnownServer): boolean =>
-    hints.config?.servers.has(it.id) ?? placeOf(it) >= 0;
+    hints.possible === undefined
+      ? (hints.config?.servers.has(it.id) ?? placeOf(it) >= 0)
+      : members.includes(it);
   const chosen = [...members, ...guests].filter(
     (it) => isNamed(it) || (restartsAll && members.includes(it)),
   );

@@ -13,7 +13,7 @@ import type { TextStyle } from '../../output/output.ts';
 import { textTable, toCountText } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { visibleLine } from '../../output/visible-text.ts';
-import { differenceLines } from '../status/status-report.ts';
+import { declaredJson, differenceLines } from '../status/status-report.ts';
 import { RunningEnsemble } from './running-ensemble.ts';
 
 const HEADINGS = ['id', 'address', 'clients', 'role', 'state', 'lag'] as const;
@@ -43,7 +43,8 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const learned = await ensemble.learn(config);
   // A connect string can have the addresses of servers that were removed, or do not run yet.
   const others = learned.others.filter(({ kind }) => kind === 'foreign');
-  const { text, toleratedFailureCount } = judgeEnsemble({ ...learned, guests: [], others });
+  const verdict = judgeEnsemble({ ...learned, guests: [], others });
+  const { text, toleratedFailureCount } = verdict;
   const members = learned.members.map((member) => factsOf(member, learned));
   if (args.flag('json')) {
     for (const member of members) ports.out.json(member);
@@ -52,6 +53,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       toleratedFailures: toleratedFailureCount,
       differences: learned.differences,
       summary: text,
+      ...declaredJson(verdict),
     });
     return Exit.FINE;
   }

@@ -8,6 +8,7 @@ import { formatServerLine, type ServerLine } from '../../../election/server-line
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { CONFIG_PATH } from '../../../protocol/path.ts';
 import { type Address, addressText } from '../../../server/ensemble/address.ts';
+import { declaredSizeOf } from '../../../server/ensemble/declared-state.ts';
 import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
 import type { KnownServer, LearnedEnsemble } from '../../../server/ensemble/learned-ensemble.ts';
 import { roleOf } from '../../../server/ensemble/sighting.ts';
@@ -131,8 +132,12 @@ export class RunningEnsemble {
     try {
       await this.#client.reconfig({ leaving: '', fromConfig: NO_VERSION });
     } catch (error) {
-      if (isZkError(error, ErrorCode.RECONFIGDISABLED)) throw explained(error);
       if (!isZkError(error)) throw error;
+      if (error.code !== ErrorCode.RECONFIGDISABLED) return;
+      if (declaredSizeOf(await this.learn(config)) === undefined) throw explained(error);
+      throw new CommandError(
+        'cannot change the members: they follow declaredSize; change that size (in Kubernetes, the replicas). To replace a server, start it with an empty volume',
+      );
     }
   }
 

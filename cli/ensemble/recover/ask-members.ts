@@ -11,6 +11,7 @@ import { int64FromHex } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { POSITION } from '../../../server/admin/four-letter-word.ts';
 import type { EnsembleConfig } from '../../../server/config/config-type.ts';
+import { parseReport } from '../../../server/role/declared/peer-report.ts';
 import type { ClientPlace, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 
@@ -33,6 +34,8 @@ export type Answer = {
   readonly origin: HistoryOrigin | null;
   /** Its committed members; null if it does not tell. */
   readonly members: QuorumConfig | null;
+  /** Whether it has `declaredSize` and no members, so that it may lack what it has acknowledged. */
+  readonly mayHaveLost?: boolean;
 };
 
 export type Question = {
@@ -63,7 +66,9 @@ export async function askMembers(question: Question, ports: DiskPorts): Promise<
   const networks = await ports.machine.electionNetworks(question.ensemble, ports.log);
   const asked = new Set<string>();
   const answers: Answer[] = [];
-  for (let { configs } = question; configs.length > 0; ) {
+  // With `declaredSize`, servers that none of the survivors knows as members can have a leader.
+  const possible = question.ensemble.declared?.lines ?? [];
+  for (let configs = question.configs.concat(possible); configs.length > 0; ) {
     const lines = configs
       .flatMap(({ servers }) => [...servers.values()])
       .filter(({ id, addresses }) => {
@@ -85,10 +90,12 @@ export async function askMembers(question: Question, ports: DiskPorts): Promise<
     answers.push(...found);
     configs = found.flatMap(({ members }) => members ?? []);
   }
+  const known = [...question.configs, ...answers.flatMap(({ members }) => members ?? [])];
   // A server that has moved has replied at one of its addresses.
-  return answers.filter(
-    (it) => it.absence === null || !answers.some(({ id, absence }) => id === it.id && !absence),
-  );
+  const isMissed = ({ id }: Answer): boolean =>
+    known.some(({ servers }) => id !== null && servers.has(id)) &&
+    !answers.some((it) => it.id === id && !it.absence);
+  return answers.filter((it) => it.absence === null || isMissed(it));
 }
 
 async function askMember(
@@ -149,6 +156,13 @@ function answerIn(body: Notification, id: ServerId, place: string): Answer {
         ? '; it has no znodes: if its servers have lost their data, stop them and run the command again'
         : '';
     throw new CommandError(`server ${id}, ${place}, ${role}: ${NEEDS_NO_RECOVERY}${ifEmpty}`);
+  }
+  const report = parseReport(id, body);
+  if (report?.hasKey && report.position !== null) {
+    const position = { epoch: report.position.peerEpoch.lo, zxid: report.position.zxid };
+    const members = report.members?.committed ?? null;
+    const told = { position, isExact: true, vote: null, origin, members };
+    return { id, place, absence: null, ...told, mayHaveLost: members === null };
   }
   const vote = candidate === undefined ? null : { epoch: body.peerEpoch.lo, zxid: body.zxid };
   const position = candidate === id ? vote : null;

@@ -162,8 +162,8 @@ export async function pendingRecovery(dataDir: string, ports: DiskPorts): Promis
 }
 
 /**
- * Puts the prepared data in place, and writes the new members into zoo.cfg. The previous files are
- * moved aside, where nothing removes them.
+ * Puts the prepared data in place, and writes the new members into zoo.cfg, unless that has
+ * `declaredSize`. The previous files are moved aside, where nothing removes them.
  *
  * @param configFile absolute path of zoo.cfg
  * @returns also the reason why zoo.cfg could not be changed; null if it was
@@ -184,7 +184,10 @@ export async function completeRecovery(
   await disk.makeDirectory(`${dataLogDir}/version-2`);
   const keptFile = `${configFile}.${recovery.suffix}`;
   const members = QuorumConfig.parse(recovery.members);
-  const configProblem = await writeConfig(configFile, { members, keptFile }, disk).then(
+  const written = target.config?.ensemble?.declared
+    ? Promise.resolve()
+    : writeConfig(configFile, { members, keptFile }, disk);
+  const configProblem = await written.then(
     () => null,
     (error: Error) => error.message,
   );

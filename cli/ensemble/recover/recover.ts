@@ -38,7 +38,8 @@ export const recover: Command = {
       'Run the command on the machine of a stopped survivor. It asks the other members at their ' +
       'election ports, and refuses if one has a leader. It shows who has the newest data and what ' +
       'may be lost, and asks for confirmation. Then this server is the only member of a new ' +
-      'ensemble, to which okapi member add adds others. All previous files stay in folders ' +
+      'ensemble, to which okapi member add adds others; with declaredSize, they join by ' +
+      'themselves. All previous files stay in folders ' +
       'before-recovery-<time>. An interrupted command can be repeated.',
     operands: [
       { name: 'zoo.cfg', describe: 'the configuration of the survivor on this machine' },
@@ -183,7 +184,8 @@ async function firstMember(args: Arguments, ports: DiskPorts): Promise<FirstMemb
     );
   }
   const ensemble = config.ensemble!;
-  const own = (ensemble.quorum.servers.get(id) ?? ensemble.proposed?.servers.get(id))!;
+  const { servers } = ensemble.declared?.lines ?? ensemble.quorum;
+  const own = (servers.get(id) ?? ensemble.proposed?.servers.get(id))!;
   return { place, source: { ...source, config }, own, ensemble, lost };
 }
 
@@ -270,7 +272,7 @@ async function checkIsStopped({ source, own }: FirstMember, ports: DiskPorts): P
 }
 
 function nextSteps(
-  { place, source, own }: FirstMember,
+  { place, source, own, ensemble }: FirstMember,
   { previous, expiresSessions }: Recovery,
   kept: KeptFiles,
 ): readonly string[] {
@@ -281,9 +283,7 @@ function nextSteps(
   const host = client?.host ?? own.addresses[0]!.host;
   const server = client === null ? 'HOST:PORT' : formatEndpoint({ host, port: client.port });
   const files = [...(kept.configFile === null ? [] : [kept.configFile]), ...kept.directories];
-  return [
-    `Server ${own.id} is the only member of a new ensemble. The previous files are in ${files.join(' and ')}.`,
-    '',
+  const byHand = [
     'Start it, and add the others, one by one, each with an empty dataDir:',
     `  okapi start ${shellWord(place)}`,
     ...others.map(
@@ -291,6 +291,14 @@ function nextSteps(
         `  okapi member add 'server.${it.id}=${formatServerLine(it)}' --server ${shellWord(server)} --auth digest:super`,
     ),
     `If they keep their previous zoo.cfg, write ${CHANGEABLE.join(' and ')} into it.`,
+  ];
+  const declared = [
+    'Start it first. Then start the other declared servers without their version-2, in dataDir and dataLogDir; they join by themselves.',
+  ];
+  return [
+    `Server ${own.id} is the only member of a new ensemble. The previous files are in ${files.join(' and ')}.`,
+    '',
+    ...(ensemble.declared === null ? byHand : declared),
     '',
     expiresSessions
       ? 'Clients can connect, also if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves. Start no earlier than one session timeout after the quorum was lost: until then, a client can still trust its lock.'

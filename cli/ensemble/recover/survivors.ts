@@ -80,7 +80,8 @@ export async function survey(
   ports: DiskPorts,
 ): Promise<Survey> {
   const { ensemble } = first;
-  const withChanges = first.source.config?.reconfigEnabled === true;
+  const withChanges =
+    first.source.config?.reconfigEnabled === true || ensemble.declared?.knowsMembers === true;
   const locals = [
     await localIn(
       first.source,
@@ -112,10 +113,21 @@ function sorted(
   witnessIds: ReadonlySet<ServerId>,
 ): Survey {
   const isWitness = (id: ServerId | null): id is ServerId => id !== null && witnessIds.has(id);
-  const told = answers.flatMap(({ id, place, position, isExact, origin }): Survivor[] =>
-    position === null
-      ? []
-      : [{ id, place, ...position, ms: null, source: null, isComplete: isExact, origin }],
+  const told = answers.flatMap(
+    ({ id, place, position, isExact, origin, mayHaveLost }): Survivor[] =>
+      position === null
+        ? []
+        : [
+            {
+              id,
+              place,
+              ...position,
+              ms: null,
+              source: null,
+              isComplete: isExact && !mayHaveLost,
+              origin,
+            },
+          ],
   );
   const all = [...locals, ...told];
   const withData = all.filter((it) => !isWitness(it.id) && compareInt64(it.zxid, INT64_ZERO) > 0);
@@ -207,7 +219,10 @@ async function localIn(
     ms: (await loggedFacts(zxid, { source, ports }))?.ms ?? null,
     source,
     // Without logs, it may be a backup, or the logs are in a directory that was not named.
-    isComplete: files.logs.length > 0 && source.config?.forceSync !== false,
+    isComplete:
+      files.logs.length > 0 &&
+      source.config?.forceSync !== false &&
+      ensemble?.declared?.knowsMembers !== false,
     origin: { hasZnodes, epochIds: epochIdsUpTo(ids, current) },
     committed: ensemble === null ? [] : [ensemble.quorum],
     proposed: [ensemble?.proposed, logged].flatMap((it) => (it && it.version.hi > 0 ? [it] : [])),

@@ -18,7 +18,7 @@ import {
   serverOf,
   withholdsKeeperFlags,
 } from '../../../server/ensemble/learned-ensemble.ts';
-import { type Ask, askStall, examineMember } from '../../../server/ensemble/member-answer.ts';
+import { type Ask, askObstacle, examineMember } from '../../../server/ensemble/member-answer.ts';
 import { namedServers } from '../../../server/ensemble/named-servers.ts';
 import { areDifferentLines } from '../../../server/ensemble/same-ensemble.ts';
 import { anonymousSighting, roleOf } from '../../../server/ensemble/sighting.ts';
@@ -53,14 +53,16 @@ export async function askStatus(
   } else {
     const ask: Ask = (word) => ports.askWord(address, word);
     let answer = await examineMember(ask);
-    const stall = answer.kind === 'unavailable' && answer.isStarting ? await askStall(ask) : null;
-    if (stall !== null) answer = { kind: 'unavailable', why: `is stalled: ${stall}` };
+    const why = answer.kind === 'unavailable' && answer.isStarting ? await askObstacle(ask) : null;
+    if (why !== null) answer = { kind: 'unavailable', why };
     ensemble = conclude(new Evidence(hints, [anonymousSighting(address, answer)], ports));
   }
-  const ownId = hints.config === undefined ? undefined : (hints.own?.id ?? hints.unlistedId);
+  const isDeclared = hints.possible !== undefined;
+  const hasMembers = isDeclared ? ensemble.config !== null : hints.config !== undefined;
+  const ownId = hasMembers ? (hints.own?.id ?? hints.unlistedId) : undefined;
   let verdict = judgeEnsemble(ensemble);
   if (ownId !== undefined && isOutside(ownId, ensemble)) {
-    verdict = withNonMember(verdict, ownId);
+    verdict = withNonMember(verdict, ownId, { isDeclared });
   }
   if (showsAll && hidesMembers(ensemble))
     verdict = { ...verdict, text: `${verdict.text} ${HIDDEN}` };
@@ -101,7 +103,8 @@ function successorOf(
 /** Returns what people read: the mode of the own server, the table, and the result. */
 export function reportText(report: StatusReport, style?: TextStyle): readonly string[] {
   const lines = modeLines(report);
-  if (lines.length > 0 && report.rows.length === 1) return lines;
+  if (lines.length > 0 && report.rows.length === 1 && report.hints.possible === undefined)
+    return lines;
   const table = membersTable(report.rows, { hasHeading: true, style });
   return [...lines, ...(lines.length > 0 ? [''] : []), ...table, '', ...resultLines(report)];
 }
@@ -116,7 +119,13 @@ export function reportLines(report: StatusReport, time: string): readonly string
 export function reportJson({ rows, verdict, ensemble }: StatusReport): readonly object[] {
   const { toleratedFailureCount: toleratedFailures, missing, unknown, text: summary } = verdict;
   const { differences } = ensemble;
-  return [...rows.map(rowJson), { toleratedFailures, missing, unknown, differences, summary }];
+  const result = { toleratedFailures, missing, unknown, differences, summary };
+  return [...rows.map(rowJson), { ...result, ...declaredJson(verdict) }];
+}
+
+/** Returns the fields of `--json` that only some ensembles have. */
+export function declaredJson({ declaredSize, waitsFor }: Verdict): object {
+  return { ...(declaredSize !== undefined && { declaredSize }), ...(waitsFor && { waitsFor }) };
 }
 
 /** Returns a warning for each setting that differs between the members, and for withheld flags. */

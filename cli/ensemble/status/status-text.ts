@@ -16,7 +16,9 @@ export const statusText: CommandText = {
     'several servers, it is 3 if some do not serve or are unknown, and 4 if none serves, as ' +
     'without a quorum. It is also 3 for the zoo.cfg of a server that was removed or replaced. ' +
     'A server whose disk is stalled or full, or whose writes are not committed, counts as not ' +
-    'serving. If that stops the writes, the exit code is 4. With --own, it is 0.',
+    'serving. If that stops the writes, the exit code is 4. With --own, it is 0.\n\n' +
+    'With declaredSize, the table is followed by that size, and by what the ensemble waits for. ' +
+    'While it serves and waits, the exit code is 3.',
   operands: [
     {
       name: 'servers',

@@ -2,6 +2,7 @@ import { toServerId } from '../../../election/server-id.ts';
 import type { Config } from '../../../server/config/config.ts';
 import { compareSettings, sharedSettingsOf } from '../../../server/config/shared-settings.ts';
 import { referenceOf } from '../../../server/ensemble/conclude.ts';
+import { waitsOf } from '../../../server/ensemble/declared-state.ts';
 import {
   differenceText,
   SAME_VALUE_REMEDY,
@@ -16,7 +17,7 @@ import { hintsOfConfig } from '../../connect/members/read-hints.ts';
 import { clientPlaceOf } from '../../connect/tls/client-place.ts';
 import type { Diagnosis } from './diagnosis.ts';
 
-/** Compares the settings that must be equal with those of the members that run. */
+/** Reports settings that differ from those of the members that run, and what these wait for. */
 export async function examineMembers(
   config: Config | null,
   machine: Pick<ToolMachine, 'askWord'>,
@@ -37,7 +38,15 @@ export async function examineMembers(
     askHttp: async () => null,
   };
   const hints = hintsOfConfig(config, { file: config.file ?? 'zoo.cfg', usesTls: ports.usesTls });
-  const { members, leader, differences } = await learnEnsemble(hints, ports);
+  const ensemble = await learnEnsemble(hints, ports);
+  const { members, leader, differences } = ensemble;
+  for (const what of waitsOf(ensemble)) {
+    diagnosis.warn({
+      topic: 'members',
+      what,
+      remedy: 'follow the progress with okapi status --watch',
+    });
+  }
   if (withholdsKeeperFlags({ members })) diagnosis.warn({ topic: 'clickhouse', ...WITHHELD_FLAGS });
   const ownId = config.serverId === null ? null : toServerId(config.serverId);
   // The process of this server can still have an earlier zoo.cfg.

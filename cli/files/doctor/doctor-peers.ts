@@ -1,6 +1,7 @@
 import { OTHER_REMEDY, remedyFor } from '../../../election/tls-remedy.ts';
 import { isWildcard } from '../../../protocol/election-handshake.ts';
 import type { Config } from '../../../server/config/config.ts';
+import { expectedServers } from '../../../server/config/expected-servers.ts';
 import type { ToolMachine } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { Diagnosis } from './diagnosis.ts';
@@ -34,7 +35,8 @@ export async function examinePeers(
       throw error;
     });
   if (networks === null) return;
-  const others = [...ensemble.quorum.servers.values()].filter(({ id }) => id !== config?.serverId);
+  const { servers } = expectedServers(ensemble, { serverId: null });
+  const others = [...servers.values()].filter(({ id }) => id !== config?.serverId);
   const handshakes = others
     .flatMap(({ addresses }) => addresses)
     .filter(({ host }) => !isWildcard(host))

@@ -11,6 +11,7 @@ import type { TicketError } from '../../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { SrvrAnswer } from '../../../server/admin/srvr-answer.ts';
 import type { ClientKerberos, EnsembleConfig } from '../../../server/config/config-type.ts';
+import { expectedServers } from '../../../server/config/expected-servers.ts';
 import { loadPeerKerberos, openPeerNetwork } from '../../../server/io/open-peer-network.ts';
 import { SystemClock } from '../../../server/io/system-clock.ts';
 import { SystemMachine } from '../../../server/io/system-machine.ts';
@@ -62,7 +63,7 @@ export class NodeMachine extends SystemMachine implements ToolMachine {
     const kerberos = ensemble.sasl?.kerberos ?? null;
     if (kerberos === null) return [];
     const { tryPeerTickets } = await import('../../../server/io/open-peer-kerberos.ts');
-    return tryPeerTickets(kerberos, ensemble.quorum);
+    return tryPeerTickets(kerberos, expectedServers(ensemble, { serverId: null }));
   }
 
   absolutePath(name: string): string {

@@ -115,7 +115,7 @@ function warnOfMistakes(
     const text = `krb5.conf names no KDC of the realm ${own.realm}, so this server gets no tickets`;
     findings.warn('AS_APACHE', place, KRB5_FILE, `${text}; add kdc = HOST to [realms]`);
   }
-  const members = hostsOfMembers([ensemble!.quorum]);
+  const members = hostsOfMembers([ensemble!.declared?.lines ?? ensemble!.quorum]);
   // Then the other members have a name for this server that is not known here.
   const hasWildcard = [...members.values()].flat().some(isWildcard);
   if (hasWildcard || canonicalizesHosts) return;

@@ -231,7 +231,8 @@ export class ServerEnsemble implements EnsembleSource {
     const id = toServerId(ensemble === null ? 0 : (config.serverId ?? 0));
     const report = ensemble === null ? null : parseMemberReport(backend().vitals.word(MEMBERS));
     const members = report === null ? ensemble?.quorum : QuorumConfig.parse(report.members);
-    const line = members?.servers.get(id);
+    const possible = ensemble?.declared?.lines;
+    const line = (possible ?? members)?.servers.get(id);
     const host =
       line?.client?.host ?? ownHost ?? listenHost(line?.addresses[0]?.host ?? '') ?? 'localhost';
     const own = { id, address: { host: host || 'localhost', port: clientPort() } };
@@ -240,6 +241,7 @@ export class ServerEnsemble implements EnsembleSource {
     const hints = {
       named: [own.address],
       config: members,
+      ...(possible && { possible }),
       witnesses: ensemble.witnesses,
       own,
       isOfServer: true,
@@ -256,7 +258,7 @@ export class ServerEnsemble implements EnsembleSource {
   #toldAt({ host, port }: Address): MemberAddress | undefined {
     const { hints, addresses } = this.#known();
     return addresses.find(({ id, plain, secure }) => {
-      const line = hints.config?.servers.get(toServerId(id));
+      const line = (hints.possible ?? hints.config)?.servers.get(toServerId(id));
       const hosts = [plain, secure, line?.client, ...(line?.addresses ?? [])].map((it) => it?.host);
       return hosts.includes(host) && [plain?.port, secure?.port].includes(port);
     });

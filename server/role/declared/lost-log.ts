@@ -1,6 +1,9 @@
+import { RECOVERY_EPOCH_STEP } from '../../../election/history-origin.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
+import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../../storage/files/newest-data.ts';
 import type { Disk } from '../../../storage/ports.ts';
+import { readEpochs } from '../../../storage/recovery/epoch-files.ts';
 import type { Config } from '../../config/config-type.ts';
 import { formatStoredMembers, membersFileOf } from '../../config/stored-members.ts';
 
@@ -17,6 +20,10 @@ export async function checkedForLostLog(
   const { dataDir, dataLogDir, ensemble } = config;
   if (!ensemble?.declared?.knowsMembers || dataDir === dataLogDir) return config;
   if ((await newestZxidIn(dataLogDir, disk)) !== null) return config;
+  // `okapi recover` writes no log, and nothing is acknowledged before the next epoch.
+  const { current } = await readEpochs(dataDirectories(config).snapDir, disk);
+  if (current && current % RECOVERY_EPOCH_STEP === 0 && current === ensemble.quorum.version.hi)
+    return config;
   const text = formatStoredMembers({ committed: null, proposed: null, firstAddresses: [] });
   await replaceFile(disk, membersFileOf(dataDir), Buffer.from(text));
   const declared = { ...ensemble.declared, knowsMembers: false };

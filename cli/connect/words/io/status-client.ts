@@ -9,7 +9,7 @@ import {
   statusReport,
 } from '../../../../server/admin/srvr-answer.ts';
 import { type Address, addressText } from '../../../../server/ensemble/address.ts';
-import { askStall } from '../../../../server/ensemble/member-answer.ts';
+import { askObstacle } from '../../../../server/ensemble/member-answer.ts';
 import { askWord, opened } from '../../../../server/io/ask-word.ts';
 
 export type AskOptions = {
@@ -37,8 +37,8 @@ export async function askServer(address: Address, options: AskOptions): Promise<
     // Apache's server has no such command, and closes the connection.
     const loading = await ask(address, LOADING, options);
     if (typeof loading === 'string' && loading !== '') return { kind: 'loading', what: loading };
-    const stall = await askStall((word) => ask(address, word, options));
-    if (stall !== null) return { kind: 'notServing', text: `it is stalled: ${stall}` };
+    const why = await askObstacle((word) => ask(address, word, options));
+    if (why !== null) return { kind: 'notServing', text: `it ${why}` };
   }
   return parseSrvrAnswer(answer);
 }

@@ -49,7 +49,8 @@ function originsOf({ name, facts }: Row, round: Round, source: EnsembleSource): 
 }
 
 function verdictJson({ ensemble, rows }: Round): ApiVerdict {
-  const { exitCode, toleratedFailureCount, missing, unknown, text } = judgeEnsemble(ensemble);
+  const { exitCode, toleratedFailureCount, missing, unknown, text, waitsFor } =
+    judgeEnsemble(ensemble);
   const verdict = (state: ApiVerdict['state'], summary: string): ApiVerdict => ({
     state,
     toleratedFailureCount,
@@ -72,6 +73,8 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
     const isCertain = unknown.length === 0 || ensemble.answers.length > 0;
     return isCertain ? verdict('noQuorum', 'no quorum') : verdict('unknown', 'quorum unknown');
   }
+  if (waitsFor !== undefined && missing.length === 0)
+    return verdict('degraded', 'waits for its declared size');
   const state = missing.length === 0 ? 'healthy' : 'degraded';
   if (rows.some(({ facts }) => facts?.role === 'standalone') && ensemble.config === null) {
     return verdict(state, 'standalone');

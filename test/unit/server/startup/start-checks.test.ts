@@ -306,6 +306,13 @@ const NETWORK: readonly Case[] = [
     ],
   },
   {
+    name: 'names of servers that are not declared',
+    text: `${MEMBER.replaceAll('10.0.0.', 'zk')}declaredSize=2\nquorumListenOnAllIPs=true`,
+    myid: '1',
+    network: HERE,
+    says: [/^warning server lines: names of other servers cannot be resolved here: zk2;/],
+  },
+  {
     name: 'a second address of another machine',
     text: MEMBER.replace('10.0.0.1:2888:3888', '10.0.0.1:2888:3888|zk1:2888:3888'),
     myid: '1',

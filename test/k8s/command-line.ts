@@ -7,7 +7,7 @@ import type { Scenario } from './stage/run-scenario.ts';
 
 export const USAGE: string = `usage: npm run k8s -- [scenario…] [options]
 Starts a cluster, runs the scenarios (default: all), and removes the cluster.
-  --keep           only starts a cluster with the images, and keeps it until Ctrl-C
+  --keep           only starts a cluster with the image, and keeps it until Ctrl-C
   --kept           runs the scenarios on the kept cluster
   --load TAG       only builds the image okapi:TAG, and loads it into the kept cluster
   --clone DIR      takes image and chart from that clone; default: this one

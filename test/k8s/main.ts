@@ -6,7 +6,7 @@ import { CLUSTERS, untilAborted, withCluster } from './cluster/with-cluster.ts';
 import { type Invocation, readInvocation, USAGE } from './command-line.ts';
 import { checkPrerequisites } from './host/prerequisites.ts';
 import { loadImage } from './images/image.ts';
-import { OLD_RELEASE, okapiImage, oldSources } from './images/okapi-image.ts';
+import { okapiImage, oldSources } from './images/okapi-image.ts';
 import type { Version } from './stage/release.ts';
 import { runScenario } from './stage/run-scenario.ts';
 
@@ -47,13 +47,12 @@ async function workOn(cluster: string, invocation: Invocation, signal: AbortSign
   if (mode === 'load') return;
   const loadRelease = async (commit: string): Promise<Version> =>
     load({ clone: await oldSources(commit, signal), tag: commit });
-  const old = await loadRelease(OLD_RELEASE);
   if (mode === 'keep') {
     print(`The cluster runs until Ctrl-C, or kill ${process.pid}. For kubectl and helm:`);
     print(`  export PATH=${cluster}/bin:$PATH`);
     return untilAborted(signal);
   }
-  const options = { cluster, current, old, loadRelease, settings, print };
+  const options = { cluster, current, loadRelease, settings, print };
   const failed: string[] = [];
   for (const scenario of scenarios) {
     if (!(await runScenario(scenario, options, signal))) failed.push(scenario.name);

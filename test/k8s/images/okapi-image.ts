@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { IGNORED, type Instruction, readStages } from '../../support/dockerfile.ts';
-import { LAST_RELEASE } from '../../support/earlier-release.ts';
 import { CLONE } from '../host/folders.ts';
 import { bash, runProgram, sh } from '../host/run-program.ts';
 import { nodeRoot } from './base-images.ts';
@@ -9,8 +8,8 @@ import { cached } from './cache.ts';
 import { type Image, packLayer } from './image.ts';
 import { IMAGE_PATH, mountStage, parseCopy, stageScript } from './stage-script.ts';
 
-/** The commit of the release from which the upgrade is tested, and the tag of its image. */
-export const OLD_RELEASE: string = LAST_RELEASE.commit;
+/** The commits of earlier charts, which are also the tags of their images. */
+export const OLD_CHARTS = { v2: 'e89c71f3', v3: '2522031c' } as const;
 
 /** Returns a folder with the files of a commit. */
 export async function oldSources(commit: string, signal: AbortSignal): Promise<string> {

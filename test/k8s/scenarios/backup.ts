@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { OLD_CHARTS } from '../images/okapi-image.ts';
 import { withBucket } from '../stage/bucket.ts';
 import type { Namespace } from '../stage/namespace.ts';
 import { NAME, type Version } from '../stage/release.ts';
@@ -7,33 +8,26 @@ import type { Stage } from '../stage/stage.ts';
 const BACKUP = `${NAME}-backup`;
 /** A scheduled run would make a newer backup. */
 const ON_DEMAND = ['backup.enabled=true', 'backup.schedule=0 0 29 2 *'];
-const FROM_CLAIM = ['replicaCount=1', `restore.claim=${BACKUP}`];
-/** Chart 0.3.0, whose scripts write dated folders. */
-const DATED_RELEASE = '2522031c';
+const FROM_CLAIM = `restore.claim=${BACKUP}`;
 
 /** The restored ensemble has each record from before the backup, and none from after it. */
 export async function backUpAndRestore(stage: Stage, more: readonly string[] = []): Promise<void> {
-  const { namespace, release, writer, current } = stage;
+  const { namespace, writer, current } = stage;
   const settings = [...ON_DEMAND, ...more];
-  await stage.install(current, ...settings);
+  await stage.install(current, { settings });
   const present = await writer.acks();
   await stage.step('back up', () => backUp(namespace, 'before-restore'));
   stage.restored = { present, absent: (await writer.acks()).slice(-1) };
 
-  const restore = (): Promise<void> => reinstall(stage, current, [...settings, ...FROM_CLAIM]);
-  await stage.step('delete the ensemble, and restore one member', restore, { size: 1 });
-  for (const size of [2, 3]) {
-    const grow = (): Promise<void> =>
-      release.upgrade(current, 'restore.claim=', `replicaCount=${size}`);
-    await stage.step(`grow to ${size} members`, grow, { size, kind: 'quorumLoss' });
-  }
+  const restore = (): Promise<void> => reinstall(stage, current, [...settings, FROM_CLAIM]);
+  await stage.step('delete the ensemble, and restore 3 members', restore);
   await stage.step('back up again', () => backUp(namespace, 'after-restore'));
 }
 
 /** What the scripts of an earlier chart have stored and restored stays usable. */
 export async function datedBackups(stage: Stage): Promise<void> {
   const { namespace, release, writer, current } = stage;
-  const old = await stage.loadRelease(DATED_RELEASE);
+  const old = await stage.loadRelease(OLD_CHARTS.v3);
   const settings = [...ON_DEMAND, 'backup.keep=3'];
   const step = async (title: string, act: () => Promise<unknown>): Promise<void> => {
     await stage.step(title, act, { size: 1, kind: 'quorumLoss' });
@@ -45,14 +39,14 @@ export async function datedBackups(stage: Stage): Promise<void> {
     );
   };
   const datedIn = (log: string): string[] => log.match(/\b\d{8}T\d{6}Z$/gm) ?? [];
-  await stage.install(old, ...settings);
+  await stage.install(old, { settings });
   const early = await writer.acks();
   await backUp(namespace, 'first');
   const late = await writer.acks();
   const [first, second] = datedIn(await backUp(namespace, 'second'));
 
   stage.restored = { present: late, absent: [] };
-  const restoring = [...settings, ...FROM_CLAIM];
+  const restoring = [...settings, 'replicaCount=1', FROM_CLAIM];
   await step('restore with the earlier chart', () => reinstall(stage, old, restoring));
   await assert.rejects(release.upgrade({ ...current, tag: old.tag }), /older than the chart/);
   await step('upgrade the restored member', () => release.upgrade(current));
@@ -81,7 +75,7 @@ export function continuousBackup(stage: Stage): Promise<void> {
   };
   return withBucket(namespace, async (access) => {
     const settings = [...access, 'backup.enabled=true', 'backup.every=2', `backup.url=${url}`];
-    await stage.install(current, ...settings);
+    await stage.install(current, { settings });
     await stage.step("delete the leader's pod, and the backup's", async () => {
       await untilBackedUp();
       await namespace.kubectl(['delete', 'pod', (await release.roles()).leader]);
@@ -98,13 +92,12 @@ export function continuousBackup(stage: Stage): Promise<void> {
       reinstall(stage, current, [...settings, `restore.url=${url}`, `restore.to=${to}`]),
     );
     await stage.step('delete a volume, which is not restored again', async () => {
-      const [pod] = (await release.roles()).followers;
+      const pod = `${NAME}-0`;
       await namespace.kubectl(['delete', `pvc/data-${pod}`, `pod/${pod}`, '--wait=false']);
       await release.untilReady();
-      assert.match(await namespace.kubectl(['logs', pod!, '-c', 'restore']), /has a quorum/);
+      assert.match(await namespace.kubectl(['logs', pod, '-c', 'restore']), /nothing was restored/);
     });
     await stage.step('continue the backup', async () => {
-      await release.upgrade(current, 'restore.url=', 'restore.to=');
       await untilBackedUp();
       await inJob('okapi', 'backup', '--verify', url);
     });

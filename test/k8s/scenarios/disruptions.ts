@@ -11,7 +11,9 @@ export async function deleteLeader(stage: Stage): Promise<void> {
       await stage.namespace.kubectl(['delete', 'pod', (await stage.release.roles()).leader]);
     });
   }
-  const kill = async (): Promise<void> => stage.release.kill((await stage.release.roles()).leader);
+  const { release } = stage;
+  const kill = async (): Promise<void> =>
+    release.kill(await release.pod((await release.roles()).leader));
   await stage.step('kill the leader', kill, { kind: 'crash' });
 }
 

@@ -1,69 +1,73 @@
-import assert from 'node:assert/strict';
+/** Changes of the number of members. */
 import { NAME } from '../stage/release.ts';
 import type { Stage } from '../stage/stage.ts';
 
-const REFUSAL = /cannot change the number of members/;
-
-/** 3 → 5 → 3, and once more to 4, whose volume has an earlier state. */
+/** 1 → 3 → 5 → 1 → 3. In the last step, the volumes have an earlier state. */
 export async function scale(stage: Stage): Promise<void> {
-  const { namespace } = stage;
-  await stage.install();
-  await refuse(stage, { from: 3, to: 5 });
-  await resize(stage, 4);
+  const { namespace, release, current } = stage;
+  await stage.install(current, { size: 1 });
+  await resize(stage, 3);
   await resize(stage, 5);
-  await refuse(stage, { from: 5, to: 3 });
-  const rollBack = async (): Promise<void> => {
-    await assert.rejects(namespace.helm(['rollback', NAME, '1', '--wait']));
-    assert.match(await namespace.kubectl(['logs', `job/${NAME}-check`]), REFUSAL);
-    // Clears the state pending-rollback.
-    await namespace.helm(['rollback', NAME, '3', '--wait']);
+  const rollBack = (): Promise<string> => namespace.helm(['rollback', NAME, '1', '--wait']);
+  await stage.step('helm rollback to 1', rollBack, { size: 1, keptPods: 1 });
+  await stage.step('kubectl scale to 3', () => release.scale(3), { keptPods: 1 });
+}
+
+/** Returns the scenario that installs the first size, and upgrades to each of the others. */
+export function scaleThrough(
+  first: number,
+  ...sizes: readonly number[]
+): (stage: Stage) => Promise<void> {
+  return async (stage) => {
+    await stage.install(stage.current, { size: first });
+    for (const size of sizes) await resize(stage, size);
   };
-  await stage.step('a rollback from 5 to 3 is refused', () => keepingPods(stage, rollBack), {
-    size: 5,
-  });
-  for (const size of [4, 3, 4]) await resize(stage, size);
 }
 
-/** Revisions of the old chart must be deleted first, since nothing checks a rollback to them. */
-export async function scaleOldRelease(stage: Stage): Promise<void> {
-  await stage.install(stage.old);
-  await resize(stage, 4, 'replicas');
-  await refuse(stage, { from: 4, to: 5 }, 'replicas');
-  await stage.namespace.kubectl([
-    'delete',
-    'secret',
-    '-l',
-    `owner=helm,name=${NAME},status!=deployed`,
-  ]);
-  await resize(stage, 5, 'replicas');
+/** The leader dies when the first of two members has been added, or removed. */
+export async function killDuringChange(stage: Stage): Promise<void> {
+  const { release } = stage;
+  await stage.install();
+  for (const size of [5, 3]) {
+    const act = async (): Promise<void> => {
+      const leader = await release.pod((await release.roles()).leader);
+      await beginChange(stage, size);
+      await release.kill(leader);
+    };
+    await stage.step(`kill the leader on the way to ${size}`, act, {
+      size,
+      kind: 'crash',
+      keptPods: 3,
+    });
+  }
 }
 
-function resize(stage: Stage, size: number, key = 'replicaCount'): Promise<void> {
-  const act = (): Promise<void> => stage.release.upgrade(stage.current, `${key}=${size}`);
-  // From 4 to 3, one member is gone and one restarts, while the other two still need three votes.
-  return stage.step(`change to ${size} members`, act, {
+export async function reverseChange(stage: Stage): Promise<void> {
+  const { release } = stage;
+  await stage.install();
+  const reverse = (title: string, keptPods: number, begin: () => Promise<void>): Promise<void> =>
+    stage.step(title, () => begin().then(() => release.scale(3)), { keptPods });
+  await reverse('3 → 5, and back at once', 3, () => release.scale(5));
+  await reverse('3 → 5, and back after the first vote', 3, () => beginChange(stage, 5));
+  await reverse('3 → 1, and back at once', 1, () => release.scale(1));
+  await reverse('3 → 1, and back after the first removal', 1, () => beginChange(stage, 1));
+}
+
+/** The step that changes the size by the values of the chart, and restarts no member. */
+export async function resize(stage: Stage, size: number): Promise<void> {
+  const { release, current } = stage;
+  const from = (await release.members()).length;
+  await stage.step(`${from} → ${size}`, () => release.upgrade(current, `replicas=${size}`), {
     size,
-    kind: size === 3 ? 'quorumLoss' : 'orderly',
+    keptPods: Math.min(from, size),
   });
 }
 
-function refuse(
-  stage: Stage,
-  { from, to }: { from: number; to: number },
-  key = 'replicaCount',
-): Promise<void> {
-  const act = (): Promise<void> =>
-    assert.rejects(stage.release.upgrade(stage.current, `${key}=${to}`), REFUSAL);
-  return stage.step(`a change from ${from} to ${to} is refused`, () => keepingPods(stage, act), {
-    size: from,
-  });
-}
-
-async function keepingPods({ release }: Stage, act: () => Promise<void>): Promise<void> {
-  const uids = async (): Promise<string[]> =>
-    (await release.members()).map((it) => it.metadata.uid);
-  const before = await uids();
-  await act();
-  await release.untilReady();
-  assert.deepEqual(await uids(), before, 'members were replaced');
+/** Scales, and resolves when the first member has been added or removed. */
+async function beginChange({ release, writer }: Stage, size: number): Promise<void> {
+  const members = await release.members();
+  await Promise.all([
+    writer.untilVotersChange(members[0]!.status.podIP, members.length),
+    release.scale(size),
+  ]);
 }

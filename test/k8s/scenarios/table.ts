@@ -1,28 +1,42 @@
+import { OLD_CHARTS } from '../images/okapi-image.ts';
 import type { Scenario } from '../stage/run-scenario.ts';
 import { backUpAndRestore, continuousBackup, datedBackups } from './backup.ts';
+import { renamedDependency } from './dependency.ts';
 import { deleteLeader, deleteVolume, evict } from './disruptions.ts';
 import { anyUser, install } from './install.ts';
 import { loseClaims } from './lost-claims.ts';
-import { scale, scaleOldRelease } from './scale.ts';
-import { upgrade } from './upgrade.ts';
+import { killDuringChange, reverseChange, scale, scaleThrough } from './scale.ts';
+import { changeSetting, upgradeAndGrow, upgradeStandalone, upgradeThree } from './upgrade.ts';
 
 /** These run without and with TLS. */
 const PLAYS = Object.entries<Scenario['play']>({
   install,
   leader: deleteLeader,
-  upgrade,
   evict,
   scale,
   volume: deleteVolume,
   backup: backUpAndRestore,
 });
 
+const { v2, v3 } = OLD_CHARTS;
+
 export const SCENARIOS: readonly Scenario[] = [
-  ...PLAYS.map(([name, play]) => ({ name, play, hasTls: false })),
+  ...PLAYS.map(([name, play]) => ({ name, play })),
   ...PLAYS.map(([name, play]) => ({ name: `${name}-tls`, play, hasTls: true })),
-  { name: 'backup-old', play: datedBackups, hasTls: false },
+  { name: 'scale-rendered', play: scaleThrough(1, 3, 5, 1, 3), isRendered: true },
+  { name: 'scale-nine', play: scaleThrough(1, 9, 2) },
+  { name: 'scale-kill', play: killDuringChange },
+  { name: 'scale-kill-tls', play: killDuringChange, hasTls: true },
+  { name: 'scale-reverse', play: reverseChange },
+  { name: 'setting', play: changeSetting, hasTls: true },
+  { name: 'upgrade-v2', play: (stage) => upgradeThree(stage, v2) },
+  { name: 'upgrade-v3', play: (stage) => upgradeThree(stage, v3), hasTls: true },
+  { name: 'standalone-v2', play: (stage) => upgradeStandalone(stage, v2), hasTls: true },
+  { name: 'standalone-v3', play: (stage) => upgradeStandalone(stage, v3) },
+  { name: 'standalone-grow', play: (stage) => upgradeAndGrow(stage, v3), isRendered: true },
+  { name: 'dependency', play: renamedDependency, isRendered: true },
+  { name: 'backup-old', play: datedBackups },
   { name: 'backup-s3', play: continuousBackup, hasTls: true },
-  { name: 'scale-old', play: scaleOldRelease, hasTls: false },
-  { name: 'lost-claims', play: loseClaims, hasTls: false },
+  { name: 'lost-claims', play: loseClaims },
   { name: 'any-user', play: anyUser, hasTls: true },
 ];

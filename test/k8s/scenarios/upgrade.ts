@@ -1,26 +1,71 @@
+/** Rolling updates, and upgrades in place from earlier charts with their own images. */
 import assert from 'node:assert/strict';
-import { NAME } from '../stage/release.ts';
-import type { Stage } from '../stage/stage.ts';
+import { NAME, type Version } from '../stage/release.ts';
+import type { Stage, StepOptions } from '../stage/stage.ts';
+import { resize } from './scale.ts';
 
 /** These objects must survive, with their names. */
 const KEPT = 'statefulsets,services,persistentvolumeclaims';
 
-export async function upgrade(stage: Stage): Promise<void> {
-  const { namespace, release, current, old } = stage;
+export async function changeSetting(stage: Stage): Promise<void> {
+  const { release, current } = stage;
+  await stage.install();
+  await roll(stage, 'change a setting', () => release.upgrade(current, 'config.snapCount=500'));
+  for (const size of [5, 3]) {
+    const act = (): Promise<void> =>
+      release.upgrade(current, `replicas=${size}`, `config.snapCount=${size}000`);
+    await stage.step(`change a setting, and the size to ${size}`, act, { size });
+  }
+}
+
+export async function upgradeThree(stage: Stage, commit: string): Promise<void> {
+  const { namespace, release, current } = stage;
+  const old = await stage.loadRelease(commit);
   await stage.install(old);
-  const before = await release.identities(KEPT);
-  const roll = (title: string, act: () => Promise<unknown>): Promise<void> =>
-    stage.step(title, async () => {
-      const pods = await release.identities('pods');
-      await act();
-      await release.untilReady();
-      assert.equal(await release.identities(KEPT), before);
-      for (const { metadata, spec } of await release.members()) {
-        assert(!pods.includes(metadata.uid), `${metadata.name} was not replaced`);
-        assert.equal(spec.containers[0]?.image, `okapi:${current.tag}`);
-      }
-    });
-  await roll('upgrade chart and image', () => release.upgrade(current));
-  await roll('change a setting', () => release.upgrade(current, 'config.snapCount=500'));
-  await roll('roll the setting back', () => namespace.helm(['rollback', NAME, '--wait']));
+  await roll(stage, 'upgrade chart and image', () => release.upgrade(current));
+  await resize(stage, 5);
+  await resize(stage, 3);
+  // The hook of chart 0.3.0 takes the nine possible servers for members.
+  const rollBack = (): Promise<string> =>
+    namespace.helm(['rollback', NAME, '1', '--wait', '--no-hooks']);
+  await roll(stage, 'roll back to the earlier chart', rollBack, { to: old });
+}
+
+export async function upgradeStandalone(stage: Stage, commit: string): Promise<void> {
+  const { release, current } = stage;
+  await stage.install(await stage.loadRelease(commit), { size: 1, isStandalone: true });
+  await roll(stage, 'upgrade chart and image', () => release.upgrade(current), {
+    size: 1,
+    kind: 'quorumLoss',
+  });
+  await resize(stage, 3);
+}
+
+/** Two empty members start while the standalone server still has the data. */
+export async function upgradeAndGrow(stage: Stage, commit: string): Promise<void> {
+  await stage.install(await stage.loadRelease(commit), { size: 1, isStandalone: true });
+  const act = (): Promise<void> => stage.release.upgrade(stage.current, 'replicas=3');
+  await stage.step('upgrade, and grow to 3 at once', act, { kind: 'quorumLoss' });
+}
+
+/** The step that replaces each pod, and nothing else. */
+function roll(
+  stage: Stage,
+  title: string,
+  act: () => Promise<unknown>,
+  { to = stage.current, ...options }: StepOptions & { readonly to?: Version } = {},
+): Promise<void> {
+  const { release } = stage;
+  const checked = async (): Promise<void> => {
+    const before = await release.identities(KEPT);
+    const pods = await release.identities('pods');
+    await act();
+    await release.untilReady();
+    assert.equal(await release.identities(KEPT), before);
+    for (const { metadata, spec } of await release.members()) {
+      assert(!pods.includes(metadata.uid), `${metadata.name} was not replaced`);
+      assert.equal(spec.containers[0]?.image, `okapi:${to.tag}`);
+    }
+  };
+  return stage.step(title, checked, options);
 }

@@ -24,7 +24,15 @@ export async function withBucket(
   const temp = await makeTempDir('bucket');
   const end = new AbortController();
   const server = [
-    ...[onNode, ...KEYS, 'weed', 'server', `-dir=${temp.path}`, `-ip=${NODE_ADDRESS}`],
+    ...[
+      onNode,
+      ...KEYS,
+      'AWS_EC2_METADATA_DISABLED=true',
+      'weed',
+      'server',
+      `-dir=${temp.path}`,
+      `-ip=${NODE_ADDRESS}`,
+    ],
     ...['-master.telemetry=false', '-master.volumeSizeLimitMB=64', '-volume.max=50'],
     ...['-volume.port=8340', '-filer.localSocket=filer.sock'],
     ...['-s3', '-s3.port.iceberg=0', '-s3.localSocket=s3.sock'],

@@ -18,7 +18,7 @@ export class Namespace {
     this.#signal = signal;
   }
 
-  kubectl(args: readonly string[], input?: object): Promise<string> {
+  kubectl(args: readonly string[], input?: object | string): Promise<string> {
     return this.#run('kubectl', args, input);
   }
 
@@ -44,9 +44,13 @@ export class Namespace {
     }
   }
 
-  #run(program: string, args: readonly string[], input: object | undefined): Promise<string> {
+  #run(
+    program: string,
+    args: readonly string[],
+    input: object | string | undefined,
+  ): Promise<string> {
     return runProgram([`${this.cluster}/bin/${program}`, '-n', this.name, ...args], {
-      input: JSON.stringify(input) ?? '',
+      input: typeof input === 'object' ? JSON.stringify(input) : (input ?? ''),
       signal: this.#signal,
     });
   }

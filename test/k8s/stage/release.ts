@@ -6,15 +6,29 @@ import { type Namespace, PATIENCE_SECONDS } from './namespace.ts';
 export const NAME = 'zk';
 
 /** The folder of a chart, and the tag of the image that belongs to it. */
-export type Version = { readonly chart: string; readonly tag: string };
+export type Version = {
+  readonly chart: string;
+  readonly tag: string;
+  /** Of all settings, if the chart has Okapi as a dependency. */
+  readonly prefix?: string;
+};
 
 export type Pod = {
   readonly metadata: { name: string; uid: string; deletionTimestamp?: string };
   readonly spec: { containers: { image: string }[] };
   readonly status: {
+    phase: string;
     podIP: string;
-    containerStatuses?: { ready: boolean; restartCount: number; containerID: string }[];
+    initContainerStatuses?: { restartCount: number }[];
+    containerStatuses?: { ready: boolean; restartCount: number; containerID?: string }[];
   };
+};
+
+export type ReleaseOptions = {
+  /** They apply to each install and upgrade. */
+  readonly settings: readonly string[];
+  /** Whether Helm only renders the manifests, without a view of the cluster, for kubectl. */
+  readonly isRendered: boolean;
 };
 
 /** A release of the chart. Settings are arguments of `--set`. */
@@ -22,24 +36,32 @@ export class Release {
   /** The uid of the pod, for each call of `kill`. */
   readonly killed: string[] = [];
   readonly #namespace: Namespace;
-  readonly #settings: readonly string[];
+  readonly #options: ReleaseOptions;
+  /** Settings since the install, which Helm does not keep for rendered manifests. */
+  #applied: readonly string[] = [];
 
-  /** @param settings apply to each install and upgrade */
-  constructor(namespace: Namespace, settings: readonly string[]) {
+  constructor(namespace: Namespace, options: ReleaseOptions) {
     this.#namespace = namespace;
-    this.#settings = settings;
+    this.#options = options;
   }
 
   async install(version: Version, ...settings: readonly string[]): Promise<void> {
-    await this.#namespace.helm(['install', ...this.#arguments(version, settings)]);
+    if (this.#options.isRendered) return this.#apply(version, settings);
+    await this.#namespace.helm(['install', '--wait', ...this.#arguments(version, settings)]);
   }
 
   async upgrade(version: Version, ...settings: readonly string[]): Promise<void> {
-    await this.#namespace.helm([
-      'upgrade',
-      '--reuse-values',
-      ...this.#arguments(version, settings),
-    ]);
+    if (this.#options.isRendered) return this.#apply(version, [...this.#applied, ...settings]);
+    const upgrade = ['upgrade', '--reuse-values', '--wait'];
+    await this.#namespace.helm([...upgrade, ...this.#arguments(version, settings)]);
+  }
+
+  async scale(size: number): Promise<void> {
+    await this.#namespace.kubectl(['scale', `statefulset/${NAME}`, `--replicas=${size}`]);
+  }
+
+  pod(name: string): Promise<Pod> {
+    return this.#namespace.get('pod', name);
   }
 
   async members(): Promise<readonly Pod[]> {
@@ -71,18 +93,16 @@ export class Release {
     return { leader: leaders[0]!, followers };
   }
 
-  /** Sends SIGKILL to the container of a member, and waits until the kubelet has restarted it. */
-  async kill(name: string): Promise<void> {
-    const containerOf = ({ status }: Pod): string =>
-      status.containerStatuses![0]!.containerID.replace('containerd://', '');
-    const read = (): Promise<Pod> => this.#namespace.get('pod', name);
-    const pod = await read();
+  /** Sends SIGKILL to the container of a member, and waits until it is replaced or removed. */
+  async kill(pod: Pod): Promise<void> {
+    const containerOf = ({ status }: Pod): string | undefined =>
+      status.containerStatuses?.[0]?.containerID?.replace('containerd://', '');
     const ctr = ['ctr', '-a', `${this.#namespace.cluster}/containerd.sock`, '-n', 'k8s.io'];
-    await runProgram([...ctr, 'tasks', 'kill', '--signal=SIGKILL', containerOf(pod)]);
+    await runProgram([...ctr, 'tasks', 'kill', '--signal=SIGKILL', containerOf(pod)!]);
     this.killed.push(pod.metadata.uid);
     await this.#namespace.until(
-      `${name} restarts`,
-      async () => containerOf(await read()) !== containerOf(pod),
+      `the container of ${pod.metadata.name} is gone`,
+      async () => !(await this.members()).map(containerOf).includes(containerOf(pod)),
     );
   }
 
@@ -96,9 +116,15 @@ export class Release {
     return this.#namespace.kubectl(['get', kinds, `--output=custom-columns=${columns}`]);
   }
 
-  #arguments({ chart, tag }: Version, settings: readonly string[]): readonly string[] {
-    const all = [...this.#settings, ...settings].map((it) => `--set=${it}`);
-    return [NAME, chart, '--wait', `--set-string=image.tag=${tag}`, ...all];
+  async #apply(version: Version, settings: readonly string[]): Promise<void> {
+    this.#applied = settings;
+    const render = ['template', '--no-hooks', ...this.#arguments(version, settings)];
+    await this.#namespace.kubectl(['apply', '-f', '-'], await this.#namespace.helm(render));
+  }
+
+  #arguments({ chart, tag, prefix = '' }: Version, settings: readonly string[]): readonly string[] {
+    const all = [...this.#options.settings, ...settings].map((it) => `--set=${prefix}${it}`);
+    return [NAME, chart, `--set-string=${prefix}image.tag=${tag}`, ...all];
   }
 }
 

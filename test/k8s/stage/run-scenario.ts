@@ -7,7 +7,9 @@ import { setUpTls } from './tls.ts';
 
 export type Scenario = {
   readonly name: string;
-  readonly hasTls: boolean;
+  readonly hasTls?: boolean;
+  /** See `ReleaseOptions`. */
+  readonly isRendered?: boolean;
   readonly play: (stage: Stage) => Promise<void>;
 };
 
@@ -41,7 +43,12 @@ export async function runScenario(
   let failures: readonly string[] = [];
   try {
     const tls = scenario.hasTls ? await setUpTls(namespace) : [];
-    const stage = new Stage(namespace, [...SMALL_REQUESTS, ...tls, ...options.settings], options);
+    const settings = [...SMALL_REQUESTS, ...tls, ...options.settings];
+    const stage = new Stage(
+      namespace,
+      { settings, isRendered: scenario.isRendered ?? false },
+      options,
+    );
     const errors = await scenario.play(stage).then(
       () => [],
       (error: Error) => [error.message],

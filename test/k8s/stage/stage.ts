@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Namespace } from './namespace.ts';
-import { Release, type Version } from './release.ts';
+import { NAME, Release, type ReleaseOptions, type Version } from './release.ts';
 import { type Ack, Writer } from './writer.ts';
 
 /** Writes must not pause for so long. */
@@ -9,14 +9,12 @@ const PAUSE_LIMITS_MS = {
   orderly: 2000,
   /** syncLimit. The Service sends clients to the dead member until Kubernetes notices. */
   crash: 10_000,
-  /** What docs/helm.md promises. The quorum returns when DNS has the address of a new pod. */
+  /** The only member restarts. */
   quorumLoss: 60_000,
 };
 
 export type StageOptions = {
   readonly current: Version;
-  /** The release from which the upgrade is tested. */
-  readonly old: Version;
   /** Builds and loads the image of another release. */
   readonly loadRelease: (commit: string) => Promise<Version>;
   readonly print: (line: string) => void;
@@ -25,6 +23,10 @@ export type StageOptions = {
 export type StepOptions = {
   /** Number of members after the step. Default 3. */
   readonly size?: number;
+  /** So many pods, from the first, must be the same as before the step. Default 0. */
+  readonly keptPods?: number;
+  /** Whether the only member is a standalone server, as with earlier charts. */
+  readonly isStandalone?: boolean;
   /** Decides the limit of the pause. Default `orderly`. */
   readonly kind?: keyof typeof PAUSE_LIMITS_MS;
 };
@@ -35,7 +37,6 @@ export class Stage {
   readonly release: Release;
   readonly writer: Writer;
   readonly current: Version;
-  readonly old: Version;
   readonly loadRelease: StageOptions['loadRelease'];
   /** Steps with too long a pause. They fail the scenario, but it continues. */
   readonly slowSteps: string[] = [];
@@ -48,34 +49,55 @@ export class Stage {
   /** Time of the last record of the previous step. No pause falls between two steps. */
   #measuredUntilMs = 0;
 
-  constructor(namespace: Namespace, settings: readonly string[], options: StageOptions) {
+  constructor(namespace: Namespace, release: ReleaseOptions, options: StageOptions) {
     this.namespace = namespace;
-    this.release = new Release(namespace, settings);
+    this.release = new Release(namespace, release);
     this.writer = new Writer(namespace, options.current.tag);
     this.current = options.current;
-    this.old = options.old;
     this.loadRelease = options.loadRelease;
     this.#print = options.print;
   }
 
   /** The first step of a scenario. */
-  install(version: Version = this.current, ...settings: readonly string[]): Promise<void> {
-    return this.step(`install okapi:${version.tag}`, async () => {
-      await this.release.install(version, ...settings);
+  install(
+    version: Version = this.current,
+    { settings = [], ...options }: StepOptions & { readonly settings?: readonly string[] } = {},
+  ): Promise<void> {
+    const size = options.size === undefined ? [] : [`replicas=${options.size}`];
+    const act = async (): Promise<void> => {
+      await this.release.install(version, ...size, ...settings);
       await this.release.untilReady();
       await this.writer.start();
-    });
+    };
+    return this.step(`install ${options.size ?? 3} of okapi:${version.tag}`, act, options);
+  }
+
+  /** A step that no session survives. All records must, and a new writer continues afterwards. */
+  outage(title: string, act: () => Promise<unknown>, options: StepOptions = {}): Promise<void> {
+    const withoutWriter = async (): Promise<void> => {
+      const present = [...this.restored.present, ...(await this.writer.acks())];
+      this.restored = { ...this.restored, present };
+      await this.writer.stop();
+      await act();
+      await this.release.untilReady();
+      await this.writer.start();
+    };
+    return this.step(title, withoutWriter, options);
   }
 
   /** Does something, waits for the members, checks them, and prints a line. */
   async step(title: string, act: () => Promise<unknown>, options: StepOptions = {}): Promise<void> {
     const startMs = performance.now();
+    const keptPods = async (): Promise<readonly string[]> =>
+      (await this.release.members()).slice(0, options.keptPods ?? 0).map((it) => it.metadata.uid);
     try {
+      const before = await keptPods();
       await act();
       await this.release.untilReady();
+      assert.deepEqual(await keptPods(), before, 'a pod that stays was replaced');
       const acks = await this.writer.acks();
       const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
-      await this.#checkMembers(acks, options.size ?? 3);
+      await this.#checkMembers(acks, options);
       const pause = longestPause(acks.filter(({ epochMs }) => epochMs >= this.#measuredUntilMs));
       this.#measuredUntilMs = acks.at(-1)!.epochMs;
       const figures = `${seconds.padStart(4)} s ${`${acks.length}`.padStart(6)} records`;
@@ -90,13 +112,15 @@ export class Stage {
     }
   }
 
-  async #checkMembers(acks: readonly Ack[], size: number): Promise<void> {
+  async #checkMembers(acks: readonly Ack[], options: StepOptions): Promise<void> {
+    const { size = 3, isStandalone = false } = options;
+    const wanted = isStandalone ? [] : Array.from({ length: size }, (_, at) => `${NAME}-${at}`);
     const members = await this.release.members();
     assert.equal(members.length, size, `there are ${members.length} members, not ${size}`);
     const contents = await this.writer.read(members.map(({ status }) => status.podIP));
     for (const [at, { metadata, status }] of members.entries()) {
       const { name } = metadata;
-      const { records, voterCount } = contents[at]!;
+      const { records, voters } = contents[at]!;
       const has = new Set(records);
       const lost = [...this.restored.present, ...acks].filter(({ record }) => !has.has(record));
       assert(
@@ -107,11 +131,11 @@ export class Stage {
         !this.restored.absent.some(({ record }) => has.has(record)),
         `${name} has records that are newer than the backup`,
       );
-      assert(voterCount === size, `${name} knows ${voterCount} voters, not ${size}`);
+      assert.deepEqual(voters, wanted, `${name} knows the voters [${voters}]`);
       const killCount = this.release.killed.filter((uid) => uid === metadata.uid).length;
       assert(status.containerStatuses?.[0]?.restartCount === killCount, `${name} has crashed`);
     }
-    await this.release.roles();
+    if (!isStandalone) await this.release.roles();
   }
 }
 

@@ -63,14 +63,17 @@ export class Writer {
 
   /** Reads from each of these servers itself. */
   async read(addresses: readonly string[]): Promise<readonly MemberContent[]> {
-    const command = [
-      'timeout',
-      `${PATIENCE_SECONDS}`,
-      'node',
-      '/programs/read-members.js',
-      ...addresses,
-    ];
-    return JSON.parse(await this.#namespace.kubectl(['exec', POD, '--', ...command]));
+    return JSON.parse(await this.#run('read-members.js', addresses));
+  }
+
+  /** Resolves as soon as a server has another number of voters. */
+  async untilVotersChange(address: string, count: number): Promise<void> {
+    await this.#run('await-change.js', [address, `${count}`]);
+  }
+
+  #run(program: string, args: readonly string[]): Promise<string> {
+    const command = ['timeout', `${PATIENCE_SECONDS}`, 'node', `/programs/${program}`, ...args];
+    return this.#namespace.kubectl(['exec', POD, '--', ...command]);
   }
 }
 

@@ -1,9 +1,11 @@
 /**
- * `write-records.js SERVICE FIRST` creates numbered znodes, one after the other, until its session
- * ends. It prints `ack NUMBER EPOCH_MS` for each acknowledged one, and uses no number twice.
+ * `write-records.js SERVICE FIRST [SERVER_ID]` creates numbered znodes, one after the other, until
+ * its session ends. It prints `ack NUMBER EPOCH_MS` for each acknowledged one, and uses no number
+ * twice. With SERVER_ID, the session begins on that server.
  */
 import { lookup } from 'node:dns/promises';
 import { setTimeout } from 'node:timers/promises';
+import type { OkapiClient } from '../../../client/index.ts';
 import { openSession, RECORDS } from './session.ts';
 
 const INTERVAL_MS = 20;
@@ -16,7 +18,16 @@ const service = process.argv[2]!;
 const members = [0, 1, 2].map((at) => `${service}-${at}.${service}-members`);
 setInterval(() => Promise.allSettled(members.map((host) => lookup(host))), LOOKUP_MS).unref();
 
-const client = await openSession(service);
+async function openAt(serverId: string | undefined): Promise<OkapiClient> {
+  for (;;) {
+    const client = await openSession(service);
+    // The first byte of a session id names the server that the Service has chosen.
+    if (serverId === undefined || client.session!.id.hi >>> 24 === Number(serverId)) return client;
+    await client.close();
+  }
+}
+
+const client = await openAt(process.argv[4]);
 client.onState((state, reason) => print(`${state} ${reason ?? ''}`));
 client.onConnectFailure(print);
 if ((await client.exists(RECORDS)) === null) await client.create(RECORDS);

@@ -5,7 +5,7 @@ import { renamedDependency } from './dependency.ts';
 import { deleteLeader, deleteVolume, evict } from './disruptions.ts';
 import { anyUser, install } from './install.ts';
 import { loseClaims } from './lost-claims.ts';
-import { killDuringChange, reverseChange, scale, scaleThrough } from './scale.ts';
+import { killDuringChange, reverseChange, scale, scaleDown, scaleThrough } from './scale.ts';
 import { changeSetting, upgradeAndGrow, upgradeStandalone, upgradeThree } from './upgrade.ts';
 
 /** These run without and with TLS. */
@@ -28,6 +28,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'scale-kill', play: killDuringChange },
   { name: 'scale-kill-tls', play: killDuringChange, hasTls: true },
   { name: 'scale-reverse', play: reverseChange },
+  { name: 'scale-down', play: scaleDown },
   { name: 'setting', play: changeSetting, hasTls: true },
   { name: 'upgrade-v2', play: (stage) => upgradeThree(stage, v2) },
   { name: 'upgrade-v3', play: (stage) => upgradeThree(stage, v3), hasTls: true },

@@ -44,7 +44,19 @@ export async function upgradeStandalone(stage: Stage, commit: string): Promise<v
 /** Two empty members start while the standalone server still has the data. */
 export async function upgradeAndGrow(stage: Stage, commit: string): Promise<void> {
   await stage.install(await stage.loadRelease(commit), { size: 1, isStandalone: true });
-  const act = (): Promise<void> => stage.release.upgrade(stage.current, 'replicas=3');
+  const { namespace, release, writer, current } = stage;
+  const act = async (): Promise<void> => {
+    await release.upgrade(current, 'replicas=3');
+    await namespace.until('the empty members have met, and wait', async () => {
+      const isRunning = (await release.members())[2]?.status.phase === 'Running';
+      return (
+        isRunning && /no reply from server 1,/.test(await namespace.kubectl(['logs', `${NAME}-2`]))
+      );
+    });
+    await writer.acks();
+    // Kubernetes replaces no pod while others are not ready.
+    await namespace.kubectl(['delete', 'pod', `${NAME}-0`]);
+  };
   await stage.step('upgrade, and grow to 3 at once', act, { kind: 'quorumLoss' });
 }
 

@@ -75,14 +75,19 @@ export class Stage {
   /** A step that no session survives. All records must, and a new writer continues afterwards. */
   outage(title: string, act: () => Promise<unknown>, options: StepOptions = {}): Promise<void> {
     const withoutWriter = async (): Promise<void> => {
-      const present = [...this.restored.present, ...(await this.writer.acks())];
-      this.restored = { ...this.restored, present };
-      await this.writer.stop();
+      await this.#stopWriter();
       await act();
       await this.release.untilReady();
       await this.writer.start();
     };
     return this.step(title, withoutWriter, options);
+  }
+
+  /** Starts the writer anew on the last member, which the next scale-down removes. */
+  async writeToLastMember(): Promise<void> {
+    await this.#stopWriter();
+    await this.writer.start((await this.release.members()).length);
+    await this.writer.acks();
   }
 
   /** Does something, waits for the members, checks them, and prints a line. */
@@ -110,6 +115,12 @@ export class Stage {
     } catch (cause) {
       throw new Error(`${title}: ${(cause as Error).message}`, { cause });
     }
+  }
+
+  async #stopWriter(): Promise<void> {
+    const present = [...this.restored.present, ...(await this.writer.acks())];
+    this.restored = { ...this.restored, present };
+    await this.writer.stop();
   }
 
   async #checkMembers(acks: readonly Ack[], options: StepOptions): Promise<void> {

@@ -21,14 +21,14 @@ export class Writer {
     this.#tag = tag;
   }
 
-  /** Each start has its own range of numbers. */
-  async start(): Promise<void> {
+  /** Each start has its own range of numbers. By default, it begins on any server. */
+  async start(serverId?: number): Promise<void> {
     const files = readdirSync(PROGRAMS).filter((name) => name.endsWith('.js'));
     const data = Object.fromEntries(
       files.map((name) => [name, readFileSync(`${PROGRAMS}/${name}`, 'utf8')]),
     );
     const object = { apiVersion: 'v1', metadata: { name: POD } };
-    const spec = podSpec(this.#tag, this.#startCount++ * 1_000_000);
+    const spec = podSpec(this.#tag, [this.#startCount++ * 1_000_000, serverId ?? []].flat());
     await this.#namespace.create({ ...object, kind: 'ConfigMap', data });
     await this.#namespace.create({ ...object, kind: 'Pod', spec });
     await this.#namespace.kubectl([
@@ -77,7 +77,7 @@ export class Writer {
   }
 }
 
-function podSpec(tag: string, firstRecord: number): object {
+function podSpec(tag: string, args: readonly number[]): object {
   const volumes = [
     { name: 'programs', configMap: { name: POD } },
     { name: 'tls', secret: { secretName: CLIENT_SECRET, optional: true } },
@@ -85,7 +85,7 @@ function podSpec(tag: string, firstRecord: number): object {
   const container = {
     name: POD,
     image: `okapi:${tag}`,
-    command: ['node', '/programs/write-records.js', NAME, `${firstRecord}`],
+    command: ['node', '/programs/write-records.js', NAME, ...args.map(String)],
     resources: { requests: { cpu: '20m' } },
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     volumeMounts: volumes.map(({ name }) => ({ name, mountPath: `/${name}` })),

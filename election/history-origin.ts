@@ -1,10 +1,27 @@
+import { compareInt64 } from '../protocol/int64.ts';
+import { epochOf, type Zxid } from '../protocol/zxid.ts';
+
 /**
  * Ids of the epochs in a history, by epoch. The leader of an epoch chooses its id at random, and
  * each member stores it before it takes part. An ensemble has one leader per epoch. Members with
  * different ids for the same epoch are therefore from different ensembles. Zxids and epochs cannot
  * show this, because every ensemble counts them from 1.
  */
-export type EpochIds = ReadonlyMap<number, string>;
+export type EpochIds = ReadonlyMap<number, string> & {
+  /**
+   * The last zxid before each epoch, as far as it is known. The history has no txn between that
+   * zxid and the start of the epoch.
+   */
+  readonly bases?: ReadonlyMap<number, Zxid>;
+};
+
+type Entry = readonly [epoch: number, id: string];
+
+function toEpochIds(entries: readonly Entry[], bases: EpochIds['bases']): EpochIds {
+  const ids = new Map(entries);
+  const known = [...(bases ?? [])].filter(([epoch]) => ids.has(epoch));
+  return known.length === 0 ? ids : Object.assign(ids, { bases: new Map(known) });
+}
 
 export const NO_EPOCH_IDS: EpochIds = new Map();
 
@@ -29,42 +46,67 @@ export function isAcrossRecovery(a: number, b: number): boolean {
   return Math.abs(a - b) >= RECOVERY_EPOCH_STEP / 2;
 }
 
-/** Returns the ids with that of a new, latest epoch. */
-export function withEpochId(ids: EpochIds, epoch: number, id: string): EpochIds {
+/** Returns the ids with that of a new, latest epoch, which continues from the zxid `base`. */
+export function withEpochId(ids: EpochIds, epoch: number, id: string, base?: Zxid): EpochIds {
   const entries = [...ids].filter(([earlier]) => earlier < epoch);
   if (entries.length >= MAX_IDS) entries.splice(MAX_OLDEST, entries.length + 1 - MAX_IDS);
-  return new Map([...entries, [epoch, id]]);
+  const bases = new Map(ids.bases);
+  if (base === undefined || epochOf(base) < 0) bases.delete(epoch);
+  else bases.set(epoch, base);
+  return toEpochIds([...entries, [epoch, id]], bases);
 }
 
 /** Returns the ids up to the epoch `current`. Returns none if the id of `current` is unknown. */
 export function epochIdsUpTo(ids: EpochIds, current: number): EpochIds {
   if (!ids.has(current)) return NO_EPOCH_IDS;
-  return new Map([...ids].filter(([epoch]) => epoch <= current));
+  return toEpochIds(
+    [...ids].filter(([epoch]) => epoch <= current),
+    ids.bases,
+  );
 }
 
 /** Returns an epoch id. `random` is uniform in [0, 1). */
 export function newEpochId(random: number): string {
-  return Math.floor(random * 0x1_0000_0000)
-    .toString(16)
-    .padStart(8, '0');
+  return toWord(Math.floor(random * 0x1_0000_0000));
 }
 
-/** Returns the ids as `epoch:id`, separated by spaces, earliest first. */
+function toWord(value: number): string {
+  return (value >>> 0).toString(16).padStart(8, '0');
+}
+
+/**
+ * Returns the ids as `epoch:id`, separated by spaces, earliest first. The halves of a base precede
+ * the id in the same form, `epoch:high epoch:low epoch:id`, because earlier releases accept no
+ * other form, and keep the last word of an epoch.
+ */
 export function formatEpochIds(ids: EpochIds): string {
-  return [...ids].map(([epoch, id]) => `${epoch}:${id}`).join(' ');
+  const parts = [...ids].flatMap(([epoch, id]) => {
+    const base = ids.bases?.get(epoch);
+    const words = base === undefined ? [id] : [toWord(base.hi), toWord(base.lo), id];
+    return words.map((word) => `${epoch}:${word}`);
+  });
+  return parts.join(' ');
 }
 
 /** Parses the result of `formatEpochIds`; returns null if the text is invalid. */
 export function parseEpochIds(text: string): EpochIds | null {
-  const ids = new Map<number, string>();
+  const entries: Entry[] = [];
+  const bases = new Map<number, Zxid>();
+  const half = ([, word]: Entry): number => Number.parseInt(word, 16) | 0;
   for (const part of text.split(' ')) {
     if (part === '') continue;
-    const [, epoch, id] = /^(\d{1,10}):([0-9a-f]{8})$/.exec(part) ?? [];
-    if (epoch === undefined || id === undefined) return null;
-    ids.set(Number(epoch), id);
+    const [, digits, word] = /^(\d{1,10}):([0-9a-f]{8})$/.exec(part) ?? [];
+    if (digits === undefined || word === undefined) return null;
+    const epoch = Number(digits);
+    const [hi, lo] = entries.slice(-2);
+    if (hi?.[0] === epoch && lo?.[0] === epoch) bases.set(epoch, { hi: half(hi), lo: half(lo) });
+    entries.push([epoch, word]);
   }
-  return ids;
+  return toEpochIds(entries, bases);
 }
+
+/** A write that was committed in the epoch `byEpoch` or before. */
+export type CommittedWrite = { readonly zxid: Zxid; readonly byEpoch: number };
 
 /**
  * Origin of a member's history. Okapi members send it in election notifications and in LEADERINFO,
@@ -75,6 +117,8 @@ export type HistoryOrigin = {
   /** Whether the history has ever had a znode besides those that every database contains. */
   readonly hasZnodes: boolean;
   readonly epochIds: EpochIds;
+  /** The last write that the member knows to be committed. It is not sent. */
+  readonly committed?: CommittedWrite | undefined;
 };
 
 /** Returns an epoch for which the two have different ids; null if there is none. */
@@ -97,7 +141,9 @@ export function areOtherHistories(a: HistoryOrigin, b: HistoryOrigin): boolean {
 export type OriginConflict =
   /** Both have znodes, and they are from different ensembles. */
   | 'another ensemble'
-  /** The leader has never had a znode, and is from another ensemble or has no known epoch. */
+  /** Both have znodes, and the leader's history has continued without a committed write. */
+  | 'lost writes'
+  /** The leader has never had a znode, and one of the above applies or it has no known epoch. */
   | 'no data';
 
 /**
@@ -107,8 +153,26 @@ export type OriginConflict =
 export function originConflict(own: HistoryOrigin, leader: HistoryOrigin): OriginConflict | null {
   if (!own.hasZnodes) return null;
   const isOther = areOtherHistories(own, leader);
-  if (leader.hasZnodes) return isOther ? 'another ensemble' : null;
-  return isOther || !hasCommonEpoch(own, leader) ? 'no data' : null;
+  const loses = skipsCommittedWrite(own, leader.epochIds);
+  if (!leader.hasZnodes) return isOther || loses || !hasCommonEpoch(own, leader) ? 'no data' : null;
+  if (isOther) return 'another ensemble';
+  return loses ? 'lost writes' : null;
+}
+
+/**
+ * Returns whether a history has begun an epoch without the committed write of a member. ZAB rules
+ * that out as long as all quorums overlap in a server that has kept its disk.
+ */
+function skipsCommittedWrite({ committed, epochIds }: HistoryOrigin, other: EpochIds): boolean {
+  // An epoch that was never established can lack a txn that a later leader has committed.
+  if (committed === undefined || Math.max(...other.keys()) < committed.byEpoch) return false;
+  return [...(other.bases ?? [])].some(
+    ([epoch, base]) =>
+      // The base of a common epoch is wrong if an operator has replaced the data files since.
+      epochIds.get(epoch) !== other.get(epoch) &&
+      epoch > epochOf(committed.zxid) &&
+      compareInt64(base, committed.zxid) < 0,
+  );
 }
 
 /** Returns whether both histories contain the same epoch. */

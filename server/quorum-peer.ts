@@ -66,6 +66,7 @@ import type { Transport, TransportHandler, TreeReaders } from './ports.ts';
 import { RequestIds } from './request/request-ids.ts';
 import { RequestObservers } from './request/request-observers.ts';
 import { CombinedGrowthLimits } from './request/write/combined-growth-limits.ts';
+import type { AskWord } from './role/founding/founding-guard.ts';
 import { StandAlone } from './role/leader/stand-alone.ts';
 import { Member } from './role/member.ts';
 import { MemberDirectory } from './role/member-directory.ts';
@@ -83,6 +84,8 @@ export type QuorumPeerPorts = Omit<HistoryPorts, 'memory' | 'stats' | 'metrics' 
   readonly saslCredentials?: SaslCredentials | null;
   /** Connections to the other servers; null for a standalone server. */
   readonly network: Network | null;
+  /** Asks other servers on their client ports; absent if there are none. */
+  readonly askWord?: AskWord;
   /** Reads `declaredSize`, or rejects with reason and remedy. Absent without that key. */
   readonly readDeclaredSize?: () => Promise<number>;
   /** Absent or null unless the members of the ensemble use Kerberos. */
@@ -137,6 +140,8 @@ const DRAIN_LIMIT_MS = 2000;
 const BUSY_CLIENTS_MS = 500;
 /** Time that a standalone server spends on a checkpoint before it disconnects its clients. */
 const CHECKPOINT_LIMIT_MS = 1000;
+/** Time that a stop waits for the commit mark, which is written without a sync. */
+const MARK_LIMIT_MS = 200;
 
 /**
  * One server with its history, its clients, and its role. A standalone server has one role from
@@ -334,7 +339,7 @@ export class QuorumPeer {
           isDraining: this.#clients.moves.isDraining,
           mode: this.mode,
           acceptsClients: this.#clients.serving,
-          memberProblem: this.member?.declared?.readinessProblem ?? null,
+          memberProblem: this.member?.declared?.readinessProblem ?? this.member?.waitsFor ?? null,
           diskProblem: this.progress.logProblem,
           commitProblem: this.progress.commitProblem,
           delayMs: this.#readyDelay.remainingMs,
@@ -459,6 +464,8 @@ export class QuorumPeer {
     this.#longNodes.stop();
     limit.waitingFor = 'the disk of the witness';
     await this.position?.close();
+    const marked = this.member?.epochs.commitMark.close();
+    if (marked !== undefined) await settledInTime(marked, MARK_LIMIT_MS, this.#ports.clock);
     await this.history.stop(limit);
   }
 
@@ -588,6 +595,7 @@ export class QuorumPeer {
           });
     const { snapDir } = dataDirectories(config);
     const epochs = new Epochs(snapDir, this.#options.epochs, { ...this.#ports, onFatal });
+    this.history.live.commitMark = epochs.commitMark;
     const directory = new MemberDirectory({
       serverId,
       config,

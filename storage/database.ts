@@ -24,7 +24,7 @@ export type CutFacts = {
 };
 
 /** Number of nodes in a new database, as `nodeCount` counts them. */
-const BUILT_IN_COUNT = 5;
+export const BUILT_IN_COUNT = 5;
 /**
  * Every 128th digest is kept, by zxid, so that all servers keep the same ones; and the maximum
  * number of digests.
@@ -75,8 +75,9 @@ export class Database {
    */
   get hasZnodes(): boolean {
     const { tree } = this;
+    if (tree.nodeCount > BUILT_IN_COUNT) return true;
     const root = tree.find('/');
-    if (root < 0 || tree.nodeCount > BUILT_IN_COUNT) return true;
+    if (root < 0) return true;
     return !equalInt64(tree.pzxid(root), INT64_ZERO) || !equalInt64(tree.mzxid(root), INT64_ZERO);
   }
 

@@ -86,21 +86,23 @@ export function isFirstState({ lastTxnZxid, sessions }: Database): boolean {
   return sessions.size === 0 && lastTxnZxid.hi > 0 && lastTxnZxid.hi % RECOVERY_EPOCH_STEP === 0;
 }
 
-type NewEpochs = Pick<NewHistory, 'epoch' | 'id'> & {
+export type NewEpochs = Pick<NewHistory, 'epoch' | 'id'> & {
   /** Epochs that get the same id, so that servers which have another for them find a conflict. */
   readonly earlier?: readonly number[];
   /** Ids that remain valid for all other epochs. */
   readonly kept?: EpochIds;
+  /** The last zxid before `epoch`; absent if the history continues no other one. */
+  readonly base?: Zxid;
 };
 
 /** Writes the epoch files of a history that begins with `epoch`. */
 export async function writeNewEpochs(
   snapDir: string,
-  { epoch, id, earlier = [], kept = NO_EPOCH_IDS }: NewEpochs,
+  { epoch, id, earlier = [], kept = NO_EPOCH_IDS, base }: NewEpochs,
   disk: Disk,
 ): Promise<void> {
   const before = new Map([...kept, ...earlier.map((it) => [it, id] as const)]);
-  const ids = withEpochId(before, epoch, id);
+  const ids = withEpochId(earlier.length === 0 ? kept : before, epoch, id, base);
   await writeEpochIds(snapDir, formatEpochIds(ids), disk);
   await writeEpoch(snapDir, 'acceptedEpoch', epoch, disk);
   await writeEpoch(snapDir, 'currentEpoch', epoch, disk);

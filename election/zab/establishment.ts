@@ -1,8 +1,9 @@
 import assert from 'node:assert';
-import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
+import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { ServerId } from '../server-id.ts';
 import type { LeaderOptions } from './leader-effects.ts';
+import { CANNOT_TRUNCATE } from './sync-plan.ts';
 
 /** ZAB's phases on the leader. */
 type Phase =
@@ -99,6 +100,8 @@ export class Establishment {
    */
   isLater(currentEpoch: number, lastZxid: Zxid): boolean {
     const own = this.#options;
+    // The learner discards its history.
+    if (currentEpoch === 0 && equalInt64(lastZxid, CANNOT_TRUNCATE)) return false;
     if (currentEpoch !== own.currentEpoch) return currentEpoch > own.currentEpoch;
     return compareInt64(lastZxid, own.lastZxid) > 0;
   }

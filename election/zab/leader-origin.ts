@@ -1,7 +1,12 @@
+import type { QuorumPacket } from '../../protocol/generated/quorum.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
+import { PacketType } from '../../protocol/packet-type.ts';
+import { epochOf } from '../../protocol/zxid.ts';
 import {
   areOtherHistories,
   type EpochIds,
   type HistoryOrigin,
+  hasCommonEpoch,
   NO_EPOCH_IDS,
   type OriginConflict,
   originConflict,
@@ -33,7 +38,21 @@ export class LeaderOrigin {
     if (leader === null) return;
     const { origin } = this.#own;
     this.conflict = originConflict(origin, leader);
-    this.discardsHistory = this.conflict === null && areOtherHistories(origin, leader);
+    // The ids of a former standalone server need not contradict those of an ensemble without data.
+    const isUnrelated = origin.epochIds.size > 0 && !hasCommonEpoch(origin, leader);
+    const yields = isUnrelated && leader.hasZnodes && !origin.hasZnodes;
+    this.discardsHistory = yields || (this.conflict === null && areOtherHistories(origin, leader));
+  }
+
+  /**
+   * Checks the first packet of the synchronization, for leaders that send no bases. Txns of the
+   * leader's own epoch do not count: Apache's leader can truncate them and send them again.
+   */
+  compareSyncStart({ type, zxid }: QuorumPacket, leaderEpoch: number): void {
+    const committed = this.#own.origin.committed?.zxid;
+    if (type !== PacketType.TRUNC && type !== PacketType.SNAP) return;
+    if (committed === undefined || epochOf(committed) >= leaderEpoch) return;
+    if (compareInt64(zxid, committed) < 0) this.conflict ??= 'lost writes';
   }
 
   /** Ids of the epochs in the leader's history. */
@@ -44,8 +63,10 @@ export class LeaderOrigin {
   /** Ids to store with the accepted epoch, while this server still has its own history. */
   get acceptedIds(): EpochIds {
     const leader = this.#leader;
-    const isKnown = leader !== null && (this.discardsHistory || this.#hasOwnEpoch(leader));
-    return isKnown ? leader.epochIds : this.#own.origin.epochIds;
+    const { origin } = this.#own;
+    if (leader === null || this.conflict !== null) return origin.epochIds;
+    const isKnown = areOtherHistories(origin, leader) || this.#hasOwnEpoch(leader);
+    return isKnown ? leader.epochIds : origin.epochIds;
   }
 
   /**

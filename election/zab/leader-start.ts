@@ -62,8 +62,8 @@ export class LeaderStart {
 
   /** Ids of the epochs in this leader's history, including its own. */
   get epochIds(): EpochIds {
-    const { epochIds, newEpochId } = this.#parts.options;
-    return withEpochId(epochIds, this.epoch, newEpochId);
+    const { epochIds, newEpochId, lastZxid } = this.#parts.options;
+    return withEpochId(epochIds, this.epoch, newEpochId, lastZxid);
   }
 
   /** Voters that are receiving the history, or wait for their turn. */

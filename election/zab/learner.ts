@@ -427,10 +427,15 @@ export class Learner {
   #onSyncStart(packet: QuorumPacket): void {
     // The conflict is not reported earlier, because a leader with a shorter history must first
     // receive the ACKEPOCH and end.
+    this.#origin.compareSyncStart(packet, this.#epoch);
     const { conflict } = this.#origin;
     if (conflict !== null) {
       this.#reject(conflict, this.#epoch);
-      this.end('the leader has the history of another ensemble');
+      this.end(
+        conflict === 'lost writes'
+          ? 'the leader lacks committed writes'
+          : 'the leader has the history of another ensemble',
+      );
       return;
     }
     if (this.#mayBeRival && this.#syncStart === null && packet.type !== PacketType.PING) {

@@ -10,3 +10,6 @@ export function addressText({ host, port, address }: Address): string {
   if (address !== undefined) return `${host}=${addressText({ host: address, port })}`;
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
+
+/** The client ports of one member; null if it is not known to have such a port. */
+export type MemberPorts = { readonly plain: Address | null; readonly secure: Address | null };

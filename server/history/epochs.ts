@@ -7,6 +7,7 @@ import {
   parseEpochIds,
 } from '../../election/history-origin.ts';
 import type { Log } from '../../lib/log.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import { temporaryCause } from '../../storage/disk/disk-full.ts';
 import { retryWhileDiskFull } from '../../storage/disk/retry-while-disk-full.ts';
 import type { Disk } from '../../storage/ports.ts';
@@ -18,6 +19,7 @@ import {
   writeSpareEpoch,
 } from '../../storage/recovery/epoch-files.ts';
 import type { Clock } from '../ports.ts';
+import { CommitMark } from './commit-mark.ts';
 
 export type EpochsPorts = {
   readonly disk: Disk;
@@ -29,6 +31,8 @@ export type EpochsPorts = {
 export type OpenedEpochs = StartEpochs & {
   /** See `Epochs.skipped`. */
   readonly skipped?: number;
+  /** The last write that is known to be committed; see `CommitMark`. */
+  readonly committed?: Zxid | null;
 };
 
 /**
@@ -38,6 +42,7 @@ export type OpenedEpochs = StartEpochs & {
 export class Epochs {
   /** Highest epoch that an earlier restore of the same backup may have used; else 0. */
   readonly skipped: number;
+  readonly commitMark: CommitMark;
   readonly #snapDir: string;
   readonly #ports: EpochsPorts;
   #accepted: number;
@@ -55,6 +60,7 @@ export class Epochs {
   /** @param snapDir the `version-2` directory of the snapshots */
   constructor(snapDir: string, start: OpenedEpochs, ports: EpochsPorts) {
     this.skipped = start.skipped ?? 0;
+    this.commitMark = new CommitMark({ snapDir, zxid: start.committed ?? null }, this, ports);
     this.#snapDir = snapDir;
     this.#ports = ports;
     this.#accepted = start.accepted;

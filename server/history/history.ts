@@ -269,7 +269,7 @@ export class History {
   markCommitted(): void {
     assert(this.hasDatabase, 'the placeholder of a released database must not be served');
     this.live.markConsistent();
-    this.live.isCommitted = true;
+    this.live.markCommitted();
     this.#startStorage();
   }
 

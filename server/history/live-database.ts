@@ -6,7 +6,7 @@ import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import { checkDigest } from './digest-check.ts';
 import type { HistoryPorts } from './history-ports.ts';
-import { type UncommittedTxn, UncommittedTxns } from './uncommitted-txns.ts';
+import { isWrite, type UncommittedTxn, UncommittedTxns } from './uncommitted-txns.ts';
 
 /** The role of a learner, which replies to the requests of committed transactions. */
 export interface CommitListener {
@@ -27,6 +27,8 @@ export class LiveDatabase {
    * truncate some of that, for which older snapshots, checkpoints and logs are needed.
    */
   isCommitted: boolean;
+  /** Receives the zxids of committed writes; null on a standalone server. */
+  commitMark: { advance(zxid: Zxid): void } | null = null;
   readonly #ports: Pick<HistoryPorts, 'metrics' | 'log'>;
   readonly #uncommitted = new UncommittedTxns();
   #database: Database;
@@ -93,8 +95,21 @@ export class LiveDatabase {
     if (digest !== null && this.#database.tree.digestEnabled) {
       checkDigest(this.#database, txn, digest, this.#ports);
     }
+    if (this.isCommitted && isWrite(txn.type)) this.#advanceMark(txn.header.zxid);
     this.#onApplied(txn);
     return result;
+  }
+
+  /** Records that a quorum has everything in the database. */
+  markCommitted(): void {
+    this.isCommitted = true;
+    this.#advanceMark(this.#database.lastTxnZxid);
+  }
+
+  /** The start of an epoch is no txn, and a history without znodes may be discarded. */
+  #advanceMark(zxid: Zxid): void {
+    if (this.commitMark === null || zxid.lo === 0) return;
+    if (this.#database.hasZnodes) this.commitMark.advance(zxid);
   }
 
   /**

@@ -28,9 +28,7 @@ export class UncommittedTxns {
   /** Whether one of them can create a znode. */
   get mayMakeZnodes(): boolean {
     for (const { packet } of this.#txns) {
-      const type = typeOfTxn(dataOfPacket(packet));
-      const isOfSession = type === OpCode.createSession || type === OpCode.closeSession;
-      if (!isOfSession && type !== OpCode.error) return true;
+      if (isWrite(typeOfTxn(dataOfPacket(packet)))) return true;
     }
     return false;
   }
@@ -59,4 +57,9 @@ export class UncommittedTxns {
   clear(): void {
     this.#txns.clear();
   }
+}
+
+/** Returns whether a type of txn is neither that of a session nor that of a failed request. */
+export function isWrite(type: number): boolean {
+  return type !== OpCode.createSession && type !== OpCode.closeSession && type !== OpCode.error;
 }

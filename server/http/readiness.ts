@@ -11,7 +11,7 @@ export type ReadinessFacts = {
   readonly mode: ServerMode | null;
   /** Whether sessions can be opened. */
   readonly acceptsClients: boolean;
-  /** What keeps this server from being a declared member with a leader; else null or absent. */
+  /** What keeps this server from being a member with a leader; else null or absent. */
   readonly memberProblem?: string | null;
   /** Why the disk, or the quorum, makes no progress; else null. See `ProgressWatch`. */
   readonly diskProblem: string | null;

@@ -26,6 +26,7 @@ import { consoleAddress } from '../startup/console-address.ts';
 import { openAccessText } from '../startup/open-access.ts';
 import { StartError } from '../startup/start-error.ts';
 import { declaredSizeReader } from './declared-size.ts';
+import type { MemberLink } from './http/member-link.ts';
 import { startHttp } from './http/start-http.ts';
 import { openAudit } from './log/audit-output.ts';
 import type { ServerLog } from './log/log.ts';
@@ -188,6 +189,7 @@ export async function startServer(
   const replays = new ReplayCache();
   const saslCredentials = await followSaslCredentials(config, { log, clientLog }, replays);
   const declared = config.ensemble?.declared;
+  let memberLink: MemberLink | undefined;
   const { peer } = await createPeer(
     { config, version, hashSeed: randomInt(0x1_0000_0000) },
     {
@@ -204,6 +206,12 @@ export async function startServer(
       newNonce: () => randomBytes(NONCE_BYTES).toString('base64'),
       saslCredentials,
       network: await openPeerNetwork(config.ensemble, log, tls).catch(auditFailure),
+      askWord: async (ports, word) => {
+        // Only a member without data asks, and the module loads TLS and HTTP.
+        const { MemberLink } = await import('./http/member-link.ts');
+        memberLink ??= new MemberLink(config.clientTls?.settings ?? null);
+        return memberLink.askWord(ports, word);
+      },
       peerKerberos: await loadPeerKerberos(
         config.ensemble,
         { ownId: config.serverId, replays },

@@ -24,6 +24,8 @@ export type ForeignDataParts = Pick<
 
 const REMEDY =
   'check dataDir on both, or move the version-2 directory of the server whose data is not wanted away and restart it to receive the data of the ensemble; after okapi restore, all members need the same state of the same backup';
+const LOST_WRITES =
+  'its history lacks writes that this server has acknowledged, because it was formed or has continued without them; decide which data to keep, stop all servers with the other data, move their version-2 directories away, and start them again';
 
 /**
  * Prevents data of different ensembles from being mixed, for instance if a volume of an earlier
@@ -31,6 +33,8 @@ const REMEDY =
  * conflict. If only one side has data, determines whose data the ensemble gets.
  */
 export class ForeignData {
+  /** The last conflict since this server last began to serve, with its remedy; else null. */
+  problem: string | null = null;
   readonly #parts: ForeignDataParts;
   /** Last message about each server, which is not repeated at each attempt. */
   readonly #said = new Map<ServerId | null, string>();
@@ -42,7 +46,11 @@ export class ForeignData {
   /** What this server reports about its history. */
   get origin(): HistoryOrigin {
     const { history, epochs, position } = this.#parts;
-    return { hasZnodes: position?.hasAcknowledged ?? history.hasZnodes, epochIds: epochs.ids };
+    return {
+      hasZnodes: position?.hasAcknowledged ?? history.hasZnodes,
+      epochIds: epochs.ids,
+      committed: epochs.commitMark.write,
+    };
   }
 
   /** Called when a voter has data that must not replace the data of this server. */
@@ -51,7 +59,9 @@ export class ForeignData {
     if (conflict === 'no data') return;
     this.#error(
       server,
-      `cannot form an ensemble with a server, because its data is from another one: ${REMEDY}`,
+      conflict === 'lost writes'
+        ? `cannot form an ensemble with a server: ${LOST_WRITES}`
+        : `cannot form an ensemble with a server, because its data is from another one: ${REMEDY}`,
     );
   }
 
@@ -62,7 +72,9 @@ export class ForeignData {
   onRejected(leader: ServerId | null, { conflict, leaderEpoch, historyEpoch }: Rejection): void {
     this.#error(
       leader,
-      `cannot join the ensemble: the data of this server is from another one${conflict === 'later epoch' ? ', which has had later epochs' : ''}: ${REMEDY}`,
+      conflict === 'lost writes'
+        ? `cannot join the ensemble: ${LOST_WRITES}`
+        : `cannot join the ensemble: the data of this server is from another one${conflict === 'later epoch' ? ', which has had later epochs' : ''}: ${REMEDY}`,
       { epoch: leaderEpoch, historyEpoch },
     );
   }
@@ -120,6 +132,7 @@ export class ForeignData {
   }
 
   #error(server: ServerId | null, message: string, facts: object = {}): void {
+    this.problem = server === null ? message : `${message} (the other server is ${server})`;
     if (this.#said.get(server) === message) return;
     this.#said.set(server, message);
     const { log, config } = this.#parts;

@@ -27,6 +27,7 @@ import { StartError } from '../startup/start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
 import { DeclaredMembers } from './declared/declared-members.ts';
 import { ForeignData } from './foreign-data.ts';
+import { type AskWord, FoundingGuard } from './founding/founding-guard.ts';
 import { LeadingRole } from './leader/leading-role.ts';
 import { PlannedHandOver } from './leader/planned-hand-over.ts';
 import type { LearnerMasterAddress } from './learner/leader-connection.ts';
@@ -50,6 +51,7 @@ const LISTEN_MS = 1000;
 export type MemberParts = Omit<RoleParts, 'host'> & {
   /** Connections on the election port; `network` has those on the quorum port. */
   readonly electionNetwork: Network;
+  readonly askWord?: AskWord;
   /** Null if this server has no configuration file. */
   readonly configFiles: ConfigFiles | null;
   /** Absent without `declaredSize`. */
@@ -80,6 +82,8 @@ export class Member implements RoleHost {
   readonly #election: ElectionService;
   readonly #gauges: RoleGauges;
   readonly #foreignData: ForeignData;
+  /** Not started with `declaredSize`, which has a stricter rule. */
+  readonly #founding: FoundingGuard;
   readonly membership: Membership;
   /** Null without `declaredSize`. */
   readonly declared: DeclaredMembers | null;
@@ -118,6 +122,17 @@ export class Member implements RoleHost {
       ...parts,
       voters: () => this.membership.committed.voters,
       originOf: (id) => this.#election.originOf(id),
+    });
+    this.#founding = new FoundingGuard({
+      ...parts,
+      members: () => this.membership.committed,
+      originOf: (id) => this.#election.originOf(id),
+      leader: () => (this.role === null ? null : this.leaderId),
+      lookAgain: () => {
+        if (this.role instanceof LeadingRole)
+          this.role.leader.end('a voter has data, and this ensemble has none');
+        else this.#lookAgain();
+      },
     });
     const { ensemble, serverId, electionNetwork, clock, log, config } = parts;
     this.#clientAddress = { host: config.clientPortAddress, port: config.clientPort };
@@ -199,10 +214,7 @@ export class Member implements RoleHost {
         leader: () => (isServing() ? this.leaderId : null),
         leading: () => (isServing() && this.role instanceof LeadingRole ? this.role : null),
         handOver: (to) => void this.handOvers.request(to),
-        lookAgain: () => {
-          this.#election.pause();
-          if (this.state === 'electing' || this.state === 'backoff') this.#look();
-        },
+        lookAgain: () => this.#lookAgain(),
       },
     });
   }
@@ -210,6 +222,12 @@ export class Member implements RoleHost {
   /** State of this server in the output of `mntr`; LOOKING while there is no leader. */
   get peerState(): PeerState {
     return this.#election.peerState;
+  }
+
+  /** Why data keeps this server from serving, with the remedy; else null. */
+  get waitsFor(): string | null {
+    if (this.state === 'established') return null;
+    return this.#founding.waitsFor ?? this.#foreignData.problem;
   }
 
   get state(): MemberState['kind'] {
@@ -272,14 +290,14 @@ export class Member implements RoleHost {
 
   start(): void {
     this.#election.start();
-    this.declared?.start();
+    (this.declared ?? this.#founding).start();
     this.#look();
   }
 
   stop(): void {
     const { role } = this;
     this.#enter({ kind: 'stopped' });
-    this.declared?.stop();
+    (this.declared ?? this.#founding).stop();
     this.#readOnly.stop();
     role?.stop();
     this.#election.stop();
@@ -324,6 +342,7 @@ export class Member implements RoleHost {
     const ms = Math.round(clock.monotonicMs() - this.#lookingSinceMs);
     metrics.unavailableTime.add(ms);
     this.#retries.onServing();
+    this.#foreignData.problem = null;
     this.declared?.onServing();
     this.#canLead = true;
     if (service.mode === 'leader') metrics.leaderUnavailableTime.add(ms);
@@ -515,6 +534,12 @@ export class Member implements RoleHost {
       });
   }
 
+  /** Begins another election, because the limits of this server's vote have changed. */
+  #lookAgain(): void {
+    this.#election.pause();
+    if (this.state === 'electing' || this.state === 'backoff') this.#look();
+  }
+
   /** Stops reporting the previous leader while the disk delays the vote; others would follow it. */
   #leaveElectionIfWaiting(): void {
     const { diskWaitMs, isDiskStalled } = this.#parts.progress;
@@ -528,7 +553,7 @@ export class Member implements RoleHost {
     // The operations of a slow disk can overlap for ever, and the quorum may need this vote.
     const isOverdue = clock.monotonicMs() - this.#lookingSinceMs >= progress.limitMs;
     const waits = isOverdue ? progress.isDiskStalled : progress.isDiskSlow;
-    if (waits || this.declared?.limits === null)
+    if (waits || this.#founding.delaysVote || this.declared?.limits === null)
       this.#after(VOTE_RETRY_MS, () => this.#voteWhenAble());
     else this.#vote();
   }
@@ -547,13 +572,13 @@ export class Member implements RoleHost {
       this.#election.follow(designated, zxid, currentEpoch);
       return;
     }
-    const limits = this.declared?.limits;
+    const limits = this.declared === null ? this.#founding.beginElection() : this.declared.limits;
     assert(limits !== null, 'a server must be admitted to an election');
     const look = {
       ...limits,
       zxid,
       currentEpoch,
-      stands: this.mayStand && limits?.stands !== false,
+      stands: this.mayStand && limits.stands !== false,
       // No other server may be able to lead, if this one has the longest history.
       standsByChange: this.#retries.hasFailedRepeatedly,
       completesQuorum: !this.#retries.hasFailed,

@@ -40,6 +40,7 @@ export type SnapshotNode = {
  * cversion counts only creates, and ephemeralOwner is raw (see ephemeral-type.ts).
  */
 export const PersistedOffset = {
+  MZXID: 8,
   MTIME: 24,
   CVERSION: 36,
   AVERSION: 40,

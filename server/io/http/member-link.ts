@@ -7,13 +7,10 @@ import { checkServerName } from '../../../lib/io/server-identity.ts';
 import { SINGLE_HANDSHAKE } from '../../../lib/tls/single-handshake.ts';
 import { type TlsSettings, toClientContext } from '../../../lib/tls/tls-settings.ts';
 import type { NoReply } from '../../admin/srvr-answer.ts';
-import { type Address, addressText } from '../../ensemble/address.ts';
+import { type Address, addressText, type MemberPorts } from '../../ensemble/address.ts';
 import type { MemberReply } from '../../http/api/ensemble/ensemble-port.ts';
 import { SharedAnswers } from '../../http/api/ensemble/shared-answers.ts';
 import { askWord, opened } from '../ask-word.ts';
-
-/** The client ports of one member; null if it is not known to have such a port. */
-export type MemberPorts = { readonly plain: Address | null; readonly secure: Address | null };
 
 export type MemberRequest = {
   readonly method: 'GET' | 'POST';

@@ -15,7 +15,7 @@ import {
 import type { AuditEvent, AuditOperation } from '../../audit/audit-event.ts';
 import type { Config } from '../../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
-import { type Address, addressText } from '../../ensemble/address.ts';
+import { type Address, addressText, type MemberPorts } from '../../ensemble/address.ts';
 import type { EnsemblePorts } from '../../ensemble/ensemble-ports.ts';
 import type { EnsembleHints } from '../../ensemble/learned-ensemble.ts';
 import type { Visitor } from '../../http/api/api-handler.ts';
@@ -34,7 +34,7 @@ import { readVitals } from '../../http/vitals-route.ts';
 import type { ConsoleParts } from '../../management/console-parts.ts';
 import { ServerTree } from '../../management/server-tree.ts';
 import { ALL_NAMES } from '../../metrics/shown-names.ts';
-import { MemberLink, type MemberPorts, type MemberRequest } from './member-link.ts';
+import { MemberLink, type MemberRequest } from './member-link.ts';
 import { ServerAdvice } from './server-advice.ts';
 
 export type ServerEnsembleParts = {

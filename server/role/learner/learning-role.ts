@@ -61,7 +61,11 @@ export class LearningRole implements Role, LogListener, CommitListener {
         acceptedEpoch: epochs.accepted,
         currentEpoch: epochs.current,
         lastZxid: history.syncZxid,
-        origin: { hasZnodes: history.hasZnodes, epochIds: epochs.ids },
+        origin: {
+          hasZnodes: history.hasZnodes,
+          epochIds: epochs.ids,
+          committed: epochs.commitMark.write,
+        },
         isLogging: history.isLogging,
         keeper: parts.clients.keeper?.abilities,
         servesObservers: kind === 'follower' && ensemble.observerMasterPort !== null,

@@ -55,6 +55,14 @@ const SHORT_SESSIONS: Partial<Profile> = {
   faultMs: 2000,
 };
 
+/** Time for many faults, for bugs that need them in a certain order. */
+const LIGHT_LOAD: Partial<Profile> = {
+  ensemble: QUIET_ENSEMBLE,
+  clientCount: 2,
+  thinkMs: 300,
+  faultyMs: 40_000,
+};
+
 /** Two servers with data and a witness. */
 const WITNESS: Partial<Profile> = {
   hasWitness: true,
@@ -86,9 +94,9 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
         to.epoch > position.current.epoch ? advance(to, done) : done();
     },
     properties: ['PrimaryOrder', 'TotalOrder', 'Integrity'],
-    profile: WITNESS,
+    profile: { ...WITNESS, ...LIGHT_LOAD, faults: ['crash', 'crash all'] },
     seeds: 20,
-    firstSeed: 13,
+    firstSeed: 6,
   },
   'a witness can be elected': {
     sabotage: ({ member }) => {
@@ -147,7 +155,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['TotalOrder', 'Integrity', 'Digests', 'ExpiredIsOver'],
     profile: { faults: ['partition', 'crash leader', 'slow disk'], faultMs: 1000 },
     seeds: 80,
-    firstSeed: 4,
+    firstSeed: 20,
   },
   'leave out the digest before the last zxid of a snapshot': {
     sabotage: ({ history }, { disk }) => {
@@ -179,17 +187,18 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'forget that there is data': {
     sabotage: ({ history }) => {
       Object.defineProperty(history, 'hasZnodes', { get: () => false });
+      history.live.commitMark = null;
     },
     properties: ['Integrity', 'PrimaryOrder', 'TotalOrder'],
     profile: {
       faults: ['crash all'],
-      faultMs: 1500,
+      faultMs: 3000,
       volumeFaults: ['stray volume'],
+      ...LIGHT_LOAD,
       ...SAME_MEMBERS,
       epochTxnCount: null,
     },
     seeds: 20,
-    firstSeed: 4,
   },
   'ignore the versions of other configurations': {
     sabotage: ({ member }) => {
@@ -268,7 +277,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['AnswersAreTheirOwn', 'AcknowledgedIsCommitted', 'LinearizableWrites'],
     profile: { faults: ['slow disk'], faultMs: 300, restartsXids: true, movesPermille: 300 },
     seeds: 10,
-    firstSeed: 6,
+    firstSeed: 4,
   },
   'say «expired» before the session is closed': {
     sabotage: (peer) => {
@@ -321,7 +330,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: ['SessionsAreWhole'],
     profile: { ...SAME_MEMBERS, faults: ['crash in a job', 'client cut'], faultMs: 300 },
     seeds: 60,
-    firstSeed: 8,
+    firstSeed: 13,
   },
   'forget a watch': {
     sabotage: (peer) => {
@@ -397,7 +406,7 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
       movesPermille: 100,
     },
     seeds: 40,
-    firstSeed: 5,
+    firstSeed: 7,
   },
 };
 

@@ -13,6 +13,7 @@ import type { SimDisk } from '../disk.ts';
 import type { SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
 import { SIM_GZIP } from '../sim-gzip.ts';
 import { LinkTransport } from './client-port.ts';
+import { simAskWord } from './sim-ask-word.ts';
 
 export const CLIENT_PORT = 2181;
 
@@ -167,6 +168,7 @@ export class SimProcess {
         random: () => this.#random.fraction(),
         newNonce: () => String(this.#random.fraction()),
         network: this.host,
+        askWord: simAskWord(this.host, clock),
         memory: this.#ports.memory,
         system: SYSTEM_FACTS,
         environment: () => [['host.name', name]],

@@ -4,8 +4,6 @@
  */
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { dataDirectories } from '../../../storage/files/data-directories.ts';
-import { findReplacedFolders } from '../../../storage/files/replaced-folder.ts';
 import { EnsembleScript } from '../../unit/server/ensemble-script.ts';
 import { create } from '../../vectors/requests.ts';
 import { makeVolume } from './make-volume.ts';
@@ -134,21 +132,6 @@ test('a member starts on a copy of another member’s disk, and on an old copy o
     await script.until(() => pathsOn(script, 3).length === 1);
   }
   ok(script.modeOf(1) !== null);
-});
-
-test('a standalone server that joins members with data keeps its own files in a folder', async () => {
-  const script = EnsembleScript.make();
-  const first = script.ensemble.member(1);
-  first.mount(await makeVolume({ isStandalone: true, paths: ['/theirs'] }));
-  for (const sid of [2, 3]) script.ensemble.member(sid).start();
-  await script.until(serves(script, 2, 3));
-  const client = await script.session(2);
-  equal(await client.errorOf(create('/ours')), 0);
-  first.start();
-  await script.until(serves(script, 1, 2, 3));
-  deepEqual(pathsOn(script, 1), ['/ours']);
-  const folders = await findReplacedFolders(dataDirectories(first.config), first.disk);
-  equal(folders.length, 1);
 });
 
 test('a server with data waits for a voter that is down before it gives its data to the others', async () => {

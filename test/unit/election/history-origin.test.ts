@@ -10,6 +10,7 @@ import {
   parseOrigin,
   withEpochId,
 } from '../../../election/history-origin.ts';
+import { Random } from '../../support/random.ts';
 
 const CASES: readonly {
   readonly what: string;
@@ -85,5 +86,37 @@ test('parseOrigin returns the origin that formatOrigin wrote, and null for other
   }
   for (const text of ['', 'data', 'full 1:aaaaaaaa', 'data 1:aaa', 'data 1=aaaaaaaa', 'data x']) {
     equal(parseOrigin(text), null, text);
+  }
+});
+
+test('a history conflicts if it has begun an epoch without a committed write', () => {
+  const common = withEpochId(new Map(), 1, '0000000a');
+  for (const [what, byEpoch, epoch, baseCounter, conflict] of [
+    ['it ends before the write', 1, 2, 4, 'lost writes'],
+    ['it ends with the write', 1, 2, 5, null],
+    ['a later leader has committed the write', 3, 2, 4, null],
+    ['it has begun after that leader', 3, 4, 4, 'lost writes'],
+  ] as const) {
+    const own = {
+      hasZnodes: true,
+      epochIds: common,
+      committed: { zxid: { hi: 1, lo: 5 }, byEpoch },
+    };
+    const epochIds = withEpochId(common, epoch, '0000000b', { hi: 1, lo: baseCounter });
+    equal(originConflict(own, { hasZnodes: true, epochIds }), conflict, what);
+  }
+});
+
+test('bases are read back, and a release that keeps the last word of an epoch reads its id', () => {
+  const random = new Random(1);
+  let ids = withEpochId(new Map(), 0, '0000000a');
+  for (let epoch = 1; epoch < 300; epoch += random.between(1, 3)) {
+    const base = random.chance(50) ? undefined : { hi: epoch - 1, lo: random.next() | 0 };
+    ids = withEpochId(ids, epoch, newEpochId(random.fraction()), base);
+    const text = formatEpochIds(ids);
+    deepEqual(parseEpochIds(text), ids);
+    deepEqual(parseEpochIds(text)?.bases?.get(epoch), base);
+    const words = text.split(' ').map((it) => /^(\d{1,10}):([0-9a-f]{8})$/.exec(it)!);
+    deepEqual([...new Map(words.map(([, key, word]) => [Number(key), word]))], [...ids]);
   }
 });

@@ -673,8 +673,11 @@ test('the leader sends the epoch ids of its history with a new one, and stores t
   const reader = new QuorumPacketReader({ maxDataBytes: 100 });
   reader.push(packet as Buffer);
   assert.ok(reader.next());
-  assert.equal(decodeLeaderOrigin(reader.data as Buffer), 'data 1:00000001 2:aaaaaaaa');
-  assert.equal(formatEpochIds(script.storedIds), '1:00000001 2:aaaaaaaa');
+  assert.equal(
+    decodeLeaderOrigin(reader.data as Buffer),
+    'data 1:00000001 2:00000001 2:00000001 2:aaaaaaaa',
+  );
+  assert.equal(formatEpochIds(script.storedIds), '1:00000001 2:00000001 2:00000001 2:aaaaaaaa');
 });
 
 test('the leader resigns when a voter has a later history', () => {

@@ -361,6 +361,23 @@ test('a learner with znodes does not accept the history of a leader of another e
   }
 });
 
+test('a leader without ids may remove committed writes only of its own epoch, which it resends', () => {
+  for (const [type, epoch, zxid, isRejected] of [
+    [TRUNC, '2:0', '1:3', true],
+    [SNAP, '2:0', '1:3', true],
+    [TRUNC, '2:0', '1:4', false],
+    [TRUNC, '1:0', '1:3', false],
+  ] as const) {
+    const committed = { zxid: { hi: 1, lo: 4 }, byEpoch: 1 };
+    const script = new LearnerScript({ origin: { ...OWN_ORIGIN, committed } });
+    script.hears(LEADERINFO, epoch, encodeInt(0x10000));
+    if (epoch === '2:0') script.learner.onAcceptedEpochWritten();
+    script.take();
+    script.hears(type, zxid);
+    assert.match(script.take()[0]!, isRejected ? /^rejected: lost writes/ : /^truncate/);
+  }
+});
+
 test('a learner keeps the id of its epoch when a leader without that epoch may still fail', () => {
   const origin = { hasZnodes: false, epochIds: new Map([[1, 'aaaaaaaa']]) };
   for (const [leader, stored] of [

@@ -1,0 +1,110 @@
+import type { CommittedWrite, EpochIds } from '../../election/history-origin.ts';
+import type { Timer } from '../../lib/clock.ts';
+import type { Log } from '../../lib/log.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
+import {
+  closeFile,
+  createFile,
+  removeIfThere,
+  writeBytes,
+} from '../../storage/disk/disk-promises.ts';
+import type { Disk, WritableFile } from '../../storage/ports.ts';
+import { COMMIT_FILES, encodeCommitRecord } from '../../storage/recovery/commit-record.ts';
+import type { Clock } from '../ports.ts';
+
+type CurrentEpoch = { readonly current: number; readonly ids: EpochIds };
+type MarkPorts = {
+  readonly disk: Disk;
+  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly log: Log;
+};
+
+/** Time between two writes of the file, and so the age of the commits that a crash can hide. */
+const PAUSE_MS = 100;
+
+/**
+ * The last write that a member knows to be committed. The log does not show it, because its end may
+ * never have reached a quorum.
+ *
+ * The file is not synced, and no request waits for it. A mark that is too old or missing protects
+ * fewer writes, but never keeps a member out.
+ */
+export class CommitMark {
+  readonly #path: string;
+  readonly #epochs: CurrentEpoch;
+  readonly #ports: MarkPorts;
+  #zxid: Zxid | null;
+  #file: WritableFile | null = null;
+  #isStored = true;
+  /** The last write of the file, until the pause after it has ended; else null. */
+  #writing: Promise<void> | null = null;
+  #pause: Timer | null = null;
+  #isClosed = false;
+  #hasWarned = false;
+
+  constructor(
+    start: { readonly snapDir: string; readonly zxid: Zxid | null },
+    epochs: CurrentEpoch,
+    ports: MarkPorts,
+  ) {
+    this.#path = `${start.snapDir}/${COMMIT_FILES.member}`;
+    this.#zxid = start.zxid;
+    this.#epochs = epochs;
+    this.#ports = ports;
+  }
+
+  /** Undefined if no write is known to be committed. */
+  get write(): CommittedWrite | undefined {
+    return this.#zxid === null ? undefined : { zxid: this.#zxid, byEpoch: this.#epochs.current };
+  }
+
+  advance(zxid: Zxid): void {
+    this.#zxid = zxid;
+    this.#isStored = false;
+    if (this.#writing === null) this.#storeAndPause();
+  }
+
+  /** Stores the last mark, and closes the file. Never rejects. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#writing;
+    this.#pause?.cancel();
+    if (!this.#isStored) await this.#store();
+    if (this.#file !== null) await closeFile(this.#file).catch((error) => this.#warn(error));
+  }
+
+  #storeAndPause(): void {
+    this.#writing = null;
+    if (this.#isStored || this.#isClosed) return;
+    this.#writing = this.#store().then(() => {
+      this.#pause = this.#ports.clock.setTimer(PAUSE_MS, () => this.#storeAndPause());
+    });
+  }
+
+  async #store(): Promise<void> {
+    const { disk } = this.#ports;
+    try {
+      if (this.#file === null) {
+        await removeIfThere(disk, this.#path);
+        this.#file = await createFile(disk, this.#path, { synchronous: false, isPublic: true });
+      }
+      this.#isStored = true;
+      const { current: epoch, ids } = this.#epochs;
+      const record = { kind: 'member', epoch, id: ids.get(epoch), zxid: this.#zxid! } as const;
+      await writeBytes(this.#file, encodeCommitRecord(record), 0);
+    } catch (error) {
+      // The next commit tries again.
+      this.#isStored = true;
+      this.#warn(error);
+    }
+  }
+
+  #warn(error: unknown): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#ports.log.warn(
+      { file: this.#path, error: String(error) },
+      'cannot record the last commit: after a restart, this server may follow a leader that lacks it; check the disk',
+    );
+  }
+}

@@ -1,0 +1,66 @@
+import { type HistoryOrigin, parseOrigin } from '../../../election/history-origin.ts';
+import type { Notification } from '../../../protocol/notification.ts';
+import { BUILT_IN_COUNT } from '../../../storage/database.ts';
+import { LOADING, NOT_SERVING, POSITION } from '../../admin/four-letter-word.ts';
+
+/** What a voter reports of its data. */
+export type VoterReport =
+  /** It has znodes. `origin` is null unless it is an Okapi member. */
+  | { readonly kind: 'znodes'; readonly origin: HistoryOrigin | null }
+  /** It has txns, and does not tell whether they are more than sessions. */
+  | { readonly kind: 'txns' }
+  | { readonly kind: 'empty member' | 'empty standalone' }
+  | { readonly kind: 'loading' }
+  /** Apache's server replies alike while it loads its data and while it looks for a leader. */
+  | { readonly kind: 'not serving' }
+  | { readonly kind: 'silent' };
+
+/** The two ports of a voter. Neither function rejects. */
+export type VoterPorts = {
+  /** Resolves with the reply of the election port; null if there is none. */
+  readonly probe: () => Promise<Notification | null>;
+  /** Resolves with the reply of the client port; '' if there is none. */
+  readonly word: (word: string) => Promise<string>;
+};
+
+/** Asks a voter on both ports, because a standalone server has no election port. */
+export async function askVoter({ probe, word }: VoterPorts): Promise<VoterReport> {
+  const [vote, srvr] = [probe(), word('srvr')];
+  const byBoth = async (): Promise<VoterReport> => {
+    const served = reportOfSrvr(await srvr);
+    // A firewall may drop connections to the election port of a standalone server.
+    if (served !== null && STANDALONE.test(await srvr)) return served;
+    const reply = await vote;
+    if (reply !== null) return reportOfOrigin(reply) ?? served ?? reportOfVote(reply);
+    if (served !== null) return served;
+    if (!(await srvr).startsWith(NOT_SERVING)) return { kind: 'silent' };
+    if ((await word(LOADING)) !== '') return { kind: 'loading' };
+    const position = await word(POSITION);
+    if (position === '') return { kind: 'not serving' };
+    return { kind: /^zxid=0x(0|f{16})$/m.test(position) ? 'empty member' : 'txns' };
+  };
+  const both = byBoth();
+  // A firewall may also keep members from each other's client ports.
+  return Promise.race([both, vote.then((reply) => (reply && reportOfOrigin(reply)) ?? both)]);
+}
+
+const STANDALONE = /^Mode: standalone$/m;
+
+function reportOfOrigin(reply: Notification): VoterReport | null {
+  const origin = parseOrigin(reply.origin ?? '');
+  if (origin === null) return null;
+  return origin.hasZnodes ? { kind: 'znodes', origin } : { kind: 'empty member' };
+}
+
+function reportOfVote({ zxid }: Notification): VoterReport {
+  return { kind: zxid.hi >= 0 && zxid.lo !== 0 ? 'txns' : 'empty member' };
+}
+
+/** Returns null if the server does not serve. */
+function reportOfSrvr(text: string): VoterReport | null {
+  const count = /^Node count: (\d+)$/m.exec(text)?.[1];
+  if (count === undefined) return null;
+  if (Number(count) > BUILT_IN_COUNT) return { kind: 'znodes', origin: null };
+  if (!/^Zxid: 0x(0|\w+0{8})$/m.test(text)) return { kind: 'txns' };
+  return { kind: STANDALONE.test(text) ? 'empty standalone' : 'empty member' };
+}

@@ -224,6 +224,8 @@ export class LeaderStart {
    */
   #onLaterHistory(voter: ServerId): void {
     const { options, end } = this.#parts;
+    // This server would not follow it, so each election would end here. Its vote does not count.
+    if (options.refusesHistoryOf?.(voter) === true) return;
     this.#ahead.add(voter);
     const verifier = this.#parts.verifier();
     const others = new Set([...verifier.voters].filter((id) => !this.#ahead.has(id)));

@@ -53,6 +53,12 @@ export class ForeignData {
     };
   }
 
+  /** Returns whether a server has reported a history that lacks a committed write of this one. */
+  refuses(server: ServerId): boolean {
+    const origin = this.#parts.originOf(server);
+    return origin !== undefined && originConflict(this.origin, origin) === 'lost writes';
+  }
+
   /** Called when a voter has data that must not replace the data of this server. */
   onConflict(server: ServerId, conflict: OriginConflict): void {
     // If that server leads, `claimedEpoch` decides. If not, it receives the data of its leader.

@@ -368,6 +368,10 @@ export class Member implements RoleHost {
     return Math.max(0, ...(this.#election.originOf(voter)?.epochIds.keys() ?? []));
   }
 
+  refusesHistoryOf(id: ServerId): boolean {
+    return this.#foreignData.refuses(id);
+  }
+
   isEmpty(id: ServerId): boolean {
     return this.#election.originOf(id)?.hasZnodes === false;
   }

@@ -109,6 +109,8 @@ export interface RoleHost {
   historyEpochOf(voter: ServerId): number | null;
   /** Returns whether a server has reported in the election that it never had a znode. */
   isEmpty(id: ServerId): boolean;
+  /** Returns whether the history of a server must not replace that of this one. */
+  refusesHistoryOf(id: ServerId): boolean;
   /**
    * Called when this server was elected and cannot listen for followers. For some time, it votes
    * only for others.

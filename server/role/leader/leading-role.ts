@@ -151,6 +151,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         maxLearners: MAX_LEARNERS,
         forceSnapshotSync: ensemble.forceSnapshotSync,
         isDiskSlow: () => parts.progress.isDiskSlow,
+        refusesHistoryOf: (voter) => parts.host.refusesHistoryOf(voter),
         admits: (sid) => parts.host.admits(sid),
       },
       history.live.window,

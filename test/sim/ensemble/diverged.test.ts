@@ -1,5 +1,5 @@
 /** A member gives up no acknowledged write, whatever an operator does with the other servers. */
-import { rejects } from 'node:assert/strict';
+import { ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
 import { Random } from '../../support/random.ts';
@@ -161,7 +161,11 @@ test(`no server gives up a write while servers run alone and lose volumes (${SEE
         if (it.script.modeOf(writer) !== null) await it.tryWrite(writer, `/${step}`);
       }
       it.start('member', 1, 2, 3);
-      await it.run(10_000);
+      await it.run(40_000);
+      for (const sid of [1, 2, 3]) {
+        const { mode, member } = it.member(sid).peer!;
+        ok(mode !== null || member?.waitsFor, `server ${sid} neither serves nor says why`);
+      }
     } catch (cause) {
       throw new Error(`seed ${seed}: ${cause}\n${it.script.narrative.join('\n')}`, { cause });
     }

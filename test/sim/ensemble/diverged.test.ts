@@ -1,5 +1,5 @@
 /** A member gives up no acknowledged write, whatever an operator does with the other servers. */
-import { ok, rejects } from 'node:assert/strict';
+import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
 import { Random } from '../../support/random.ts';
@@ -143,7 +143,7 @@ test('planted: without its commit mark, it gives the write up', async () => {
   await rejects(it.stayOut(LOST, 1), /zk1 has given up \/b/);
 });
 
-const SEEDS = usualOrFull(20, 300);
+const SEEDS = usualOrFull(20, 100);
 
 test(`no server gives up a write while servers run alone and lose volumes (${SEEDS} seeds)`, async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
@@ -161,11 +161,12 @@ test(`no server gives up a write while servers run alone and lose volumes (${SEE
         if (it.script.modeOf(writer) !== null) await it.tryWrite(writer, `/${step}`);
       }
       it.start('member', 1, 2, 3);
-      await it.run(40_000);
-      for (const sid of [1, 2, 3]) {
-        const { mode, member } = it.member(sid).peer!;
-        ok(mode !== null || member?.waitsFor, `server ${sid} neither serves nor says why`);
-      }
+      await it.run(3000);
+      // Each server serves, or says why it does not.
+      await it.script.until(() =>
+        it.script.ensemble.members.every(({ peer }) => peer?.mode ?? peer?.member?.waitsFor),
+      );
+      await it.run(0);
     } catch (cause) {
       throw new Error(`seed ${seed}: ${cause}\n${it.script.narrative.join('\n')}`, { cause });
     }

@@ -68,6 +68,7 @@ const MAX_WAITING_DELAY_MS = 2000;
 const FIRST_TIMEOUT_MS = 1000;
 /** Time for which the ensemble may wait for one thing before that is logged. */
 const WARN_AFTER_MS = 3000;
+const SYNCHRONIZING = 'the leader synchronizes its followers';
 
 /**
  * Takes an ensemble to its declared size. In each round, a server reads the size, asks the other
@@ -200,6 +201,11 @@ export class DeclaredMembers {
     const declared = this.#declared;
     const isDeclared = declared.includes(serverId);
     if (stop?.departure.onSize(this.size, isDeclared, clock.monotonicMs())) this.stop();
+    // With TLS, questions of all to all would delay the connections to the new leader.
+    if (this.#isSynchronizing) {
+      this.#waitFor(SYNCHRONIZING);
+      return MAX_WAITING_DELAY_MS;
+    }
     if (this.#rounds.isStopped || !this.#hasQuestions) {
       this.#others = [];
       this.#waitFor(this.#progressText);
@@ -244,6 +250,15 @@ export class DeclaredMembers {
     if (size !== null && size !== before) log.info({ size }, 'read the declared size');
   }
 
+  /** Whether this server is a voter that knows the next leader, and does not serve yet. */
+  get #isSynchronizing(): boolean {
+    const { member, serverId } = this.#parts;
+    const { isKnown, committed } = member.membership;
+    return (
+      isKnown && committed.voters.has(serverId) && member.hasRole() && member.leader() === null
+    );
+  }
+
   /** A voter that follows, and the leader of the declared members, cause no traffic. */
   get #hasQuestions(): boolean {
     const { member, lines, serverId } = this.#parts;
@@ -272,7 +287,7 @@ export class DeclaredMembers {
         ? this.#admit(admissionOf(call))
         : 'the members are not on disk yet';
     }
-    if (call.own.leader === null) return 'the leader synchronizes its followers';
+    if (call.own.leader === null) return SYNCHRONIZING;
     const leading = member.leading();
     if (leading === null || leading.isChanging) return this.#progressText;
     const step = nextStepOf(call, member.membership.committed);

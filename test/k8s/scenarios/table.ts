@@ -24,7 +24,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...PLAYS.map(([name, play]) => ({ name, play })),
   ...PLAYS.map(([name, play]) => ({ name: `${name}-tls`, play, hasTls: true })),
   { name: 'scale-rendered', play: scaleThrough(1, 3, 5, 1, 3), isRendered: true },
-  { name: 'scale-nine', play: scaleThrough(1, 9, 2) },
+  { name: 'scale-nine', play: scaleThrough(1, 9, 2), hasTls: true },
   { name: 'scale-kill', play: killDuringChange },
   { name: 'scale-kill-tls', play: killDuringChange, hasTls: true },
   { name: 'scale-reverse', play: reverseChange },

@@ -55,6 +55,21 @@ for (const [from, to] of [
   });
 }
 
+test('voters ask no questions while they synchronize with a new leader', async (t) => {
+  const cluster = await founded(5);
+  await cluster.world.run(1000);
+  const before = cluster.leader!;
+  const probes = cluster.set.present.map((it) =>
+    t.mock.method(it.peer!.member!.declared!, 'onProbe'),
+  );
+  void before.peer!.member!.handOvers.request(null);
+  await cluster.until('another leader', () => (cluster.leader ?? before) !== before);
+  deepEqual(
+    probes.map((it) => it.mock.callCount()),
+    [0, 0, 0, 0, 0],
+  );
+});
+
 test('size 0 stops all servers, and removes none', async () => {
   const cluster = await founded(3);
   cluster.set.scale(0);

@@ -125,7 +125,7 @@ function foundingOf(call: RollCall): Admission {
   const withData = all.filter(({ origin }) => origin?.hasZnodes).map(({ id }) => id);
   const earlier = reaching(all, longestOf(all)).flatMap(({ earlierVoters }) => earlierVoters);
   const voters = new Set([...declared, ...withData, ...earlier]);
-  const silent = silentOf(call, voters);
+  const silent = silentOf(call, [...voters, ...call.holders]);
   if (silent.length > 0) return noReply(call, silent);
   if (own.id !== first || all.some(({ leader }) => leader !== null)) {
     return wait(`server ${first} has yet to found the ensemble; its log says why`);
@@ -173,6 +173,8 @@ function reaching(servers: readonly PeerReport[], floor: Position): readonly Pee
 function electionText(call: RollCall, members: KnownMembers): string {
   const silent = silentOf(call, votersOf(members));
   const text = `there is no leader among ${namesOf(votersOf(members))}`;
+  const unrelated = call.others.filter((it) => areUnrelated(call.own, it));
+  if (unrelated.length > 0) return `${text}, and ${otherDataText(call.own, unrelated)}`;
   if (silent.length === 0) return text;
   return `${text}, and no reply from ${namesOf(silent)}; ${startRemedy(call, silent)}`;
 }
@@ -182,9 +184,13 @@ function noReply(call: RollCall, silent: readonly ServerId[]): Admission {
   return wait(`no reply from ${namesOf(silent)}, which may have the latest data; ${remedy}`);
 }
 
-function otherData({ id }: PeerReport, others: readonly PeerReport[]): Admission {
+function otherData(server: PeerReport, others: readonly PeerReport[]): Admission {
+  return wait(otherDataText(server, others));
+}
+
+function otherDataText({ id }: PeerReport, others: readonly PeerReport[]): string {
   const names = namesOf(others.map((it) => it.id));
-  return wait(`server ${id} has the data of another ensemble than ${names}; ${OTHER_DATA_REMEDY}`);
+  return `server ${id} has the data of another ensemble than ${names}; ${OTHER_DATA_REMEDY}`;
 }
 
 function wait(waitsFor: string): Admission {

@@ -81,6 +81,8 @@ export class DeclaredMembers {
   #reading: number | Error | null = null;
   /** Replies of the last round. */
   #others: readonly PeerReport[] = [];
+  /** See `RollCall.holders`. */
+  readonly #holders = new Set<ServerId>();
   #limits: VoteLimits | null = null;
   /** Identifies `#limits`. */
   #limitsKey = '';
@@ -132,7 +134,16 @@ export class DeclaredMembers {
     return new Promise((done) => {
       this.#stop = { departure: new Departure(), done };
       this.#rounds.wake();
+      void this.#noteIfSurplus(this.#stop.departure);
     });
+  }
+
+  /** A running round can last for seconds, and the size can have risen again by the next one. */
+  async #noteIfSurplus(departure: Departure): Promise<void> {
+    const { readSize, lines, serverId, clock } = this.#parts;
+    const size = await readSize().catch(() => 0);
+    const isSurplus = size > 0 && [...lines.voters].indexOf(serverId) >= size;
+    if (isSurplus) departure.onSize(size, false, clock.monotonicMs());
   }
 
   /** Whether a server may follow this one. */
@@ -214,7 +225,12 @@ export class DeclaredMembers {
     this.#wasAsked = false;
     this.#others = await this.#ask(timeoutMs);
     if (this.#rounds.isStopped) return IDLE_DELAY_MS;
-    const call = { own: this.#own, others: this.#others, lines, declared };
+    for (const { id, members, origin } of this.#others) {
+      if (members !== null || origin?.hasZnodes) this.#holders.add(id);
+      else this.#holders.delete(id);
+    }
+    const holders = [...this.#holders];
+    const call = { own: this.#own, holders, others: this.#others, lines, declared };
     this.#waitFor(this.#actOn(call));
     if (stop?.departure.onReplies(call, clock.monotonicMs())) this.stop();
     const waitedMs = clock.monotonicMs() - (this.#waiting?.sinceMs ?? clock.monotonicMs());

@@ -10,6 +10,8 @@ export type RollCall = {
   readonly own: PeerReport;
   /** The other servers that have replied. */
   readonly others: readonly PeerReport[];
+  /** The servers whose last reply to this process, in any round, had members or data. */
+  readonly holders: readonly ServerId[];
   /** All servers that can be members. */
   readonly lines: QuorumConfig;
   /** The servers that should be members; none if the size is 0 or unknown. */

@@ -167,13 +167,25 @@ export class Cluster {
     this.ledger.watch(member, peer);
     if (peer.member === null) return;
     this.checkers.onRecovered(member, peer);
+    // The model knows no foreign history, so such a leader is judged when it passes that on.
+    for (const method of ['replace', 'append'] as const) {
+      wrap(peer.history, method, (_args, original) => {
+        const leader = this.ensemble.member(peer.member!.leaderId!);
+        if (this.ledger.isForeign(leader) && leader.peer !== null) this.#checkLeader(leader);
+        return original();
+      });
+    }
     wrap(peer.member, 'serve', ([{ mode }], original) => {
-      if (mode === 'leader') this.#check(() => endAtLimit(this, member));
-      if (mode === 'leader') this.#check(() => checkKeptWrites(this, member));
+      if (mode === 'leader') this.#checkLeader(member);
       this.#check(() => checkTree(this, member));
       original();
       if (mode === 'leader') this.#check(() => this.voters.onLeading(member));
     });
+  }
+
+  #checkLeader(leader: SimMember): void {
+    this.#check(() => endAtLimit(this, leader));
+    this.#check(() => checkKeptWrites(this, leader));
   }
 
   /** A violation fails the run, and not the server in which it is found. */

@@ -134,6 +134,41 @@ test('a server on the volume of another ensemble stays out', async () => {
   await converge(cluster);
 });
 
+test('a voter names the foreign volume that leaves it without a quorum', async () => {
+  const cluster = await founded(2);
+  const [, volume] = await foreignVolumes({ seed: 2, size: 3, isStatic: false });
+  cluster.loseVolume(cluster.ensemble.member(2), volume);
+  await mustWait(cluster, 1, /another ensemble than server 2/);
+  await converge(cluster);
+});
+
+test('an empty server founds nothing when those that it has seen with data stop', async () => {
+  const cluster = await founded(3, { pods: { graceMs: 0 } });
+  takeDown(cluster, 3);
+  cluster.loseVolume(cluster.ensemble.member(1));
+  await mustWait(cluster, 1, /no reply from server 3/);
+  cluster.set.scale(1);
+  await mustWait(cluster, 1, /raise the size to 2/);
+  await converge(cluster);
+});
+
+test('a server that is told to stop during a round still learns that it is surplus', async () => {
+  const cluster = await founded(2);
+  const { set, ensemble, world } = cluster;
+  if (cluster.leader!.sid !== 2) void cluster.leader!.peer!.member!.handOvers.request(null);
+  await cluster.until('server 2 as the leader', () => cluster.leader?.sid === 2);
+  await cluster.write();
+  cluster.forbidPauses();
+  takeDown(cluster, 3);
+  ensemble.network.block('zk2', 'zk3');
+  set.scale(3);
+  await cluster.until('a round', () => cluster.leader?.peer?.member?.declared?.size === 3);
+  set.scale(1);
+  await world.run(200);
+  await cluster.resize(2);
+  equal(world.counts['voters removed'], 1);
+});
+
 test('known limit: empty declared volumes found anew while the others are stopped', async () => {
   const cluster = await founded(3);
   await cluster.resize(1);

@@ -38,31 +38,38 @@ function applyRemedy(cluster: Cluster): string | null {
     set.pending.clear();
     return 'start';
   }
+  // New pods wait for a standalone server, and the rollout replaces it only when they are ready.
+  const standalone = set.declared.find((member) => set.templateOf(member) === 1);
+  if (standalone !== undefined && /no reply from servers? 1\b.*restart/.test(reasons)) {
+    set.delete(standalone);
+    return 'restart';
+  }
   const foreign = set.present.filter((member) => ledger.isForeign(member));
   if (foreign.length > 0 && reasons.includes('another ensemble')) {
     for (const member of foreign) cluster.loseVolume(member);
     return 'empty volume';
   }
   const size = Number(/raise the size to (\d)/.exec(reasons)?.[1] ?? 0);
-  if (size > set.size && mayVote(cluster, size) && !hasQuorum(cluster)) {
+  if (size > set.size && mayBeNeeded(cluster, size) && !hasQuorum(cluster)) {
     set.scale(size);
     return 'raise the size';
   }
-  const last = checkers.proposals.committed.at(-1);
-  if (last !== undefined && reasons.includes('okapi recover')) {
+  const last = checkers.proposals.committed.at(-1) ?? cluster.inherited;
+  if (last !== null && reasons.includes('okapi recover')) {
     const isKept = ledger.holdersOf(last.zxid).some(({ sid }) => voters.ids.includes(sid));
     if (!isKept) throw new HistoryLost('the voters wait for okapi recover');
   }
   return null;
 }
 
-/** Whether a running server has reason to take this one for a voter. */
-function mayVote({ set }: Cluster, sid: number): boolean {
+/** Whether a running server takes this one for a voter, or lacks the members that it may know. */
+function mayBeNeeded({ set, ensemble, ledger }: Cluster, sid: number): boolean {
+  const hasRun = ledger.hasRun(ensemble.member(sid));
   return set.present.some(({ peer }) => {
     if (peer?.member == null) return false;
     const { isKnown, committed, proposed, earlierVoters } = peer.member.membership;
     const ids = isKnown ? [...committed.voters, ...proposed.voters] : earlierVoters;
-    return ids.some((id) => id === sid);
+    return ids.some((id) => id === sid) || (!isKnown && hasRun);
   });
 }
 

@@ -7,8 +7,7 @@ import type { SimMember } from '../../ensemble/sim-member.ts';
 
 type Entry = {
   readonly member: SimMember;
-  /** Whether it has the data of another ensemble, from the start or from its leader. */
-  isForeign: boolean;
+  readonly isForeign: boolean;
   /** Durable ends of the histories that the volume has had. The present one is first. */
   readonly ends: Zxid[];
 };
@@ -40,30 +39,29 @@ export class VolumeLedger {
     return this.#entryOf(member).isForeign;
   }
 
+  /** Whether a server has run on any volume, so that others may remember its reply. */
+  hasRun(member: SimMember): boolean {
+    const entries = [this.#entryOf(member), ...this.#lost.filter((it) => it.member === member)];
+    return entries.some(({ ends, isForeign }) => isForeign || ends.length > 1);
+  }
+
   /** Whether the present volume of a server has stored a transaction of this ensemble. */
   hasData(member: SimMember): boolean {
     return this.#entryOf(member).ends.some(({ lo }) => lo !== 0);
   }
 
   /** Observes a server that is about to start. */
-  watch(member: SimMember, peer: QuorumPeer): void {
-    const { history, stats } = peer;
-    const entry = this.#entryOf(member);
-    const begin = (): void => {
-      if (!entry.isForeign) entry.ends.unshift(history.lastZxid);
-    };
+  watch(member: SimMember, { history, stats }: QuorumPeer): void {
+    const { ends, isForeign } = this.#entryOf(member);
+    if (isForeign) return;
+    const begin = (): void => void ends.unshift(history.lastZxid);
     begin();
     wrap(stats.syncTimes, 'add', ([zxid], original) => {
-      if (!entry.isForeign) entry.ends[0] = zxid;
+      ends[0] = zxid;
       return original();
     });
     after(history, 'truncate', begin);
     after(history, 'replace', begin);
-    wrap(history, 'replace', (_args, original) => {
-      const leader = [...this.#mounted.keys()].find(({ sid }) => sid === peer.member?.leaderId);
-      entry.isForeign ||= this.isForeign(leader!);
-      return original();
-    });
   }
 
   /** Returns the servers whose present volumes have stored a transaction. */

@@ -85,6 +85,7 @@ async function recoverPeer(
     },
     ports,
   );
+  const checked = await checkedForLostLog(config, recovery.lastZxid, ports.disk);
   const epochs = await openEpochs(config, recovery, ports);
   const onFatal = (error: Error): void =>
     ports.onFatal(error, 'cannot store what this witness acknowledges');
@@ -100,7 +101,7 @@ async function recoverPeer(
   const configFiles = await openConfigFiles(config, ports);
   const peer = new QuorumPeer(
     {
-      config: await checkedForLostLog(config, ports),
+      config: checked,
       version,
       start,
       tree,

@@ -105,7 +105,8 @@ function fromDeclared(
   settings: Settings,
   findings: Findings,
 ): ChosenMembers {
-  const lines = given.quorum;
+  // As in stored members, several addresses of a server are sorted.
+  const lines = given.quorum && QuorumConfig.parse(given.quorum.text);
   const source = readSizeSource(lines, settings, findings);
   const chosen = { ...given, proposed: null, stored, overridden: null };
   if (source === null || lines === null) return chosen;

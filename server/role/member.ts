@@ -522,7 +522,7 @@ export class Member implements RoleHost {
     this.#leaveElectionIfWaiting();
     // Without its disk, this server cannot follow the next leader, so its clients must move.
     if (this.#parts.progress.isDiskStalled && hadRole) this.#parts.clients.disconnectClients();
-    this.#readOnly.expect();
+    if (this.membership.isKnown) this.#readOnly.expect();
     void history
       .whenIdle()
       .then(() => epochs.settled())
@@ -641,7 +641,7 @@ export class Member implements RoleHost {
     if (this.#isOutdated('synchronizing')) return;
     this.#caller.stop();
     this.#enter({ kind: 'electing' });
-    this.#readOnly.expect();
+    if (this.membership.isKnown) this.#readOnly.expect();
     this.#expectCandidate();
   }
 

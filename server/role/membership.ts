@@ -12,6 +12,7 @@ import type { Zxid } from '../../protocol/zxid.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { ConfigFiles } from '../config/config-files.ts';
 import type { EnsembleConfig } from '../config/config-type.ts';
+import { votersInDoubt } from './declared/voters-in-doubt.ts';
 
 export type MembershipParts = {
   readonly serverId: ServerId;
@@ -61,11 +62,11 @@ export class Membership {
     this.#committed = ensemble.quorum;
     this.#proposed = ensemble.proposed ?? this.#committed;
     if (!isChangeable) return;
-    if (ensemble.declared?.knowsMembers === false) {
+    const earlierVoters =
+      ensemble.declared && votersInDoubt(ensemble.declared, ensemble.stored, configIn(tree));
+    if (earlierVoters !== null) {
       this.#knowledge = 'assumed';
-      const { lines } = ensemble.declared;
-      const stored = [...(ensemble.stored?.committed?.voters ?? votersAt(lines, configIn(tree)))];
-      this.earlierVoters = stored.filter((id) => lines.voters.has(id));
+      this.earlierVoters = earlierVoters;
       return;
     }
     // A proposed change is stored before its transaction. A crash in between leaves a change that
@@ -115,6 +116,11 @@ export class Membership {
   /** False from `assume` until `confirm` is durable. */
   get isKnown(): boolean {
     return this.#knowledge === 'known';
+  }
+
+  /** Whether the file with the members was there at the start, and did not count. */
+  get hasForgotten(): boolean {
+    return !this.isKnown && this.#parts.ensemble.stored !== null;
   }
 
   /** Whether no write of the members is pending. */
@@ -287,14 +293,6 @@ export function configIn(tree: Pick<DataTree, 'find' | 'data'>): QuorumConfig | 
     if (!(error instanceof QuorumConfigError)) throw error;
     return null;
   }
-}
-
-/** Returns the voters of `config` that have the host of their line, in whatever domain. */
-function votersAt(lines: QuorumConfig, config: QuorumConfig | null): readonly ServerId[] {
-  const hostIn = ({ servers }: QuorumConfig, id: ServerId): string | undefined =>
-    servers.get(id)?.addresses[0]?.host.replace(/\..*[a-z].*/i, '');
-  if (config === null) return [];
-  return [...config.voters].filter((id) => hostIn(config, id) === hostIn(lines, id));
 }
 
 function quorumPlaces(line: ServerLine | undefined): string {

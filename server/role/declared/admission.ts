@@ -21,8 +21,8 @@ import { type RollCall, silentOf, startRemedy } from './roll-call.ts';
 export type Admission =
   /** It takes part in no election. */
   | { readonly kind: 'wait'; readonly waitsFor: string }
-  /** It stores these members, and has a vote from then on. */
-  | { readonly kind: 'store'; readonly members: QuorumConfig }
+  /** It stores the members of a new ensemble, or of its static one, and then has a vote. */
+  | { readonly kind: 'found' | 'adopt'; readonly members: QuorumConfig }
   /** It takes part like any member. `latest` is the last configuration that a server knows. */
   | { readonly kind: 'vote'; readonly latest: QuorumConfig; readonly waitsFor: string }
   /** It may have lost what it has acknowledged, and supports only servers that have all that. */
@@ -54,21 +54,25 @@ export function admissionOf(call: RollCall): Admission {
       `the leader does not take server ${own.id} for declared; raise the size, or stop it`,
     );
   }
-  const members = staticListFor(own, leader === undefined ? related : [leader]);
-  if (members !== null) return { kind: 'store', members };
+  const members = staticListFor(call, leader === undefined ? related : [leader]);
+  if (members !== null) return { kind: 'adopt', members };
   const latest = latestMembersOf([own, ...related]);
   if (own.members !== null && latest !== null) {
     return { kind: 'vote', latest: latest.committed, waitsFor: electionText(call, latest) };
   }
   if (leader?.members && leaders.length === 1) {
-    if (own.origin && leader.origin && originConflict(own.origin, leader.origin) !== null) {
-      return otherData(own, [leader]);
-    }
+    if (wouldLose(own, leader)) return otherData(own, [leader]);
     const { members, id } = leader;
     return { kind: 'catch up', members, leaders: [id], floor: null, stands: false };
   }
-  for (const one of [own, ...others]) {
-    const unrelated = others.filter((it) => it !== one && areUnrelated(one, it));
+  const all = [own, ...others];
+  // Elections among servers without data give them the latest epoch.
+  const longest = reaching(all, longestOf(all));
+  for (const one of all) {
+    const winners = one.position === null ? [] : longest;
+    const unrelated = all.filter(
+      (it) => it !== one && (areUnrelated(one, it) || (winners.includes(it) && wouldLose(one, it))),
+    );
     if (unrelated.length > 0) return otherData(one, unrelated);
   }
   return latest === null ? foundingOf(call) : recoveryOf(call, latest);
@@ -78,6 +82,12 @@ export function admissionOf(call: RollCall): Admission {
 function isFollowed({ id, leader, members }: PeerReport, all: readonly PeerReport[]): boolean {
   const followers = all.filter((it) => it.leader === id && it.members !== null);
   return leader === id && areQuorum(followers, members);
+}
+
+function wouldLose({ origin }: PeerReport, leader: PeerReport): boolean {
+  return (
+    origin !== null && leader.origin !== null && originConflict(origin, leader.origin) !== null
+  );
 }
 
 function isExpectedBy(leader: PeerReport, { own, declared }: RollCall): boolean {
@@ -97,11 +107,14 @@ function rivalsOf({ own, others }: RollCall): readonly PeerReport[] {
  * rolling upgrade. They also replace what it has stored before a downgrade, unless a reconfig has
  * made that.
  */
-function staticListFor(own: PeerReport, servers: readonly PeerReport[]): QuorumConfig | null {
+function staticListFor(
+  { own, hasForgotten }: RollCall,
+  servers: readonly PeerReport[],
+): QuorumConfig | null {
   const other = servers.find(({ hasKey }) => !hasKey);
   const list = other?.members?.committed;
   if (!list?.voters.has(own.id) || (own.position?.peerEpoch.lo ?? 0) === 0) return null;
-  if (own.members === null) return list;
+  if (own.members === null) return hasForgotten ? null : list;
   const { proposed } = own.members;
   const isOutdated = proposed.version.lo === 0 && !proposed.hasSameMembers(list);
   return isOutdated && other?.leader === other?.id ? list : null;
@@ -132,7 +145,7 @@ function foundingOf(call: RollCall): Admission {
   }
   const servers = [...lines.servers].flatMap(([id, line]) => (voters.has(id) ? [line] : []));
   const members = new QuorumConfig({ version: INT64_ZERO, servers, hierarchy: null });
-  return { kind: 'store', members };
+  return { kind: 'found', members };
 }
 
 /** The ensemble may need the vote of this server, which does not know what it has acknowledged. */

@@ -23,6 +23,7 @@ import { Rounds } from './rounds.ts';
 type OwnMembers = KnownMembers & {
   readonly isKnown: boolean;
   readonly isStored: boolean;
+  readonly hasForgotten: boolean;
   readonly earlierVoters: readonly ServerId[];
   assume(members: KnownMembers): void;
   confirm(): void;
@@ -66,6 +67,8 @@ const IDLE_DELAY_MS = 5000;
 const MAX_WAITING_DELAY_MS = 2000;
 /** Time limit of the first questions, which delay the vote of a restarted member. */
 const FIRST_TIMEOUT_MS = 1000;
+/** Time for which no reply may speak against founding; longer than the interval of questions. */
+const FOUNDING_DELAY_MS = 2500;
 /** Time for which the ensemble may wait for one thing before that is logged. */
 const WARN_AFTER_MS = 3000;
 const SYNCHRONIZING = 'the leader synchronizes its followers';
@@ -88,7 +91,10 @@ export class DeclaredMembers {
   #limitsKey = '';
   #waiting: { readonly text: string; readonly sinceMs: number; isLogged: boolean } | null = null;
   #stop: { readonly departure: Departure; readonly done: () => void } | null = null;
+  /** Whether this leader has been asked since its own last questions. */
   #wasAsked = false;
+  #askedAtMs = Number.NEGATIVE_INFINITY;
+  #foundableSinceMs: number | null = null;
 
   constructor(parts: DeclaredMembersParts) {
     this.#parts = parts;
@@ -153,6 +159,7 @@ export class DeclaredMembers {
 
   /** Returns the reply to a question of another server. */
   onProbe(): string {
+    this.#askedAtMs = this.#parts.clock.monotonicMs();
     // Servers ask when they join or leave, so the size may have changed.
     if (this.#parts.member.leading() !== null) {
       this.#wasAsked = true;
@@ -230,7 +237,8 @@ export class DeclaredMembers {
       else this.#holders.delete(id);
     }
     const holders = [...this.#holders];
-    const call = { own: this.#own, holders, others: this.#others, lines, declared };
+    const { hasForgotten } = this.#parts.member.membership;
+    const call = { own: this.#own, hasForgotten, holders, others: this.#others, lines, declared };
     this.#waitFor(this.#actOn(call));
     if (stop?.departure.onReplies(call, clock.monotonicMs())) this.stop();
     const waitedMs = clock.monotonicMs() - (this.#waiting?.sinceMs ?? clock.monotonicMs());
@@ -300,7 +308,7 @@ export class DeclaredMembers {
     const { member, log, random } = this.#parts;
     if (!member.hasRole()) {
       return member.membership.isStored
-        ? this.#admit(admissionOf(call))
+        ? this.#admit(this.#withFoundingDelay(admissionOf(call)))
         : 'the members are not on disk yet';
     }
     if (call.own.leader === null) return SYNCHRONIZING;
@@ -317,6 +325,21 @@ export class DeclaredMembers {
     return this.#progressText;
   }
 
+  /** Surplus servers with data can still run, and the first questions of a new pod can be lost. */
+  #withFoundingDelay(admission: Admission): Admission {
+    const nowMs = this.#parts.clock.monotonicMs();
+    this.#foundableSinceMs = admission.kind === 'found' ? (this.#foundableSinceMs ?? nowMs) : null;
+    if (this.#foundableSinceMs === null) return admission;
+    if (this.#others.length === 0 && nowMs - this.#askedAtMs < 2 * FOUNDING_DELAY_MS) {
+      return {
+        kind: 'wait',
+        waitsFor: 'a server asks this one, and cannot be asked; check DNS and the network',
+      };
+    }
+    if (nowMs - this.#foundableSinceMs >= FOUNDING_DELAY_MS) return admission;
+    return { kind: 'wait', waitsFor: 'this server is about to found the ensemble' };
+  }
+
   #admit(admission: Admission): string {
     const { member, log } = this.#parts;
     const { membership } = member;
@@ -328,7 +351,8 @@ export class DeclaredMembers {
     switch (admission.kind) {
       case 'wait':
         return admission.waitsFor;
-      case 'store':
+      case 'found':
+      case 'adopt':
         log.info({ voters: [...admission.members.voters] }, 'storing the first members');
         membership.assume({ committed: admission.members, proposed: admission.members });
         membership.confirm();

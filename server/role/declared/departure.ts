@@ -3,8 +3,8 @@ import type { RollCall } from './roll-call.ts';
 
 /** Number of failed readings of the size after which a stop counts as a restart. */
 const MAX_READINGS = 3;
-/** Time for which a server waits for its removal when it no longer reads that it is surplus. */
-const REVERSED_LIMIT_MS = 30_000;
+/** Time for which a server stays if it no longer reads that it is surplus, or seems removed. */
+const DOUBT_LIMIT_MS = 30_000;
 
 /**
  * The stop of a server. One that is no longer declared keeps voting until it has been removed.
@@ -16,6 +16,8 @@ export class Departure {
   #intent: PeerReport['intent'] = 'stopping';
   #readingCount = 0;
   #surplusAtMs = 0;
+  /** Since when there is no leader, and no server that replies counts on this one. */
+  #unneededSinceMs: number | null = null;
 
   get intent(): PeerReport['intent'] {
     return this.#intent;
@@ -31,7 +33,7 @@ export class Departure {
     // All servers stop, and return as the members that they were.
     if (size === 0) return true;
     if (size !== null && !isDeclared) this.#onSurplus(nowMs);
-    if (this.#intent === 'leaving') return nowMs - this.#surplusAtMs >= REVERSED_LIMIT_MS;
+    if (this.#intent === 'leaving') return nowMs - this.#surplusAtMs >= DOUBT_LIMIT_MS;
     return size !== null || ++this.#readingCount >= MAX_READINGS;
   }
 
@@ -47,7 +49,14 @@ export class Departure {
     if (leader === undefined) {
       if (own.leader !== null) return false;
       const isEmpty = own.members === null && !own.origin?.hasZnodes;
-      return leaders.length > 0 || (isEmpty && !others.some(isListedBy));
+      if (leaders.length > 0) return true;
+      // The first server may be founding with this one.
+      const isNeeded = [own, ...others].some(
+        (it) => isListedBy(it) || !it.isSettled || it.wanted.includes(own.id),
+      );
+      this.#unneededSinceMs = isNeeded ? null : (this.#unneededSinceMs ?? nowMs);
+      if (this.#unneededSinceMs === null) return false;
+      return isEmpty || nowMs - this.#unneededSinceMs >= DOUBT_LIMIT_MS;
     }
     // A voter that has not stored the commit would need this server again after a crash.
     const voters = others.filter(

@@ -1,9 +1,10 @@
 import { RECOVERY_EPOCH_STEP } from '../../../election/history-origin.ts';
+import type { Zxid } from '../../../protocol/zxid.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../../storage/files/newest-data.ts';
 import type { Disk } from '../../../storage/ports.ts';
-import { readEpochs } from '../../../storage/recovery/epoch-files.ts';
+import { readEpochs, writeEpoch } from '../../../storage/recovery/epoch-files.ts';
 import type { Config } from '../../config/config-type.ts';
 import { formatStoredMembers, membersFileOf } from '../../config/stored-members.ts';
 
@@ -15,17 +16,22 @@ import { formatStoredMembers, membersFileOf } from '../../config/stored-members.
  */
 export async function checkedForLostLog(
   config: Config,
-  { disk }: { readonly disk: Disk },
+  lastZxid: Zxid,
+  disk: Disk,
 ): Promise<Config> {
   const { dataDir, dataLogDir, ensemble } = config;
-  if (!ensemble?.declared?.knowsMembers || dataDir === dataLogDir) return config;
+  if (!ensemble?.declared || dataDir === dataLogDir) return config;
   if ((await newestZxidIn(dataLogDir, disk)) !== null) return config;
+  const { snapDir } = dataDirectories(config);
+  const current = (await readEpochs(snapDir, disk)).current ?? 0;
+  if (current === 0) return config;
   // `okapi recover` writes no log, and nothing is acknowledged before the next epoch.
-  const { current } = await readEpochs(dataDirectories(config).snapDir, disk);
-  if (current && current % RECOVERY_EPOCH_STEP === 0 && current === ensemble.quorum.version.hi)
-    return config;
-  const text = formatStoredMembers({ committed: null, proposed: null, firstAddresses: [] });
-  await replaceFile(disk, membersFileOf(dataDir), Buffer.from(text));
+  if (current % RECOVERY_EPOCH_STEP === 0 && current === ensemble.quorum.version.hi) return config;
+  const stored = { committed: null, proposed: null, firstAddresses: [] };
+  await replaceFile(disk, membersFileOf(dataDir), Buffer.from(formatStoredMembers(stored)));
+  // By its epoch, an old snapshot would win against the whole log of a server that was down.
+  const epoch = Math.max(0, lastZxid.hi);
+  if (epoch < current) await writeEpoch(snapDir, 'currentEpoch', epoch, disk);
   const declared = { ...ensemble.declared, knowsMembers: false };
-  return { ...config, ensemble: { ...ensemble, declared } };
+  return { ...config, ensemble: { ...ensemble, declared, stored: ensemble.stored ?? stored } };
 }

@@ -8,6 +8,8 @@ import { type PeerReport, parseReport } from './peer-report.ts';
 /** What a server knows when it has read the declared size, and then asked the others. */
 export type RollCall = {
   readonly own: PeerReport;
+  /** Whether this server has found at its start that its log or its members are not valid. */
+  readonly hasForgotten: boolean;
   /** The other servers that have replied. */
   readonly others: readonly PeerReport[];
   /** The servers whose last reply to this process, in any round, had members or data. */

@@ -50,3 +50,8 @@ test('stored members with other addresses do not count', () => {
   equal(ensemble?.declared?.knowsMembers, false);
   equal(ensemble?.quorum.text.includes('original'), false);
 });
+
+test('the order of several addresses does not matter', () => {
+  const line = 'server.4=e:2888:3888|d:2888:3888';
+  equal(parse(`declaredSize=4\n${line}`, line).ensemble?.declared?.knowsMembers, true);
+});

@@ -6,8 +6,8 @@ import { data, empty, looking, membersOf, rollCall, serving, upTo } from './repo
 function decided(...call: Parameters<typeof rollCall>): string {
   const it = admissionOf(rollCall(...call));
   if (it.kind === 'wait') return `wait: ${it.waitsFor}`;
-  if (it.kind === 'store') return `store ${[...it.members.voters]}`;
   if (it.kind === 'vote') return `vote among ${[...it.latest.voters]}`;
+  if (it.kind !== 'catch up') return `store ${[...it.members.voters]}`;
   const floor = it.floor === null ? 'no vote' : `vote from ${it.floor.zxid.lo}`;
   return `follow ${it.leaders}; ${floor}${it.stands ? '; stand' : ''}`;
 }
@@ -73,4 +73,15 @@ test('in a rolling upgrade, only a server with data takes the static members at 
   const old = serving(1, 3, { hasKey: false, members: membersOf(3, '0'), position: null });
   equal(decided(5, empty(3, data(9)), old), 'store 1,2,3');
   match(decided(5, empty(3), old), /^wait: no reply/);
+  equal(admissionOf({ ...rollCall(5, empty(3, data(9)), old), hasForgotten: true }).kind, 'wait');
+});
+
+test('servers that have held elections without data do not outrank a standalone server', () => {
+  const alone = empty(1, {
+    position: { peerEpoch: { hi: 0, lo: 0 }, zxid: { hi: 0, lo: 7 } },
+    origin: { hasZnodes: true, epochIds: new Map() },
+  });
+  const idle = { ...data(0), origin: { ...data(0).origin!, hasZnodes: false } };
+  equal(decided(3, alone, empty(2), empty(3)), 'store 1,2,3');
+  match(decided(3, alone, empty(2, idle), empty(3, idle)), /^wait: .*than servers 2, 3/);
 });

@@ -1,7 +1,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { Departure } from '../../../../../server/role/declared/departure.ts';
-import { configOf, looking, rollCall, serving, upTo } from './reports.ts';
+import { configOf, empty, looking, rollCall, serving, upTo } from './reports.ts';
 
 test('a stop is a restart if the server is declared, all stop, or the size stays unreadable', () => {
   equal(new Departure().onSize(3, true, 0), true);
@@ -33,4 +33,13 @@ test('after a reversal, a server waits for its removal for a limited time', () =
   equal(departure.onSize(3, true, 101_000), false);
   equal(departure.intent, 'leaving');
   equal(departure.onSize(3, true, 130_000), true);
+});
+
+test('without a leader, a surplus server stays while another one counts on it', () => {
+  const departure = new Departure();
+  departure.onSize(1, false, 0);
+  equal(departure.onReplies(rollCall(1, empty(2), empty(1, { wanted: upTo(2) })), 0), false);
+  equal(departure.onReplies(rollCall(1, looking(2, 2)), 100_000), false);
+  equal(departure.onReplies(rollCall(1, looking(2, 1)), 100_000), false);
+  equal(departure.onReplies(rollCall(1, looking(2, 1)), 130_000), true);
 });

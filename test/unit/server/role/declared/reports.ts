@@ -53,5 +53,12 @@ export function serving(id: number, size: number, more: Partial<PeerReport> = {}
 }
 
 export function rollCall(size: number, own: PeerReport, ...others: PeerReport[]): RollCall {
-  return { own, others, holders: [], lines: configOf(9, '0'), declared: upTo(size) };
+  return {
+    own,
+    hasForgotten: false,
+    others,
+    holders: [],
+    lines: configOf(9, '0'),
+    declared: upTo(size),
+  };
 }

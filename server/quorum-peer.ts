@@ -515,7 +515,7 @@ export class QuorumPeer {
     const { committed, proposed } = this.member.membership;
     // Servers ask each other before they know the size or the members.
     const all = [committed, proposed, this.#options.config.ensemble?.declared?.lines ?? []].flat();
-    this.#ports.peerKerberos?.setMembers(all);
+    this.#ports.peerKerberos?.setMembers([committed, proposed], all);
     this.#ports.network?.setMemberHosts?.([...hostsOfMembers(all).values()].flat());
   }
 

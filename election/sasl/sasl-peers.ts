@@ -33,8 +33,8 @@ export interface PeerKerberos {
   readonly login: SaslLogin | null;
   /** Time until the first ticket for another member ends; null if no tickets are needed. */
   readonly remainingMs: number | null;
-  /** Sets the members: they are admitted, and tickets for them are fetched ahead. */
-  setMembers(configs: readonly QuorumConfig[]): void;
+  /** Sets the members, for which tickets are fetched ahead. By default, only they are admitted. */
+  setMembers(configs: readonly QuorumConfig[], admitted?: readonly QuorumConfig[]): void;
   /** Sets the function that is called when a ticket has come after a failure to get it. */
   onTicketsBack(listener: () => void): void;
   /** Ends all timers and requests. */

@@ -72,9 +72,9 @@ export function openPeerKerberos(
     get remainingMs() {
       return tickets?.remainingMs ?? null;
     },
-    setMembers: (configs) => {
+    setMembers: (configs, admitted = configs) => {
       if (closed.signal.aborted) return;
-      names.set(hostsOfMembers(configs));
+      names.set(hostsOfMembers(admitted));
       const others = configs
         .flatMap(({ servers }) => [...servers.values()])
         .filter(({ id }) => id !== server?.ownId);

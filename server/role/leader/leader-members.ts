@@ -41,7 +41,9 @@ export class LeaderMembers implements ChangeableEnsemble {
   }
 
   get options(): ChangeableEnsemble['options'] {
-    return this.#parts.ensemble;
+    const { ensemble } = this.#parts;
+    // These keys limit the requests of clients, not the leader's own.
+    return ensemble.declared ? { standaloneEnabled: false, multiAddressEnabled: true } : ensemble;
   }
 
   /** Quorum rule for decisions; while a change is pending, that of both configurations. */

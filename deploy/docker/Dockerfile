@@ -66,16 +66,16 @@ RUN bin=/opt/okapi/cli/container/bin bitnami=/opt/bitnami/scripts/zookeeper \
   && ln -s $bin/zkServer.sh /usr/local/bin/zookeeper-server-start \
   && for name in run configure ensure launch; do \
     ln -s $bin/zkServer.sh /etc/confluent/docker/$name; done
-# Commands for the official image call the scripts by the directory of a release, or as bin/… in
-# the working directory. That must stay /data, where relative paths are on a volume.
-RUN for home in /data $(seq -f /zookeeper-3.4.%g 8 14) $(seq -f /apache-zookeeper-3.5.%g-bin 5 10) \
+# Commands for the official image call the scripts by the directory of a release.
+RUN for home in $(seq -f /zookeeper-3.4.%g 8 14) $(seq -f /apache-zookeeper-3.5.%g-bin 5 10) \
     $(seq -f /apache-zookeeper-3.6.%g-bin 0 4) $(seq -f /apache-zookeeper-3.7.%g-bin 0 2) \
     $(seq -f /apache-zookeeper-3.8.%g-bin 0 6) $(seq -f /apache-zookeeper-3.9.%g-bin 0 5); do \
     mkdir -p $home && ln -s /opt/okapi/cli/container/bin $home/bin || exit; done
 RUN install -d -o 1000 -g 0 -m 775 /run/okapi
 
-# For scripts, as in the official image. The server ignores exactly these values.
-ENV ZOO_CONF_DIR=/conf/. ZOO_DATA_DIR=/data/. ZOO_DATA_LOG_DIR=/datalog/.
+# For scripts, as in the official image. The server ignores exactly this value.
+ENV ZOO_CONF_DIR=/conf/.
+# Relative paths must be on a volume. The entry point and the server link bin/ here.
 WORKDIR /data
 VOLUME ["/data", "/datalog", "/logs"]
 # The console is at /ui/ on port 2181.

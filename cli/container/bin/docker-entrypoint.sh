@@ -21,4 +21,11 @@ case $1 in
   # The command may need no server, or set the missing variables. A start repeats all checks.
   *) node "$okapi" container-start --draft ;;
 esac
+# Only for a command or script that names it, because others may test whether the volume is empty.
+for word in "$@"; do
+  if [[ $word == *bin/zk* ]] || { [ -f "$word" ] && grep -qsI bin/zk -- "$word"; }; then
+    link=$OKAPI_ROOT/data/bin
+    [ -e "$link" ] || ln -s "$OKAPI_ROOT/opt/okapi/cli/container/bin" "$link" 2> /dev/null
+  fi
+done
 exec "$@"

@@ -42,12 +42,8 @@ export async function readVariables(
   return variables;
 }
 
-/** For scripts only. The `/.` tells them from a setting, which would move the data. */
-const OF_DOCKERFILE: Variables = new Map([
-  ['ZOO_CONF_DIR', '/conf/.'],
-  ['ZOO_DATA_DIR', '/data/.'],
-  ['ZOO_DATA_LOG_DIR', '/datalog/.'],
-]);
+/** For scripts only. The `/.` tells it from a setting. */
+const OF_DOCKERFILE: Variables = new Map([['ZOO_CONF_DIR', '/conf/.']]);
 const FILE_SUFFIX = '_FILE';
 const SERVER_PAIR = /(^["']?|\s)server\.\d+\s*=/;
 

@@ -62,10 +62,10 @@ async function run(args: Arguments, out: Output): Promise<number> {
     const named = operand ?? (action === 'health' ? await readText(root + NAMED_CONFIG) : null);
     return printStatus(await findContainer(variables, { root, operand: named }), action, out);
   }
-  await linkScripts(root);
   await removeDraft(configFileOf('official', variables, root));
   const facts = await findContainer(variables, { root, operand });
   if (action === 'draft') return writeDraft(facts);
+  await linkScripts(root);
   const plan = await planContainer(facts, readId);
   for (const line of plan.warnings) out.error(`okapi container-start: ${line}`);
   await writeFiles(facts.configFile, plan);
@@ -77,10 +77,7 @@ async function run(args: Arguments, out: Output): Promise<number> {
   return startServer(facts.configFile, plan, root === '');
 }
 
-/**
- * Commands for the official image call `bin/zkServer.sh` in the working directory. Here that is
- * /data, where a volume can hide the link of the image.
- */
+/** Commands for the official image call `bin/zkCli.sh` in the working directory, here /data. */
 async function linkScripts(root: string): Promise<void> {
   // The name can exist, and the volume can be read-only.
   if (await exists(root + SCRIPTS))
@@ -97,9 +94,8 @@ async function removeDraft(file: string): Promise<void> {
 async function writeDraft(facts: ContainerFacts): Promise<number> {
   if (facts.image !== 'official' || facts.configText !== null) return Exit.FINE;
   const plan = await planContainer(facts, readId);
-  // `myid` is never replaced, and the command may still set the variable.
-  const newId = facts.variables.has('ZOO_MY_ID') ? plan.newId : null;
-  await writeFiles(facts.configFile, { ...plan, config: toDraft(plan.config!), newId });
+  // The command may restore a backup if it finds the volume empty.
+  await writeFiles(facts.configFile, { ...plan, config: toDraft(plan.config!), newId: null });
   return Exit.FINE;
 }
 

@@ -70,6 +70,12 @@ test('variables that a command exports count, also those of another image', asyn
   await scripts.run(HEALTH_CHECK, bare);
 });
 
+test('a command finds a new volume empty, so that it can decide to restore', async (t) => {
+  const { root, variables } = await newContainer(t);
+  const command = ['docker-entrypoint.sh', 'ls', '-A', `${root}/data`];
+  assert.equal(await scripts.run(command, { ...variables, ZOO_MY_ID: '1' }), '');
+});
+
 test('without arguments, the entry point writes the files and returns to its script', async (t) => {
   const { root, variables } = await newContainer(t);
   const script = `docker-entrypoint.sh && cat ${root}/data/myid ${root}/conf/zoo.cfg`;

@@ -347,7 +347,7 @@ export class DeclaredMembers {
     const isNew = key !== this.#limitsKey;
     if (isNew) member.lookAgain();
     this.#limitsKey = key;
-    this.#limits = limitsOf(admission);
+    this.#limits = limitsOf(admission, this.#parts.serverId);
     switch (admission.kind) {
       case 'wait':
         return admission.waitsFor;
@@ -382,9 +382,13 @@ export class DeclaredMembers {
   }
 }
 
-function limitsOf(admission: Admission): VoteLimits | null {
-  if (admission.kind !== 'catch up') return admission.kind === 'vote' ? {} : null;
+function limitsOf(admission: Admission, serverId: ServerId): VoteLimits | null {
+  // A vote for this server can be from before it lost its disk, and name a history that it lacks.
+  const isOther = ({ leader }: Candidate): boolean => leader !== serverId;
+  if (admission.kind === 'vote') return { votesFor: isOther };
+  if (admission.kind !== 'catch up') return null;
   const { floor, leaders, stands } = admission;
-  const votesFor = (it: Candidate): boolean => floor !== null && compareHistories(it, floor) >= 0;
+  const votesFor = (it: Candidate): boolean =>
+    isOther(it) && floor !== null && compareHistories(it, floor) >= 0;
   return { stands, votesFor, follows: (it) => leaders.includes(it.leader) || votesFor(it) };
 }

@@ -85,6 +85,7 @@ test('an ensemble restarts while no server can read the size', async () => {
     cluster.reads.troubles.set(member, 'failing reads');
     member.stop('crash');
   }
+  await cluster.until('three ready servers', () => cluster.set.isRolledOut);
   await cluster.write();
   match(waitsFor(cluster, 1), /size is unknown/);
 });
@@ -182,6 +183,17 @@ test('a founding waits for each declared server, until the size excludes it', as
   cluster.set.scale(3);
   await mustWait(cluster, 1, /no reply from server 3/);
   await cluster.resize(2);
+});
+
+test('a founder does not adopt a vote for the history of its previous volume', async () => {
+  const cluster = new Cluster();
+  const first = cluster.ensemble.member(1);
+  cluster.set.scale(3);
+  await cluster.until('an election', () => first.peer?.member?.state === 'electing');
+  const { votesFor } = first.peer!.member!.declared!.limits!;
+  const history = { peerEpoch: { hi: 0, lo: 1 }, zxid: { hi: 1, lo: 9 } };
+  const votes = cluster.set.declared.map(({ sid }) => votesFor?.({ ...history, leader: sid }));
+  deepEqual(votes, [false, true, true]);
 });
 
 test('empty servers wait for a restore on the first one', async () => {

@@ -27,7 +27,8 @@ export class NewerConfigs {
   newerIn({ config }: Notification, from: ServerId, committed: QuorumConfig): QuorumConfig | null {
     if (!this.#options.reconfigEnabled) return null;
     // deviates: Apache's servers also take over the members of a foreign ensemble.
-    if (this.#histories.conflictWith(from) === 'another ensemble') return null;
+    const conflict = this.#histories.conflictWith(from);
+    if (conflict === 'another ensemble' || conflict === 'lost writes') return null;
     try {
       return laterConfig(config, committed);
     } catch (error) {

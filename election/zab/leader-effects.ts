@@ -69,6 +69,8 @@ export type LeaderOptions = {
   readonly forceSnapshotSync: boolean;
   /** Returns whether the leader has been waiting long for its own disk; by default, never. */
   readonly isDiskSlow?: () => boolean;
+  /** Returns whether a voter with this last zxid could lose acknowledged writes to this leader. */
+  readonly endangers?: (voter: ServerId, lastZxid: Zxid) => boolean;
   /** Returns whether this server would refuse the history of a voter; by default, never. */
   readonly refusesHistoryOf?: (voter: ServerId) => boolean;
   /** Returns whether a server may follow; null is one without a sid. By default, any may. */

@@ -213,6 +213,10 @@ export class LeaderStart {
     const voter = this.#voterOf(learner);
     if (voter === null || currentEpoch === -1) return;
     const { lastZxid } = learner;
+    if (this.#parts.options.endangers?.(voter, lastZxid) === true) {
+      this.#parts.learners.refuse(learner, 'it has writes that this server lacks');
+      return;
+    }
     if (votes.isLater(currentEpoch, lastZxid)) this.#onLaterHistory(voter);
     else if (votes.acceptsEpoch(voter, lastZxid)) this.#beginSynchronization();
   }

@@ -8,13 +8,14 @@ import {
   removeIfThere,
   writeBytes,
 } from '../../storage/disk/disk-promises.ts';
+import type { WatchedDisk } from '../../storage/disk/watched-disk.ts';
 import type { Disk, WritableFile } from '../../storage/ports.ts';
 import { COMMIT_FILES, encodeCommitRecord } from '../../storage/recovery/commit-record.ts';
 import type { Clock } from '../ports.ts';
 
 type CurrentEpoch = { readonly current: number; readonly ids: EpochIds };
 type MarkPorts = {
-  readonly disk: Disk;
+  readonly disk: Disk & Partial<Pick<WatchedDisk, 'inTurn'>>;
   readonly clock: Pick<Clock, 'setTimer'>;
   readonly log: Log;
 };
@@ -76,7 +77,8 @@ export class CommitMark {
   #storeAndPause(): void {
     this.#writing = null;
     if (this.#isStored || this.#isClosed) return;
-    this.#writing = this.#store().then(() => {
+    const stored = this.#ports.disk.inTurn?.(this.#path, () => this.#store()) ?? this.#store();
+    this.#writing = stored.then(() => {
       this.#pause = this.#ports.clock.setTimer(PAUSE_MS, () => this.#storeAndPause());
     });
   }

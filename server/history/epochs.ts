@@ -31,6 +31,8 @@ export type EpochsPorts = {
 export type OpenedEpochs = StartEpochs & {
   /** See `Epochs.skipped`. */
   readonly skipped?: number;
+  /** See `Epochs.standalone`. */
+  readonly standalone?: number | undefined;
   /** The last write that is known to be committed; see `CommitMark`. */
   readonly committed?: Zxid | null;
 };
@@ -42,6 +44,8 @@ export type OpenedEpochs = StartEpochs & {
 export class Epochs {
   /** Highest epoch that an earlier restore of the same backup may have used; else 0. */
   readonly skipped: number;
+  /** The last epoch that this server has begun as a standalone server, if there is one. */
+  readonly standalone: number | undefined;
   readonly commitMark: CommitMark;
   readonly #snapDir: string;
   readonly #ports: EpochsPorts;
@@ -59,6 +63,7 @@ export class Epochs {
 
   /** @param snapDir the `version-2` directory of the snapshots */
   constructor(snapDir: string, start: OpenedEpochs, ports: EpochsPorts) {
+    this.standalone = start.standalone;
     this.skipped = start.skipped ?? 0;
     this.commitMark = new CommitMark({ snapDir, zxid: start.committed ?? null }, this, ports);
     this.#snapDir = snapDir;

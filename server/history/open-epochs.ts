@@ -95,14 +95,24 @@ export async function openEpochs(
     const committed = [0, alone?.epoch].includes(epochOf(lastZxid))
       ? lastWriteOf(database.tree, lastZxid)
       : record && loggedPartOf(record.zxid, lastZxid);
-    return { ...start, current, ids, committed: database.hasZnodes ? committed : null };
+    return {
+      ...start,
+      current,
+      ids,
+      standalone: alone?.epoch,
+      committed: database.hasZnodes ? committed : null,
+    };
   }
   const isOwnEpoch = alone?.epoch === current && epochOf(lastZxid) >= current;
   if (current > 0 && stored.current !== null && !isOwnEpoch) {
     // deviates: Apache's server continues the epoch, with zxids that the ensemble assigns, too.
     const epoch = Math.max(start.accepted, stored.accepted ?? 0) + 1;
     const kept = epochIdsUpTo(parseEpochIds(ids) ?? NO_EPOCH_IDS, current);
-    return beginAlone({ epoch, previous: current, kept, base: lastZxid }, place);
+    return beginAlone({ epoch, previous: current, kept, base: lastZxid }, place).catch((error) => {
+      // A server must start on a full disk. It then continues the epoch until its next start.
+      if (!isDiskFull(error)) throw error;
+      return start;
+    });
   }
   if (current === 0 && ids === '') await nameEpochZero(place);
   return start;

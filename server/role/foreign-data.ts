@@ -7,6 +7,8 @@ import {
 } from '../../election/history-origin.ts';
 import type { ServerId } from '../../election/server-id.ts';
 import type { Rejection } from '../../election/zab/learner-effects.ts';
+import { compareInt64 } from '../../protocol/int64.ts';
+import { epochOf, type Zxid } from '../../protocol/zxid.ts';
 import type { RoleParts } from './role.ts';
 
 export type ForeignDataParts = Pick<
@@ -124,6 +126,24 @@ export class ForeignData {
     const ids = withEpochId(before, epoch, newEpochId(random()));
     epochs.accept(epoch, ids, () => {});
     epochs.enter(epoch, ids, done);
+  }
+
+  /**
+   * Whether a voter has continued while this server was standalone, and would give that up. The
+   * epoch of a standalone server wins elections although no quorum has accepted it, and servers
+   * that send no bases do not compare them either.
+   */
+  endangers(voter: ServerId, lastZxid: Zxid): boolean {
+    const { current, standalone, ids } = this.#parts.epochs;
+    const base = ids.bases?.get(current);
+    if (current !== standalone || base === undefined) return false;
+    if (this.#parts.originOf(voter)?.epochIds.bases !== undefined) return false;
+    if (epochOf(lastZxid) >= current || compareInt64(lastZxid, base) <= 0) return false;
+    this.#error(
+      voter,
+      `cannot lead: a voter has continued while this server was standalone: ${REMEDY}`,
+    );
+    return true;
   }
 
   /**

@@ -17,7 +17,7 @@ import {
   int64ToHex,
 } from '../../protocol/int64.ts';
 import type { PeerState } from '../../protocol/notification.ts';
-import { epochOf, zxidToString } from '../../protocol/zxid.ts';
+import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { HistoryPosition, MemberStatus, QuorumStatus } from '../admin/server-status.ts';
 import type { ConfigFiles } from '../config/config-files.ts';
 import type { Service } from '../connection/service.ts';
@@ -370,6 +370,12 @@ export class Member implements RoleHost {
 
   refusesHistoryOf(id: ServerId): boolean {
     return this.#foreignData.refuses(id);
+  }
+
+  endangers(voter: ServerId, lastZxid: Zxid): boolean {
+    const isEndangered = this.#foreignData.endangers(voter, lastZxid);
+    if (isEndangered) this.cannotLead();
+    return isEndangered;
   }
 
   isEmpty(id: ServerId): boolean {

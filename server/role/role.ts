@@ -3,6 +3,7 @@ import type { Network } from '../../election/ports.ts';
 import type { ServerId } from '../../election/server-id.ts';
 import type { Rejection } from '../../election/zab/learner-effects.ts';
 import type { Log } from '../../lib/log.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { ObserverStatus } from '../admin/server-status.ts';
 import type { Config, EnsembleConfig } from '../config/config-type.ts';
@@ -111,6 +112,8 @@ export interface RoleHost {
   isEmpty(id: ServerId): boolean;
   /** Returns whether the history of a server must not replace that of this one. */
   refusesHistoryOf(id: ServerId): boolean;
+  /** See `ForeignData.endangers`. */
+  endangers(voter: ServerId, lastZxid: Zxid): boolean;
   /**
    * Called when this server was elected and cannot listen for followers. For some time, it votes
    * only for others.

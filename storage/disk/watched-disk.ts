@@ -134,12 +134,15 @@ export class WatchedDisk implements Disk {
     return this.#query('measure', path, () => this.#disk.space(path));
   }
 
-  /**
-   * Queries of a separate `dataDir` take turns. If it hangs, periodic checks would otherwise occupy
-   * all four threads of libuv, and stop a log whose disk works.
-   */
   #query<T>(action: string, path: string, ask: () => Promise<T>): Promise<T> {
-    const begin = (): Promise<T> => this.#watch(action, path, ask());
+    return this.inTurn(path, () => this.#watch(action, path, ask()));
+  }
+
+  /**
+   * Periodic work on a separate `dataDir` takes turns. If that hangs, it would otherwise occupy all
+   * four threads of libuv, and stop a log whose disk works. `begin` must not list or measure.
+   */
+  inTurn<T>(path: string, begin: () => Promise<T>): Promise<T> {
     if (!this.#isBesideLog(path)) return begin();
     const result = this.#lastQuery.then(begin, begin);
     this.#lastQuery = result;

@@ -152,6 +152,7 @@ export class LeadingRole implements Role, Quorum, LogListener {
         forceSnapshotSync: ensemble.forceSnapshotSync,
         isDiskSlow: () => parts.progress.isDiskSlow,
         refusesHistoryOf: (voter) => parts.host.refusesHistoryOf(voter),
+        endangers: (voter, lastZxid) => parts.host.endangers(voter, lastZxid),
         admits: (sid) => parts.host.admits(sid),
       },
       history.live.window,

@@ -172,3 +172,21 @@ test(`no server gives up a write while servers run alone and lose volumes (${SEE
     }
   }
 });
+
+test('a former standalone server does not lead voters that have continued and keep no record', async () => {
+  const it = await threeWithData();
+  it.kill(1);
+  await it.write(2, '/b');
+  it.start('standalone server', 1);
+  await it.write(1, '/c');
+  it.kill(2, 3);
+  // As on the volumes of Apache's servers.
+  for (const { disk } of [it.member(2), it.member(3)]) {
+    for (const name of ['epochIds', 'committed'])
+      await disk.run(disk.remove(`/data/version-2/${name}`));
+  }
+  it.start('member', 1, 2, 3);
+  await it.run(30_000);
+  await it.serve(['/a', '/b'], 2, 3);
+  await it.stayOut(/move the(ir)? version-2/, 1);
+});

@@ -108,6 +108,8 @@ test('a history conflicts if it has begun an epoch without a committed write', (
 });
 
 test('bases are read back, and a release that keeps the last word of an epoch reads its id', () => {
+  const stored = parseEpochIds('1:0000000a 2:00000001 2:00000005 2:0000000b');
+  deepEqual([stored?.get(2), stored?.bases?.get(2)], ['0000000b', { hi: 1, lo: 5 }]);
   const random = new Random(1);
   let ids = withEpochId(new Map(), 0, '0000000a');
   for (let epoch = 1; epoch < 300; epoch += random.between(1, 3)) {

@@ -235,16 +235,23 @@ describe('a change of the Helm chart', { skip: skipWithoutHelm() }, async () => 
     assert.equal(await serviceName(), 'zookeeper-members');
   });
 
-  test('keeps the token of an earlier chart, and otherwise renders the same as offline', async () => {
-    const values = 'backup.enabled=true,backup.every=5';
-    objects = await clusterOf('3d: 3d 3d 3d');
-    assert.deepEqual((await render(values, { args })).all, (await render(values)).all);
-    const data = { token: 'a2VwdA==' };
-    objects.push({ kind: 'Secret', metadata: { name: 'zookeeper-token' }, data });
-    const { named, pod } = await render(values, { args });
-    assert.deepEqual(named('Secret', 'zookeeper-token').data, data);
-    assert.match(JSON.stringify(pod.volumes), /"zookeeper-token"/);
-  });
+  for (const values of ['backup.enabled=true,backup.every=5', 'restore.claim=a']) {
+    test(`generates a token once for ${values}, and keeps that of rendered manifests`, async () => {
+      const token = async (): Promise<Manifest> => {
+        const { all, named } = await render(values, { args });
+        assert.equal(JSON.stringify(all).match(/"secretName":"zookeeper-token"/g)?.length, 2);
+        return named('Secret', 'zookeeper-token');
+      };
+      objects = [];
+      const first = await token();
+      assert.notDeepEqual(await token(), first);
+      objects = [first];
+      assert.deepEqual(await token(), first);
+      const offline = await render(values);
+      objects = [offline.named('Secret', 'zookeeper-http-token')];
+      assert.deepEqual((await render(values, { args })).all, offline.all);
+    });
+  }
 
   test('an empty pod of a dependency does not start beside claims of its earlier name', async () => {
     const chart = await writeParent(`${temp.path}/offline`, ['okapi']);

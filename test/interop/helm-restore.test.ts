@@ -30,13 +30,14 @@ test('a restore of the Helm chart', { skip: skipWithoutHelm(), timeout: 300_000 
   await writeFile(`${root}/client.cfg`, '');
   const [port, clientPort] = [await freePort(), await freePort()];
   const scripts = new ContainerScripts(CLONE);
-  const { all, pod } = await render('restore.claim=saved,dataLogDir=/datalog,tls.secret=zk');
+  const { all, pod } = await render('restore.claim=saved,dataLogDir=/datalog');
   const [init] = pod.initContainers;
   const [job] = all.find((it) => it.metadata.labels['okapi/task']).spec.template.spec.containers;
 
-  function adapted({ command, args, env }: Manifest, name: string, key = 'key') {
+  function adapted({ command, args, env, volumeMounts }: Manifest, name: string, key = 'key') {
     const given = Object.fromEntries(env.map((it: Manifest) => [it.name, it.value]));
-    assert.equal(given['KEY_FILE'], '/secrets/tls/server.pem');
+    assert.equal(given['KEY_FILE'], '/secrets/token/token');
+    assert.ok(volumeMounts.some((it: Manifest) => it.mountPath === '/secrets/token'));
     const inPod = (word: string) => word.replace(/(?<=^|=)\/(data|conf)/, `${root}/${name}$&`);
     const variables = {
       PATH: [root, path.dirname(process.execPath), process.env['PATH']].join(':'),

@@ -128,6 +128,9 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
   test('values that exclude declaredSize give static lines, and no Role', async () => {
     for (const [values, lineCount] of [
       [{ staticMembers: true }, 3],
+      [{ changeCheck: { enabled: false } }, 3],
+      [{ changeCheck: { enabled: false }, nameOverride: 'a' }, 3],
+      [{ changeCheck: { enabled: false }, nameOverride: 'a', staticMembers: true }, 3],
       [{ config: { reconfigEnabled: true } }, 3],
       [{ config: { witness: 3 } }, 3],
       [{ config: { 'group.1': '1:2:3' } }, 3],
@@ -163,6 +166,18 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
         [{ ...labels, ...from[0].podSelector.matchLabels }, ports],
         [labels, [{ port: 2889 }]],
       );
+    }
+  });
+
+  test('a restore suspends the backups that another release can share', async () => {
+    for (const [values, isSuspended] of [
+      ['restore.claim=a,backup.url=s3://a', true],
+      ['restore.claim=a,backup.existingClaim=a', true],
+      ['restore.claim=a', false],
+      ['restore.url=,restore.to=,backup.url=s3://a', false],
+    ] as const) {
+      const { named } = await render(`backup.enabled=true,${values}`);
+      assert.equal(named('CronJob', 'zookeeper-backup').spec.suspend, isSuspended, values);
     }
   });
 
@@ -250,7 +265,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     assert.equal(named('PrometheusRule').spec.groups[0].rules.at(-1).for, '1805s');
 
     const restoring = await render({ ...values, restore: { url } });
-    assert.equal(restoring.named('Deployment', 'zookeeper-backup').spec.replicas, 1);
+    assert.equal(restoring.named('Deployment', 'zookeeper-backup').spec.replicas, 0);
     assert.doesNotMatch(JSON.stringify(restoring.pod), /"keys"|AWS/);
     const job = podsOf(restoring.all).find((it) => it.metadata.labels['okapi/task'] === 'restore');
     for (const spec of [template.spec, job.spec]) {

@@ -12,7 +12,7 @@ apiVersion: apps/v1
 kind: Deployment
 {{ include "okapi.metadata" (dict "v" $v "name" $name) }}
 spec:
-  replicas: 1
+  replicas: {{ ternary 0 1 $v.backup.isSuspended }}
   # A backup has one writer.
   strategy: { type: Recreate }
   selector:
@@ -24,7 +24,7 @@ kind: CronJob
 {{ include "okapi.metadata" (dict "v" $v "name" $name) }}
 spec:
   schedule: {{ quote $v.backup.schedule }}
-  suspend: false
+  suspend: {{ $v.backup.isSuspended }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -51,26 +51,6 @@ kind: Job
 spec:
   template: {{- $pod | nindent 4 }}
 {{- end }}
-{{- end }}
-{{- if $v.token.kept }}
----
-apiVersion: v1
-kind: Secret
-{{ include "okapi.metadata" (dict "v" $v "name" $v.token.secret) }}
-data:
-  {{ $v.token.key }}: {{ $v.token.kept }}
-{{- else if $v.token.items }}
----
-# An account without rights. The cluster generates its token, so no manifest contains a secret.
-apiVersion: v1
-kind: ServiceAccount
-{{ include "okapi.metadata" (dict "v" $v "name" $v.token.secret) }}
-automountServiceAccountToken: false
----
-apiVersion: v1
-kind: Secret
-{{ include "okapi.metadata" (dict "v" $v "name" $v.token.secret "annotations" (dict "kubernetes.io/service-account.name" $v.token.secret)) }}
-type: kubernetes.io/service-account-token
 {{- end }}
 {{- end }}
 

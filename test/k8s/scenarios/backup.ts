@@ -98,6 +98,12 @@ export function continuousBackup(stage: Stage): Promise<void> {
       assert.match(await namespace.kubectl(['logs', pod, '-c', 'restore']), /nothing was restored/);
     });
     await stage.step('continue the backup', async () => {
+      assert.equal(
+        await namespace.kubectl(['get', `deployment/${BACKUP}`, '-o=jsonpath={.spec.replicas}']),
+        '0',
+      );
+      await release.upgrade(current, 'restore.url=', 'restore.to=');
+      await namespace.kubectl(['rollout', 'status', `deployment/${BACKUP}`]);
       await untilBackedUp();
       await inJob('okapi', 'backup', '--verify', url);
     });

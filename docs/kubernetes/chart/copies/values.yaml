@@ -10,7 +10,8 @@ replicaCount:
 staticMembers: false
 # Number of the first member, as in its file myid.
 minServerId: 1
-# A Job that refuses an upgrade whose image is too old for this chart.
+# A Job that refuses an upgrade whose image is too old for this chart. With false, the chart also
+# creates no Role, so the members are static.
 changeCheck:
   enabled: true
 
@@ -91,7 +92,8 @@ backup:
   size: 10Gi
   storageClass: ""
 
-# Starts a new ensemble from a backup. The values can stay afterwards.
+# Starts a new ensemble from a backup. While these values are set, no backups go to backup.url or
+# backup.existingClaim.
 restore:
   # As in s3://bucket/prod.
   url: ""
@@ -151,7 +153,7 @@ jaas:
 
 # The token for HTTP requests that change something, such as those of `okapi drain`.
 token:
-  # Name of a Secret with the token. Without one, backups make the Secret <name>-http-token.
+  # Name of a Secret with the token. Without one, backups and restores generate one.
   secret: ""
   key: token
 

@@ -96,10 +96,9 @@ async function receive(socket) {
   process.stdout.write('received the data\n');
 }
 
-/** With TLS, only pods that have the private key of the members take part. */
+/** Only pods that have the token of the members take part. */
 function sharedKey() {
-  const secret = KEY_FILE ? fs.readFileSync(KEY_FILE) : '';
-  return createHash('sha256').update(source).update(secret).digest();
+  return createHash('sha256').update(source).update(fs.readFileSync(KEY_FILE)).digest();
 }
 
 /** Returns false if there is no quorum to join. Exits after any other failure. */

@@ -134,5 +134,5 @@ for: {{ $backup.every | default (include "okapi.interval" $backup.schedule) | ad
 labels: { severity: critical }
 annotations:
   summary: No member knows of a backup
-  description: Read the log of {{ $backup.name }}.
+  description: {{ ternary "Upgrade without the values of restore" (print "Read the log of " $backup.name) $backup.isSuspended }}.
 {{- end }}

@@ -2,12 +2,13 @@
 {{- define "okapi.staticBy" -}}
 {{- $settings := list }}
 {{- if .staticMembers }}{{ $settings = list "staticMembers=true" }}{{ end }}
+{{- if not .changeCheck.enabled }}{{ $settings = append $settings "changeCheck.enabled=false" }}{{ end }}
 {{- range $key, $value := .config }}{{ $settings = append $settings (printf "%s=%v" $key $value) }}{{ end }}
 {{- range concat .extraEnvVars (.env | default list) }}
 {{- $settings = append $settings (printf "%s=%v" (trimPrefix "ZOO_CFG_" .name) .value) }}
 {{- end }}
 {{- range .extraVolumeMounts }}{{ $settings = append $settings .mountPath }}{{ end }}
-{{- $switches := "staticMembers=true|reconfigEnabled=(?i:true)|peerType=(?i:observer)|/conf/zoo\\.cfg" }}
+{{- $switches := "staticMembers=true|changeCheck\\.enabled=false|reconfigEnabled=(?i:true)|peerType=(?i:observer)|/conf/zoo\\.cfg" }}
 {{- $keys := "witness|oraclePath|dynamicConfigFile|(server|group|weight)[._][0-9]+|ZOO_SERVERS(_FILE)?|ZOO_CONF_DIR|ZOOCFGDIR" }}
 {{- join " " $settings | regexFind (printf "%s|\\b(%s)=\\S+" $switches $keys) }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- /* The pod that reads the backup. Takes the root and the values. */}}
 {{- define "okapi.restorePod" -}}
 {{- $v := include "okapi.nearClaim" (list (last .) (last .).restore.claim) | fromJson }}
-{{- $secrets := pick $v "tls" }}
+{{- $secrets := pick $v "tls" "token" }}
 {{- $fields := dict "env" (include "okapi.restoreVariables" $v | fromYamlArray) }}
 {{- if $v.restore.url }}
 {{- $_ := set $secrets "s3-ca" (dict "secret" $v.s3.caSecret) }}
@@ -42,7 +42,7 @@ spec:
   env: {{- include "okapi.restoreVariables" $v | nindent 4 }}
   volumeMounts:
     {{- toYaml (last .) | nindent 4 }}
-    {{- include "okapi.mounts" (pick $v "tls") | nindent 4 }}
+    {{- include "okapi.mounts" (pick $v "tls" "token") | nindent 4 }}
     - { name: okapi-client, mountPath: /client }
 {{- end }}
 
@@ -72,7 +72,5 @@ spec:
 {{- $port := empty .tls.secret | ternary ":2181" ":2281" }}
 - { name: SERVERS, value: "{{ join (print $port ",") .hosts }}{{ $port }}" }
 - { name: CLIENT_CONFIGURATION, value: /client/client.cfg }
-{{- if .tls.secret }}
-- { name: KEY_FILE, value: /secrets/tls/{{ .tls.keyStore }} }
-{{- end }}
+- { name: KEY_FILE, value: /secrets/token/{{ .token.key }} }
 {{- end }}

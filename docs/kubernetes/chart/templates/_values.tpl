@@ -105,12 +105,15 @@ and with what follows from them, such as `name`.
 {{- end }}
 {{- end }}
 {{- $_ := set $v "mayBeRenamed" (and $v.persistence.enabled (ne $name .Release.Name) (not $v.fullnameOverride) (not $v.restore.source)) }}
-{{- $_ := set $v "checksName" (and $v.mayBeRenamed (not $v.staticMembers)) }}
+{{- $_ := set $v "checksName" (and $v.mayBeRenamed $v.changeCheck.enabled (not $v.staticMembers)) }}
 {{- $_ := set $v "usesApi" (or $v.checksName (not $v.staticBy)) }}
-{{- if and $v.backup.enabled (not $v.token.secret) }}
-{{- /* The token of chart 0.3.0 stays. The type of its Secret cannot change, hence the other name. */}}
-{{- with lookup "v1" "Secret" .Release.Namespace (print $name "-token") | dig "data" $v.token.key "" }}
-{{- $_ := merge $v.token (dict "secret" (print $name "-token") "kept" .) }}
+{{- /* A trial restore with the values of another release must not continue its backup. */}}
+{{- $_ := set $v.backup "isSuspended" (and $v.backup.enabled $v.restore.source (or $v.backup.url $v.backup.existingClaim) | empty | not) }}
+{{- if and (or $v.backup.enabled $v.restore.source) (not $v.token.secret) }}
+{{- /* Offline, a random token would change each time. The type of a Secret is fixed, hence two names. */}}
+{{- $seesCluster := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}
+{{- if and $seesCluster (not (lookup "v1" "Secret" .Release.Namespace (print $name "-http-token"))) }}
+{{- $_ := merge $v.token (dict "secret" (print $name "-token") "isRandom" true) }}
 {{- else }}
 {{- /* With `items`, a pod waits until the cluster has written the token. */}}
 {{- $_ := merge $v.token (dict "secret" (print $name "-http-token") "items" (list (dict "key" "token" "path" $v.token.key))) }}

@@ -57,7 +57,11 @@ test('what a leader could not bring to a quorum is there when it leads again', a
   await scenario.until('it has lost its quorum', () => !scenario.serves(leader));
   cut(scenario, leader, 'unblock');
   // The others have not established a leader, because the history of this server is the longest.
-  await scenario.until('all serve', () => scenario.ensemble.members.every(scenario.serves));
+  await scenario.until('all serve in a later epoch', () =>
+    scenario.ensemble.members.every(
+      (it) => scenario.serves(it) && it.peer!.member!.epochs.current > 1,
+    ),
+  );
   const last = scenario.checkers.proposals.committed.at(-1);
   for (const { peer } of scenario.ensemble.members) {
     deepEqual(peer?.history.database.lastTxnZxid, last?.zxid);

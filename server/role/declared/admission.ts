@@ -37,7 +37,7 @@ export type Admission =
     };
 
 export const OTHER_DATA_REMEDY =
-  'stop the servers whose data is not wanted, and start them on empty volumes';
+  'stop the servers whose data is not wanted, and start them without their version-2, or on new volumes';
 
 const NOTHING: Position = { peerEpoch: INT64_ZERO, zxid: INT64_ZERO };
 
@@ -133,7 +133,7 @@ function latestMembersOf(servers: readonly PeerReport[]): KnownMembers | null {
 function foundingOf(call: RollCall): Admission {
   const { own, others, lines, declared } = call;
   const [first] = declared;
-  if (first === undefined) return wait('a new ensemble needs its size');
+  if (first === undefined) return wait('a new ensemble needs its size; declare 1 or more');
   const all = [own, ...others];
   const withData = all.filter(({ origin }) => origin?.hasZnodes).map(({ id }) => id);
   const earlier = reaching(all, longestOf(all)).flatMap(({ earlierVoters }) => earlierVoters);

@@ -53,6 +53,6 @@ export function startRemedy({ lines, declared }: RollCall, silent: readonly Serv
   const size = [...lines.voters].findLastIndex((id) => silent.includes(id)) + 1;
   const them = silent.length === 1 ? 'it' : 'them';
   return declared.length > 0 && size > declared.length
-    ? `raise the size to ${size} until the ensemble has a leader, then lower it again`
+    ? `raise the size to ${size} and start ${them}; lower it again when the ensemble has a leader`
     : `start or restart ${them} with declaredSize, and check that the election port can be reached`;
 }

@@ -45,7 +45,9 @@ http.tokenFile: /secrets/token/{{ .token.key }}
 {{- if .hasMetricsPort }}
 metricsProvider.httpPort: 7000
 {{- end }}
-{{- if not .staticBy }}
+{{- if regexMatch "^[0-9]+$" (toString .config.declaredSize) }}
+{{- fail "config.declaredSize is not accepted: the members would not follow the pods; set replicaCount" }}
+{{- else if not .staticBy }}
 declaredSize: statefulset/{{ .name }}
 {{- else if .restore.source }}
 standaloneEnabled: false

@@ -26,13 +26,14 @@ export function scaleThrough(
   };
 }
 
-/** The leader dies when the first of two members has been added, or removed. */
+/** The leader dies when the first of two members has been removed, or added. */
 export async function killDuringChange(stage: Stage): Promise<void> {
   const { release } = stage;
-  await stage.install();
-  for (const size of [5, 3]) {
+  await stage.install(stage.current, { size: 5 });
+  for (const size of [3, 5]) {
     const act = async (): Promise<void> => {
       const leader = await release.pod((await release.roles()).leader);
+      assert(leader.metadata.name < `${NAME}-3`, 'a surplus leader hands over before the kill');
       await beginChange(stage, size);
       await release.kill(leader);
     };

@@ -54,6 +54,7 @@ export const SABOTAGES: Readonly<Record<string, Sabotage>> = {
     },
   },
   'a lease is renewed by reads, which a server answers without its leader': {
+    firstSeed: 2,
     properties: TWO_HOLDERS,
     profile: {
       recipe: 'election',

@@ -104,10 +104,11 @@ export async function openEpochs(
     };
   }
   const isOwnEpoch = alone?.epoch === current && epochOf(lastZxid) >= current;
-  if (current > 0 && stored.current !== null && !isOwnEpoch) {
+  const kept = epochIdsUpTo(parseEpochIds(ids) ?? NO_EPOCH_IDS, current);
+  // Data without a base may return to servers among which a later epoch simply wins the election.
+  if (kept.bases?.has(current) === true && !isOwnEpoch) {
     // deviates: Apache's server continues the epoch, with zxids that the ensemble assigns, too.
     const epoch = Math.max(start.accepted, stored.accepted ?? 0) + 1;
-    const kept = epochIdsUpTo(parseEpochIds(ids) ?? NO_EPOCH_IDS, current);
     return beginAlone({ epoch, previous: current, kept, base: lastZxid }, place).catch((error) => {
       // A server must start on a full disk. It then continues the epoch until its next start.
       if (!isDiskFull(error)) throw error;

@@ -108,7 +108,7 @@ function fromDeclared(
   // As in stored members, several addresses of a server are sorted.
   const lines = given.quorum && QuorumConfig.parse(given.quorum.text);
   const source = readSizeSource(lines, settings, findings);
-  const chosen = { ...given, proposed: null, stored, overridden: null };
+  const chosen = { ...given, quorum: lines, proposed: null, stored, overridden: null };
   if (source === null || lines === null) return chosen;
   const committed = stored?.committed ?? null;
   // A copy of the data must not join the ensemble that it was taken from.

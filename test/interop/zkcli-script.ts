@@ -274,7 +274,8 @@ const REST: readonly Step[] = [
   'reconfig',
   'version',
   'history',
-  'redo 2',
+  // The even entries are the driver's marker, which would end the next step early.
+  'redo 1',
   'redo 100000',
   'redo',
   'nonsense',

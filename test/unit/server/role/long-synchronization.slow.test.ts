@@ -115,8 +115,8 @@ test('a leader waits for a follower that loads its data again after TRUNC', asyn
   await script.run(100);
   script.ensemble.member(old).stop('kill');
   for (const sid of others) network.reset(hostName(old), hostName(sid));
-  for (const sid of others) network.unblock(hostName(old), hostName(sid));
   await script.run(3000);
+  for (const sid of others) network.unblock(hostName(old), hostName(sid));
   await script.session(script.inMode('leader'));
   await startSlow(script, old, slowReads);
   await expectPatience(script, [old], /replaying log[^$]*copying log/);

@@ -33,8 +33,12 @@ export async function openTimelineAround(
   const logs = files.filter(({ kind }) => kind === 'log');
   const later = logs.findIndex(({ times }) => times === null || times.maxMs > ms);
   const earlier = logs.findLastIndex(({ times }) => times === null || times.minMs <= ms);
-  const first = logs[(later < 0 ? logs.length : later) - 1];
-  const last = logs[earlier + 1];
+  // The logs with the nearest timestamps are the neighbours, unless a clock was wrong.
+  const [first] = logs
+    .slice(0, later < 0 ? logs.length : later)
+    .reverse()
+    .sort((a, b) => b.times!.maxMs - a.times!.maxMs);
+  const [last] = logs.slice(earlier + 1).sort((a, b) => a.times!.minMs - b.times!.minMs);
   const wanted = files.filter(
     ({ firstZxid }) =>
       (first === undefined || compareInt64(firstZxid, first.firstZxid) >= 0) &&

@@ -116,9 +116,9 @@ export class ApiClient implements Api.PastApi {
   }
 }
 
-function errorOf({ code, message, remedy }: Api.ApiProblem): ApiError {
+function errorOf({ code, message, remedy, details }: Api.ApiProblem): ApiError {
   const safe = (text: unknown): string => escapeUnprintable(String(text));
-  return new ApiError(code, safe(message), remedy === null ? null : safe(remedy));
+  return new ApiError(code, safe(message), remedy === null ? null : safe(remedy), details);
 }
 
 /** Returns null unless a text is a JSON object or list. */

@@ -136,7 +136,9 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
         </p>
       )}
       {query.isLoading && draft === undefined && <Loading />}
-      {query.error && <Problem error={query.error} retry={query.reload} />}
+      {query.error && (
+        <Problem error={query.error} onMoment={(at) => go({ at })} retry={query.reload} />
+      )}
       {node && at !== undefined && <SinceThen node={node} at={at} />}
       {draft && (
         <OnDemand

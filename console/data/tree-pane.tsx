@@ -164,7 +164,7 @@ function TreeStatus({ place }: { readonly place: Place }): VNode {
       </div>
       {tree.hasDeferred && <p class="tree-note">Rows will change when the pointer leaves</p>}
       {tree.error !== undefined && !isToldElsewhere && (
-        <Problem error={tree.error} retry={() => tree.reload()} />
+        <Problem error={tree.error} onMoment={(at) => go({ at })} retry={() => tree.reload()} />
       )}
     </div>
   );

@@ -1,11 +1,13 @@
 /** What a screen says about its content: that it is missing, partial, refused or of the past. */
 import type { ComponentChildren, VNode } from 'preact';
+import type { ApiTimeChoices } from '../../znodes/api/api-types.ts';
 import { ApiFailure, hasCode, isRefusal } from '../api/client.ts';
 import { canLogIn, me, openLogin } from '../api/visitor.ts';
 import { capitalized } from '../text/format.ts';
 import { Command, type CommandArgs } from './command.tsx';
 import { Icon, type IconName } from './icon.tsx';
 import { marked } from './text.tsx';
+import { Time } from './time.tsx';
 
 /** Green, amber and red mean state and nothing else, and always come with a shape. */
 export type Tone = 'ok' | 'warn' | 'bad' | 'info';
@@ -39,10 +41,16 @@ type ProblemProps = {
   readonly error: unknown;
   readonly retry?: () => void;
   readonly hasLogin?: boolean;
+  /** Takes the zxid that is chosen for an ambiguous time. */
+  readonly onMoment?: (zxid: string) => void;
 };
 
 /** An error with its remedy. Where a login can help, it has a button for it. */
-export function Problem({ error, retry, hasLogin = true }: ProblemProps): VNode {
+export function Problem({ error, retry, hasLogin = true, onMoment }: ProblemProps): VNode {
+  if (onMoment && error instanceof ApiFailure && hasCode(error, 'AMBIGUOUS_TIME')) {
+    const { details } = error.body as { details?: ApiTimeChoices };
+    if (details) return <TimeChoices {...details} onChoose={onMoment} />;
+  }
   const message = error instanceof Error ? error.message : String(error);
   const remedy = error instanceof ApiFailure ? error.remedy : null;
   const offersLogin = hasLogin && canLogIn() && isRefusal(error);
@@ -64,6 +72,30 @@ export function Problem({ error, retry, hasLogin = true }: ProblemProps): VNode 
       )}
       {me.value?.ignoresAddress && hasCode(error, 'NO_AUTH') && (
         <p class="muted">An ACL for your address counts here only with http.ipAcls=true.</p>
+      )}
+    </Notice>
+  );
+}
+
+function TimeChoices({
+  choices,
+  count,
+  onChoose,
+}: ApiTimeChoices & { readonly onChoose: (zxid: string) => void }): VNode {
+  return (
+    <Notice tone="bad">
+      <p>A server’s clock was wrong, so this time can mean {count} states. Choose one:</p>
+      {choices.map(({ zxid, wallMs, next }) => (
+        <p key={zxid}>
+          <button type="button" class="button small" onClick={() => onChoose(zxid)}>
+            {zxid}
+          </button>{' '}
+          from {wallMs === null ? 'the start of the logs' : <Time ms={wallMs} />} until{' '}
+          {next?.wallMs == null ? 'now' : <Time ms={next.wallMs} />}
+        </p>
+      ))}
+      {count > choices.length && (
+        <p class="muted">The others are further from this time, or only administrators see them.</p>
       )}
     </Notice>
   );

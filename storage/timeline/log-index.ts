@@ -28,7 +28,8 @@ export type LogBlock = {
   readonly last: Zxid;
   readonly firstMs: number;
   readonly lastMs: number;
-  /** The latest time. It need not be the last, because a leader's clock can step back. */
+  /** These need not be the first and the last time, because a leader's clock can step back. */
+  readonly minMs: number;
   readonly maxMs: number;
   /** Whether a session ends without a list of its ephemerals, or with an empty one. */
   readonly hasUnlistedClose: boolean;
@@ -120,6 +121,7 @@ class Indexer {
   #hi: number;
   #lo: number;
   #lastMs = 0;
+  #minMs = 0;
   #maxMs = 0;
   #hasUnlistedClose = false;
   #hasDigest = false;
@@ -200,6 +202,7 @@ class Indexer {
       const showsDigest = type === OpCode.createSession && length === CREATE_SESSION_BYTES;
       const digestBefore = showsDigest && hasDigest ? longAt(view, digestAt + 4) : null;
       this.#start = { offset, first: { hi: this.#hi, lo: this.#lo }, firstMs: ms, digestBefore };
+      this.#minMs = ms;
       this.#maxMs = ms;
     }
     if (hasDigest) {
@@ -212,6 +215,7 @@ class Indexer {
     if (type === OpCode.closeSession && listedCount(view, at, length) === 0) {
       this.#hasUnlistedClose = true;
     }
+    if (ms < this.#minMs) this.#minMs = ms;
     if (ms > this.#maxMs) this.#maxMs = ms;
     this.#lastMs = ms;
     this.lastOffset = offset;
@@ -227,6 +231,7 @@ class Indexer {
       bytes: this.#endOffset - start.offset,
       last: { hi: this.#hi, lo: this.#lo },
       lastMs: this.#lastMs,
+      minMs: this.#minMs,
       maxMs: this.#maxMs,
       hasUnlistedClose: this.#hasUnlistedClose,
       digestAfter: this.#hasDigest ? { hi: this.#digestHi, lo: this.#digestLo } : null,

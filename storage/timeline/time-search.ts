@@ -8,85 +8,132 @@ import type { Gap, Point } from './timeline-types.ts';
 
 export type LoggedPoint = { readonly zxid: Zxid; readonly wallMs: number };
 
-/** The place of a time among the logged transactions. */
+/** A place between two logged transactions. */
 export type TimePlace = {
-  /** The first transaction that is later than the time; null if there is none. */
-  readonly later: LoggedPoint | null;
-  /** The transaction before `later`, or the last of all; null if there is none. */
+  /** Null before the first transaction. */
   readonly before: LoggedPoint | null;
+  /** Null after the last transaction. */
+  readonly later: LoggedPoint | null;
   /** The first gap between the two. */
   readonly gap: Gap | null;
 };
 
+/** Consecutive transactions that are all later than a time, or all not. */
+type Run = {
+  readonly isLater: boolean;
+  readonly start: TimePlace;
+  end: TimePlace;
+  /** The timestamp that is nearest to the time, and the place beside it towards the time. */
+  nearestMs: number;
+  nearest: TimePlace;
+};
+
+/** Clocks that differ by no more than this are not taken for wrong. */
+const MAX_SKEW_MS = 2000;
+/** 2008, when ZooKeeper was first released. An earlier timestamp is from an unset clock. */
+const MIN_SET_CLOCK_MS = 1_199_145_600_000;
+
 /**
- * Finds the place of a time. Transactions have the time of their leader's clock, so times can
- * decrease from one to the next; only zxids are ordered.
+ * Returns the places that a time can mean, oldest first: one, unless a clock was wrong.
+ *
+ * Transactions have the time of their leader's clock, so only zxids are ordered. A time can mean
+ * each place where the timestamps rise across it. If those next to such a place are out of order,
+ * it can also mean their other side: in 10, 7200, 30, the second may have been before 20 or after.
+ *
+ * @param presentMs shows that the last timestamps are ahead; null if it is not known
  */
 export async function searchTime(
   pieces: readonly Piece[],
-  wallMs: number,
+  { wallMs, presentMs }: { readonly wallMs: number; readonly presentMs: number | null },
   reader: BlockReader,
-): Promise<TimePlace> {
-  let before: LoggedPoint | null = null;
-  let gap: Gap | null = null;
-  for (const piece of pieces) {
-    gap ??= piece.gapBefore;
-    for (const block of piece.blocks) {
-      if (block.maxMs > wallMs) {
-        const positions = await loadAll(block, reader);
-        const index = positions.findIndex((at) => reader.wallMsAt(at) > wallMs);
-        if (index === 0) return { before, later: pointAt(reader, positions[0]!), gap };
-        if (index > 0) {
-          before = pointAt(reader, positions[index - 1]!);
-          return { before, later: pointAt(reader, positions[index]!), gap: null };
-        }
-      }
-      before = { zxid: block.last, wallMs: block.lastMs };
-      gap = null;
+): Promise<TimePlace[]> {
+  const places = new Set<TimePlace>();
+  for (const { isLater, start, end, nearest, nearestMs } of await runsOf(pieces, wallMs, reader)) {
+    if (isLater) {
+      const isAheadOf = (ms: number): boolean => start.later!.wallMs - ms > MAX_SKEW_MS;
+      places.add(start);
+      if (isAheadOf(nearestMs)) places.add(nearest);
+      const isFuture = presentMs !== null && wallMs <= presentMs && presentMs < nearestMs;
+      if (end.later === null && isFuture && isAheadOf(presentMs)) places.add(end);
+    } else {
+      if (end.before !== null && nearestMs - end.before.wallMs > MAX_SKEW_MS) places.add(nearest);
+      places.add(end);
     }
   }
-  return { before, later: null, gap };
+  return [...places];
 }
 
 /**
- * Returns the state before the last transactions that are all newer than `limit`, in zxid and time.
- * Searches from the end, so that an old transaction with a wrong time makes no others new.
+ * Returns the oldest state that only transactions after `sinceMs` and after `start` have changed.
+ * In doubt about `sinceMs` it is the newer state, so that a clock that was ahead reveals nothing.
  */
 export async function stateBeforeNewer(
   pieces: readonly Piece[],
-  limit: LoggedPoint,
+  { sinceMs, start }: { readonly sinceMs: number; readonly start: LoggedPoint },
   reader: BlockReader,
 ): Promise<Point> {
-  const isOld = ({ zxid, wallMs }: LoggedPoint): boolean =>
-    compareInt64(zxid, limit.zxid) <= 0 || wallMs <= limit.wallMs;
-  const parts = pieces.flatMap((piece) => piece.blocks.map((block) => ({ piece, block })));
-  const index = parts.findLastIndex(({ block }) =>
-    isOld({ zxid: block.first, wallMs: Math.min(block.firstMs, block.lastMs) }),
+  const isUnset = (ms: number): boolean => ms < MIN_SET_CLOCK_MS && sinceMs >= MIN_SET_CLOCK_MS;
+  const expired = (await runsOf(pieces, sinceMs, reader)).findLast(
+    ({ isLater, nearestMs }, index) => index === 0 || !(isLater || isUnset(nearestMs)),
   );
-  if (index >= 0) {
-    const positions = await loadAll(parts[index]!.block, reader);
-    const last = positions.findLast((at) => isOld(pointAt(reader, at)))!;
-    if (last !== positions.at(-1)) return pointAt(reader, last);
+  // What is older than `start` precedes all else. A later run is from a clock that was behind.
+  const [inherited] = await runsOf(pieces, start.wallMs, reader);
+  const ends = [expired, inherited].flatMap((run) => run?.end.before?.zxid ?? []);
+  const lastOld = [start.zxid, ...ends].sort(compareInt64).at(-1)!;
+  for (const piece of pieces) {
+    const next = piece.blocks.find(({ last }) => compareInt64(last, lastOld) > 0);
+    if (next === undefined) continue;
+    const isWithin = compareInt64(next.first, lastOld) <= 0;
+    return pointOf(piece, isWithin ? lastOld : previousZxid(next.first), reader);
   }
-  const next = parts[index + 1];
-  if (next === undefined) return pieces.at(-1)!.end;
-  return pointOf(next.piece, previousZxid(next.block.first), reader);
+  return pieces.at(-1)!.end;
 }
 
-/** Counts the transactions above a zxid that are not later than a time. */
-export async function countEarlier(
+/** Divides the logs into runs. The first is not later than the time, and can be empty. */
+async function runsOf(
   pieces: readonly Piece[],
-  { zxid, wallMs }: LoggedPoint,
+  wallMs: number,
   reader: BlockReader,
-): Promise<number> {
-  let count = 0;
-  for (const block of pieces.flatMap(({ blocks }) => blocks)) {
-    if (compareInt64(block.last, zxid) <= 0) continue;
-    for (const at of await reader.load(block, { after: zxid, upTo: block.last })) {
-      if (reader.wallMsAt(at) <= wallMs) count++;
+): Promise<Run[]> {
+  const runs: Run[] = [];
+  let before: LoggedPoint | null = null;
+  let gap: Gap | null = null;
+  const begin = (start: TimePlace, nearestMs: number): void => {
+    runs.push({ isLater: nearestMs > wallMs, start, end: start, nearest: start, nearestMs });
+  };
+  const add = (later: LoggedPoint | null): void => {
+    const place = { before, later, gap };
+    if (before === null) begin(place, Number.NEGATIVE_INFINITY);
+    const run = runs.at(-1)!;
+    run.end = place;
+    if (!run.isLater && before !== null && before.wallMs >= run.nearestMs) {
+      run.nearest = place;
+      run.nearestMs = before.wallMs;
+    }
+    if (later === null) return;
+    if (later.wallMs > wallMs !== run.isLater) begin(place, later.wallMs);
+    else if (run.isLater && later.wallMs < run.nearestMs) {
+      run.nearest = place;
+      run.nearestMs = later.wallMs;
+    }
+    before = later;
+    gap = null;
+  };
+  for (const piece of pieces) {
+    gap ??= piece.gapBefore;
+    for (const block of piece.blocks) {
+      const { first, firstMs, last, lastMs, minMs, maxMs } = block;
+      if ((minMs > wallMs && minMs === firstMs) || (maxMs <= wallMs && maxMs === lastMs)) {
+        // No place is within this block.
+        add({ zxid: first, wallMs: firstMs });
+        add({ zxid: last, wallMs: lastMs });
+      } else {
+        for (const at of await loadAll(block, reader)) add(pointAt(reader, at));
+      }
     }
   }
-  return count;
+  add(null);
+  return runs;
 }
 
 /** Returns the point of a zxid: the last transaction or snapshot that is not above it. */

@@ -7,6 +7,12 @@ export type TimelineProblem =
   | { readonly code: 'IN_GAP'; readonly gap: Gap; readonly next: Point | null }
   /** The moment is in the future, or after the end of a backup. */
   | { readonly code: 'AFTER_REACH'; readonly to: Point }
+  /** A clock was wrong. `choices` are some of the `count` states that the time can mean. */
+  | {
+      readonly code: 'AMBIGUOUS_TIME';
+      readonly choices: readonly (Point & { readonly next: Point | null })[];
+      readonly count: number;
+    }
   /** A file was purged or replaced meanwhile. A timeline that is opened again can answer. */
   | { readonly code: 'FILES_CHANGED'; readonly file: string };
 

@@ -17,10 +17,15 @@ export interface Timeline {
   /** Returns the first logged transaction of each epoch but the oldest, oldest first. */
   epochStarts(): Point[];
   /**
-   * Returns the point of a moment. For a time, this is the last transaction before the first one
-   * that is later. Rejects unless the state at this point is known.
+   * Returns the point of a moment. For a time, this is the last transaction that is not later.
+   * Rejects if the time is ambiguous, or the state at this point is unknown.
    */
   resolve(moment: Moment): Promise<Point>;
+  /**
+   * Returns the zxids that a moment can mean, ascending: one, unless a clock was wrong. −1 stands
+   * for the time before the logs.
+   */
+  zxidsOf(moment: Moment): Promise<Zxid[]>;
   /**
    * Yields a subtree as it was after a transaction: depth first, parents first, siblings sorted.
    * Yields nothing if the znode did not exist. Memory is bounded.
@@ -133,9 +138,9 @@ export type PastNode = {
 export type ChangesQuery = {
   readonly path: string;
   readonly isRecursive: boolean;
-  /** Only changes after this zxid, or after this time (see `Timeline.resolve`). */
+  /** Only changes after the first zxid that this moment can mean. */
   readonly since?: Moment;
-  /** Only changes up to this zxid, or up to this time. */
+  /** Only changes up to the last zxid that this moment can mean. */
   readonly until?: Moment;
   /** Only changes with a lower zxid: the cursor. */
   readonly before?: Zxid;

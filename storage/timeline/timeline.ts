@@ -1,9 +1,9 @@
-import { isoUtcTime } from '../../lib/utc-time.ts';
 import { compareInt64, INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import { type DataDirectories, findDataFiles } from '../files/data-directories.ts';
 import { SILENT_PROGRESS } from '../ports.ts';
 import { aclParts } from './acl-log.ts';
+import { ambiguousTime } from './ambiguous-time.ts';
 import { BaseReader, type SnapshotCache } from './base-reader.ts';
 import { BlockReader, blocksWithin } from './block-reader.ts';
 import { changesInPiece } from './changes-in-piece.ts';
@@ -18,11 +18,11 @@ import {
   type Piece,
   type RecordedPiece,
 } from './pieces.ts';
+import { pointText, timeText } from './point-text.ts';
 import type { ScratchOptions } from './scratch.ts';
 import { type BlockKeys, PieceSteps } from './step-log.ts';
 import type { StepLog } from './step-types.ts';
 import {
-  countEarlier,
   type LoggedPoint,
   pointOf,
   searchTime,
@@ -202,10 +202,11 @@ export class FileTimeline implements Timeline {
   }
 
   async *changes(query: ChangesQuery): AsyncGenerator<Change | Gap> {
-    const after = await this.#lastExcluded(query.since);
+    const after =
+      query.since === undefined ? INT64_MINUS_ONE : (await this.zxidsOf(query.since))[0]!;
     let upTo = query.before === undefined ? this.#end.zxid : previousZxid(query.before);
     if (query.until !== undefined) {
-      const until = await this.#lastExcluded(query.until);
+      const until = (await this.zxidsOf(query.until)).at(-1)!;
       if (compareInt64(until, upTo) < 0) upTo = until;
     }
     const reader = this.#newReader();
@@ -242,19 +243,23 @@ export class FileTimeline implements Timeline {
     for (const piece of this.#pieces.toReversed()) yield* aclParts(query, { ...source, piece });
   }
 
-  /** Returns the oldest state that only transactions above a zxid and after a time have changed. */
-  stateBeforeNewer(limit: LoggedPoint): Promise<Point> {
-    return stateBeforeNewer(this.#pieces, limit, this.#newReader());
+  async zxidsOf(moment: Moment): Promise<Zxid[]> {
+    if (moment.kind === 'zxid') return [moment.zxid];
+    const places = await this.searchTime(moment.wallMs);
+    return places.map(({ before }) => before?.zxid ?? INT64_MINUS_ONE);
   }
 
-  /** Finds the place of a time among the transactions, whether or not the state there is known. */
-  searchTime(wallMs: number): Promise<TimePlace> {
-    return searchTime(this.#pieces, wallMs, this.#newReader());
+  /** See {@link stateBeforeNewer}. */
+  stateBeforeNewer(sinceMs: number, start: LoggedPoint): Promise<Point> {
+    return stateBeforeNewer(this.#pieces, { sinceMs, start }, this.#newReader());
   }
 
-  /** Counts the transactions above a zxid that are not later than a time: a clock was set back. */
-  countEarlier(point: LoggedPoint): Promise<number> {
-    return countEarlier(this.#pieces, point, this.#newReader());
+  /** Returns the places that a time can mean, whether or not the states there are known. */
+  searchTime(wallMs: number): Promise<TimePlace[]> {
+    const { nowMs = null, pieces: ofBackup } = this.#options;
+    // A backup can have transactions after the time up to which it is complete.
+    const presentMs = ofBackup === undefined ? nowMs : null;
+    return searchTime(this.#pieces, { wallMs, presentMs }, this.#newReader());
   }
 
   get #end(): Point {
@@ -271,14 +276,11 @@ export class FileTimeline implements Timeline {
     return new BlockReader(this.#source);
   }
 
-  async #lastExcluded(since: Moment | undefined): Promise<Zxid> {
-    if (since?.kind !== 'time') return since?.zxid ?? INT64_MINUS_ONE;
-    return (await this.searchTime(since.wallMs)).before?.zxid ?? INT64_MINUS_ONE;
-  }
-
   async #zxidAt(moment: Moment & { kind: 'time' }): Promise<Zxid> {
     const nowMs = this.#options.nowMs ?? Number.POSITIVE_INFINITY;
-    const { before, later, gap } = await this.searchTime(moment.wallMs);
+    const places = await this.searchTime(moment.wallMs);
+    if (places.length > 1) throw ambiguousTime(moment.wallMs, places);
+    const { before, later, gap } = places[0]!;
     // The leader's clock can be ahead of this one.
     if (moment.wallMs > Math.max(nowMs, this.#end.wallMs ?? 0)) throw this.#afterReach(moment);
     // An observer need not log, and a follower can apply a transaction before it has logged it.
@@ -361,15 +363,4 @@ function gapText({ after, before, reason, file }: Gap): string {
     missing: '',
   };
   return `the transactions between ${pointText(after)} and ${pointText(before)} are missing${why[reason]}`;
-}
-
-function pointText({ zxid, wallMs }: Point): string {
-  return wallMs === null ? zxidToString(zxid) : `${zxidToString(zxid)} (${timeText(wallMs)})`;
-}
-
-/** Start of the year 10000, from which ISO 8601 has no plain form. */
-const MAX_ISO_MS = 253_402_300_800_000;
-
-function timeText(wallMs: number): string {
-  return wallMs >= 0 && wallMs < MAX_ISO_MS ? isoUtcTime(wallMs) : `${wallMs} ms since 1970`;
 }

@@ -15,6 +15,7 @@ export const STATUS_OF: Readonly<Record<ApiErrorCode, number>> = {
   NO_SESSION: 404,
   NO_ROUTE: 404,
   BAD_METHOD: 405,
+  AMBIGUOUS_TIME: 409,
   CONFLICT: 409,
   NODE_EXISTS: 409,
   NOT_EMPTY: 409,

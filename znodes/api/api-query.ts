@@ -117,6 +117,9 @@ export function parseQuery(
   return query;
 }
 
+/** As the value of `at`, the last committed transaction, whatever the clocks say. */
+export const NOW = 'now';
+
 /** @throws ApiError BAD_REQUEST */
 export function parseMoment(text: ApiMoment): Moment {
   const moment = readMoment(withPlus(text));
@@ -198,6 +201,8 @@ function parseParameter(name: string, text: string): unknown {
       throw invalid('it has too many transactions', `ask for ${MAX_AUTHORS} at a time`);
     }
     case 'at':
+      if (text !== NOW) parseMoment(text);
+      return text;
     case 'since':
     case 'until':
       parseMoment(text);

@@ -138,6 +138,14 @@ export type ApiDenied = { readonly kind: 'denied'; readonly path: string };
 /** The state after a transaction. `wallMs` is in ms since 1970; null if the files lack it. */
 export type ApiPoint = { readonly zxid: Hex; readonly wallMs: number | null };
 
+/** The states that an ambiguous time can mean. */
+export type ApiTimeChoices = {
+  /** At most 6, oldest first, each with the transaction that follows it. */
+  readonly choices: readonly (ApiPoint & { readonly next: ApiPoint | null })[];
+  /** Includes those that are not listed. */
+  readonly count: number;
+};
+
 /** Transactions between two points that the files lack. Another member may have them. */
 export type ApiGap = {
   readonly kind: 'gap';
@@ -436,6 +444,8 @@ export type ApiErrorCode =
   | 'IN_GAP'
   /** 400: the moment is in the future. */
   | 'AFTER_REACH'
+  /** 409: a clock was wrong, so the time can mean several states. `details` is `ApiTimeChoices`. */
+  | 'AMBIGUOUS_TIME'
   /** 429: too many queries are waiting. */
   | 'BUSY'
   /** 503: the server has no log, no quorum, or too little memory; or it is loading. */

@@ -19,7 +19,7 @@ import {
   toApiStat,
   toHex,
 } from '../api/api-json.ts';
-import { cursorText, DEFAULT_CHILDREN, parseCursor, parseMoment } from '../api/api-query.ts';
+import { cursorText, DEFAULT_CHILDREN, NOW, parseCursor, parseMoment } from '../api/api-query.ts';
 import type * as Api from '../api/api-types.ts';
 import { foldCase, nameContains } from '../tree/sort-names.ts';
 import { ActionFinder } from './actions/action-finder.ts';
@@ -32,6 +32,7 @@ import {
   type ViewedNode,
   type ViewedValue,
 } from './past-rights.ts';
+import { subtreePoint } from './subtree-point.ts';
 
 export type PastReaderParts = {
   /** Called at most once, and only for a query that needs the logs. */
@@ -241,7 +242,10 @@ export class PastReader implements Api.PastApi {
   ): Promise<Subtree> {
     const timeline = await this.#open();
     const reach = await timeline.reach();
-    const point = moment === undefined ? reach.to : await timeline.resolve(parseMoment(moment));
+    const point =
+      moment === undefined || moment === NOW
+        ? reach.to
+        : await subtreePoint(path, parseMoment(moment), { timeline, rights: this.#rights });
     const below = this.#rights.nodes(timeline, { path, zxid: point.zxid, ...options });
     const first = await below.next();
     const failure = `cannot read ${path} at ${moment ?? toHex(point.zxid)}`;
@@ -366,5 +370,12 @@ function toApiChange(change: ViewedChange, hasData: boolean): Api.ApiChange {
 function rethrow(error: unknown): never {
   if (!(error instanceof TimelineError)) throw error;
   const { code } = error.problem;
+  if (code === 'AMBIGUOUS_TIME') {
+    const { choices, count } = error.problem;
+    throw new ApiError(code, error.reason, error.remedy, {
+      choices: choices.map((it) => ({ ...toApiPoint(it), next: it.next && toApiPoint(it.next) })),
+      count,
+    } satisfies Api.ApiTimeChoices);
+  }
   throw new ApiError(code === 'FILES_CHANGED' ? 'UNAVAILABLE' : code, error.reason, error.remedy);
 }

@@ -1,6 +1,7 @@
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { compareInt64, incrementInt64 } from '../../protocol/int64.ts';
 import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
+import { ambiguousTime } from '../../storage/timeline/ambiguous-time.ts';
 import type { FirstRun } from '../../storage/timeline/first-run.ts';
 import type { FileTimeline } from '../../storage/timeline/timeline.ts';
 import type { Moment, Point, Reach, Timeline } from '../../storage/timeline/timeline-types.ts';
@@ -20,7 +21,7 @@ export async function recentTimeline(
   { sinceMs, firstRun }: Horizon,
 ): Promise<Timeline> {
   const limitMs = Math.max(sinceMs, firstRun.wallMs);
-  const oldest = await whole.stateBeforeNewer({ zxid: firstRun.zxid, wallMs: limitMs });
+  const oldest = await whole.stateBeforeNewer(sinceMs, firstRun);
   const { zxid } = oldest;
   const isOlder = (other: Zxid): boolean => compareInt64(other, zxid) < 0;
   const isNewer = (point: Point): boolean => compareInt64(point.zxid, zxid) > 0;
@@ -39,11 +40,8 @@ export async function recentTimeline(
     gaps: gaps.filter(({ after }) => !isOlder(after.zxid)),
     ...(!isAfterGap && { limitedBy }),
   };
-  const isBefore = async (moment: Moment): Promise<boolean> => {
-    if (moment.kind === 'zxid') return isOlder(moment.zxid);
-    const { before } = await whole.searchTime(moment.wallMs);
-    return before === null || isOlder(before.zxid);
-  };
+  const isBefore = async (moment: Moment): Promise<boolean> =>
+    isOlder((await whole.zxidsOf(moment))[0]!);
   const refusal = (): ApiError =>
     new ApiError(
       'BEFORE_REACH',
@@ -54,10 +52,17 @@ export async function recentTimeline(
     reach: async () => reach,
     epochStarts: () => whole.epochStarts().filter(isNewer),
     async resolve(moment) {
-      const mayBeBefore = moment.kind === 'zxid' || moment.wallMs < wallMs;
-      if (mayBeBefore && (await isBefore(moment))) throw refusal();
+      if (moment.kind === 'time') {
+        const places = await whole.searchTime(moment.wallMs);
+        const shown = places.filter(({ before }) => before !== null && !isOlder(before.zxid));
+        const isAmbiguous = places.length > 1;
+        if (shown.length === 0 && (isAmbiguous || moment.wallMs < wallMs)) throw refusal();
+        // The place that is meant can be a hidden one.
+        if (isAmbiguous) throw ambiguousTime(moment.wallMs, shown, places.length - shown.length);
+      } else if (isOlder(moment.zxid)) throw refusal();
       return whole.resolve(moment);
     },
+    zxidsOf: (moment) => whole.zxidsOf(moment),
     nodesAt(query) {
       if (isOlder(query.zxid)) throw refusal();
       return whole.nodesAt(query);

@@ -7,7 +7,8 @@ import { type PastClock, pointText } from './reach-text.ts';
 export type Resolved = { readonly at: ApiPoint; readonly reach: ApiReach };
 
 /**
- * Finds the zxid of a moment, also if the znode did not exist then.
+ * Finds the zxid of a moment, also if the znode did not exist then. If a clock was wrong, the
+ * zxid of a time holds only for the subtree of the query.
  *
  * @throws ApiError
  */
@@ -17,7 +18,7 @@ export async function resolveMoment(
   time: PastClock,
 ): Promise<Resolved> {
   const { at, reach } = await readNearest(source, query).catch((error: unknown) => {
-    throw isApiError(error, 'BEFORE_REACH', 'IN_GAP', 'AFTER_REACH')
+    throw isApiError(error, 'BEFORE_REACH', 'IN_GAP', 'AFTER_REACH', 'AMBIGUOUS_TIME')
       ? ApiError.of({ ...error.problem, message: withLocalTimes(error.problem.message, time) })
       : error;
   });
@@ -46,8 +47,10 @@ async function readNearest(source: PastSource, query: NodeQuery): Promise<Resolv
     return await source.api.node(query);
   } catch (error) {
     if (query.path === ROOT_PATH || !isApiError(error, 'NO_NODE', 'NO_AUTH')) throw error;
-    return await readNearest(source, { ...query, path: parentPath(query.path) }).catch(() => {
-      throw error;
-    });
+    return await readNearest(source, { ...query, path: parentPath(query.path) }).catch(
+      (above: unknown) => {
+        throw isApiError(above, 'AMBIGUOUS_TIME') ? above : error;
+      },
+    );
   }
 }

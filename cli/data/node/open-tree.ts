@@ -27,5 +27,8 @@ export async function openTree(
   }
   const { openPast } = await import('../past/open-past.ts');
   const { PastTree } = await import('../past/past-tree.ts');
-  return new PastTree(await openPast(args, context, options), moment, context);
+  const past = await openPast(args, context, options);
+  // The present of a server needs no clock. Files can end before it.
+  const isNewest = args.text('at') === 'now' && !past.isFiles;
+  return new PastTree(past, isNewest ? null : moment, context);
 }

@@ -1,4 +1,5 @@
 import { ZkError } from '../../../client/zk-error.ts';
+import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { ROOT_PATH } from '../../../protocol/path.ts';
 import { fromApiNode } from '../../../znodes/api/api-json.ts';
@@ -26,6 +27,8 @@ export class PastTree implements TreeReader {
   readonly #past: Past;
   readonly #moment: ApiMoment | null;
   readonly #ports: Pick<Environment, 'out' | 'time'>;
+  /** The subtrees for which the moment is known to be unambiguous. */
+  readonly #tops: string[] = [];
   #place: Promise<{ readonly source: PastSource; readonly at: ApiMoment }> | null = null;
 
   /** @param moment null for the last transaction */
@@ -71,16 +74,25 @@ export class PastTree implements TreeReader {
     }
   }
 
-  #find(path: string): Promise<{ readonly source: PastSource; readonly at: ApiMoment }> {
+  async #find(path: string): Promise<{ readonly source: PastSource; readonly at: ApiMoment }> {
     const { out, time } = this.#ports;
     const past = this.#past;
+    if (this.#place === null) this.#tops.push(path);
     this.#place ??= askAnyMember(past, async (source) => {
       const query = { path, ...(this.#moment === null ? {} : { at: this.#moment }) };
       const { at, reach } = await resolveMoment(source, query, time);
       out.error(`As of ${pointText(at, time)}. ${reachText(reach, { past, time })}`);
       return { source, at: at.zxid };
     });
-    return this.#place;
+    const place = await this.#place;
+    const at = this.#moment;
+    if (at === null || at.startsWith('0x') || this.#tops.some((top) => isBelow(path, top)))
+      return place;
+    await resolveMoment(place.source, { path, at }, time).catch((error: unknown) => {
+      if (!isApiError(error, 'NO_NODE', 'NO_AUTH')) throw error;
+    });
+    this.#tops.push(path);
+    return place;
   }
 }
 

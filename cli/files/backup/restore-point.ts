@@ -9,13 +9,13 @@ import {
 import { isAcrossRecovery } from '../../../election/history-origin.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { findDataFiles } from '../../../storage/files/data-directories.ts';
+import { ambiguousTime } from '../../../storage/timeline/ambiguous-time.ts';
 import type { LoggedPoint } from '../../../storage/timeline/time-search.ts';
 import type { FileTimeline } from '../../../storage/timeline/timeline.ts';
 import { parseId } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import { type Moment, parseMoment } from '../../command/moment.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
@@ -84,11 +84,13 @@ export async function findPoint(
   }
 }
 
-/** Finds the last txn before the first one that is later than a time. */
+/** Finds the last txn that is not later than a time. */
 async function pointAtTime(ms: number, context: PointContext): Promise<RestorePoint> {
   const { manifest, ports, name } = context;
   const timeline = await context.openTimeline(ms);
-  const { before, later, gap } = await timeline.searchTime(ms);
+  const places = await timeline.searchTime(ms);
+  if (places.length > 1) throw new CommandError(ambiguousTime(ms, places).message);
+  const { before, later, gap } = places[0]!;
   const asked = ports.time.format(ms);
   if (gap?.reason === 'damaged') {
     throw new CommandError(
@@ -137,12 +139,6 @@ async function pointAtTime(ms: number, context: PointContext): Promise<RestorePo
     );
   }
   const notes = [`the last txn up to this time is ${beforeText}; the next one is ${laterText}`];
-  const earlierCount = await timeline.countEarlier({ zxid: later.zxid, wallMs: ms });
-  if (earlierCount > 0) {
-    notes.push(
-      `${toPlural(earlierCount, 'txn')} after it have times before ${asked}, because a clock was set back; they are not restored. To restore them, name a zxid (okapi txnlog dump lists all txns)`,
-    );
-  }
   return { zxid: before.zxid, notes };
 }
 

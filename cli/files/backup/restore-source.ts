@@ -131,7 +131,7 @@ async function fromDirectory(
     name: source.dataDir,
     manifest: null,
     ports,
-    openTimeline: () => openTimeline({ directories }, ports),
+    openTimeline: () => openTimeline({ directories, nowMs: ports.time.nowMs() }, ports),
   });
   const loaded = await load(source, point, ports);
   const { database } = loaded;

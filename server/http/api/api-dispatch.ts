@@ -1,6 +1,6 @@
 import type { Log } from '../../../lib/log.ts';
 import { ApiError, STATUS_OF } from '../../../znodes/api/api-error.ts';
-import { API_PREFIX, fixedMoment } from '../../../znodes/api/api-query.ts';
+import { API_PREFIX, fixedMoment, NOW } from '../../../znodes/api/api-query.ts';
 import type { ApiConsoleMode, ApiLastLine } from '../../../znodes/api/api-types.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
@@ -105,8 +105,10 @@ export class ApiDispatch {
     // The `since` of a series is a number.
     const moments = path === `${API_PREFIX}series` ? [] : MOMENTS;
     const query = new URLSearchParams();
-    for (const [name, text] of request.query)
-      query.append(name, moments.includes(name) ? fixed(text) : text);
+    for (const [name, text] of request.query) {
+      const isNewest = name === 'at' && text === NOW;
+      query.append(name, moments.includes(name) && !isNewest ? fixed(text) : text);
+    }
     const route = this.#routeOf(request, rows);
     let visitor = admit(route, request);
     if (route.isChange && !visitor.isLoggedIn) {

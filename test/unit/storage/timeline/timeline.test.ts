@@ -127,14 +127,14 @@ test('epoch 1 after the data of a standalone server does not begin with an empty
   assert.equal(await storyOf(timeline), 'v2>v3 unknown>v2');
 });
 
-test('a time is placed before the first later transaction, also if a clock was set back', async () => {
+test('after a clock was set back, only the times that it has repeated are ambiguous', async () => {
   const dir = new Directory();
   const early = dir.txns('www');
   dir.ms = 1000;
   dir.log([...early, ...dir.txns('wwww')]);
   for (const blockBytes of [1, 1 << 20]) {
     const timeline = await dir.open({ limits: { blockBytes } });
-    assert.equal(await valuesAt(timeline, 1025, 1035), 'v1 v5');
+    assert.equal(await valuesAt(timeline, 1025, 1035), 'AMBIGUOUS_TIME v5');
     assert.equal(await storyOf(timeline, { kind: 'time', wallMs: 1035 }), 'v5>v6');
   }
 });

@@ -244,6 +244,45 @@ for (const [title, script, horizon, values, limitedBy] of [
   });
 }
 
+test('a clock that was not set, or behind the first run, does not move the horizon', async () => {
+  const now = 1_800_000_000;
+  for (const wrong of [5, now - 7200]) {
+    const world = new World().write(
+      `+/a @${now + 1}, =/a @${now + 2}, =/a @${wrong}, =/a @${now + 3}`,
+    );
+    world.horizon = since(now - 86_400, 0, now);
+    assert.equal(await world.values(), 'v1 v2 v3 v4');
+    world.horizon = since(now + 2, 0, now);
+    assert.equal(await world.values(), 'v3 v4');
+  }
+});
+
+const AT_35 = '1970-01-01T00:00:35Z';
+
+test('an ambiguous time is refused only where the choice matters', async () => {
+  const { api } = new World().write('+/a +/b +/b/c +/d @10, +/d/e @9000, =/b @30, =/a @40');
+  assert.equal((await api.node({ path: '/a', at: AT_35 })).at.zxid, '0x3');
+  assert.equal((await api.node({ path: '/', at: 'now' })).at.zxid, '0x4');
+  const choices = [
+    { zxid: '0x1', wallMs: 10_000, next: { zxid: '0x2', wallMs: 9_000_000 } },
+    { zxid: '0x3', wallMs: 30_000, next: { zxid: '0x4', wallMs: 40_000 } },
+  ];
+  for (const path of ['/b', '/b/c', '/d']) {
+    const error = await api.node({ path, at: AT_35 }).catch((it: unknown) => it);
+    assert(isApiError(error, 'AMBIGUOUS_TIME'), path);
+    assert.deepEqual(error.problem.details, { choices, count: 2 });
+  }
+});
+
+test('a choice beyond the horizon is counted, but not listed', async () => {
+  const world = new World().write('+/a @30, =/a @40, =/a @1, =/a @50');
+  world.horizon = since(20);
+  await assert.rejects(
+    world.api.node({ path: '/a', at: AT_35 }),
+    /can mean the state 0x3 .*, or an older one, which only administrators see/,
+  );
+});
+
 test('a gap across the horizon is not blamed on it, so that other members are asked', async () => {
   const world = new World().write('+/a').write('=/a, =/a', { isLost: true }).write('=/a');
   world.horizon = since(2);

@@ -127,14 +127,18 @@ function timed(zxid: number, ms: number): Txn {
   return { ...txn, header: { ...txn.header, time: { hi: Math.floor(ms / 2 ** 32), lo: ms | 0 } } };
 }
 
-test('okapi restore --to orders txns by zxid and prints a note when a clock was set back', async () => {
+test('okapi restore --to refuses a time that a wrong clock has made ambiguous, and lists zxids', async () => {
   const disk = newDisk();
   const times = [1000, 2000, 9000, 3000, 4000, 10_000].map((ms) => FIRST_MS + ms);
   disk.putFile(`${SOURCE_VERSION}/log.1`, encodedLog(times.map((ms, i) => timed(i + 1, ms))));
-  const out = await restoreExact(disk, SOURCE, '/new', '--to', String(FIRST_MS + 5000));
-  assert.match(out[0]!, /^the last txn up to this time is 0x2 \(.*\); the next one is 0x3 \(.*\)$/);
-  assert.match(out[1]!, /^2 txns after it have times before .*, because a clock was set back/);
-  assert.deepEqual((await restored(disk, '/new')).lastProcessedZxid, { hi: 0, lo: 2 });
+  const { exitCode, errors } = await runOnSim(
+    ['restore', SOURCE, '/new', '--to', String(FIRST_MS + 5000)],
+    disk,
+  );
+  assert.match(errors[0]!, /clock was wrong.* 0x2 \(.*, or 0x5 \(.*; name a zxid/);
+  assert.equal(exitCode, 1);
+  await restoreExact(disk, SOURCE, '/new', '--to', '0x5');
+  assert.deepEqual((await restored(disk, '/new')).lastProcessedZxid, { hi: 0, lo: 5 });
 });
 
 test('okapi restore --path restores only the subtree, with its ACLs, Stats, sessions and quotas', async () => {

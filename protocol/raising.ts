@@ -11,7 +11,7 @@
  */
 import { OpCode } from './op-code.ts';
 
-/** Name of the child that is created and deleted to raise the counter of its parent. */
+/** Name of the child that is created and deleted to raise a counter where no real child is new. */
 export const COUNTER_CHILD = 'okapi-undo-counter';
 
 const COUNTER_CHILD_PATH = new RegExp(`/${COUNTER_CHILD}(-[0-9a-f]+)?$`);

@@ -7,6 +7,7 @@ import { isKeeperOp } from '../../protocol/keeper.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { pathText } from '../../protocol/path-bytes.ts';
+import { isCreate } from '../../protocol/write-request.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
@@ -173,11 +174,24 @@ function* changesOf(
   ops: readonly EncodedOp[],
 ): Generator<Matched<AuditedOp>> {
   if (!requests.some(({ type }) => isKeeperOp(type))) {
-    yield* matchOps(requests, ops);
+    const matched = matchOps(requests, ops);
+    yield* requests.some(({ type }) => type === OpCode.raise) ? withCarriers(matched) : matched;
     return;
   }
   for (const { asked, op } of matchKeeperOps(requests, ops)) {
     if (op.type !== OpCode.check) yield { asked, first: op, second: null };
+  }
+}
+
+/** Pairs a raise that has no helper child with the create that carries its number, if one does. */
+function* withCarriers(ops: Iterable<Matched<AuditedOp>>): Generator<Matched<AuditedOp>> {
+  const lastCreates = new Map<string, EncodedOp>();
+  for (const op of ops) {
+    const { asked, first } = op;
+    if (isCreate(asked.type)) lastCreates.set(parentPath(pathText(first)), first);
+    const isCheck = asked.type === OpCode.raise && first.type === OpCode.check;
+    const create = isCheck ? lastCreates.get(pathText(first)) : undefined;
+    yield create?.value === asked.minimum ? { asked, first: create, second: first } : op;
   }
 }
 

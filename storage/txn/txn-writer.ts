@@ -203,6 +203,16 @@ export class TxnWriter {
     return op;
   }
 
+  /** Replaces the `parentCVersion` of a create that `endOp` has added to the present multi. */
+  setParentCVersion(create: EncodedOp, parentCVersion: number): void {
+    const { view } = this.#memory;
+    const start = create.pathAt - LENGTH_BYTES;
+    const end = start + view.getInt32(start - LENGTH_BYTES);
+    // Only the long of a TTL follows this int.
+    view.setInt32(end - 4 - (create.type === OpCode.createTTL ? 8 : 0), parentCVersion);
+    create.value = parentCVersion;
+  }
+
   /** Writes setData or reconfig, with the path and the data of `content`. */
   setData(content: Content, version: number): EncodedOp {
     const out = this.#out;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect } from '../../client/io/connect.ts';
 import type { OkapiClient } from '../../client/okapi-client.ts';
+import { childPath } from '../../lib/text/znode-path.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
@@ -8,15 +9,20 @@ import type { EnsembleMember } from '../support/ensemble.ts';
 
 /** Creates a znode without children whose three numbers have jumped. */
 export async function writeRaised(client: OkapiClient, path: string): Promise<void> {
+  const child = childPath(path, 'carrier');
   const ops = [
     { kind: 'create', path, data: 'first', minVersion: 40, withStat: true },
+    // The first jump takes a helper child, and a real child carries the second.
+    { kind: 'raise', path, sequence: 1000 },
+    { kind: 'create', path: child },
     { kind: 'raise', path, sequence: 2_000_000_001 },
     { kind: 'raise', path, sequence: 5 },
     { kind: 'setData', path, data: 'second', version: 40, minVersion: 700 },
   ] as const;
-  await assert.rejects(client.multi([...ops, ...ops]), { index: 4, code: ErrorCode.NODEEXISTS });
+  await assert.rejects(client.multi([...ops, ...ops]), { index: 6, code: ErrorCode.NODEEXISTS });
   const kinds = (await client.multi(ops)).map(({ kind }) => kind);
-  assert.deepEqual(kinds, ['create', 'raise', 'raise', 'setData']);
+  assert.deepEqual(kinds, ['create', 'raise', 'create', 'raise', 'raise', 'setData']);
+  await client.delete(child);
   await client.setACL(path, OPEN_ACL_UNSAFE, 0, { minAversion: 30 });
 }
 

@@ -66,6 +66,10 @@ type Entry = {
   /** Whether no further descendants come. */
   isClosed: boolean;
   conflictCount: number;
+  /** Room for the jump of its parent, which only the first child takes; null if it has none. */
+  jumpBytes: number | null;
+  /** See {@link entryBytes}. */
+  bytes: number;
 };
 
 type Write = { readonly op: WriteOp; readonly entry: Entry };
@@ -120,6 +124,9 @@ export class NodeWriter {
   readonly #session: WriteSession;
   readonly #options: WriterOptions;
   readonly #rules: RaisingRules;
+  /** Limit of every multi. */
+  readonly #limitBytes: number;
+  /** Size at which a multi is full. */
   #maxBytes: number;
   /** The changed ancestors of the last change, and itself. */
   readonly #open: Entry[] = [];
@@ -135,7 +142,8 @@ export class NodeWriter {
     this.#session = session;
     this.#options = options;
     this.#rules = new RaisingRules(tree);
-    this.#maxBytes = Math.min(options.maxBytes ?? MAX_MULTI_BYTES, tree.maxRequestBytes);
+    this.#limitBytes = Math.min(options.maxBytes ?? MAX_MULTI_BYTES, tree.maxRequestBytes);
+    this.#maxBytes = this.#limitBytes;
   }
 
   /** The znodes whose counters stay lower than their changes ask for. */
@@ -159,22 +167,27 @@ export class NodeWriter {
       raising: null,
       isClosed: false,
       conflictCount: 0,
+      jumpBytes: 0,
+      bytes: 0,
     };
     await this.#begin(entry, change);
-    const bytes = entryBytes(entry);
-    if (this.#batch.length > 0 && this.#batchBytes + bytes > this.#maxBytes) {
-      await this.#flush();
-      this.#maxBytes = Math.min(this.#maxBytes, SHORT_MULTI_BYTES);
-    }
+    entry.bytes = entryBytes(entry);
     if (kind !== 'delete') open.push(entry);
     this.#batch.push(entry);
-    this.#batchBytes += bytes;
+    this.#batchBytes += entry.bytes;
+    if (this.#batchBytes <= this.#maxBytes) return;
+    const groups = grouped(this.#batch, this.#limitBytes);
+    if (groups.length === 1) return;
+    this.#batch = groups.pop()!;
+    this.#batchBytes = groupBytes(this.#batch);
+    await this.#flush(groups.flat());
+    this.#maxBytes = Math.min(this.#maxBytes, SHORT_MULTI_BYTES);
   }
 
   /** Sends what remains. */
   async end(): Promise<void> {
     while (this.#open.length > 0) await this.#close();
-    await this.#flush();
+    await this.#flush(this.#batch.splice(0));
   }
 
   /** Gives the created znodes their final ACLs after a failure, as far as that is possible. */
@@ -201,6 +214,10 @@ export class NodeWriter {
     }
     entry.raising = await this.#rules.begin(change);
     await this.#settle(entry);
+    if (change.kind !== 'create' || parent?.raising?.awaitsChild() !== true) return;
+    const bytes = opsBytes(parent.raising.sequenceOps(1).flat());
+    if (entryBytes(entry) + bytes > this.#tree.maxRequestBytes) entry.jumpBytes = null;
+    else if (parent.raising.comingChildren === 1) entry.jumpBytes = bytes;
   }
 
   #close(): Promise<void> {
@@ -219,11 +236,12 @@ export class NodeWriter {
     raising.isApart ||= entryBytes(entry) > limit;
   }
 
-  async #flush(): Promise<void> {
-    const batch = this.#batch;
-    this.#batch = [];
-    this.#batchBytes = 0;
-    for (const part of divided(batch, entryBytes, this.#maxBytes)) await this.#send(part);
+  async #flush(batch: readonly Entry[]): Promise<void> {
+    // Children and counters can have added to an entry since it came.
+    for (const entry of batch)
+      if (entry.needs !== 0 || entry.raising !== null) entry.bytes = entryBytes(entry);
+    for (const part of divided(grouped(batch, this.#limitBytes), groupBytes, this.#maxBytes))
+      await this.#send(part.flat());
     for (const entry of this.#closed)
       if (entry.raising !== null) await this.#raiseApart(entry, entry.raising);
     await this.#setFinalAcls(this.#closed);
@@ -250,8 +268,10 @@ export class NodeWriter {
       const isCrowded = isConflict(code) && count >= MAX_REPETITIONS;
       // A chroot lengthens the request, and the scheme `auth` the transaction.
       if ((outcome.isTooLong === true || isCrowded) && entries.length > 1) {
-        await this.#send(entries.slice(0, entries.length >> 1));
-        return await this.#send(entries.slice(entries.length >> 1));
+        const groups = grouped(entries, this.#limitBytes);
+        const half = groups.slice(0, groups.length >> 1).flat().length || entries.length >> 1;
+        await this.#send(entries.slice(0, half));
+        return await this.#send(entries.slice(half));
       }
       if (code === ErrorCode.NOAUTH && this.#learnsForbidding(entry)) continue;
       if (isConflict(code) && (await this.#adapts(entry, code, entries))) continue;
@@ -447,22 +467,48 @@ export class NodeWriter {
   }
 }
 
+/**
+ * Returns the runs of entries that belong in one multi. The counter of a new znode jumps in the
+ * multi that creates it, which takes a helper child unless its first real child is there, too.
+ */
+function grouped(entries: readonly Entry[], limitBytes: number): Entry[][] {
+  const groups: Entry[][] = [];
+  let last: Entry | undefined;
+  let bytes = 0;
+  for (const entry of entries) {
+    const isBound =
+      entry.parent === last && last.change.kind === 'create' && last.raising?.jumps === true;
+    bytes += entry.bytes;
+    if (isBound && bytes <= limitBytes) groups.at(-1)!.push(entry);
+    else {
+      groups.push([entry]);
+      bytes = entry.bytes;
+    }
+    last = entry;
+  }
+  return groups;
+}
+
+function groupBytes(group: readonly Entry[]): number {
+  return group.reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
 /** Returns the operations of one multi. Counters are raised last, when the children are counted. */
-function writesOf(
-  entries: readonly Entry[],
-  interim?: ReadonlyMap<Entry, readonly ACL[]>,
-): Write[] {
+function writesOf(entries: readonly Entry[], interim: ReadonlyMap<Entry, readonly ACL[]>): Write[] {
   const writes: Write[] = [];
-  const childCounts = new Map<Entry | null, number>();
+  const raised = new Set<Entry>();
+  const childCounts = new Map<Entry, number>();
   for (const entry of entries) {
     const { change, raising, parent } = entry;
-    const ops = opsOf(change, interim?.get(entry));
+    const ops = opsOf(change, interim.get(entry));
     for (const op of raising?.withVersion(ops) ?? ops) writes.push({ op, entry });
-    if (change.kind === 'create') childCounts.set(parent, (childCounts.get(parent) ?? 0) + 1);
+    if (raising?.isApart === false && !raising.awaitsChild()) raised.add(entry);
+    if (change.kind !== 'create' || !parent?.raising) continue;
+    childCounts.set(parent, (childCounts.get(parent) ?? 0) + 1);
+    if (entry.jumpBytes !== null && parent.raising.awaitsChild()) raised.add(parent);
   }
-  for (const entry of entries) {
-    if (entry.raising?.isApart !== false) continue;
-    for (const op of entry.raising.sequenceOps(childCounts.get(entry) ?? 0).flat())
+  for (const entry of raised) {
+    for (const op of entry.raising!.sequenceOps(childCounts.get(entry) ?? 0).flat())
       writes.push({ op, entry });
   }
   return writes;
@@ -484,7 +530,10 @@ function needsOf({ needs, raising }: Entry): number {
 /** Returns an upper limit of the bytes that an entry adds to a multi, without a chroot. */
 function entryBytes(entry: Entry): number {
   const { change, raising } = entry;
-  const ops = raising === null ? opsOf(change) : writesOf([entry]).map(({ op }) => op);
+  const ops =
+    raising?.isApart === false
+      ? raising.withVersion(opsOf(change)).concat(raising.sequenceOps(0).flat())
+      : opsOf(change);
   const mayBeInterim = change.kind === 'create' && !permitsAll(change.acl, needsOf(entry));
   // A change of an ACL alone adds nothing, but takes memory until it is sent.
   if (ops.length === 0)
@@ -493,7 +542,7 @@ function entryBytes(entry: Entry): number {
       change.path.length +
       (change.kind === 'change' ? (change.present.data?.length ?? 0) : 0)
     );
-  return opsBytes(ops) + (mayBeInterim ? INTERIM_BYTES : 0);
+  return opsBytes(ops) + (entry.jumpBytes ?? 0) + (mayBeInterim ? INTERIM_BYTES : 0);
 }
 
 function opsBytes(ops: readonly WriteOp[]): number {

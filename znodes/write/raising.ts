@@ -139,6 +139,16 @@ export class Raising {
     ]);
   }
 
+  /**
+   * Returns whether the jump of the sequence is left to the multi that creates the first child,
+   * where it needs no helper child. A new znode must not appear with a low number, so it waits only
+   * if its own multi has no room for the jump.
+   */
+  awaitsChild(): boolean {
+    const mayWait = this.#change.kind === 'change' || (this.isApart && this.lacks('sequence') > 0);
+    return this.jumps && mayWait && (!this.isSettled || this.comingChildren > 0);
+  }
+
   /** Notes that a child has been created. */
   onChild(): void {
     this.sequence += 1;

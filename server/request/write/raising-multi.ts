@@ -8,7 +8,7 @@ import { encodePath, parentOf, pathText } from '../../../protocol/path-bytes.ts'
 import { Permission } from '../../../protocol/permission.ts';
 import { COUNTER_CHILD, nextVersion } from '../../../protocol/raising.ts';
 import type { RecentAcl } from '../../../protocol/recent-acl.ts';
-import type { WriteRequest } from '../../../protocol/write-request.ts';
+import { isCreate, type WriteRequest } from '../../../protocol/write-request.ts';
 import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import { prepareCreate } from './create.ts';
@@ -29,13 +29,17 @@ import {
 import { prepareSetData, writeSetData } from './set-data.ts';
 import { exceedsQuota, isValidJump, refusesFirstChange } from './write-limits.ts';
 
+/** For each parent, the last create of a child in this multi. */
+type LastCreates = Map<EncodedOp['knownParent'], EncodedOp>;
+
 /**
  * Prepares raisingMulti. Its transaction is an ordinary multi, because every server applies the
  * `version` and the `parentCVersion` that a transaction has (DataTree.processTxn):
  *
  *   create with a minimum   create without data, setData
  *   setData that jumps      check, setData
- *   raise that jumps        create and delete of COUNTER_CHILD
+ *   raise that jumps        check, if the multi has created a child, whose create gets the number;
+ *                           otherwise create and delete of COUNTER_CHILD
  *   any other raise         check
  *
  * After a failure, the transaction has one operation for each of the request.
@@ -51,13 +55,15 @@ export function* prepareRaisingMulti(
   const requests = writesOf(reader, acls, OpCode.raisingMulti);
   const { txn, pending } = context;
   const multi = txn.beginList(OpCode.multi);
+  const creates: LastCreates = new Map();
   let index = 0;
   for (const request of requests) {
     txn.beginOp();
-    const prepared = prepareRaisingOp(context, request, origin);
+    const prepared = prepareRaisingOp(context, request, origin, creates);
     if (isRefused(prepared))
       return yield* writeFailure(context, requests, { index, code: prepared });
     txn.endOp(prepared);
+    if (isCreate(prepared.type)) creates.set(prepared.knownParent, prepared);
     if (++index % OPS_PER_STEP === 0) yield;
   }
   while (!pending.complete(TurnBudget.DIGESTS)) yield;
@@ -69,22 +75,26 @@ function prepareRaisingOp(
   context: PrepareContext,
   request: WriteRequest,
   origin: WriteOrigin,
+  creates: LastCreates,
 ): Prepared {
   const { type, minimum } = request;
   if (minimum === 0 && type !== OpCode.raise) return prepareOp(context, request, origin);
   if (type !== OpCode.raise && type !== OpCode.setData)
-    return createWithVersion(context, request, origin);
+    return createWithVersion(context, request, origin, creates);
   const sessionError = checkSession(origin);
   if (sessionError !== ErrorCode.OK) return sessionError;
   const node = findNode(context, request);
   if (typeof node === 'number') return node;
-  return (type === OpCode.raise ? raiseSequence : setWithVersion)(context, request, node, origin);
+  return type === OpCode.raise
+    ? raiseSequence(context, request, node, origin, creates.get(node))
+    : setWithVersion(context, request, node, origin);
 }
 
 function createWithVersion(
   context: PrepareContext,
   request: WriteRequest,
   origin: WriteOrigin,
+  creates: LastCreates,
 ): Prepared {
   if (!isValidJump('version', request)) return ErrorCode.BADARGUMENTS;
   // The setData supplies the Stat, and 3.8.1 cannot apply a create2 here (ZOOKEEPER-4026).
@@ -94,6 +104,7 @@ function createWithVersion(
   if (exceedsQuota(context, created, Math.max(request.dataBytes, 0), 0))
     return ErrorCode.QUOTAEXCEEDED;
   addFirst(context, created);
+  creates.set(created.knownParent, created);
   // Only the create has the whole path of a sequential node.
   const set = derive(request, OpCode.setData, pathText(created));
   return writeSetData(context, set, context.pending.find(created)!, origin);
@@ -120,6 +131,7 @@ function raiseSequence(
   request: WriteRequest,
   node: NodeState,
   origin: WriteOrigin,
+  lastCreate: EncodedOp | undefined,
 ): Prepared {
   const { minimum } = request;
   if (minimum < 0 || isReserved(context, request)) return ErrorCode.BADARGUMENTS;
@@ -135,6 +147,12 @@ function raiseSequence(
   if (isSessionNode(context, node)) return ErrorCode.NOCHILDRENFOREPHEMERALS;
   if (refusesFirstChange(context, node.version === 0 && node.cversion === 0))
     return ErrorCode.SYSTEMERROR;
+  if (lastCreate !== undefined) {
+    // Recursive watches would see a helper child, which Pulsar takes for a new topic.
+    context.txn.setParentCVersion(lastCreate, minimum);
+    node.cversion = minimum;
+    return context.txn.check(request, nextVersion(node.version, 0));
+  }
   const usual = `${request.pathBytes === 1 ? '' : pathText(request)}/${COUNTER_CHILD}`;
   const path = [usual, `${usual}-${int64ToHex(origin.zxid)}`].find(
     (each) => context.pending.find(encodePath(each)) === undefined,

@@ -2,6 +2,7 @@ import type { Int64 } from 'jute-ts';
 import type { CreateTxn } from '../../../../protocol/generated/txn.ts';
 import { INT64_ZERO, int64Key } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
+import { parentPath } from '../../../../protocol/path.ts';
 import { isCounterChild } from '../../../../protocol/raising.ts';
 import type { Zxid } from '../../../../protocol/zxid.ts';
 import type { MultiOp, Txn } from '../../../../storage/txn/txn-codec.ts';
@@ -55,6 +56,8 @@ export class ReferenceTree {
   readonly #changes = new Map<string, PathChange[]>();
   readonly #sessions = new Map<string, { timeoutMs: number; readonly paths: Set<string> }>();
   #count = 0;
+  /** The paths that the present multi checks. A raise that a real child carries is logged so. */
+  #checked = new Set<string | null>();
   /** Quorum configuration of the last change of the ensemble; null if there was none. */
   members: string | null = null;
 
@@ -85,7 +88,11 @@ export class ReferenceTree {
         break;
       case OpCode.multi:
         if (txn.body.ops.some(({ type }) => type === OpCode.error)) break;
+        this.#checked = new Set(
+          txn.body.ops.flatMap((op) => (op.type === OpCode.check ? [op.body.path] : [])),
+        );
         for (const op of txn.body.ops) this.#apply(op, txn.header);
+        this.#checked.clear();
         break;
       case OpCode.reconfig:
         this.members = Buffer.from(txn.body.data ?? []).toString();
@@ -169,7 +176,8 @@ export class ReferenceTree {
     };
     this.#put(path ?? '', node, 'created');
     if (owner !== INT64_ZERO) this.#sessions.get(int64Key(owner))?.paths.add(path ?? '');
-    const raised = isCounterChild(path ?? '') ? parentCVersion : null;
+    const mayJump = isCounterChild(path ?? '') || this.#checked.has(parentPath(path ?? ''));
+    const raised = mayJump ? parentCVersion : null;
     this.#changeChildren(path ?? '', zxid, (children, name) => [...children, name].sort(), raised);
   }
 

@@ -44,6 +44,15 @@ const make = (path: string, fields: Partial<MultiOp & { kind: 'create' }> = {}):
   ...fields,
 });
 
+const CHILDREN = [
+  {},
+  { minVersion: 4, data: 'x' },
+  { withStat: true, data: 'x'.repeat(5000) },
+  { mode: CreateMode.EPHEMERAL },
+  { mode: CreateMode.CONTAINER },
+  { mode: CreateMode.PERSISTENT_WITH_TTL, ttlMs: 2 ** 39 },
+];
+
 async function start(config: Partial<Config> = {}) {
   const server = await InProcessServer.start({
     config: { extendedTypesEnabled: true, audit: { directory: null }, ...config },
@@ -215,6 +224,45 @@ test('watches and the audit log see a jump, and nothing of a raise without effec
     'operation=setData znode=/a',
     'operation=setAcl znode=/a acl=world:anyone:cdrwa aversion=6',
   ]);
+});
+
+test('a new child of any kind carries the jump, so that watches see no helper', async () => {
+  const { server, run, next } = await start();
+  const watcher = server.session();
+  watcher.request(addWatch('/', AddWatchMode.PERSISTENT_RECURSIVE));
+  for (const [index, fields] of CHILDREN.entries()) {
+    const top = `/p${index}`;
+    run(make(top));
+    watcher.takeNotes();
+    run(make(`${top}/a`), make(`${top}/b`, fields), raise(top, 70), raise(top, 5));
+    const notes = watcher.takeNotes().filter((it) => !it.startsWith('event 3'));
+    assert.deepEqual(notes, [`event 1 ${top}/a`, `event 1 ${top}/b`]);
+    assert.match(auditText(server.audited.at(-1)!), /operation=raise\tznode=\/p\d\tsequence=70/);
+    assert.equal(run(make(`${top}/c`), raise(top, 900), make(top)), '2 NODEEXISTS');
+    assert.equal(next(top), 70);
+  }
+});
+
+test('a follower reads the carried number, also from a transaction that has grown', () => {
+  const filling = Array.from({ length: 300 }, (_, at) =>
+    make(`/${at}`.padEnd(500, 'x'), { minVersion: 2 }),
+  );
+  const again: MultiOp[] = [
+    { kind: 'delete', path: '/p/a' },
+    { kind: 'delete', path: '/p' },
+    make('/p'),
+  ];
+  for (const fields of CHILDREN) {
+    for (const between of [[], filling, again]) {
+      const fixture = new PrepareFixture({ extendedTypesEnabled: true });
+      const follower = new PrepareFixture({ extendedTypesEnabled: true }).tree;
+      const ops = [make('/p'), make('/p/a', fields), ...between, raise('/p', 70)];
+      follower.apply(encoded(fixture.prepare(fromClient(multi(ops, NO_CHROOT)))));
+      fixture.apply();
+      assert.equal(follower.statPersisted(follower.find('/p')).cversion, 70);
+      assert.deepEqual(follower.digest, fixture.tree.digest);
+    }
+  }
 });
 
 test('quotas and limits apply to what stays', () => {

@@ -1,6 +1,8 @@
 /** What the dialogs for copy, rename and import share: a dry run, and the choice about counters. */
+
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import type { ApiImported } from '../../znodes/api/tree-types.ts';
 import { hasCode } from '../api/client.ts';
 import { type Query, useQuery } from '../api/use-query.ts';
 import { me } from '../api/visitor.ts';
@@ -19,13 +21,13 @@ type LostCounters = { readonly count: number; readonly paths: readonly string[] 
 export type Transfer<Reply> = {
   /** The dry run, which needs a login. */
   readonly plan: Query<Reply | undefined>;
-  /** Its error and notes, and the question about counters. */
+  /** Its error, warnings and notes, and the question about counters. */
   readonly notices: VNode;
   /** Whether that question is open. */
   readonly isBlocked: boolean;
   /** The option of the command that stands for the answer. */
   readonly option: string | false;
-  /** Writes, and reports the result. Resolves with undefined if the visitor must answer first. */
+  /** Writes, and reports the result. Resolves with undefined if a notice must be read first. */
   run(describe: (reply: Reply) => string): Promise<Reply | undefined>;
 };
 
@@ -33,7 +35,7 @@ export type Transfer<Reply> = {
  * @param send undefined while the form is incomplete
  * @param inputs what `send` depends on. The answer about counters is valid only for these.
  */
-export function useTransfer<Reply extends { readonly notes: readonly string[] }>(
+export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'>>(
   send: ((options: Options, abort?: AbortSignal) => Promise<Reply>) | undefined,
   inputs: readonly unknown[],
 ): Transfer<Reply> {
@@ -64,6 +66,9 @@ export function useTransfer<Reply extends { readonly notes: readonly string[] }>
   );
   // After the change is sent, its own outcome counts: a later dry run can find it done.
   const [sentForm, setSentForm] = useState<object>();
+  // The dry run of `run`, for a visitor who had no login or did not wait for the plan.
+  const [late, setLate] = useState<{ readonly form: object; readonly plan: Reply }>();
+  const shown = plan.data ?? (late?.form === form ? late.plan : undefined);
   const notices = (
     <>
       {plan.error && sentForm !== form && <Problem error={plan.error} />}
@@ -89,6 +94,7 @@ export function useTransfer<Reply extends { readonly notes: readonly string[] }>
           </label>
         </Notice>
       )}
+      {shown?.warnings && <Notice tone="warn">{paragraphs(shown.warnings)}</Notice>}
       {plan.data && plan.data.notes.length > 0 && <Notice>{paragraphs(plan.data.notes)}</Notice>}
     </>
   );
@@ -99,6 +105,12 @@ export function useTransfer<Reply extends { readonly notes: readonly string[] }>
     option: !counters && '--without-counters',
     run: async (describe) => {
       setSentForm(form);
+      if (shown === undefined) {
+        const checked = await attempt(true);
+        if (checked === undefined) return undefined;
+        setLate({ form, plan: checked });
+        if (checked.warnings !== undefined) return undefined;
+      }
       const reply = await attempt(false);
       if (reply === undefined) return undefined;
       toast(paragraphs([describe(reply), ...reply.notes]), {

@@ -329,6 +329,18 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     });
   });
 
+  test('a copy of several transactions warns before it writes, also without an earlier login', async (t) => {
+    await create({ '/large': null });
+    for (const name of ['a', 'b']) await client.create(`/large/${name}`, Buffer.alloc(600_000));
+    const page = await open(t, 'path=/large');
+    await button(page, 'Copy to…').click();
+    await submit(page, 'Copy');
+    await page.getByRole('dialog').getByText('Stop the application first').waitFor();
+    assert.equal(await client.exists('/large-copy'), null);
+    await confirm(page, 'Copy');
+    assert.equal((await client.exists('/large-copy'))?.numChildren, 2);
+  });
+
   test('the past shows deleted znodes, is read-only, and can be put back', async (t) => {
     await create({ '/then': null, '/then/gone': 'old value', '/then/kept': '' });
     const { czxid } = (await client.exists('/then'))!;

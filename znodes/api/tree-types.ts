@@ -253,6 +253,8 @@ export type ApiImported = {
   readonly raised: number;
   /** Sentences about what differs from the original. */
   readonly notes: readonly string[];
+  /** Dangers to the application, which a dry run tells in time. Absent if there are none. */
+  readonly warnings?: readonly string[];
 };
 
 /** Body of `POST copy`. The destination must not exist. */
@@ -268,4 +270,4 @@ export type CopyBody = Pick<ImportBody, 'counters' | 'dryRun'> & {
 };
 
 export type ApiCopied = Pick<CopyBody, 'from' | 'to'> &
-  Pick<ApiImported, 'created' | 'ephemeral' | 'notes'>;
+  Pick<ApiImported, 'created' | 'ephemeral' | 'notes' | 'warnings'>;

@@ -53,10 +53,11 @@ export async function importFile(request: TreeRequest, body: unknown): Promise<A
     path: from,
     read,
     notes,
+    zxid,
   } = await checkFile(request, fields.data('file') ?? Buffer.alloc(0));
   const to = fields.has('path') ? fields.path('path') : from;
   const job: CopyJob = {
-    ...{ ...RULES, read, from, to },
+    ...{ ...RULES, read, from, to, lastZxid: () => zxid },
     existing: rule === 'overwrite' ? rule : 'skip',
     acl: hasAcls ? null : OPEN_ACL_UNSAFE,
   };
@@ -68,6 +69,7 @@ export async function importFile(request: TreeRequest, body: unknown): Promise<A
     existing: overwritten + raised + unchanged + skipped('kept') + skipped('unreadable'),
     ephemeral: skipped('ephemeral'),
     notes: [...notes, ...notesOf(result)],
+    ...(result.warnings.length > 0 && { warnings: result.warnings }),
   };
 }
 
@@ -102,7 +104,7 @@ export async function copySubtree(request: TreeRequest, body: unknown): Promise<
       yield node;
     }
   }
-  const job = { ...RULES, read, from, to, isMove };
+  const job = { ...RULES, read, from, to, isMove, lastZxid: () => request.tree.lastZxid() };
   const result = await execute(request, job, { fields, mayExist: false, originals });
   const notes = [...source.notes(String, { isMove }), ...notesOf(result)];
   return {
@@ -111,6 +113,7 @@ export async function copySubtree(request: TreeRequest, body: unknown): Promise<
     created: result.counts.created,
     ephemeral: result.skipped.of('ephemeral').count,
     notes,
+    ...(result.warnings.length > 0 && { warnings: result.warnings }),
   };
 }
 
@@ -118,7 +121,7 @@ async function execute(
   request: TreeRequest,
   job: CopyJob,
   { fields, mayExist, originals }: CopyOptions & { fields: JsonFields; mayExist: boolean },
-): Promise<CopyResult> {
+): Promise<CopyResult & Pick<TreeCopy, 'warnings'>> {
   const { tree, signal } = request;
   const [needsCounters, isDryRun] = [fields.flag('counters', true), fields.flag('dryRun', false)];
   if (isSystemPath(job.to)) throw obstacleError(job.to, 'reserved');
@@ -138,13 +141,13 @@ async function execute(
   });
   for (const { reason, named } of planned.refused.all) throw obstacleError(named[0]!, reason);
   if (needsCounters && planned.behind.count > 0) throw countersError(planned.behind);
-  if (isDryRun || !hasChanges) return planned;
+  if (isDryRun || !hasChanges) return { ...planned, warnings: copy.warnings };
   return tree.write(async (session) => {
     try {
       const result = await copy.write(session, onStep);
       if (needsCounters && result.behind.count > 0) throw countersError(result.behind);
       if (!copy.deletesOriginals) await originals?.delete(session, {});
-      return result;
+      return { ...result, warnings: copy.warnings };
     } catch (error) {
       // Also after a failure, no znode keeps more rights than its original gives.
       await copy.abandon();

@@ -31,6 +31,7 @@ export function toSourceNode(
     isEphemeral: hasOwner(stat),
     lifetime,
     counters: countersToKeep(entry),
+    zxid: compareInt64(stat.mzxid, stat.pzxid) > 0 ? stat.mzxid : stat.pzxid,
   };
 }
 

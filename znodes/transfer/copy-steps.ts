@@ -8,6 +8,7 @@ import { equalInt64 } from '../../protocol/int64.ts';
 import { KEEPER_PATH } from '../../protocol/keeper.ts';
 import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
+import type { Zxid } from '../../protocol/zxid.ts';
 import { isMaskedAcl, looksEqual, permitsAll } from '../tree/acls.ts';
 import { countersOf, lowerCounters, NO_COUNTERS, shortfall } from '../tree/counters.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
@@ -25,6 +26,8 @@ import { movedPath } from './export-reader.ts';
 export type CopyJob = {
   /** Yields the subtree `from`, each znode followed by its descendants. Is called for each pass. */
   readonly read: () => AsyncIterable<SourceNode> | Iterable<SourceNode>;
+  /** Returns the last zxid of the source, after a pass; undefined if it is unknown. */
+  readonly lastZxid: () => Zxid | undefined;
   readonly from: string;
   readonly to: string;
   /** The chroot of the destination; empty if it has none. */

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { STOP_APPLICATION } from '../../lib/text/partial-tree.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { parentPath } from '../../protocol/path.ts';
@@ -15,6 +16,7 @@ import { NodeWriter, REHEARSAL } from '../write/node-writer.ts';
 import type { BehindReason } from '../write/raising.ts';
 import type { CopyJob, CopyObstacle, CopyStep } from './copy-steps.ts';
 import { copySteps } from './copy-steps.ts';
+import { fallingTokens, UNKNOWN_TOKENS } from './falling-tokens.ts';
 import type { Originals } from './originals.ts';
 
 export type CopyOptions = {
@@ -40,6 +42,9 @@ export type CopyResult = {
 /** Is awaited for each znode. It throws to end the pass. */
 export type OnCopyStep = (step: CopyStep) => Promise<void> | void;
 
+/** The warning before a copy or a move that is not atomic. */
+const IN_PARTS = `This takes several transactions. ${STOP_APPLICATION}`;
+
 export const OTHER_KIND: string =
   'it exists, and stays of another kind (persistent, container or TTL) than its original';
 
@@ -59,6 +64,8 @@ export class TreeCopy {
   totalCount = 0;
   /** Whether `write` also deletes the originals. */
   deletesOriginals = false;
+  /** The dangers that `check` has found, of which the user must learn before `write`. */
+  readonly warnings: string[] = [];
 
   constructor(request: TreeRequest, job: CopyJob, options: CopyOptions = {}) {
     this.#request = request;
@@ -91,12 +98,33 @@ export class TreeCopy {
     const withTtl = this.#withTtl;
     if (withTtl !== null && !(await hasKind(tree, withTtl)))
       result.refused.add('noTtl', withTtl.path);
+    const writeCount = writer.tally.multis + writer.tally.acls;
+    // New znodes of one multi appear together, even if their final ACLs follow.
+    const partCount = result.counts.overwritten > 0 ? writeCount : writer.tally.multis;
+    if (partCount > 1 || (this.#job.isMove && !this.deletesOriginals)) this.warnings.push(IN_PARTS);
+    const zxid = this.#job.lastZxid();
+    if (zxid === undefined && writeCount > 0) this.warnings.push(UNKNOWN_TOKENS);
+    const falling = zxid && (await fallingTokens(tree, zxid));
+    if (falling) this.warnings.push(falling);
     return result;
   }
 
-  /** Makes the second pass. `onStep` must throw at a refused znode. Rejects as NodeWriter does. */
-  async write(session: WriteSession, onStep: OnCopyStep): Promise<CopyResult> {
-    const writer = new NodeWriter(this.#request.tree, session, this.#options);
+  /**
+   * Makes the second pass. `onStep` must throw at a refused znode. Rejects as NodeWriter does.
+   *
+   * @param onWarning is called before the first multi if the planned single one has to be split
+   */
+  async write(
+    session: WriteSession,
+    onStep: OnCopyStep,
+    onWarning?: (text: string) => void,
+  ): Promise<CopyResult> {
+    const onSplit = (): void => {
+      if (this.warnings.includes(IN_PARTS)) return;
+      this.warnings.push(IN_PARTS);
+      onWarning?.(IN_PARTS);
+    };
+    const writer = new NodeWriter(this.#request.tree, session, { ...this.#options, onSplit });
     this.#writer = writer;
     let count = 0;
     const result = await this.#pass(writer, (step) => {

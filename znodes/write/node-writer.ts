@@ -42,6 +42,8 @@ export type WriterOptions = {
     change: NodeChange,
     code: number,
   ) => Promise<NodeChange | null | undefined>;
+  /** Called before a multi that leaves changes to a later one. */
+  readonly onSplit?: () => void;
   /** Called after each multi and each group of ACLs. */
   readonly onStep?: ((tally: WriterTally) => void) | undefined;
 };
@@ -178,6 +180,7 @@ export class NodeWriter {
     if (this.#batchBytes <= this.#maxBytes) return;
     const groups = grouped(this.#batch, this.#limitBytes);
     if (groups.length === 1) return;
+    this.#options.onSplit?.();
     this.#batch = groups.pop()!;
     this.#batchBytes = groupBytes(this.#batch);
     await this.#flush(groups.flat());
@@ -268,6 +271,7 @@ export class NodeWriter {
       const isCrowded = isConflict(code) && count >= MAX_REPETITIONS;
       // A chroot lengthens the request, and the scheme `auth` the transaction.
       if ((outcome.isTooLong === true || isCrowded) && entries.length > 1) {
+        this.#options.onSplit?.();
         const groups = grouped(entries, this.#limitBytes);
         const half = groups.slice(0, groups.length >> 1).flat().length || entries.length >> 1;
         await this.#send(entries.slice(0, half));

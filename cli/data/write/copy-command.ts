@@ -21,7 +21,7 @@ import { lineText } from '../../output/value-text.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
 import { requestOn } from '../node/read-tree.ts';
 
-export type CopyOrder = Pick<CopyJob, 'read' | 'from' | 'to' | 'isMove'> &
+export type CopyOrder = Pick<CopyJob, 'read' | 'lastZxid' | 'from' | 'to' | 'isMove'> &
   Pick<CopyOptions, 'originals'> & {
     /** Returns sentences about the source, after it was read. */
     readonly notes: () => readonly string[];
@@ -174,7 +174,9 @@ export class CopyCommand {
           `${toCountText(count)} ${name === 'raised' ? 'with raised counters' : name}`,
       );
     const what = `${isDryRun ? `dry run, would have ${verb}` : verb} ${lineText(from)}`;
-    if (isJson) out.json({ from, to, ...counts, withoutCounters: behind.count, dryRun: isDryRun });
+    const { warnings } = this.copy;
+    const json = { from, to, ...counts, withoutCounters: behind.count, dryRun: isDryRun };
+    if (isJson) out.json({ ...json, ...(warnings.length > 0 && { warnings }) });
     else out.line(`${what}${from === to ? '' : ` to ${lineText(to)}`}: ${parts.join(', ')}`);
   }
 
@@ -209,7 +211,12 @@ export class CopyCommand {
       refusals.push(...behindTexts(result.behind), `${COUNTERS_REMEDY}.`);
     if (refusals.length > 0) throw new CommandError(`${refusals.join('\n')}\nNothing was changed.`);
     for (const it of result.skipped.all) out.error(listText('skipping', it, OBSTACLES[it.reason]));
+    for (const text of this.copy.warnings) this.#warn(text);
     return result;
+  }
+
+  #warn(text: string): void {
+    this.#ports.out.error(`warning: ${text}`);
   }
 
   async #write(): Promise<CopyResult> {
@@ -226,7 +233,7 @@ export class CopyCommand {
     };
     progress.begin('writing', copy.totalCount, 'znodes');
     const result = await this.#order.tree
-      .write((session) => copy.write(session, onStep))
+      .write((session) => copy.write(session, onStep, (text) => this.#warn(text)))
       .catch((error: unknown) => {
         if (!isExplained(error)) throw error;
         const isLost = isZkError(error, ErrorCode.CONNECTIONLOSS);

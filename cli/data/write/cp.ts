@@ -56,6 +56,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     ...destination,
     read: () => nodes.read(),
     notes: () => nodes.notes(lineText, { isMove: false }),
+    lastZxid: () => source.tree.lastZxid(),
     from: source.path,
     to: destination.path,
     createsParents: args.flag('parents'),

@@ -80,6 +80,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     read: () => originals.read(),
     notes: () => nodes.notes(lineText, { isMove: true }),
     originals: isShared ? originals : undefined,
+    lastZxid: () => source.tree.lastZxid(),
     from: source.path,
     to: destination.path,
     createsParents: args.flag('parents'),

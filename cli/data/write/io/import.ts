@@ -74,7 +74,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     }
     const { connectString } = target;
     const tree = ClientTree.of(await target.connect(), target);
-    const source = { read: checked.read, notes: () => checked.notes, from };
+    const source = {
+      read: checked.read,
+      notes: () => checked.notes,
+      lastZxid: () => checked.zxid,
+      from,
+    };
     const job = { ...source, to, tree, connectString, createsParents: true, isMove: false };
     const command = new CopyCommand(job, rules, context);
     command.report('imported', await command.run());

@@ -460,7 +460,10 @@ export function writingCases(kind: CaseServer): void {
       await fail(diff, /without a login; --same-login/);
       await succeed([...diff, '--same-login']);
       const line = ['cp', top, `${other.address}${top}/a`];
-      await fail([...line, ...BOB], /without a login.*--same-login.*\n.*not permitted/);
+      await fail(
+        [...line, ...BOB],
+        /without a login.*--same-login.*\n(warning: .*\n)?.*not permitted/,
+      );
       const [withAuth, empty] = [join(folder.path, 'auth.cfg'), join(folder.path, 'empty.cfg')];
       await writeFile(join(folder.path, 'auth'), 'digest:bob:pw');
       await writeFile(withAuth, 'okapi.authFile=auth');

@@ -1,6 +1,7 @@
 import { BackupError } from '../../backup/backup-error.ts';
 import { ConnectStringError } from '../../client/connect-string.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
+import { ACL_COMMAND_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { ConfigError } from '../../server/config/config-error.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
@@ -32,7 +33,7 @@ const EXPLAINED = [
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.INVALIDACL, 'check its schemes and ids, and log in if it has the entry auth'],
   [ErrorCode.MARSHALLINGERROR, 'a request can have at most 1 MiB; shorten or split the data'],
-  [ErrorCode.NOAUTH, 'okapi auth explain with the same path and credentials shows why'],
+  [ErrorCode.NOAUTH, ACL_COMMAND_REMEDY],
   [
     ErrorCode.AUTHFAILED,
     'check the scheme, user and password; the log of the server has the cause',

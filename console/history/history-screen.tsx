@@ -226,7 +226,7 @@ function Rows({ filter, feed, state, list, onPutBack }: RowsProps): VNode {
         ))}
         {isCut && <OlderElsewhere reach={list.reach} />}
       </ul>
-      {rows.length === 0 && next === null && !isCut && <NoRows filter={filter} />}
+      {rows.length === 0 && next === null && !isCut && <NoRows filter={filter} list={list} />}
       <div ref={end}>
         {next !== null && (
           <PartialList onMore={state.isLoadingOlder ? undefined : () => feed.loadOlder()}>
@@ -302,7 +302,9 @@ function OlderElsewhere({ reach }: { readonly reach: ApiReach }): VNode {
   );
 }
 
-function NoRows({ filter }: { readonly filter: Filter }): VNode {
+function NoRows({ filter, list }: { readonly filter: Filter; readonly list: ApiRows }): VNode {
+  const { reach, anonymous, folded } = list;
+  const isAll = reach.aclsApply === false && reach.from?.zxid === '0x0' && anonymous + folded === 0;
   const { path, recursive, since, until, session, author, kinds } = filter;
   const isNarrowed = !recursive || (since ?? until ?? session ?? author ?? kinds) !== undefined;
   const widen = (): void =>
@@ -319,7 +321,7 @@ function NoRows({ filter }: { readonly filter: Filter }): VNode {
       icon="history"
       title={
         <>
-          No changes {recursive ? 'in' : 'of'} <Name text={path} />
+          No {isAll ? '' : 'visible '}changes {recursive ? 'in' : 'of'} <Name text={path} />
         </>
       }
       {...(!isNarrowed && { command: ['create', childPath(path, 'hello'), 'world'] })}
@@ -336,7 +338,7 @@ function NoRows({ filter }: { readonly filter: Filter }): VNode {
 }
 
 function Reach({
-  reach: { from, changesFrom, gaps, limitedBy },
+  reach: { from, changesFrom, gaps, limitedBy, aclsApply },
 }: {
   readonly reach: ApiReach;
 }): VNode {
@@ -355,6 +357,7 @@ function Reach({
       )}
       {gaps.length > 0 && `, with ${formatCount(gaps.length, 'gap')}`}.
       {limitedBy && ' Only administrators see further back.'}
+      {aclsApply !== false && ' ACLs can hide changes from all but the super user.'}
     </>
   );
 }

@@ -76,15 +76,17 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
     <div class="last-changes">
       {rows.length === 0 && (
         <p class="muted">
-          No change of this znode is in {query.data.unread.length > 0 ? 'this member’s' : 'the'}{' '}
-          logs
+          No visible change of this znode is in{' '}
+          {query.data.unread.length > 0 ? 'this member’s' : 'the'} logs
           {start !== null && (
             <>
               , which {query.data.reach.limitedBy ? 'you may read' : 'reach'} back to{' '}
               <Time ms={start} />
             </>
           )}
-          .{query.data.unread.length > 0 && <OtherConsoles />}
+          .{query.data.rows.length > 0 && ' They have a gap.'}
+          {query.data.reach.aclsApply !== false && ' ACLs can hide changes from you.'}
+          {query.data.unread.length > 0 && <OtherConsoles />}
         </p>
       )}
       <ul aria-label="Last changes">

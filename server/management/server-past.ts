@@ -1,4 +1,5 @@
 import { settledInTime } from '../../lib/settled-in-time.ts';
+import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
@@ -61,7 +62,7 @@ export class ServerPast implements ApiBackend {
       throw new ApiError(
         'NO_AUTH',
         `cannot read the past of ${top}: today's ACL of it, or of its nearest ancestor, denies READ`,
-        'log in as a user that the ACL names',
+        ACL_REMEDY,
       );
     }
     // The other members can commit a transaction before this one has written it.

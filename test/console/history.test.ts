@@ -55,6 +55,26 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     );
   }
 
+  test('an ambiguous time offers its zxids, and one click shows that state', async (t) => {
+    await ann.create('/clock', 'chosen value');
+    const zxid = zxidToString(ann.lastZxidSeen);
+    await ann.setData('/clock', 'later value');
+    const page = await open(t, servers.url('#/data?path=/clock'));
+    const choices = ['0x1', zxid].map((it) => ({ zxid: it, wallMs: 1000, next: null }));
+    const json = {
+      code: 'AMBIGUOUS_TIME',
+      message: '',
+      remedy: null,
+      details: { choices, count: 2 },
+    };
+    await page.route(/api\/v1\/.*at=2020/, (route) => route.fulfill({ status: 409, json }));
+    await page.goto(servers.url('#/data?path=/clock&at=2020-01-01T00:00:00Z'));
+    const pane = page.locator('.node-pane');
+    await pane.getByRole('button', { name: zxid, exact: true }).click();
+    await page.waitForURL(new RegExp(`at=${zxid}`));
+    await pane.getByText('chosen value').first().waitFor();
+  });
+
   test('it names who deleted a subtree, shows the tree then, and puts it back in two clicks', async (t) => {
     const paths = ['/app/config', `/app/config/${HOSTILE}`, '/app/config/null', '/app/config/key'];
     await ann.create('/app', '');
@@ -147,7 +167,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await page.locator('.history-row').nth(61).getByText('Created /live').waitFor();
     await page.getByLabel('Until').fill('2001-01-01');
     await page.keyboard.press('Enter');
-    await page.getByText('No changes in /live').waitFor();
+    await page.getByText('No visible changes in /live').waitFor();
     assert.match(page.url(), /until=2000-12-31T23:00:00Z/);
   });
 
@@ -163,7 +183,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await linked.waitFor({ state: 'detached' });
     const strip = page.getByRole('img', { name: 'Activity: 61 changes' });
     await strip.dragTo(strip, { sourcePosition: { x: 9, y: 9 }, targetPosition: { x: 99, y: 9 } });
-    await page.getByText('No changes in /period').waitFor();
+    await page.getByText('No visible changes in /period').waitFor();
     assert.match(page.url(), /since=.*until=/);
   });
 
@@ -185,7 +205,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await page.getByRole('link', { name: 'Show all 7' }).click();
     await page.locator('.history-row').nth(6).waitFor();
     await page.getByLabel('Kind').selectOption('Deletes');
-    await page.getByText('No changes of /beat').waitFor();
+    await page.getByText('No visible changes of /beat').waitFor();
   });
 
   test('a member with a new disk says where its logs begin, and links to the others', async (t) => {

@@ -170,6 +170,11 @@ export type ApiReach = {
    * `history.retainHours`, or than the first run of Okapi on this member's data.
    */
   readonly limitedBy?: 'retention' | 'firstRun';
+  /**
+   * With rows: whether ACLs can hide changes from this visitor. It does not tell whether they do.
+   * False for the super user, and for files.
+   */
+  readonly aclsApply?: boolean;
 };
 
 // -- changes --------------------------------------------------------------------------------------
@@ -276,6 +281,8 @@ export type ApiHistory = ApiPage & {
   readonly rows: readonly (ApiRow | ApiGap)[];
   /** Number of rows that `ephemerals=false` has left out; absent without that parameter. */
   readonly folded?: number;
+  /** Present if `since` or `until` is ambiguous. The period then covers all that they can mean. */
+  readonly isWidened?: true;
   readonly reach: ApiReach;
 };
 

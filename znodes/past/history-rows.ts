@@ -35,6 +35,8 @@ type Progress = {
   unread: readonly string[];
   /** Number of rows that `ephemerals: false` has left out. */
   folded: number;
+  /** As in `ApiHistory`. */
+  isWidened: boolean;
 };
 
 export type History = Readonly<Progress> & {
@@ -55,12 +57,13 @@ export async function openHistory(past: Past, query: RowsQuery, firstRows = 1): 
   const limitOf = (number: number): number =>
     Math.max(PAGE_ROWS[number] ?? PAGE_ROWS[3], firstRows);
   let start = await findStart(past, { ...query, limit: limitOf(0) });
-  const progress: Progress = { reach: start.page.reach, unread: [], folded: 0 };
+  const progress: Progress = { reach: start.page.reach, unread: [], folded: 0, isWidened: false };
   async function* pages(): History['pages'] {
     let part = query;
     for (let number = 1; ; number++) {
       const { source, page, unread } = start;
       Object.assign(progress, { reach: page.reach, unread: unread ?? [] });
+      progress.isWidened ||= page.isWidened === true;
       progress.folded += page.folded ?? 0;
       yield* rowsOf(past, part, start, new Set([source]));
       if (page.next === null) return;
@@ -125,12 +128,12 @@ async function findStart(past: Past, query: HistoryQuery): Promise<Start> {
 
 /** A member with a new disk, or one that has purged more, lacks the beginning that others have. */
 async function bestOf(past: Past, query: HistoryQuery, start: Start): Promise<Start> {
-  const { rows, next, reach } = start.page;
+  const { rows, next, reach, isWidened } = start.page;
   const from = reach.gaps.at(-1)?.before ?? reach.from;
   if (from?.zxid === '0x0') return start;
   // No member shows more than `history.retainHours`.
   const isAllowedAll = reach.limitedBy === 'retention' && reach.gaps.length === 0;
-  const isCovered = isAllowedAll || (from !== null && isFrom(query.since, from));
+  const isCovered = isAllowedAll || (from !== null && !isWidened && isFrom(query.since, from));
   const isAtEnd = next === null && !isCovered;
   if (!isAtEnd && !rows.some((it) => it.kind === 'row' && mayLack(it))) return start;
   const { sources, unreachable } = await past.others();
@@ -186,7 +189,12 @@ async function* rowsOf(
       continue;
     }
     yield found.splice(0);
-    yield* fillGap(past, query, { gap: row, lastZxid }, asked);
+    // An ambiguous time could reach back beyond the gap, to rows that this source has.
+    const range =
+      page.isWidened && !query.since?.startsWith('0x')
+        ? { ...query, since: row.after.zxid }
+        : query;
+    yield* fillGap(past, range, { gap: row, lastZxid }, asked);
   }
   yield found;
 }
@@ -228,7 +236,7 @@ async function* fillGap(
 }
 
 /** Returns whether a moment is not before a point. */
-function isFrom(moment: string | undefined, { zxid, wallMs }: ApiPoint): boolean {
+export function isFrom(moment: string | undefined, { zxid, wallMs }: ApiPoint): boolean {
   if (moment === undefined) return false;
   if (moment.startsWith('0x')) return compareHex(moment, zxid) >= 0;
   return wallMs !== null && (parseTime(moment) ?? 0) > wallMs;

@@ -1,3 +1,4 @@
+import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { canRepeat, RepeatFolder } from '../../lib/text/repeats.ts';
 import { equalInt64, incrementInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -144,7 +145,8 @@ export class PastReader implements Api.PastApi {
     const cursor = before === undefined ? undefined : parseCursor(before);
     const session = query.session === undefined ? null : fromHex(query.session);
     const timeline = await this.#open();
-    const reach = toApiReach(await timeline.reach());
+    const reach = { ...toApiReach(await timeline.reach()), aclsApply: this.#rights.aclsApply };
+    const isWidened = await hasAmbiguousEnd(changesOf(query), timeline);
     const source = {
       changes: (below: Zxid | undefined) =>
         this.#rights.changes(timeline, { ...changesOf(query), ...(below && { before: below }) }),
@@ -168,6 +170,7 @@ export class PastReader implements Api.PastApi {
       return {
         ...own,
         ...(query.ephemerals === false && { folded: foldedAt.get(own.next) ?? folded }),
+        ...(isWidened && { isWidened }),
         reach,
       };
     };
@@ -255,11 +258,10 @@ export class PastReader implements Api.PastApi {
     }
     const { node, view } = first.value;
     if (view === 'denied') {
-      const remedy = 'log in as a user that the ACL named';
       throw new ApiError(
         'NO_AUTH',
         `${failure}: its ACL of that time, or a later one, denies READ`,
-        remedy,
+        ACL_REMEDY,
       );
     }
     const top = toApiNode(node, view);
@@ -284,6 +286,16 @@ function changesOf({ path, recursive = false, since, until }: Api.ActivityQuery)
     ...(since === undefined ? {} : { since: parseMoment(since) }),
     ...(until === undefined ? {} : { until: parseMoment(until) }),
   };
+}
+
+async function hasAmbiguousEnd(
+  { since, until }: ChangesQuery,
+  timeline: Timeline,
+): Promise<boolean> {
+  for (const end of [since, until]) {
+    if (end !== undefined && (await timeline.zxidsOf(end)).length > 1) return true;
+  }
+  return false;
 }
 
 /** Returns the action whose row a query names: as it was at the row's end, or else as it is now. */

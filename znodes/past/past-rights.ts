@@ -1,3 +1,4 @@
+import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { parentPath } from '../../protocol/path.ts';
@@ -37,6 +38,8 @@ export type ViewedNode = { readonly node: PastNode; readonly view: View };
 
 /** Removes from the past what a visitor may not see. */
 export interface PastRights {
+  /** Whether an ACL can hide anything. Whether one does is itself a secret. */
+  readonly aclsApply: boolean;
   /** Leaves out the subtrees of denied nodes. */
   nodes(timeline: Timeline, query: NodesQuery): AsyncGenerator<ViewedNode>;
   changes(timeline: Timeline, query: ChangesQuery): AsyncGenerator<ViewedChange | Gap>;
@@ -44,6 +47,7 @@ export interface PastRights {
 
 /** The rights of a user who can read the files. */
 export const ALL_RIGHTS: PastRights = {
+  aclsApply: false,
   async *nodes(timeline, query) {
     for await (const node of timeline.nodesAt(query)) yield { node, view: 'whole' };
   },
@@ -98,6 +102,10 @@ export class VisitorRights implements PastRights {
 
   constructor(ports: VisitorPorts) {
     this.#ports = ports;
+  }
+
+  get aclsApply(): boolean {
+    return !this.#ports.permits(UNKNOWN_ACL, Permission.READ);
   }
 
   async *nodes(timeline: Timeline, query: NodesQuery): AsyncGenerator<ViewedNode> {
@@ -160,7 +168,7 @@ export class VisitorRights implements PastRights {
   ): Promise<Omit<Rights, 'today'>> {
     const { permits, idlePartsOf, maxBytes } = this.#ports;
     const idleParts = idlePartsOf(`${subtree.depth}${subtree.path}`);
-    const passesAll = permits(UNKNOWN_ACL, Permission.READ);
+    const passesAll = !this.aclsApply;
     const parts = passesAll ? [] : timeline.aclLog(subtree);
     const { gaps, to } = await timeline.reach();
     const [bits = 0] = await this.#ports.presentRights([subtree.path], to.zxid);
@@ -258,7 +266,7 @@ function hiddenByAncestor(path: string): ApiError {
   return new ApiError(
     'NO_AUTH',
     `cannot read ${path} at that time: an ACL that an ancestor has had since denies READ`,
-    'log in as a user that the ACL named',
+    ACL_REMEDY,
   );
 }
 

@@ -1,6 +1,7 @@
 /** Turns the errors of a client and of the commands into those of the API. */
 
 import { isZkError } from '../../../client/zk-error.ts';
+import { LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { ApiErrorCode } from '../../../znodes/api/api-types.ts';
@@ -9,10 +10,11 @@ import { explainSystemError } from '../../command/system-error.ts';
 
 export const GIVE_PROOF: string = 'start okapi console with --token-file, or --auth digest:super';
 const GIVE_LOGIN = 'start okapi console with --auth, --keytab or --client-configuration';
+const GIVE_PERMISSION = `${GIVE_LOGIN}; ${LOCKED_OUT}`;
 
 /** The page of `okapi console` has no login, so these replace the remedies of a server. */
 const REMEDIES: Partial<Record<ApiErrorCode, string>> = {
-  NO_AUTH: GIVE_LOGIN,
+  NO_AUTH: GIVE_PERMISSION,
   LOGIN_REQUIRED: GIVE_LOGIN,
 };
 
@@ -22,6 +24,7 @@ const REMEDIES: Partial<Record<ApiErrorCode, string>> = {
  */
 export function commandRemedy(remedy: string): string {
   if (!/^log in\b/i.test(remedy)) return remedy;
+  if (remedy.includes(LOCKED_OUT)) return GIVE_PERMISSION;
   return /token|super/.test(remedy) ? GIVE_PROOF : GIVE_LOGIN;
 }
 
@@ -56,12 +59,10 @@ function toApiError(error: unknown): unknown {
     const message = error instanceof Error ? explainSystemError(error) : null;
     return message === null ? error : new ApiError('UNAVAILABLE', message);
   }
+  if (error.code === ErrorCode.NOAUTH)
+    return new ApiError('NO_AUTH', error.message, GIVE_PERMISSION);
   // Not 401, which would tell the page that its ticket has ended.
-  const denials: readonly number[] = [
-    ErrorCode.NOAUTH,
-    ErrorCode.AUTHFAILED,
-    ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH,
-  ];
+  const denials: readonly number[] = [ErrorCode.AUTHFAILED, ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH];
   if (denials.includes(error.code)) return new ApiError('NO_AUTH', error.message, GIVE_LOGIN);
   if (error.code === ErrorCode.BADARGUMENTS) return new ApiError('BAD_REQUEST', error.message);
   return new ApiError('UNAVAILABLE', error.message, 'try again; okapi console reconnects');

@@ -1,3 +1,4 @@
+import { LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
 import {
   isKeepersOwn,
   KEEPER_LEFT_OUT,
@@ -53,7 +54,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   if (maskedCount === 0) return exit;
   out.error(
     `the result is partial: the ACLs of ${toPlural(maskedCount, 'znode')} lack the hashes of ` +
-      'digests; log in with --auth as a user who may administer them',
+      `digests; log in with --auth as a user who may administer them; ${LOCKED_OUT}`,
   );
   return Exit.FOUND_PROBLEM;
 }

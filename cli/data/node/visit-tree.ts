@@ -1,4 +1,5 @@
 import { ZkError } from '../../../client/zk-error.ts';
+import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Environment } from '../../command/environment.ts';
 import { Exit } from '../../command/exit.ts';
@@ -70,7 +71,7 @@ export class TreeVisit {
     if (this.#deniedCount === 0) return Exit.FINE;
     this.#context.out.error(
       `the result is partial: ${toPlural(this.#deniedCount, 'znode')} and all below may not be ` +
-        'read; log in with --auth',
+        `read; ${ACL_COMMAND_REMEDY}`,
     );
     return Exit.FOUND_PROBLEM;
   }

@@ -4,6 +4,12 @@ import { KINDS, MAX_ROWS, parseKinds } from '../../../znodes/api/api-query.ts';
 import type { ApiGap, ApiReach } from '../../../znodes/api/api-types.ts';
 import { AuthorFinder, isAuthor } from '../../../znodes/past/author-finder.ts';
 import { type FoundRow, openHistory, type RowsQuery } from '../../../znodes/past/history-rows.ts';
+import {
+  notFoundText,
+  type Omission,
+  omissionsOf,
+  omissionsText,
+} from '../../../znodes/past/omissions.ts';
 import { isApiError, type Past } from '../../../znodes/past/past.ts';
 import { gapText, reachText } from '../../../znodes/past/reach-text.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -104,7 +110,14 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     query,
     fold ? Math.min(limit * FOLD_FACTOR, MAX_ROWS) : 1,
   );
-  const tally = { rows: 0, folded: 0, anonymous: 0, hasRepeats: false, isCut: false };
+  const tally = {
+    rows: 0,
+    folded: 0,
+    anonymous: 0,
+    hasGap: false,
+    hasRepeats: false,
+    isCut: false,
+  };
   const isHidden = (row: FoundRow): boolean => !args.flag('ephemerals') && isFolded(row, path);
   for await (const page of history.pages) {
     const rows = page.filter((row) => row.kind === 'row').filter((row) => !isHidden(row));
@@ -120,6 +133,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       else {
         shown.push(row);
         if (row.kind === 'row') tally.rows++;
+        else tally.hasGap = true;
         tally.hasRepeats ||= 'repeats' in row;
       }
       if (tally.isCut) break;
@@ -135,10 +149,16 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     await out.drained();
     if (tally.isCut) break;
   }
-  const { reach, unread } = history;
+  const { reach, unread, isWidened } = history;
+  const omissions = omissionsOf({
+    ...tally,
+    reach,
+    unread,
+    since: isWidened ? undefined : query.since,
+  });
   tally.folded += history.folded;
   if (tally.rows + tally.folded === 0 && !isFiltered && unread.length === 0)
-    await checkExists(path, { past, reach, since }, context);
+    await checkExists(path, { past, reach, since, omissions }, context);
   if (isJson) {
     const { folded, isCut, anonymous } = tally;
     out.json({
@@ -149,13 +169,19 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       note: authors.note,
       anonymous,
       unread,
+      mayLack: omissions,
+      isWidened,
     });
     return Exit.FINE;
   }
   const below = recursive ? ' or below it' : '; -r includes the znodes below it';
+  const isAll = omissions.length === 0 && tally.folded === 0;
+  const none = isAll ? `No ${isFiltered ? 'such ' : ''}changes of` : 'Nothing to show for';
   const notes = [
-    tally.rows === 0 &&
-      `No ${isFiltered ? 'such ' : ''}changes of ${safePath(path, style)}${below}.`,
+    tally.rows === 0 && `${none} ${safePath(path, style)}${below}.`,
+    tally.rows === 0 ? notFoundText(omissions) : omissionsText(omissions),
+    isWidened &&
+      "A server's clock was wrong, so some rows may be older than --since; a zxid is exact.",
     // Who asks what has changed since a time often means the subtree.
     tally.rows > 0 &&
       since !== null &&
@@ -219,7 +245,12 @@ function printGap(gap: ApiGap, isJson: boolean, { out, style, time }: Context): 
 /** Tells a znode without changes from a mistyped path, and from one that may not be read. */
 async function checkExists(
   path: string,
-  { past, reach, since }: { past: Past; reach: ApiReach; since: string | null },
+  {
+    past,
+    reach,
+    since,
+    omissions,
+  }: { past: Past; reach: ApiReach; since: string | null; omissions: readonly Omission[] },
   { time }: Context,
 ): Promise<void> {
   try {
@@ -228,8 +259,9 @@ async function checkExists(
     if (isApiError(error, 'BEFORE_REACH', 'IN_GAP')) return;
     if (!isApiError(error, 'NO_NODE')) throw error;
     const remedy = since === null ? 'or read a backup with --from' : 'or omit --since';
+    const doubt = notFoundText(omissions);
     throw new CommandError(
-      `${pathText(path)} has no history: it does not exist, and no change of it was found; check the path, ${remedy}. ${reachText(reach, { past, time })}`,
+      `${pathText(path)} has no history${doubt === null ? '' : ' that you can see'}: it does not exist, and no change of it was found; check the path, ${remedy}. ${doubt === null ? '' : `${doubt} `}${reachText(reach, { past, time })}`,
     );
   }
 }

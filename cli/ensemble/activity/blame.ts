@@ -1,4 +1,5 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
+import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import {
   askBlameFacts,
   type Blamed,
@@ -63,14 +64,14 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     for (const member of facts.absent) out.error(absentLine(member));
     throw new CommandError(
       read === null
-        ? `cannot read ${path}: its ACL does not permit that; log in with --auth`
+        ? `cannot read ${path}: its ACL does not permit that; ${ACL_COMMAND_REMEDY}`
         : `${path} does not exist; okapi history ${shownPath(path, context.style)} shows whether it did`,
     );
   }
   if (args.flag('json')) out.json(jsonOf(blamed, context));
   else for (const line of linesOf(blamed, context)) out.line(line);
   const notes = [
-    read === null && `the ACL of ${path} hides its children; log in with --auth`,
+    read === null && `the ACL of ${path} hides its children; ${ACL_COMMAND_REMEDY}`,
     read?.skippedCount &&
       `${toPlural(read.skippedCount, 'further child', 'further children')} not examined`,
     ...facts.absent.map(absentLine),

@@ -1,3 +1,4 @@
+import { LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
 import type {
   AccessAction,
   AccessDecision,
@@ -76,10 +77,13 @@ function causeText({ cause, znode, entry, setting, granted }: AccessDecision): s
 /** Returns advice that follows from a report alone, and so reveals nothing further. */
 export function hintsOf({ identities, decisions }: AccessReport): string[] {
   const isHidden = decisions.some(({ cause, granted }) => cause === 'hiddenAcl' && !granted);
-  if (!isHidden) return [];
-  const hints = ['Reading an ACL needs the permission read or admin on its znode.'];
-  if (identities.some(({ scheme }) => scheme === 'digest')) {
+  const hints = isHidden ? ['Reading an ACL needs the permission read or admin on its znode.'] : [];
+  if (isHidden && identities.some(({ scheme }) => scheme === 'digest')) {
     hints.push('Check the digest password: the server accepts a wrong one, as another identity.');
+  }
+  const byAcl = ['noEntry', 'otherPassword', 'hiddenAcl'];
+  if (decisions.some(({ cause, granted }) => granted === false && byAcl.includes(cause))) {
+    hints.push(`Changing an ACL needs the permission admin; ${LOCKED_OUT}.`);
   }
   return hints;
 }

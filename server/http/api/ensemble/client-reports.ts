@@ -1,3 +1,4 @@
+import { ACL_REMEDY } from '../../../../lib/text/acl-remedy.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import {
   askBlameFacts,
@@ -176,7 +177,7 @@ export class ClientReports {
       throw new ApiError(
         'NO_AUTH',
         'cannot read the znode: its ACL does not permit that',
-        'log in',
+        ACL_REMEDY,
       );
     }
     const rooted = (it: string): string => (it === '/' ? chroot || '/' : chroot + it);

@@ -257,12 +257,22 @@ test('a clock that was not set, or behind the first run, does not move the horiz
   }
 });
 
+test('a history warns of ACLs in the same way, whether or not they hide a change', async () => {
+  const query = { path: '/a', recursive: true, since: '0x1' };
+  const after = (last: string) =>
+    new World().write(`+/a +closed/a/b +/x, ${last}`).api.history(query);
+  const hiding = await after('=/a/b');
+  assert.deepEqual([hiding.rows, hiding.reach.aclsApply], [[], true]);
+  assert.deepEqual(hiding, await after('=/x'));
+});
+
 const AT_35 = '1970-01-01T00:00:35Z';
 
 test('an ambiguous time is refused only where the choice matters', async () => {
   const { api } = new World().write('+/a +/b +/b/c +/d @10, +/d/e @9000, =/b @30, =/a @40');
   assert.equal((await api.node({ path: '/a', at: AT_35 })).at.zxid, '0x3');
   assert.equal((await api.node({ path: '/', at: 'now' })).at.zxid, '0x4');
+  assert.equal((await api.history({ path: '/b', since: AT_35 })).isWidened, true);
   const choices = [
     { zxid: '0x1', wallMs: 10_000, next: { zxid: '0x2', wallMs: 9_000_000 } },
     { zxid: '0x3', wallMs: 30_000, next: { zxid: '0x4', wallMs: 40_000 } },

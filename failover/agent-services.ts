@@ -1,10 +1,10 @@
 import type { MonotonicClock } from '../lib/clock.ts';
 import { Balancer, type BalancerPorts } from './balancer/balancer.ts';
 import { type CheckChange, Checks } from './checks/checks.ts';
-import { healthOf } from './checks/health.ts';
+import { healthOf, notifiedPriority } from './checks/health.ts';
 import type { Observer } from './checks/observer.ts';
 import { StartupDelay } from './checks/startup-delay.ts';
-import type { VipConfig } from './config/model.ts';
+import type { VipConfig, VrrpInstance } from './config/model.ts';
 import type { KernelFault } from './kernel/kernel-health.ts';
 import type { Health, LeaseState } from './lease/lease-events.ts';
 import type { Ensemble } from './lease/ports.ts';
@@ -120,6 +120,10 @@ export class AgentServices {
     return this.#units.get(unit)?.notices;
   }
 
+  reporterOf(unit: string): Reporter | undefined {
+    return this.#units.get(unit)?.reporter;
+  }
+
   get facts(): VipFacts {
     const units = [...this.#units.values()].map(({ unit, reporter, changeCounts, kernelFault }) => {
       const { changes, priority, problems } = reporter.report;
@@ -139,8 +143,12 @@ export class AgentServices {
     return { units, checks: this.#checks.results, virtualServers: this.#balancer.reports };
   }
 
-  /** Reports a new state to the log, the notify scripts and the ensemble. */
-  onState(unit: LeaseUnit, change: LeaseState): void {
+  /**
+   * Reports a new state to the log, the notify scripts and the ensemble.
+   *
+   * @param restarts whether a reload starts the unit again when it has stopped
+   */
+  onState(unit: LeaseUnit, change: LeaseState, { restarts }: { readonly restarts: boolean }): void {
     const served = this.#units.get(unit.name);
     if (served === undefined || this.#settings === null) return;
     served.reporter.addChange(change);
@@ -149,9 +157,12 @@ export class AgentServices {
     this.#balancer.setHeld(new Set(holders.flatMap((it) => leaseNodesOf(it.unit))));
     served.changeCounts.set(change.state, (served.changeCounts.get(change.state) ?? 0) + 1);
     const priority = served.health?.priority ?? 0;
-    served.notices.tell(change, { unit, priority, ...this.#settings });
+    const priorityOf = (instance: VrrpInstance): number =>
+      notifiedPriority(unit, instance, (tracker) => this.#checks.readingOf(tracker));
     const isConfigured = leaseUnitsOf(this.#settings.config).some(({ name }) => name === unit.name);
-    const standing = { unit, state: change.state, priority };
+    const fate = restarts ? 'restarted' : isConfigured ? 'kept' : 'removed';
+    served.notices.tell(change, { unit, fate, priorityOf, ...this.#settings });
+    const standing = { unit, state: change.state, priority, priorityOf };
     if (change.state !== 'stopped' || isConfigured) {
       this.#fifos.onState(standing);
       return;
@@ -220,7 +231,12 @@ export class AgentServices {
         { clock, wallMs, ensemble: openEnsemble(config, password) },
       );
     }
-    const notices = before?.notices ?? new UnitNotices({ ...this.#ports, mails: this.#mails });
+    const onProblems = (): void => {
+      const served = this.#units.get(unit.name);
+      if (served !== undefined) this.#report(served);
+    };
+    const notices =
+      before?.notices ?? new UnitNotices({ ...this.#ports, mails: this.#mails }, onProblems);
     const { problem = null, health = null, changeCounts = new Map() } = before ?? {};
     const state = { problem, health, isHolder: before?.isHolder ?? false, changeCounts };
     this.#units.set(unit.name, {
@@ -262,7 +278,7 @@ export class AgentServices {
     }
   }
 
-  #report({ unit, health, kernelFault, problem, reporter }: ServedUnit): void {
+  #report({ unit, health, kernelFault, problem, reporter, notices }: ServedUnit): void {
     const failed = unit.instances.flatMap((instance) =>
       trackersIn(unit, instance).map((tracker) => this.#checks.problemOf(tracker)),
     );
@@ -273,7 +289,14 @@ export class AgentServices {
     );
     const balancing = virtualServers.length === 0 ? [] : this.#balancer.problems;
     const remarks = this.#settings?.remarks ?? [];
-    const all = [problem, this.#ensembleProblem, ...failed, ...balancing, ...remarks];
+    const all = [
+      problem,
+      this.#ensembleProblem,
+      ...failed,
+      ...notices.problems,
+      ...balancing,
+      ...remarks,
+    ];
     const problems = [...new Set(all.filter((it) => it !== null))];
     const priority = kernelFault === null ? (health?.priority ?? 0) : 0;
     reporter.setStanding({ priority, problems, virtualServers });

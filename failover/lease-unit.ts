@@ -44,6 +44,17 @@ export function leaseNodesOf({ nodes }: LeaseUnit): readonly string[] {
 }
 
 /**
+ * Returns what separates a unit without addresses from others of its name: its lowest
+ * `virtual_router_id`. Null if it has addresses, or no id. keepalived also separates by the link
+ * and the unicast peers, but the machines of one pair can name those differently.
+ */
+export function routerIdOf({ instances }: LeaseUnit): number | null {
+  if (instances.some(({ addresses }) => addresses.length > 0)) return null;
+  const ids = instances.flatMap(({ virtualRouterId }) => virtualRouterId ?? []);
+  return ids.length === 0 ? null : Math.min(...ids);
+}
+
+/**
  * A link-local address is unique only on its link, and the name of the interface can differ between
  * machines. So the link is named by the lowest other address of the unit; without one, by the
  * router id; and if instances share that, too, by the name of the instance.

@@ -7,7 +7,8 @@ import { freeRecords } from './lease/free-records.ts';
 import type { LeaseState } from './lease/lease-events.ts';
 import { requestPath } from './lease/lease-paths.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
-import { type LeaseUnit, leaseNodesOf, leaseUnitsOf } from './lease-unit.ts';
+import { NamedLease } from './lease/named-lease.ts';
+import { type LeaseUnit, leaseNodesOf, leaseUnitsOf, routerIdOf } from './lease-unit.ts';
 import { reportPath } from './report/machine-report.ts';
 import { StaticNetwork } from './routing/static-network.ts';
 import type { UnitStart } from './start-report.ts';
@@ -36,6 +37,8 @@ type RunningUnit = {
   readonly key: string;
   /** Nodes of its addresses. */
   readonly paths: readonly string[];
+  /** Null unless a router id separates its lease, see `routerIdOf`. */
+  readonly named: NamedLease | null;
   readonly agent: UnitAgent;
   isHolder: boolean;
 };
@@ -133,7 +136,7 @@ export class VipAgent {
       const facts = units.find((it) => it.instances.includes(unit.instances[0]!.name));
       return {
         name: unit.name,
-        nodes: leaseNodesOf(unit),
+        nodes: this.#services.reporterOf(unit.name)?.report.addresses ?? leaseNodesOf(unit),
         leaseMs: Math.max(...unit.instances.map(({ leaseMs }) => leaseMs)),
         delayMs: this.#delayMs,
         state: facts?.state ?? null,
@@ -175,7 +178,7 @@ export class VipAgent {
       return;
     }
     const report = reportPath(config.okapi.site, { machine: this.#self.name, unit: unit.name });
-    const leases = before.isHolder ? settings.paths : [];
+    const leases = before.isHolder ? (before.named?.ownedPaths ?? settings.paths) : [];
     const nodes = [report, ...leases.flatMap((path) => [path, requestPath(path)])];
     const count = this.#configCount;
     void this.#ports.changePassword(config, { from, to }, nodes).then(() => {
@@ -208,11 +211,24 @@ export class VipAgent {
     const { unit, key, settings, config, served } = what;
     const { openEnsemble, openPeers, log, ...ports } = this.#ports;
     const [first] = unit.instances;
+    const ensemble = openEnsemble(config, first!.password);
+    const { paths, leaseMs } = settings;
+    const routerId = routerIdOf(unit);
+    const onPlace = (path: string): void => {
+      const node = path.slice(path.lastIndexOf('/') + 1);
+      if (path !== paths[0])
+        log(`(${unit.name}) another virtual_router_id uses this name: the lease is ${node}`);
+      this.#services.reporterOf(unit.name)?.setNode(node);
+    };
+    const named =
+      routerId === null
+        ? null
+        : new NamedLease({ path: paths[0]!, routerId, leaseMs }, ensemble, onPlace);
     const agent = new UnitAgent(
       { unit, settings, config, served },
       {
         ...ports,
-        ensemble: openEnsemble(config, first!.password),
+        ensemble: named ?? ensemble,
         openPeers: (events) => openPeers(unit, settings, events),
       },
       {
@@ -226,13 +242,13 @@ export class VipAgent {
           log(`(${unit.name}) another program has changed the fence: it is installed again`),
         onNotice: (text) => log(`(${unit.name}) ${text}`),
         onConflict: () => {
+          if (config.okapi.notify === 'once') return;
           log(`(${unit.name}) conflict with another machine; running the notify scripts again`);
           this.#services.noticesOf(unit.name)?.repeat();
         },
       },
     );
-    const { paths } = settings;
-    this.#running.set(unit.name, { unit, key, paths, agent, isHolder: false });
+    this.#running.set(unit.name, { unit, key, paths, named, agent, isHolder: false });
     agent.start();
     const health = this.#services.healthOf(unit.name);
     if (health !== null) agent.setHealth(health);
@@ -249,7 +265,7 @@ export class VipAgent {
     }
     const running = this.#running.get(unit.name);
     if (running?.agent === agent) running.isHolder = state === 'master';
-    this.#services.onState(unit, change);
+    this.#services.onState(unit, change, { restarts: this.#next.has(unit.name) });
     if (change.isLate) {
       this.#services.noticesOf(unit.name)?.whenTold(() => agent.setToldLate());
     }

@@ -1,7 +1,9 @@
 import type { OkapiClient } from '../../client/index.ts';
-import { leasePath, requestPath } from '../../failover/lease/lease-paths.ts';
+import type { VipConfig } from '../../failover/config/model.ts';
+import { leasePath, requestPath, routerNode } from '../../failover/lease/lease-paths.ts';
 import { decodeRecord, type LeaseRecord } from '../../failover/lease/lease-record.ts';
 import { encodeRequest } from '../../failover/lease/move-request.ts';
+import { leaseNodesOf, leaseUnitsOf, routerIdOf } from '../../failover/lease-unit.ts';
 import { readVipStatus, type VipStatus } from '../../failover/report/vip-status.ts';
 import type { MonotonicClock } from '../../lib/clock.ts';
 import type { Arguments } from '../command/arguments.ts';
@@ -41,9 +43,9 @@ export const vipMove: Command = {
 
 async function run(args: Arguments, context: Context): Promise<number> {
   const ports = await context.openVip(args);
-  const { client, site } = await openSite(args, ports);
+  const { client, site, config } = await openSite(args, ports);
   const all = await readVipStatus(client, { site, nowMs: ports.time.nowMs() });
-  const status = findStatus(all, args.operands[0]!);
+  const status = findStatus(all, args.operands[0]!, config);
   const to = args.text('to');
   const title = titleOf(status);
   const { holder, epoch, machines, addresses } = status;
@@ -71,12 +73,25 @@ async function run(args: Arguments, context: Context): Promise<number> {
   return 0;
 }
 
-function findStatus(all: readonly VipStatus[], wanted: string): VipStatus {
-  const found = all.find(({ name, addresses, machines }) => {
+function findStatus(all: readonly VipStatus[], wanted: string, config: VipConfig): VipStatus {
+  const named = all.filter(({ name, addresses, machines }) => {
     return (
       name === wanted || addresses.includes(wanted) || machines.some(({ unit }) => unit === wanted)
     );
   });
+  // Unrelated machines can use the same name: the instance of this configuration is meant.
+  const nodes = leaseUnitsOf(config).flatMap((unit) => {
+    const id = routerIdOf(unit);
+    return leaseNodesOf(unit).flatMap((it) => (id === null ? [it] : [routerNode(it, id), it]));
+  });
+  const [own] = nodes.flatMap((node) => named.filter(({ addresses }) => addresses.includes(node)));
+  if (own === undefined && named.length > 1 && named.some((it) => it.addresses[0]!.includes('@'))) {
+    const choices = named.map(({ addresses }) => addresses[0]).join(', ');
+    throw new CommandError(
+      `cannot move ${wanted}: several leases have this name; choose from ${choices}`,
+    );
+  }
+  const found = own ?? named[0];
   if (found !== undefined) return found;
   const known = all.map(titleOf).join(', ');
   throw new CommandError(

@@ -1,9 +1,10 @@
 import { type ACL, ErrorCode, isZkError, type OkapiClient } from '../../client/index.ts';
 import { loadConfig } from '../../failover/config/load-config.ts';
-import { leasePath, requestPath } from '../../failover/lease/lease-paths.ts';
+import { requestPath } from '../../failover/lease/lease-paths.ts';
 import { ownerOf } from '../../failover/lease/node-owner.ts';
-import { leaseNodesOf, leaseUnitsOf } from '../../failover/lease-unit.ts';
-import { reportsPath } from '../../failover/report/machine-report.ts';
+import { leaseUnitsOf, routerIdOf } from '../../failover/lease-unit.ts';
+import { ownedLeases } from '../../failover/owned-leases.ts';
+import { decodeReport, reportsPath } from '../../failover/report/machine-report.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { Command } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
@@ -50,17 +51,33 @@ async function run(args: Arguments, context: Context): Promise<number> {
   for (const unit of leaseUnitsOf(config)) {
     const { password } = unit.instances[0]!;
     if (password === null) continue;
-    const leases = leaseNodesOf(unit).map((node) => leasePath(site, node));
-    const own = reports.filter((name) => name.endsWith(`:${encodeURIComponent(unit.name)}`));
-    const paths = [
-      ...leases.flatMap((path) => [path, requestPath(path)]),
-      ...own.map((name) => `${reportsPath(site)}/${name}`),
-    ];
+    const leases = await ownedLeases(client, unit, { site });
+    const paths = leases.flatMap((path) => [path, requestPath(path)]);
+    for (const name of reports.filter((it) => it.endsWith(`:${encodeURIComponent(unit.name)}`))) {
+      const path = `${reportsPath(site)}/${name}`;
+      if (routerIdOf(unit) === null || (await reportsOn(client, path, leases))) paths.push(path);
+    }
     for (const path of paths) if (await admit(client, path, ownerOf(password))) count++;
   }
   if (count === 0) throw new CommandError('there are no nodes of these instances in the ensemble');
   ports.out.line(`${count} nodes now have the auth_pass of the configuration`);
   return 0;
+}
+
+/** Whether a report concerns one of these leases, and not an unrelated instance of that name. */
+async function reportsOn(
+  client: OkapiClient,
+  path: string,
+  leases: readonly string[],
+): Promise<boolean> {
+  try {
+    const { data } = await client.getData(path);
+    const node = decodeReport(data ?? new Uint8Array())?.addresses[0];
+    return leases.some((lease) => lease.endsWith(`/${node}`));
+  } catch (error) {
+    if (isZkError(error, ErrorCode.NOAUTH) || isZkError(error, ErrorCode.NONODE)) return false;
+    throw error;
+  }
 }
 
 /** Resolves with whether the node exists. */

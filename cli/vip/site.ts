@@ -1,5 +1,6 @@
 import type { OkapiClient } from '../../client/index.ts';
 import { loadConfig } from '../../failover/config/load-config.ts';
+import type { VipConfig } from '../../failover/config/model.ts';
 import type { VipStatus } from '../../failover/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import type { CommandOption } from '../command/command.ts';
@@ -35,7 +36,7 @@ export async function openSite(
   args: Arguments,
   ports: VipPorts,
   morePasswords: readonly string[] = [],
-): Promise<{ readonly client: OkapiClient; readonly site: string }> {
+): Promise<{ readonly client: OkapiClient; readonly site: string; readonly config: VipConfig }> {
   const file = args.text('f') ?? DEFAULT_FILE;
   const { config, remarks } = await loadConfig(file, ports);
   const servers = args.text('ensemble') ?? config.okapi.ensemble;
@@ -48,7 +49,7 @@ export async function openSite(
   }
   const passwords = config.instances.flatMap(({ password }) => password ?? []);
   const client = await ports.connect(servers, [...new Set([...passwords, ...morePasswords])]);
-  return { client, site: config.okapi.site };
+  return { client, site: config.okapi.site, config };
 }
 
 /** Returns `VI_1 (10.0.0.1, 10.0.0.2)`, or what is known of it. */

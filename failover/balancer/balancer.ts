@@ -62,12 +62,17 @@ export class Balancer {
     this.#monitors.clear();
     for (const server of this.#config.virtualServers) {
       const key = keyOf(server);
-      const monitor = before.get(key) ?? new ServiceMonitor(this.#ports, () => this.#update());
+      const monitor =
+        before.get(key) ??
+        new ServiceMonitor(this.#ports, {
+          onResult: () => this.#update(),
+          onProblems: this.#onChange,
+        });
       before.delete(key);
       this.#monitors.set(key, monitor);
       monitor.apply(server, config);
     }
-    for (const monitor of before.values()) monitor.stop(() => {});
+    for (const monitor of before.values()) monitor.stop('removal', () => {});
     if (isFirst && this.#monitors.size > 0) {
       this.#patience = this.#ports.clock.setTimer(FIRST_RESULTS_MS, () => this.#begin());
     }
@@ -86,9 +91,10 @@ export class Balancer {
     return [...this.#monitors.values()].map(({ report }) => report);
   }
 
-  /** Description of the problems of the kernel's table. */
+  /** Description of the problems of the kernel's table and the notify scripts. */
   get problems(): readonly string[] {
-    return this.#problem === null ? this.#differences : [this.#problem, ...this.#differences];
+    const scripts = [...this.#monitors.values()].flatMap(({ problems }) => problems);
+    return [...(this.#problem === null ? [] : [this.#problem]), ...this.#differences, ...scripts];
   }
 
   /** Ends the checks, and removes the virtual servers from the kernel, as keepalived does. */
@@ -97,7 +103,7 @@ export class Balancer {
     this.#patience?.cancel();
     this.#round?.cancel();
     const ends = [...this.#monitors.values()].map(
-      (monitor) => new Promise<void>((resolve) => monitor.stop(resolve)),
+      (monitor) => new Promise<void>((resolve) => monitor.stop('shutdown', resolve)),
     );
     const cleared = Promise.resolve(this.#work).then(() => this.#table?.clear());
     void Promise.all([cleared, ...ends]).then(onStopped);

@@ -2,7 +2,7 @@ import type { Command, RealServer, VipConfig, VirtualServer } from '../config/mo
 import { settingsKey } from '../config/settings-key.ts';
 import type { MailQueue } from '../notify/mail-queue.ts';
 import type { NotifyFifos } from '../notify/notify-fifos.ts';
-import { NotifyQueue } from '../notify/notify-queue.ts';
+import { NotifyScripts } from '../notify/notify-scripts.ts';
 import type { CheckPorts } from './checks/check-loop.ts';
 import { ServerHealth } from './checks/server-health.ts';
 import { type Candidate, serviceOf } from './pool.ts';
@@ -24,9 +24,11 @@ type Member = {
   /** Same for the same checks. */
   readonly checksKey: string;
   readonly health: ServerHealth;
-  readonly programs: NotifyQueue;
-  /** Last notified state; null before the first one. */
+  readonly programs: NotifyScripts;
+  /** Last state in the log and the mails; null before the first one. */
   told: boolean | null;
+  /** State that the scripts know or assume; null with `alpha` before the first result. */
+  scripted: boolean | null;
   weight: number;
 };
 
@@ -37,14 +39,22 @@ type Member = {
 export class ServiceMonitor {
   readonly #ports: MonitorPorts;
   readonly #onResult: () => void;
-  readonly #programs: NotifyQueue;
+  readonly #onProblems: () => void;
+  readonly #programs: NotifyScripts;
   readonly #members = new Map<string, Member>();
   #settings: { readonly server: VirtualServer; readonly config: VipConfig } | null = null;
   /** Null before the first call of `update`. */
   #isQuorate: boolean | null = null;
 
-  /** @param onResult called when a check has found something else; `update` is due then */
-  constructor(ports: MonitorPorts, onResult: () => void) {
+  /**
+   * @param onResult called when a check has found something else; `update` is due then
+   * @param onProblems called when `problems` has changed
+   */
+  constructor(
+    ports: MonitorPorts,
+    { onResult, onProblems }: { readonly onResult: () => void; readonly onProblems: () => void },
+  ) {
+    this.#onProblems = onProblems;
     this.#ports = ports;
     this.#onResult = onResult;
     this.#programs = this.#openPrograms();
@@ -66,10 +76,18 @@ export class ServiceMonitor {
       }
       this.#members.set(key, this.#watch(real, checksKey, known));
     }
-    for (const [key, { health, programs }] of before) {
-      health.stop();
-      if (!this.#members.has(key)) programs.close(() => {});
+    for (const [key, member] of before) {
+      member.health.stop();
+      if (this.#members.has(key)) continue;
+      if (member.scripted === true) this.#notifyServer(member, 'DOWN');
+      member.programs.close(() => {});
     }
+  }
+
+  /** See `NotifyScripts.problems`. */
+  get problems(): readonly string[] {
+    const members = [...this.#members.values()];
+    return [...this.#programs.problems, ...members.flatMap(({ programs }) => programs.problems)];
   }
 
   /** Whether each check has a result. */
@@ -95,16 +113,22 @@ export class ServiceMonitor {
     return reportOf(this.#server, this.service, failures);
   }
 
-  /** Ends the checks, and calls `onStopped` when the programs that run have ended. */
-  stop(onStopped: () => void): void {
-    const { notifiesStop } = this.#server;
+  /**
+   * Ends the checks, and calls `onStopped` when the last scripts have ended. As in keepalived, a
+   * removal by a reload is always notified, and a shutdown only with `omega`.
+   */
+  stop(cause: 'removal' | 'shutdown', onStopped: () => void): void {
+    const notifies = cause === 'removal' || this.#server.notifiesStop;
     const members = [...this.#members.values()];
-    for (const { health, server, programs, told } of members) {
-      health.stop();
-      if (notifiesStop && told === true) this.#notifyServer({ server, programs }, 'DOWN');
-    }
-    if (notifiesStop && this.#isQuorate === true) this.#notifyQuorum('DOWN');
     const queues = [this.#programs, ...members.map(({ programs }) => programs)];
+    // keepalived does not wait for the scripts of earlier changes.
+    if (this.#settings!.config.okapi.notify === 'once')
+      for (const it of queues) this.#run(it, null);
+    for (const member of members) {
+      member.health.stop();
+      if (notifies && member.scripted === true) this.#notifyServer(member, 'DOWN');
+    }
+    if (notifies && (cause === 'shutdown' || this.#isQuorate === true)) this.#notifyQuorum('DOWN');
     const ends = queues.map((queue) => new Promise<void>((resolve) => queue.close(resolve)));
     void Promise.all(ends).then(onStopped);
   }
@@ -133,17 +157,29 @@ export class ServiceMonitor {
     const isAssumed = health.isAlive && before === null;
     const told = known?.told ?? (isAssumed ? true : before);
     const programs = known?.programs ?? this.#openPrograms();
-    return { server, checksKey, health, programs, told, weight: known?.weight ?? server.weight };
+    const scripted = known?.scripted ?? (startsAlive(server) ? true : null);
+    return {
+      server,
+      checksKey,
+      health,
+      programs,
+      told,
+      scripted,
+      weight: known?.weight ?? server.weight,
+    };
   }
 
-  #openPrograms(): NotifyQueue {
-    return new NotifyQueue(this.#ports, ({ text }, reason) =>
-      this.#ports.log(`${text} has failed: ${reason}; it runs again until it exits with 0`),
-    );
+  #openPrograms(): NotifyScripts {
+    return new NotifyScripts(this.#ports, this.#onProblems);
+  }
+
+  #run(programs: NotifyScripts, command: Command | null): void {
+    const steps = command === null ? [] : [{ command, args: [] }];
+    programs.run({ steps, environment: {} }, this.#settings!.config.okapi.notify);
   }
 
   #tellServer(member: Member): void {
-    const { server, health, programs, told } = member;
+    const { server, health, told } = member;
     const names = {
       server: serverName(server, this.#server),
       service: serverName(this.#server, this.#server),
@@ -155,13 +191,16 @@ export class ServiceMonitor {
     }
     member.weight = weight;
     const isUp = health.isAlive;
+    if (isUp !== member.scripted && (health.isKnown || health.failed !== null)) {
+      member.scripted = isUp;
+      this.#notifyServer(member, isUp ? 'UP' : 'DOWN');
+    }
     if (isUp === told || (told === null && !health.isKnown)) return;
     member.told = isUp;
     const verb = server.inhibitOnFailure
       ? `${isUp ? 'Enabling' : 'Disabling'} service ${names.server} of`
       : `${isUp ? 'Adding' : 'Removing'} service ${names.server} ${isUp ? 'to' : 'from'}`;
     this.#ports.log(`${verb} VS ${names.service}`);
-    this.#notifyServer({ server, programs }, isUp ? 'UP' : 'DOWN');
     if (server.smtpAlert) this.#mail((facts) => realServerMail(names, health.failed, facts), isUp);
   }
 
@@ -181,7 +220,8 @@ export class ServiceMonitor {
       const verb = isUp ? `Removing sorry server ${sorry} from` : `Adding sorry server ${sorry} to`;
       this.#ports.log(`${verb} VS ${name}`);
     }
-    this.#notifyQuorum(isUp ? 'UP' : 'DOWN');
+    if (isUp || before !== null || notifiesStartWithoutQuorum(server))
+      this.#notifyQuorum(isUp ? 'UP' : 'DOWN');
     // A start at which all is well is no news.
     const isNews = before !== null || !isUp;
     if (server.smtpAlert && isNews) this.#mail((facts) => quorumMail(name, text, facts), isUp);
@@ -191,14 +231,14 @@ export class ServiceMonitor {
     { server, programs }: Pick<Member, 'server' | 'programs'>,
     state: 'UP' | 'DOWN',
   ): void {
-    run(programs, state === 'UP' ? server.notifyUp : server.notifyDown);
+    this.#run(programs, state === 'UP' ? server.notifyUp : server.notifyDown);
     const service = serverName(this.#server, this.#server);
     this.#ports.fifos.onServer(`RS ${serverName(server, this.#server)} ${service}`, state);
   }
 
   #notifyQuorum(state: 'UP' | 'DOWN'): void {
     const server = this.#server;
-    run(this.#programs, state === 'UP' ? server.quorumUp : server.quorumDown);
+    this.#run(this.#programs, state === 'UP' ? server.quorumUp : server.quorumDown);
     this.#ports.fifos.onServer(`VS ${serverName(server, server)}`, state);
   }
 
@@ -212,6 +252,12 @@ export class ServiceMonitor {
   }
 }
 
-function run(programs: NotifyQueue, command: Command | null): void {
-  if (command !== null) programs.push({ steps: [{ command, args: [] }], environment: {} });
+function startsAlive({ checks }: RealServer): boolean {
+  return !checks.some(({ startsBad }) => startsBad);
+}
+
+/** keepalived runs `quorum_down` only if it has assumed a quorum, or adds a sorry server. */
+function notifiesStartWithoutQuorum(server: VirtualServer): boolean {
+  const assumed = server.realServers.filter(startsAlive).reduce((sum, it) => sum + it.weight, 0);
+  return server.sorryServer !== null || hasQuorum(false, assumed, server);
 }

@@ -1,5 +1,5 @@
 import { effectivePriority, type Reading } from '../config/effective-priority.ts';
-import type { Tracker } from '../config/model.ts';
+import type { Tracker, VrrpInstance } from '../config/model.ts';
 import type { Health } from '../lease/lease-events.ts';
 import { type LeaseUnit, trackersIn } from '../lease-unit.ts';
 
@@ -31,6 +31,19 @@ export function healthOf(
     lowest = Math.min(lowest, priority ?? 0);
   }
   return { priority: lowest, hasLostPoints, isFaulty };
+}
+
+/** Returns the priority for scripts: the instance's own with its weights, also in FAULT. */
+export function notifiedPriority(
+  unit: LeaseUnit,
+  instance: VrrpInstance,
+  readingOf: (tracker: Tracker) => Reading | null | undefined,
+): number {
+  const { priority } = instance;
+  const trackers = trackersIn(unit, instance).filter(
+    (it) => it.weight !== 0 && (readingOf(it) ?? null) !== null,
+  );
+  return effectivePriority({ priority, trackers }, (it) => readingOf(it)!) ?? priority;
 }
 
 /**

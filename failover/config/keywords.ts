@@ -268,11 +268,17 @@ const VRRP_INSTANCE: Block = block(
   [missing('only auth_pass protects the lease', 'use auth_pass, and TLS'), 'auth_hmac'],
   [missing('peers are reached outside the VRF', 'start okapi vip with ip vrf exec'), 'vrf'],
   [
-    missing('the script is not run when a reload removes the instance', 'use notify_stop'),
+    missing(
+      'the script is not run when a reload removes the instance',
+      'use notify, which gets FAULT',
+    ),
     'notify_deleted',
   ],
   [
-    missing('the script is not run', 'use notify_master, which runs again after a conflict'),
+    missing(
+      'the script is not run',
+      'with @okapi notify retry, notify_master runs again after a conflict',
+    ),
     'notify_master_rx_lower_pri',
   ],
   [SYNC_DAEMON, 'lvs_sync_daemon_interface'],

@@ -28,6 +28,8 @@ export type OkapiSettings = {
   /** Separates networks that use the same private addresses; empty by default. */
   readonly site: string;
   readonly onEnsembleLoss: 'release' | 'ask_peers';
+  /** How notify scripts run. */
+  readonly notify: NotifyMode;
   readonly smtpUser: string | null;
   readonly smtpPasswordFile: string | null;
   readonly smtpTls: 'off' | 'starttls' | 'implicit';
@@ -41,6 +43,9 @@ export type OkapiSettings = {
   /** Where Prometheus reads the metrics; null for nowhere. A null host means all interfaces. */
   readonly metrics: { readonly host: string | null; readonly port: number } | null;
 };
+
+/** `once`: as under keepalived. `retry`: one at a time, and again until they exit with 0. */
+export type NotifyMode = 'once' | 'retry';
 
 export type GlobalSettings = {
   /** Name of this machine in mails; by default the host name. */

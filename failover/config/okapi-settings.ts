@@ -8,6 +8,7 @@ const CHOICES: ReadonlyMap<string, readonly string[]> = new Map([
   ['on_ensemble_loss', ['release', 'ask_peers']],
   ['smtp_tls', ['off', 'starttls', 'implicit']],
   ['fence', ['nftables', 'none']],
+  ['notify', ['once', 'retry']],
 ]);
 const WORDS: readonly string[] = [
   'ensemble',
@@ -40,6 +41,7 @@ export function readOkapiSettings(
     ensemble: values.get('ensemble') ?? null,
     site: values.get('site') ?? '',
     onEnsembleLoss: values.get('on_ensemble_loss') === 'ask_peers' ? 'ask_peers' : 'release',
+    notify: values.get('notify') === 'retry' ? 'retry' : 'once',
     smtpUser,
     smtpPasswordFile: values.get('smtp_password_file') ?? null,
     smtpTls: (values.get('smtp_tls') as OkapiSettings['smtpTls'] | undefined) ?? defaultTls,

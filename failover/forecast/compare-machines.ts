@@ -70,7 +70,10 @@ function compareCandidates(first: Candidate, other: Candidate, remarks: Remarks)
   if (a.virtualRouterId !== b.virtualRouterId) {
     warn('virtual_router_id', {
       what: `${names} have different virtual_router_id for ${b.name}`,
-      instead: 'they share the addresses all the same',
+      instead:
+        b.addresses.length > 0
+          ? 'they share the addresses all the same'
+          : 'without an address, each can be MASTER',
       keepalived: BOTH_MASTERS,
       remedy: `write virtual_router_id ${a.virtualRouterId} on both`,
     });

@@ -26,3 +26,13 @@ export function requestPath(path: string): string {
   const slash = path.lastIndexOf('/');
   return `${path.slice(0, slash)}/requests${path.slice(slash)}`;
 }
+
+/** Returns the name or path of a lease without addresses for one router id, see `NamedLease`. */
+export function routerNode(common: string, routerId: number): string {
+  return `${common}@${routerId}`;
+}
+
+/** Returns the node which says that an agent with a known router id is admitted to `common`. */
+export function markerPath(common: string): string {
+  return `${requestPath(common)}@`;
+}

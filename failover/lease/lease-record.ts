@@ -59,6 +59,16 @@ export function freedRecord(
   return { ...newRecord(0), name, epoch, ...next };
 }
 
+/** Returns a record that no release ever replaces, because no machine is among its members. */
+export function retiredRecord({ name, epoch }: LeaseRecord): LeaseRecord {
+  // With a lease time of 0, the members would not count.
+  return { ...newRecord(1), name, epoch, members: [] };
+}
+
+export function isRetired({ members }: LeaseRecord): boolean {
+  return members?.length === 0;
+}
+
 export function encodeRecord(record: LeaseRecord): Uint8Array {
   return Buffer.from(JSON.stringify(record));
 }

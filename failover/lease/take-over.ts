@@ -31,7 +31,10 @@ export function mayTakeAtMs(
   const delayMs = priorityDelayMs(health.priority, leaseMs);
   if (record.leaseMs === 0) {
     if (record.reservedFor === machine) return observedMs;
-    const reservedMs = record.reservedFor === null ? 0 : reservationMs(leaseMs, latencyMs);
+    // A machine on probation is the first to know that it has freed the record. On a slow ensemble,
+    // it would otherwise take the addresses again and again, ahead of a healthy machine.
+    const yieldMs = health.isOnProbation === true ? Math.min(leaseMs, 2 * latencyMs) : 0;
+    const reservedMs = record.reservedFor === null ? yieldMs : reservationMs(leaseMs, latencyMs);
     // At a common start, the machine with `state MASTER` is first.
     const firstMs = settings.startsAsMaster ? 0 : me.startedMs + leaseMs / 3;
     return Math.max(observedMs + reservedMs + delayMs, firstMs);

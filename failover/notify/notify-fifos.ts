@@ -1,5 +1,5 @@
 import assert from 'node:assert';
-import type { FifoSettings, GlobalSettings } from '../config/model.ts';
+import type { FifoSettings, GlobalSettings, VrrpInstance } from '../config/model.ts';
 import { settingsKey } from '../config/settings-key.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import type { LeaseUnit } from '../lease-unit.ts';
@@ -12,6 +12,8 @@ export type UnitStanding = {
   readonly state: LeaseState['state'];
   /** 0 while a check takes the unit out of service. */
   readonly priority: number;
+  /** See `notifiedPriority`. */
+  readonly priorityOf: (instance: VrrpInstance) => number;
 };
 
 /** Writes keepalived's lines to `notify_fifo`, `vrrp_notify_fifo` and `lvs_notify_fifo`. */
@@ -77,10 +79,10 @@ export class NotifyFifos {
     return this.#steps;
   }
 
-  #writeState({ unit: { instances, group }, state, priority }: UnitStanding): void {
+  #writeState({ unit: { instances, group }, state, priorityOf }: UnitStanding): void {
     const word = STATE_WORDS[state];
     for (const it of instances) {
-      this.#write('vrrp', `INSTANCE "${it.name}" ${word} ${priority || it.priority}`);
+      this.#write('vrrp', `INSTANCE "${it.name}" ${word} ${priorityOf(it)}`);
     }
     if (group !== null) this.#write('vrrp', `GROUP "${group.name}" ${word} 0`);
   }

@@ -1,12 +1,12 @@
 import type { MonotonicClock } from '../../lib/clock.ts';
-import type { VipConfig } from '../config/model.ts';
+import type { VipConfig, VrrpInstance } from '../config/model.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import type { LeaseUnit } from '../lease-unit.ts';
 import type { Programs } from '../programs.ts';
 import { changeMail } from './mail.ts';
 import type { MailQueue } from './mail-queue.ts';
-import { type Notification, type NotifySubject, notificationOf } from './notification.ts';
-import { NotifyQueue } from './notify-queue.ts';
+import { type NotifySubject, notificationOf } from './notification.ts';
+import { NotifyScripts } from './notify-scripts.ts';
 
 export type NoticePorts = {
   readonly clock: MonotonicClock;
@@ -17,45 +17,51 @@ export type NoticePorts = {
   readonly log: (line: string) => void;
 };
 
+type ChangeFacts = {
+  readonly unit: LeaseUnit;
+  /** What the last reload does with the unit. */
+  readonly fate: 'kept' | 'restarted' | 'removed';
+  readonly config: VipConfig;
+  readonly priorityOf: (instance: VrrpInstance) => number;
+  /** Mistakes in the configuration, for the first mail. */
+  readonly remarks: readonly string[];
+};
+
 /** Notifies scripts and mail recipients of the state changes of a unit. */
 export class UnitNotices {
   readonly #ports: NoticePorts;
-  readonly #queue: NotifyQueue;
+  readonly #scripts: NotifyScripts;
   /** Last notified state, with the epoch of a lease. */
   #told = '';
-  /** Last notification of the scripts; null before the first. */
-  #last: Notification | null = null;
+  /** The state that the scripts know, and whose scripts those are; null before the first. */
+  #last: { readonly change: LeaseState; readonly subjects: readonly NotifySubject[] } | null = null;
 
-  constructor(ports: NoticePorts) {
+  /** @param onProblems called when `problems` has changed */
+  constructor(ports: NoticePorts, onProblems: () => void) {
     this.#ports = ports;
-    this.#queue = new NotifyQueue(ports, ({ text }, reason) =>
-      ports.log(`${text} has failed: ${reason}; it runs again until it exits with 0`),
-    );
+    this.#scripts = new NotifyScripts(ports, onProblems);
+  }
+
+  /** See `NotifyScripts.problems`. */
+  get problems(): readonly string[] {
+    return this.#scripts.problems;
   }
 
   /**
    * Notifies a state change. An agent that continues after a reload reports the same state again.
    */
-  tell(
-    change: LeaseState,
-    facts: {
-      readonly unit: LeaseUnit;
-      readonly config: VipConfig;
-      /** 0 while a check takes the unit out of service. */
-      readonly priority: number;
-      /** Mistakes in the configuration, for the first mail. */
-      readonly remarks: readonly string[];
-    },
-  ): void {
+  tell(change: LeaseState, facts: ChangeFacts): void {
+    const { unit, config } = facts;
+    if (config.okapi.notify === 'once') this.#runOnce(change, facts);
     const key = change.state === 'master' ? `master ${change.epoch}` : change.state;
     if (key === this.#told) return;
     const isFirst = this.#told === '';
     this.#told = key;
-    const { unit, config, priority } = facts;
-    const subjects = subjectsOf(unit, priority);
-    const notification = notificationOf(change, subjects);
-    this.#last = notification;
-    if (notification.steps.length > 0) this.#queue.push(notification);
+    const subjects = subjectsOf(facts);
+    if (config.okapi.notify === 'retry') {
+      this.#last = { change, subjects };
+      this.repeat();
+    }
     if (config.global.mail.to.length === 0) return;
     const addresses = unit.instances.flatMap((instance) => instance.addresses.map(({ ip }) => ip));
     const lines = [
@@ -69,33 +75,97 @@ export class UnitNotices {
     }
   }
 
-  /** Runs the notify scripts of the last change again. */
+  /** Runs the notify scripts of the last change in the mode `retry`. */
   repeat(): void {
-    if (this.#last !== null && this.#last.steps.length > 0) this.#queue.push(this.#last);
+    if (this.#last === null) return;
+    this.#scripts.run(notificationOf(this.#last.change, this.#last.subjects), 'retry');
   }
 
-  /** Calls `onTold` when no program runs or waits. */
+  /** Calls `onTold` when the scripts of the last change have ended. */
   whenTold(onTold: () => void): void {
-    this.#queue.whenIdle(onTold);
+    this.#scripts.whenIdle(onTold);
   }
 
-  /** Calls `onClosed` when the programs that were started have ended. */
+  /** Calls `onClosed` when the scripts of the last change have ended. */
   close(onClosed: () => void): void {
-    this.#queue.close(onClosed);
+    this.#scripts.close(onClosed);
+  }
+
+  /** Runs the scripts that keepalived would run for a change of the lease. */
+  #runOnce(change: LeaseState, facts: ChangeFacts): void {
+    const before = this.#last?.change.state;
+    const subjects = subjectsOf(facts);
+    if (change.state !== 'stopped' || facts.fate === 'kept') {
+      // Only a restart that continues its lease, and so has no previous holder, skips BACKUP.
+      const isSudden = before === 'fault' || (before === undefined && change.previous !== '');
+      if (change.state === 'master' && isSudden) {
+        this.#enter({ ...change, state: 'backup' }, subjects, facts);
+      }
+      this.#enter(change, subjects, facts);
+    } else if (facts.fate === 'removed') this.#enter(change, [], facts);
+    else if (before === 'master') this.#enter({ ...change, state: 'backup' }, subjects, facts);
+  }
+
+  /** Notifies the subjects to which the state is new, and FAULT to instances that were removed. */
+  #enter(
+    change: LeaseState,
+    subjects: readonly NotifySubject[],
+    { unit, config }: ChangeFacts,
+  ): void {
+    const before = this.#last?.change.state;
+    const known = this.#last?.subjects ?? [];
+    this.#last = { change, subjects };
+    const isGone = ({ kind, name }: NotifySubject): boolean =>
+      kind === 'INSTANCE' && ![...config.instances, ...subjects].some((it) => it.name === name);
+    // keepalived runs only `notify` for them, not `notify_fault`.
+    const removed = (before === 'fault' ? [] : known.filter(isGone)).map((it) => ({
+      ...it,
+      notify: { ...it.notify, fault: null },
+    }));
+    const changed = subjects.filter(
+      ({ kind, name }) =>
+        before !== change.state || !known.some((it) => it.kind === kind && it.name === name),
+    );
+    if (before === change.state && removed.length + changed.length === 0) return;
+    const first = firstNotified(changed, { before, state: change.state });
+    changed.sort((a, b) => Number(b === first) - Number(a === first));
+    const { steps, environment } = notificationOf(change, changed);
+    const faults = notificationOf({ ...change, state: 'fault' }, removed).steps;
+    // keepalived stays in BACKUP for three advertisements, a lease can come within milliseconds.
+    // Without that time, a notify_backup that stops a service would race with notify_master.
+    const isPromoted = before === 'backup' && change.state === 'master';
+    const headStartMs = isPromoted ? 3 * unit.instances[0]!.advertIntervalMs : 0;
+    this.#scripts.run({ steps: [...faults, ...steps], environment }, 'once', headStartMs);
   }
 }
 
+/**
+ * Returns the subject that keepalived notifies out of turn: the group at the start, and for MASTER
+ * the instance whose timer expires last, which has the lowest priority.
+ */
+function firstNotified(
+  subjects: readonly NotifySubject[],
+  {
+    before,
+    state,
+  }: { readonly before: LeaseState['state'] | undefined; readonly state: LeaseState['state'] },
+): NotifySubject | undefined {
+  if (state === 'backup' && before === undefined)
+    return subjects.find(({ kind }) => kind === 'GROUP');
+  if (state !== 'master') return undefined;
+  const instances = subjects.filter(({ kind }) => kind === 'INSTANCE');
+  return instances.sort((a, b) => b.priority - a.priority).at(-1);
+}
+
 /** Returns the instances of a unit, and its group after them. */
-function subjectsOf(
-  { instances, group }: LeaseUnit,
-  priority: number,
-): readonly (NotifySubject & { readonly smtpAlert: boolean })[] {
+function subjectsOf({
+  unit: { instances, group },
+  priorityOf,
+}: ChangeFacts): readonly (NotifySubject & { readonly smtpAlert: boolean })[] {
   return [
     ...instances.map((instance) => {
       const { name, notify, smtpAlert } = instance;
-      // Out of service, there is none, and keepalived names that of the configuration.
-      const named = priority === 0 ? instance.priority : priority;
-      return { kind: 'INSTANCE', name, notify, smtpAlert, priority: named } as const;
+      return { kind: 'INSTANCE', name, notify, smtpAlert, priority: priorityOf(instance) } as const;
     }),
     ...(group === null ? [] : [{ kind: 'GROUP', ...group, priority: 0 } as const]),
   ];

@@ -65,6 +65,11 @@ export class Reporter {
     this.#update({ changes });
   }
 
+  /** Reports the node in which the lease of a unit without addresses is, see `NamedLease`. */
+  setNode(node: string): void {
+    if (node !== this.#report.addresses[0]) this.#update({ addresses: [node] });
+  }
+
   setStanding(standing: Pick<MachineReport, 'priority' | 'problems' | 'virtualServers'>): void {
     const { priority, problems, virtualServers } = this.#report;
     const before = { priority, problems, virtualServers };

@@ -1,6 +1,6 @@
 import { ErrorCode, isZkError, type OkapiClient } from '../../client/index.ts';
 import { leasePath, sitePath } from '../lease/lease-paths.ts';
-import { decodeRecord, type LeaseRecord } from '../lease/lease-record.ts';
+import { decodeRecord, isRetired, type LeaseRecord } from '../lease/lease-record.ts';
 import {
   decodeReport,
   type MachineReport,
@@ -52,15 +52,22 @@ export async function readVipStatus(
     const first = mostAddresses(running) ?? mostAddresses(concerned);
     const addresses = first?.addresses ?? [name];
     for (const address of addresses) left.delete(address);
-    const lease = await readLease(client, leasePath(site, name));
-    if (lease !== null) {
-      all.push({
-        name: first?.unit ?? null,
-        addresses,
-        ...lease,
-        machines: concerned.map((machine) => withMissing(machine, addresses)),
-      });
-    }
+    const node = await readNode(client, leasePath(site, name));
+    if (node === null) continue;
+    const record = decodeRecord(node.data, 0);
+    // An empty node and a retired one are no leases, see `NamedLease`.
+    if (node.data.length === 0 && concerned.length === 0) continue;
+    if (isRetired(record) && running.length === 0) continue;
+    all.push({
+      name: first?.unit ?? null,
+      addresses,
+      ...leaseStatus(record, node.changedMs),
+      machines: concerned.map((it) =>
+        isRetired(record)
+          ? { ...it, problems: [RETIRED, ...it.problems] }
+          : withMissing(it, addresses),
+      ),
+    });
   }
   return all;
 }
@@ -80,6 +87,10 @@ function withMissing(machine: MachineStatus, all: readonly string[]): MachineSta
 
 /** Time after which the report of a machine that was removed is not shown any more. */
 const FORGOTTEN_MS = 7 * 86_400_000;
+
+const RETIRED =
+  'cannot take over: several virtual_router_id use this name, each with its own lease; ' +
+  'upgrade Okapi there, and check that the instance has a virtual_router_id';
 
 /** Nodes beside those of addresses. */
 const RESERVED: ReadonlySet<string> = new Set(['machines', 'requests']);
@@ -105,18 +116,15 @@ async function readMachines(
 
 type LeaseStatus = Pick<VipStatus, 'holder' | 'lastHolder' | 'epoch' | 'sinceMs' | 'untilMs'>;
 
-async function readLease(client: StatusClient, path: string): Promise<LeaseStatus | null> {
-  const node = await readNode(client, path);
-  if (node === null) return null;
-  const record: LeaseRecord = decodeRecord(node.data, 0);
+function leaseStatus(record: LeaseRecord, changedMs: number): LeaseStatus {
   const { holder, name, epoch, leaseMs } = record;
   const isHeld = holder !== null;
   return {
     holder: isHeld ? name : null,
     lastHolder: name,
     epoch,
-    sinceMs: isHeld ? (record.sinceMs ?? node.changedMs) : null,
-    untilMs: isHeld ? node.changedMs + leaseMs : null,
+    sinceMs: isHeld ? (record.sinceMs ?? changedMs) : null,
+    untilMs: isHeld ? changedMs + leaseMs : null,
   };
 }
 

@@ -51,6 +51,7 @@ const ENSEMBLES: ReadonlyMap<string, RunEnsemble> = new Map<string, RunEnsemble>
   ['backup', async (seed) => Object.entries(await new BackupRun({ seed }).run())],
   ['declared', async (seed) => Object.entries(await new DeclaredRun({ seed }).run())],
   ['failover', (seed) => new FailoverRun({ seed }).run()],
+  ['named-lease', (seed) => new FailoverRun({ seed, isNamed: true }).run()],
   ['threads', async (seed) => (await threads.run(seed)).counts],
   ...ELECTION_FAULTS.map(
     (faults) =>

@@ -7,8 +7,8 @@ import {
 } from '../../../client/index.ts';
 import { connect } from '../../../client/io/connect.ts';
 import type { VipConfig } from '../../config/model.ts';
-import { leaseNodesOf, leaseUnitsOf } from '../../lease-unit.ts';
-import { leasePath } from '../lease-paths.ts';
+import { leaseUnitsOf } from '../../lease-unit.ts';
+import { ownedLeases } from '../../owned-leases.ts';
 import { DIGEST_USER } from '../node-owner.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -34,7 +34,8 @@ export async function probeEnsemble(
       const limits = { connectTimeoutMs: TIMEOUT_MS, requestTimeoutMs: TIMEOUT_MS };
       client = await connect({ servers, ...access, ...limits });
       if (password !== null) await client.addAuth('digest', `${DIGEST_USER}:${password}`);
-      for (const node of leaseNodesOf(unit)) await tryWrite(client, chroot + leasePath(site, node));
+      for (const path of await ownedLeases(client, unit, { site, chroot }))
+        await tryWrite(client, path);
     } catch (error) {
       const remedy = isZkError(error, ErrorCode.NOAUTH)
         ? 'use the same auth_pass on all machines, and credentials that may create this node'

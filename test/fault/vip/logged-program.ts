@@ -53,6 +53,6 @@ export function instanceText(name: string, addresses: readonly string[], lines =
   const defaults = ['interface lan0', 'virtual_router_id 51', 'priority 100'].filter(
     (line) => !lines.includes(line.split(' ')[0]!),
   );
-  const block = `virtual_ipaddress {\n${addresses.join('\n')}\n}`;
+  const block = addresses.length === 0 ? '' : `virtual_ipaddress {\n${addresses.join('\n')}\n}`;
   return `vrrp_instance ${name} {\n${[...defaults, lines, block].join('\n')}\n}\n`;
 }

@@ -37,6 +37,7 @@ export class FailoverFaults {
     check: () => this.#changeHealth(),
     leave: () => this.#leave(),
     move: () => this.#move(),
+    'other release': () => this.#changeRelease(),
   };
   #isOver = false;
 
@@ -70,12 +71,18 @@ export class FailoverFaults {
     ensemble.silentUntilMs.fill(0);
     if (silentServer !== null) ensemble.silentUntilMs[silentServer] = FOREVER_MS;
     peers.heal();
+    // Earlier releases cannot serve two pairs. A single pair stays as mixed as it is.
+    const mustUpgrade = new Set(machines.map(({ settings }) => settings.routerId)).size > 1;
     machines.forEach((machine, index) => {
       machine.cutUntilMs = 0;
       machine.latencyMs = [Math.ceil(slowness.wayMs / 3), slowness.wayMs];
       machine.kernel.stallPercent = 0;
       machine.kernel.refuse('hangs', 0);
       this.#setFreezing(machine, 0);
+      if (mustUpgrade) {
+        machine.isEarlierRelease = false;
+        machine.kill();
+      }
       machine.start();
       machine.setHealth({
         priority: machine.settings.priority,
@@ -143,8 +150,15 @@ export class FailoverFaults {
     machine.process?.freeze(ms);
   }
 
-  #kill(): void {
+  #changeRelease(): void {
     const machine = this.#pick();
+    machine.isEarlierRelease = !machine.isEarlierRelease;
+    this.#tell(`${machine.name} is ${machine.isEarlierRelease ? 'rolled back' : 'upgraded'}`);
+    if (this.#world.random.chance(50)) this.#kill(machine);
+    else this.#leave(machine);
+  }
+
+  #kill(machine: SimMachine = this.#pick()): void {
     const ms = this.#duration();
     this.#tell(`${machine.name}: the agent is killed for ${ms} ms`);
     machine.kill();
@@ -234,8 +248,7 @@ export class FailoverFaults {
     this.#tell(`${machine.name}: checks say ${JSON.stringify(machine.health)}`);
   }
 
-  #leave(): void {
-    const machine = this.#pick();
+  #leave(machine: SimMachine = this.#pick()): void {
     this.#tell(`${machine.name} leaves`);
     const { driver, process } = machine;
     process?.receive(() => driver?.leave());

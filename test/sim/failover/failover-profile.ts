@@ -24,7 +24,7 @@ export const FAULTS = [
   'leave',
   'move',
 ] as const;
-export type FaultKind = (typeof FAULTS)[number];
+export type FaultKind = (typeof FAULTS)[number] | 'other release';
 
 /** Lasting faults, with which a machine is not healthy. */
 export type Defect = 'off' | 'check fails' | 'cut from ensemble' | Refusal;
@@ -97,5 +97,26 @@ export function drawProfile(random: Random): FailoverProfile {
     ),
     slowness: random.pick(slownessesFor(leaseMs)),
     silentServer: random.pick([null, null, 0, 1]),
+  };
+}
+
+/**
+ * Returns a run with a pair of machines for each router id. Their instances have one name and no
+ * address, and the machines are upgraded and rolled back in any order.
+ */
+export function drawNamedProfile(random: Random, routerIds: readonly number[]): FailoverProfile {
+  const base = drawProfile(random);
+  const machines = routerIds.flatMap((routerId, pair) =>
+    base.machines.slice(0, 2).map((machine, index) => {
+      const [name, peer] = ['abcdef'[2 * pair + index]!, 'badcfe'[2 * pair + index]!];
+      return { ...machine, name, self: name, peers: [peer], paths: ['/vip/VI_1'], routerId };
+    }),
+  );
+  return {
+    ...base,
+    machines,
+    faults: [...FAULTS, ...Array<FaultKind>(6).fill('other release')],
+    latenciesMs: machines.map(() => random.pick(base.latenciesMs)),
+    defects: routerIds.flatMap(() => [random.pick([null, ...DEFECTS]), null]),
   };
 }

@@ -4,7 +4,7 @@ import { Violation } from '../checkers/violation.ts';
 import { SimClock } from '../clock.ts';
 import { Narrative } from '../storage/narrative.ts';
 import { FailoverFaults } from './failover-faults.ts';
-import { drawProfile, type FailoverProfile } from './failover-profile.ts';
+import { drawNamedProfile, drawProfile, type FailoverProfile } from './failover-profile.ts';
 import { latencyOf, progressLimitMs } from './progress.ts';
 import type { Sabotage } from './sabotage.ts';
 import { SimEnsemble } from './sim-ensemble.ts';
@@ -18,6 +18,8 @@ const MAX_PREEMPT_DELAY_MS = 2000;
 
 export type FailoverRunOptions = {
   readonly seed: number;
+  /** Whether the instances have no address, see `drawNamedProfile`. */
+  readonly isNamed?: boolean;
   readonly sabotage?: Sabotage;
   readonly profile?: Partial<FailoverProfile>;
 };
@@ -28,7 +30,7 @@ export class FailoverRunFailure extends Error {
   readonly violation: Violation | null;
 
   constructor(
-    { seed }: FailoverRunOptions,
+    { seed, isNamed }: FailoverRunOptions,
     profile: FailoverProfile,
     narrative: Narrative,
     cause: unknown,
@@ -37,7 +39,7 @@ export class FailoverRunFailure extends Error {
     super(
       [
         `failover, seed ${seed}: ${cause instanceof Error ? cause.message : why}`,
-        `  again: npm run sim -- --seed ${seed} --filter failover`,
+        `  again: npm run sim -- --seed ${seed} --filter ${isNamed ? 'named-lease' : 'failover'}`,
         `  settings: ${JSON.stringify(profile)}`,
         '  what happened last (seconds of virtual time):',
         ...narrative.lines,
@@ -67,7 +69,10 @@ export class FailoverRun {
     const clock = this.#clock;
     const random = new Random(options.seed);
     this.#options = options;
-    this.#profile = { ...drawProfile(random), ...options.profile };
+    const drawn = options.isNamed
+      ? drawNamedProfile(random, [51, 52, 53].slice(0, random.between(1, 3)))
+      : drawProfile(random);
+    this.#profile = { ...drawn, ...options.profile };
     const ensemble = new SimEnsemble(clock, random.fork());
     this.#ensemble = ensemble;
     const peers = new SimPeers(clock, random.fork());
@@ -89,7 +94,7 @@ export class FailoverRun {
         tell,
         onOpen: (machine) => this.#onOpen(machine),
         onState: (machine, { state, why }) => {
-          this.#count(`${state}: ${why.replace(/ [abc]\b/, ' x')}`);
+          this.#count(`${state}: ${why.replace(/ [a-f]\b/, ' x')}`);
           // One that was still stopping when the faults ended starts again.
           if (state === 'stopped' && this.#faults.isOver) clock.setTimer(0, () => machine.start());
         },
@@ -97,6 +102,7 @@ export class FailoverRun {
     });
     this.#machines.forEach((machine, index) => {
       machine.latencyMs = this.#profile.latenciesMs[index] ?? machine.latencyMs;
+      machine.isEarlierRelease = machine.settings.routerId !== undefined && random.chance(70);
     });
     const world = { clock, random: random.fork(), ensemble, peers, machines: this.#machines };
     this.#faults = new FailoverFaults(world, this.#profile, tell);
@@ -114,7 +120,12 @@ export class FailoverRun {
       this.#pass(this.#profile.faultyMs, () => false);
       this.#faults.heal();
       this.#narrative.add('the faults are over');
-      this.#converge();
+      const routerIds = new Set(this.#machines.map(({ settings }) => settings.routerId));
+      // One pair must hold the common node before the others get their own.
+      const { leaseMs, slowness } = this.#profile;
+      if (routerIds.size > 1)
+        this.#pass(progressLimitMs(leaseMs, latencyOf(slowness)), () => false);
+      for (const routerId of routerIds) this.#converge(routerId);
       return this.#counts;
     } catch (error) {
       throw new FailoverRunFailure(this.#options, this.#profile, this.#narrative, error);
@@ -125,13 +136,18 @@ export class FailoverRun {
     this.#count('refresh');
     const silentMs = this.#clock.monotonicMs() - machine.lastWrittenMs;
     if (silentMs > this.#profile.leaseMs) this.#count('refresh by grants');
-    const other = this.#machines.find((each) => each !== machine && each.kernel.isOpen);
+    const open = this.#machines.filter((each) => each !== machine && each.kernel.isOpen);
+    if (open.length > 0) this.#count('refresh beside another pair');
+    if (machine.isEarlierRelease) this.#count('refresh by an earlier release');
+    const other = open.find(({ settings }) => settings.routerId === machine.settings.routerId);
     if (other === undefined) return;
     throw new Violation('OneHolder', `${machine.name} answers, and so does ${other.name}`);
   }
 
   /** Checks progress: no gap is longer than the stated time, and the gaps come to an end. */
-  #converge(): void {
+  #converge(routerId: number | undefined): void {
+    const holderNow = (): SimMachine | undefined =>
+      this.#machines.find((it) => it.settings.routerId === routerId && it.kernel.isServing);
     const { leaseMs, slowness } = this.#profile;
     const limitMs = progressLimitMs(leaseMs, latencyOf(slowness));
     // The last faults: an agent is still frozen, or the disk is still in a long flush.
@@ -150,27 +166,23 @@ export class FailoverRun {
     const settledMs = this.#clock.monotonicMs() + 2 * limitMs + MAX_PREEMPT_DELAY_MS;
     do {
       const startMs = this.#clock.monotonicMs();
-      if (!this.#pass(limitMs, () => this.#holder !== undefined)) {
+      if (!this.#pass(limitMs, () => holderNow() !== undefined)) {
         throw new Violation('Progress', `no machine answers for ${limitMs} ms`);
       }
       if (this.#clock.monotonicMs() - startMs > limitMs / 4)
         this.#count('gap above a quarter of the limit');
-    } while (this.#pass(settledMs - this.#clock.monotonicMs(), () => this.#holder === undefined));
-    const holder = this.#holder;
-    if (this.#pass(STABLE_MS, () => this.#holder !== holder)) {
+    } while (this.#pass(settledMs - this.#clock.monotonicMs(), () => holderNow() === undefined));
+    const holder = holderNow();
+    if (this.#pass(STABLE_MS, () => holderNow() !== holder)) {
       const sinceMs = this.#clock.monotonicMs() - limitMs - MAX_PREEMPT_DELAY_MS;
       if (!this.#machines.some(({ probationEndMs }) => probationEndMs > sinceMs)) {
         throw new Violation('Stability', `${holder?.name} stops answering without a fault`);
       }
       // A machine preempts after its probation, which grows each time.
-      this.#converge();
+      this.#converge(routerId);
       return;
     }
     if (slowness.flushMs > 0) this.#count('stable on a slow disk');
-  }
-
-  get #holder(): SimMachine | undefined {
-    return this.#machines.find(({ kernel }) => kernel.isServing);
   }
 
   /** Advances virtual time until `is` returns true. Returns false if it does not within `ms`. */

@@ -36,3 +36,16 @@ test(`never do two machines answer, and somebody does when faults are over (${SE
     ok(count >= least, `'${what}' happens ${count} times, less than ${least}`);
   }
 });
+
+test('on a slow disk, a machine on probation does not starve a healthy one', () => {
+  ok(new FailoverRun({ seed: 118, isNamed: true }).run().has('stable on a slow disk'));
+});
+
+test(`pairs of one name have one holder each, through upgrades and rollbacks (${SEEDS} seeds)`, () => {
+  const runs = Array.from({ length: SEEDS }, (_, at) =>
+    new FailoverRun({ seed: at + 1, isNamed: true }).run(),
+  );
+  for (const what of ['refresh beside another pair', 'refresh by an earlier release']) {
+    ok(runs.filter((counts) => counts.has(what)).length >= SEEDS / 3, `'${what}' is too rare`);
+  }
+});

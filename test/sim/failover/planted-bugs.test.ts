@@ -1,6 +1,7 @@
 import { fail, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FailoverProfile } from './failover-profile.ts';
+import { Random } from '../../support/random.ts';
+import { drawNamedProfile, type FailoverProfile } from './failover-profile.ts';
 import { FailoverRun, FailoverRunFailure } from './failover-run.ts';
 import { SABOTAGES, type Sabotage } from './sabotage.ts';
 
@@ -41,6 +42,7 @@ const OPTIONS: Readonly<Record<Sabotage, Partial<FailoverProfile>>> = {
     freezePercent: 0,
   },
   'close a connection after 500 ms': { faultyMs: 5000 },
+  'leave the common node to earlier releases': drawNamedProfile(new Random(1), [51, 52]),
 };
 
 for (const sabotage of SABOTAGES) {

@@ -2,7 +2,9 @@ import { KernelHealth, type ProbedFence } from '../../../failover/kernel/kernel-
 import { EnsembleSessions } from '../../../failover/lease/ensemble-sessions.ts';
 import { LeaseDriver } from '../../../failover/lease/lease-driver.ts';
 import type { Health, LeaseState } from '../../../failover/lease/lease-events.ts';
+import { encodeRecord, newRecord } from '../../../failover/lease/lease-record.ts';
 import type { LeaseSettings } from '../../../failover/lease/lease-settings.ts';
+import { NamedLease } from '../../../failover/lease/named-lease.ts';
 import type { Clock, Ensemble, GrantRequest, NodeChange } from '../../../failover/lease/ports.ts';
 import {
   connectionLimits,
@@ -16,7 +18,11 @@ import { SERVER_COUNT, type SimEnsemble } from './sim-ensemble.ts';
 import { SimKernel } from './sim-kernel.ts';
 import { SimProcess } from './sim-process.ts';
 
-export type MachineSettings = Omit<LeaseSettings, 'machine'> & { readonly priority: number };
+export type MachineSettings = Omit<LeaseSettings, 'machine'> & {
+  readonly priority: number;
+  /** Only for an instance without addresses. Machines with the same one are a pair. */
+  readonly routerId?: number;
+};
 
 export type MachinePorts = {
   readonly clock: SimClock;
@@ -51,6 +57,8 @@ export class SimMachine {
   /** Time of the last successful write. */
   lastWrittenMs = 0;
   freezePercent = 0;
+  /** Whether the next agent is of a release that ignores the router id. */
+  isEarlierRelease = false;
   /** Time at which the last probation has ended, after which the agent may preempt. */
   probationEndMs: number = Number.NEGATIVE_INFINITY;
 
@@ -214,7 +222,7 @@ export class SimMachine {
       ...change,
       version: ensemble.versionOf(change.path) ?? change.version,
     });
-    return {
+    const direct: Ensemble = {
       read: (path, onResult, onChanged) => sessions.read(path, onResult, onChanged),
       create: (path, data, onDone) => sessions.create(path, data, onDone),
       write: (changes, onResult) => {
@@ -228,6 +236,19 @@ export class SimMachine {
         else process.send(() => send(changes.map(withLatestVersion)));
       },
     };
+    const { routerId, paths, leaseMs } = this.settings;
+    if (routerId === undefined || this.isEarlierRelease) return direct;
+    // The second change of a write retires the common node.
+    const unretired = (it: NodeChange, index: number): NodeChange =>
+      index === 1 ? { ...it, data: encodeRecord(newRecord(leaseMs)) } : it;
+    const write: Ensemble['write'] = (changes, onResult) =>
+      direct.write(
+        sabotage === 'leave the common node to earlier releases' ? changes.map(unretired) : changes,
+        onResult,
+      );
+    return new NamedLease({ path: paths[0]!, routerId, leaseMs }, { ...direct, write }, (path) =>
+      this.#ports.tell(`${this.name} finds its lease in ${path}`),
+    );
   }
 
   /** @param afterWrite runs something after the next successful write */

@@ -98,7 +98,7 @@ test('checks decide about health, and a stop waits for programs, mails and repor
   ]);
 
   const stopped: LeaseState = { state: 'stopped', epoch: 2, previous: '', why: 'test' };
-  services.onState(unit!, stopped);
+  services.onState(unit!, stopped, { restarts: false });
   assert.deepEqual(programs.running, ['/stop.sh']);
   assert.equal(await mails.next(), '[ka1.example.org] VRRP Instance VI_1 - Stopping');
   const end = new Promise<void>((resolve) => services.stop(resolve));

@@ -227,3 +227,26 @@ test('a machine behind an address that another one holds does not divide its con
   await bench.pass(0);
   assert.equal(bench.pool, '10.0.0.7*1 10.0.0.2*1');
 });
+
+test('scripts of servers run once, side by side, and at reloads as under keepalived', async () => {
+  const bench = new Bench();
+  const started: string[] = [];
+  bench.programs.onStart = ({ text }) => started.push(text);
+  const quorum = 'quorum_up /up\n quorum_down /down\n';
+  const real = (n: number, more = ''): string =>
+    `real_server 10.0.0.${n} 80 {\n notify_up /up${n}\n notify_down /down${n}\n TCP_CHECK {\n${more}\n}\n}\n`;
+  bench.dead.add('10.0.0.2');
+  await bench.apply(quorum + real(2, 'alpha'));
+  assert.deepEqual(started.splice(0), ['/down2'], 'there was no quorum to lose');
+  bench.programs.first.end(1);
+  assert.deepEqual(bench.balancer.problems, ['/down2 has failed: exited with status 1']);
+  await bench.pass(6000);
+  bench.dead.clear();
+  await bench.pass(6000);
+  assert.deepEqual(started.splice(0), ['/up2', '/up']);
+  await bench.apply(quorum + real(2, 'alpha') + real(3));
+  await bench.apply(quorum + real(3));
+  assert.deepEqual(started.splice(0), ['/down2']);
+  bench.balancer.apply((await loadText('')).config);
+  assert.deepEqual(started, ['/down3', '/down']);
+});

@@ -50,12 +50,14 @@ test('each FIFO gets its lines in the words of keepalived, and is removed at the
      fifo_write_vrrp_states_on_reload`,
   );
   fifos.apply(global);
-  fifos.onState({ unit, state: 'master', priority: 100 });
-  fifos.onState({ unit, state: 'master', priority: 100 });
-  fifos.onPriority(unit, 90);
+  let priority = 100;
+  fifos.onState({ unit, state: 'master', priority, priorityOf: () => priority });
+  fifos.onState({ unit, state: 'master', priority, priorityOf: () => priority });
+  priority = 90;
+  fifos.onPriority(unit, priority);
   fifos.onServer('VS [10.0.0.1]:tcp:80', 'UP');
   fifos.apply(global);
-  fifos.onState({ unit, state: 'stopped', priority: 0 });
+  fifos.onState({ unit, state: 'stopped', priority: 0, priorityOf: () => 100 });
   while ((await readdir(dir)).filter((name) => name.endsWith('.out')).length < 2);
   await fifos.close();
   const states = (state: string): string =>

@@ -39,8 +39,8 @@ vrrp_sync_group G {
   notify "/any.sh"
 }`;
 
-test('a change runs the programs of the instances, then those of the group, and mails it', async () => {
-  const { config } = await loadText(CONFIG);
+test('with retry, a change runs the scripts of the instances, then the group’s, and mails it', async () => {
+  const { config } = await loadText(`@okapi notify retry\n${CONFIG}`);
   const [unit] = leaseUnitsOf(config);
   const clock = new SimClock();
   const programs = new ScriptedPrograms();
@@ -50,9 +50,15 @@ test('a change runs the programs of the instances, then those of the group, and 
     () => {},
   );
   const ports = { clock, wallMs: () => clock.wallMs(), programs, mails, log: () => {} };
-  const notices = new UnitNotices(ports);
+  const notices = new UnitNotices(ports, () => {});
   const tell = (state: LeaseState['state'], epoch: number, priority: number = 90): void => {
-    const facts = { unit: unit!, config, priority, remarks: ['keepalived.conf:3: a mistake'] };
+    const facts = {
+      unit: unit!,
+      config,
+      fate: 'kept' as const,
+      priorityOf: () => priority,
+      remarks: ['keepalived.conf:3: a mistake'],
+    };
     notices.tell({ state, epoch, previous: '', why: 'test' }, facts);
   };
 
@@ -75,8 +81,77 @@ test('a change runs the programs of the instances, then those of the group, and 
   assert.equal((await sent.next()).lines.at(-1), 'Addresses: 10.0.0.1');
   for (let count = 0; count < 3; count++) programs.first.end(0);
 
-  tell('fault', 4, 0);
+  tell('fault', 4, 70);
   assert.deepEqual(programs.running, ['/fault.sh']);
   programs.first.end(0);
   assert.deepEqual(programs.running, ['/two.sh INSTANCE VI_2 FAULT 70']);
+});
+
+/** An instance with the default mode, whose scripts run until the test ends them. */
+async function startInstance() {
+  const { config } = await loadText('vrrp_instance VI_1 {\n notify "/any.sh"\n }');
+  const clock = new SimClock();
+  const programs = new ScriptedPrograms();
+  const states: string[] = [];
+  programs.onStart = ({ args }) => states.push(args![2]!);
+  const ports = { clock, wallMs: () => 0, programs, mails: undefined as never, log: () => {} };
+  const notices = new UnitNotices(ports, () => {});
+  const facts = { unit: leaseUnitsOf(config)[0]!, config, priorityOf: () => 100, remarks: [] };
+  let epoch = 0;
+  const tell = (state: LeaseState['state'], fate: 'kept' | 'restarted' = 'kept'): void =>
+    notices.tell({ state, epoch: epoch++, previous: 'ka2', why: '' }, { ...facts, fate });
+  const pass = (ms: number): void => {
+    clock.pass(ms);
+    clock.fireTimers();
+  };
+  return { clock, programs, states, notices, tell, pass };
+}
+
+test('a failed script is a problem until the next change, and does not run again', async () => {
+  const { clock, programs, notices, tell } = await startInstance();
+  tell('backup');
+  assert.equal(programs.first.timeoutMs, Number.POSITIVE_INFINITY);
+  programs.first.end(3);
+  assert.deepEqual(notices.problems, ['/any.sh has failed: exited with status 3']);
+  assert.equal(clock.timerCount, 0);
+  tell('master');
+  assert.deepEqual(notices.problems, []);
+});
+
+test('running scripts delay only MASTER, and only for keepalived’s time in BACKUP', async () => {
+  const { states, tell, pass } = await startInstance();
+  tell('master');
+  pass(2999);
+  assert.deepEqual(states, ['BACKUP']);
+  pass(1);
+  tell('fault');
+  tell('backup');
+  pass(3000);
+  tell('master');
+  tell('stopped');
+  assert.deepEqual(states, ['BACKUP', 'MASTER', 'FAULT', 'BACKUP', 'MASTER', 'STOP']);
+});
+
+test('MASTER follows when the BACKUP script ends, unless the lease is lost by then', async () => {
+  const { programs, states, tell, pass } = await startInstance();
+  tell('master');
+  programs.first.end(0);
+  assert.deepEqual(states.splice(0), ['BACKUP', 'MASTER']);
+  tell('backup');
+  tell('master');
+  tell('fault');
+  pass(3000);
+  assert.deepEqual(states, ['BACKUP', 'FAULT']);
+});
+
+test('a reload with other addresses runs scripts only if the lease is given up', async () => {
+  const { states, tell, pass } = await startInstance();
+  tell('backup');
+  tell('stopped', 'restarted');
+  tell('backup');
+  pass(3000);
+  tell('master');
+  tell('master');
+  tell('stopped', 'restarted');
+  assert.deepEqual(states, ['BACKUP', 'MASTER', 'BACKUP']);
 });

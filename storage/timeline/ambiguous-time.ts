@@ -30,7 +30,8 @@ export function ambiguousTime(
     return `${pointText(state)}, ${end}`;
   });
   if (places.length > choices.length) texts.push(`${places.length - choices.length} more`);
-  if (hiddenCount > 0) texts.push('an older one, which only administrators see');
+  if (hiddenCount > 0)
+    texts.push('an older one, which only administrators see (--token-file, or --from)');
   return new TimelineError(
     { code: 'AMBIGUOUS_TIME', choices, count: places.length + hiddenCount },
     `cannot find the state at ${timeText(wallMs)}: a server's clock was wrong, so this time can mean the state ${texts.join(', or ')}`,

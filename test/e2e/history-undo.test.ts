@@ -1,6 +1,6 @@
 /** `okapi history` and `okapi undo` with real servers, their files and their backups. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { hexText } from '../../cli/output/value-text.ts';
@@ -97,4 +97,36 @@ test('beyond history.retainHours, the past and its counters need the token', asy
   assertRun(await run(undo), 0, /the history lacks or hides/);
   const whole = await run(`${undo} --token-file ${token}`);
   assert.deepEqual([whole.exitCode, /lacks or hides/.test(whole.out)], [0, false]);
+});
+
+test('after a timestamp from a wrong clock, a time lists zxids, and now stays exact', async (t) => {
+  const temp = await makeTempDir('history');
+  const [flag, clock] = [path.join(temp.path, 'wrong'), path.join(temp.path, 'clock.cjs')];
+  const offset = `require('fs').existsSync(${JSON.stringify(flag)}) ? 1e11 : 0`;
+  await writeFile(clock, `const { now } = Date; Date.now = () => now() + (${offset});`);
+  const server = await startOkapi({ nodeOptions: ['--require', clock] });
+  const address = `127.0.0.1:${server.port}`;
+  const client = await session(t, address);
+  t.after(() => Promise.all([server.stop(), temp.remove()]));
+  const run = (line: string) => runInProcess(withServer(line, address));
+  await client.create('/quiet', 'same');
+  await writeFile(flag, '');
+  await client.create('/unrelated', '');
+  await rm(flag);
+  await client.create('/app', 'good');
+  const then = Date.now();
+  // The change must have a later timestamp.
+  while (Date.now() <= then) await client.sync('/');
+  await client.setData('/app', 'bad');
+
+  const refused = await run(`undo /app --to ${then} --yes`);
+  assertRun(refused, 1, /clock was wrong/);
+  assertRun(await run('get /app --at now'), 0, /^bad/);
+  const headers = { 'okapi-origin': `http://${address}` };
+  const reply = await fetch(`http://${address}/api/v1/node?path=/app&at=now`, { headers });
+  assert.match(await reply.text(), /"text":"bad"/);
+  assertRun(await run(`get /quiet --at ${then}`), 0, /^same/);
+  assertRun(await run(`history /app --since ${then}`), 0, /created .*clock was wrong/s);
+  assertRun(await run(`undo /app --to ${/, or (0x\w+)/.exec(refused.err)![1]} --yes`), 0, /^/);
+  assert.equal(String((await client.getData('/app')).data), 'good');
 });

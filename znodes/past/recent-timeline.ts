@@ -30,7 +30,8 @@ export async function recentTimeline(
   if (!hasOlderState && (changesFrom === null || isNewer(changesFrom))) return whole;
 
   const wallMs = Math.max(limitMs, oldest.wallMs ?? 0);
-  const limitedBy = sinceMs >= firstRun.wallMs && isOlder(firstRun.zxid) ? 'retention' : 'firstRun';
+  const isExpired = sinceMs >= Math.min(firstRun.wallMs, oldest.wallMs ?? firstRun.wallMs);
+  const limitedBy = isExpired && isOlder(firstRun.zxid) ? 'retention' : 'firstRun';
   // If a gap ends here, this member lacks a time that others may show.
   const isAfterGap = gaps.some(({ after, before }) => isOlder(after.zxid) && !isOlder(before.zxid));
   const reach: Reach = {

@@ -79,7 +79,12 @@ export class PastTree implements TreeReader {
     const past = this.#past;
     if (this.#place === null) this.#tops.push(path);
     this.#place ??= askAnyMember(past, async (source) => {
-      const query = { path, ...(this.#moment === null ? {} : { at: this.#moment }) };
+      // Without a moment, a server answers from its present tree, and tells no reach.
+      const isPresent = this.#moment === null && !past.isFiles;
+      const moment = isPresent
+        ? (await resolveMoment(source, { path }, time)).at.zxid
+        : this.#moment;
+      const query = { path, ...(moment === null ? {} : { at: moment }) };
       const { at, reach } = await resolveMoment(source, query, time);
       out.error(`As of ${pointText(at, time)}. ${reachText(reach, { past, time })}`);
       return { source, at: at.zxid };

@@ -297,7 +297,16 @@ function SinceThen({ node, at }: { readonly node: ApiNode; readonly at: string }
     now.stat.numChildren === 0 &&
     stat.numChildren === 0;
   const action = !isSame && me.value?.console.mode === 'on' && (
-    <Action icon="undo" label="Put back" onClick={() => putBack({ path, to: at })} />
+    <div class="row">
+      {stat.numChildren > 0 && (
+        <Action
+          icon="undo"
+          label="Restore what is missing"
+          onClick={() => putBack({ path, missingSince: at })}
+        />
+      )}
+      <Action icon="undo" label="Put back" onClick={() => putBack({ path, to: at })} />
+    </div>
   );
   return (
     <Notice tone={hasSameValue ? 'info' : 'warn'} action={action}>

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { isBelow } from '../../lib/text/znode-path.ts';
 import type { ApiGap } from '../../znodes/api/api-types.ts';
 import type { ApiAuthoredRow, UndoTarget } from '../../znodes/api/undo-types.ts';
 import { OtherConsoles } from '../frame/frame.tsx';
@@ -119,6 +120,18 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
           <a class="button small" href={href('data', { path: row.path })}>
             Show it now
           </a>
+          {canPutBack(row) && row.counts.delete > 0 && (
+            <button
+              type="button"
+              class="button small"
+              title="Restores what existed before this row and is missing now, whoever has deleted it"
+              onClick={() =>
+                onPutBack({ path: subtreeOf(row), missingSince: addToZxid(firstZxid, -1) })
+              }
+            >
+              Restore what is missing since
+            </button>
+          )}
           {canPutBack(row) && (
             <button
               type="button"
@@ -138,6 +151,12 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
       </div>
     </div>
   );
+}
+
+/** Returns the subtree whose history is shown, unless the row reaches beyond it. */
+function subtreeOf({ path }: ApiAuthoredRow): string {
+  const shown = route.value.params.get('path') ?? '/';
+  return isBelow(path, shown) ? shown : path;
 }
 
 export function GapRow({ gap }: { readonly gap: ApiGap }): VNode {

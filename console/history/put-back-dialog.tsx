@@ -1,5 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { LOCKED_OUT } from '../../lib/text/acl-remedy.ts';
+import { STOP_APPLICATION } from '../../lib/text/partial-tree.ts';
 import { momentOptions } from '../../lib/text/undo-words.ts';
 import type {
   ApiAuthoredRow,
@@ -22,10 +24,10 @@ import { marked, Name } from '../ui/text.tsx';
 import { Time } from '../ui/time.tsx';
 import { toast } from '../ui/toast.tsx';
 import { AclDifference, DataDifference, isOpen } from './differences.tsx';
+import { Deleters, StillMissing } from './missing-znodes.tsx';
 import { OpIcon } from './row-words.tsx';
 
 export type PutBackProps = {
-  /** A row, or `{ path, to }` for a subtree as it was at a moment. */
   readonly target: UndoTarget;
   readonly onClose: () => void;
   /** Called when the tree has changed. */
@@ -87,7 +89,11 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
       };
       for await (const line of lines<ApiUndoLine>('undo', { body })) {
         if (line.kind === 'progress') setProgress(line.done);
-        else toast(doneText(line), { action: { label: 'Show', run: () => show(plan!, path) } });
+        else
+          toast(doneText(line), {
+            tone: line.differences.length > 0 ? 'warn' : 'ok',
+            action: { label: 'Show', run: () => show(plan!, path) },
+          });
       }
     } catch (error) {
       // A part may be done, or the znodes have changed: the new plan has what remains.
@@ -124,7 +130,15 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
       run={run}
       onClose={onClose}
     >
-      {query.error && <Problem error={query.error} retry={query.reload} />}
+      {query.error && (
+        <Problem
+          error={query.error}
+          retry={query.reload}
+          onMoment={(zxid) =>
+            setTarget({ ...target, ['to' in target ? 'to' : 'missingSince']: zxid })
+          }
+        />
+      )}
       {query.isLoading && <Loading />}
       {plan && <Plan plan={plan} onChoose={setTarget} />}
       {plan && plan.behind.length > 0 && (
@@ -162,7 +176,9 @@ function Plan({
   readonly plan: ApiUndoPlan;
   readonly onChoose: (target: UndoTarget) => void;
 }): VNode {
-  const { live, whole } = plan;
+  const { live, missing } = plan;
+  const whole = plan.whole && 'to' in plan.whole ? plan.whole : undefined;
+  const isPart = missing !== undefined && 'lost' in missing && missing.lost.count > 0;
   const overwrites = 'overwrite' in plan.target;
   const hasKept = live.some(({ reason }) => reason === 'kept');
   const { at, counts, actions, conflicts, limits, notes, steps, isAtomic, target } = plan;
@@ -178,16 +194,28 @@ function Plan({
     <>
       {steps > 0 ? (
         <p>
-          This will <strong>{countsText(counts, '') || 'raise counters'}</strong>, to return to the
-          state {'row' in target ? 'before' : 'of'} {when}.
+          This will <strong>{countsText(counts, '') || 'raise counters'}</strong>,{' '}
+          {'missingSince' in target ? 'to restore what is missing from' : 'to return to'} the state{' '}
+          {'row' in target ? 'before' : 'of'} {when}.
         </p>
       ) : (
         <p>
           {conflicts.length + limits.length > 0 || hasKept
             ? 'Nothing can be put back.'
-            : 'There is nothing to do: everything is as it was then.'}
+            : missing === undefined
+              ? 'There is nothing to do: everything is as it was then.'
+              : 'There is nothing to do.'}
         </p>
       )}
+      {steps > 0 && (isPart || !isAtomic) && (
+        <Notice tone="warn">
+          <strong>{STOP_APPLICATION}</strong>
+          {!isAtomic &&
+            ` This takes ${formatCount(steps, 'step')}, so clients can see a part of it. After an interruption, put it back again: that does the rest.`}
+        </Notice>
+      )}
+      <Deleters plan={plan} onChoose={onChoose} />
+      <StillMissing plan={plan} onChoose={onChoose} />
       {whole && (
         <Notice
           tone="warn"
@@ -207,6 +235,17 @@ function Plan({
             <strong>Clients have worked on these znodes since</strong>
           </p>
           <Findings findings={live} />
+          {'missingSince' in target && live.some(({ reason }) => reason.endsWith('filled')) && (
+            <label class="check">
+              <input
+                type="checkbox"
+                checked={target.fill === true || overwrites}
+                disabled={overwrites}
+                onChange={() => onChoose({ ...target, fill: target.fill !== true })}
+              />
+              Give the empty ones their old state
+            </label>
+          )}
           {(hasKept || overwrites) && (
             <label class="check">
               <input
@@ -225,6 +264,7 @@ function Plan({
             <strong>These znodes stay as they are now</strong>
           </p>
           <Findings findings={conflicts} />
+          {canLogIn && <p>{marked(capitalized(LOCKED_OUT))}.</p>}
         </Notice>
       )}
       {actions.length > 0 && (
@@ -250,12 +290,6 @@ function Plan({
             <p>{marked(capitalized(note.replace(/\.?$/, '.')))}</p>
           ))}
         </section>
-      )}
-      {!isAtomic && (
-        <Notice>
-          This takes {formatCount(steps, 'step')}, so clients can see a part of it. After an
-          interruption, put it back again: that does the rest.
-        </Notice>
       )}
     </>
   );
@@ -326,9 +360,9 @@ function show({ actions, counts }: ApiUndoPlan, path: string): void {
 
 function commandOf(target: UndoTarget, isPartial: boolean): (string | false)[] {
   const what =
-    'to' in target
-      ? momentOptions(target)
-      : [target.recursive === true && '-r', '--row', target.row];
+    'row' in target
+      ? [target.recursive === true && '-r', '--row', target.row]
+      : momentOptions(target);
   return [
     'undo',
     target.path,

@@ -92,7 +92,11 @@ export function What({ row }: RowProps): VNode {
 }
 
 /** The users and the address of the client; otherwise its session. */
-export function Who({ row: { session, author } }: RowProps): VNode {
+export function Who({
+  row: { session, author },
+}: {
+  readonly row: Pick<ApiAuthoredRow, 'session' | 'author'>;
+}): VNode {
   if (session === '0x0') return <span class="history-who muted">the server</span>;
   const isSuper = author?.users.some(({ scheme }) => scheme === 'super') === true;
   // The server gives the identity `super` in addition to the login that has proven it.

@@ -198,12 +198,7 @@ export type Action = {
   /** How often a delete has begun again, to delete znodes that were created meanwhile. */
   readonly retryCount: number;
   /** The state before further transactions that may belong to it; null if there are none. */
-  readonly whole: {
-    readonly path: string;
-    readonly to: Zxid;
-    /** The last of them; absent if none follows the action. */
-    readonly until?: Zxid;
-  } | null;
+  readonly whole: { readonly path: string; readonly to: Zxid } | null;
   has(zxid: Zxid): boolean;
 };
 

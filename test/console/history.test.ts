@@ -120,6 +120,35 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await page.waitForURL(/#\/data\?path=\/app\/config$/);
   });
 
+  test('a part leads to the whole, which leaves out a session and names whom to restart', async (t) => {
+    const [first, second] = [await servers.connect(), await servers.connect()];
+    for (const name of ['', '/a', '/b', '/c', '/item']) await ann.create(`/parts${name}`, name);
+    await ann.create('/parts/provider', '', { mode: CreateMode.EPHEMERAL });
+    const then = await stateOf(['/parts', '/parts/a', '/parts/b', '/parts/c']);
+    for (const name of ['a', 'b', 'provider']) await first.delete(`/parts/${name}`);
+    await ann.delete('/parts/item');
+    await second.multi(['/parts/c', '/parts'].map((path) => ({ kind: 'delete', path })));
+
+    const page = await open(t, servers.url('#/history?path=/parts'));
+    const row = rowOf(page, 'Deleted /parts and 1 znode below it');
+    await row.getByRole('button', { expanded: false }).click();
+    await row.getByRole('button', { name: 'Restore what is missing since' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('This restores only a part: /parts will lack 3 znodes').waitFor();
+    await dialog.getByText('Stop the application first').waitFor();
+    await assertAccessible(page);
+    await dialog.getByRole('button', { name: 'Plan the whole' }).click();
+    await dialog.getByText('create 5 znodes').waitFor();
+    await dialog.getByRole('checkbox', { name: '/parts/item' }).click();
+    await dialog.getByText('create 4 znodes').waitFor();
+    const session = zxidToString(ann.session!.id);
+    await dialog.getByText(`/parts --except ${session} --missing-since 0x`).waitFor();
+    await submit(page, 'Put back', 'bob');
+    await page.getByText(`still missing: restart the client of session ${session}`).waitFor();
+    assert.deepEqual(await stateOf(['/parts', '/parts/a', '/parts/b', '/parts/c']), then);
+    assert.equal(await ann.exists('/parts/item'), null);
+  });
+
   test('the page of a deleted znode puts it back in two clicks', async (t) => {
     await ann.create('/gone', 'value');
     await ann.delete('/gone');

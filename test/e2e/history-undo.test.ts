@@ -48,7 +48,7 @@ test('after a restart of three members, history names the author, and undo resto
       token,
       ...options,
     ]),
-    /^\S+ \S+ {2}0x\w+ {2}deleted 5 znodes: \/app and all below {2}by digest:bob \(claimed\) at 127\.0\.0\.1:\d+, session 0x/,
+    /^\S+ \S+ {2}0x\w+ {2}deleted 5 znodes: \/app and 4 below it {2}by digest:bob \(claimed\) at 127\.0\.0\.1:\d+, session 0x/,
   );
   assert.match(await okapiOutput(['undo', '/app/config', '--yes', ...options]), /created 5 znodes/);
   assert.deepEqual(await treeOf(await session(t, leader.address, 'bob:pw'), '/app'), then);

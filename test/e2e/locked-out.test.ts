@@ -65,6 +65,7 @@ for (const [title, sids] of [
       for (const line of [
         `set ${top}/config w`,
         `create ${top}/new`,
+        `undo ${top} --yes`,
         `acl ${top} --set world:anyone:cdrwa`,
       ]) {
         assertRun(await run(line), 1, REMEDY);

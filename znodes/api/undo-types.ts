@@ -4,6 +4,7 @@ import type {
   ApiAuthor,
   ApiData,
   ApiGap,
+  ApiMoment,
   ApiPoint,
   ApiReach,
   ApiRow,
@@ -47,10 +48,23 @@ export type ApiRows = {
 
 // -- POST undo/plan -------------------------------------------------------------------------------
 
-/** What to take back: a row by its `scope` and `lastZxid`, or all in a subtree since a moment. */
+/** The znodes of a subtree that existed at a moment, and are missing now. */
+export type ApiMissingSince = {
+  readonly path: string;
+  readonly missingSince: ApiMoment;
+  /** Adds the znodes that were created after the moment, up to this transaction. */
+  readonly until?: Hex;
+  /** Sessions whose deletes, and subtrees whose znodes, are left out. */
+  readonly except?: readonly string[];
+  /** Znodes that clients have created again, empty, get their old state. */
+  readonly fill?: boolean;
+};
+
+/** What to revert: a row by its `scope` and `lastZxid`, or changes in a subtree since a moment. */
 export type UndoTarget = (
   | { readonly path: string; readonly recursive?: boolean; readonly row: Hex }
   | ApiWhole
+  | ApiMissingSince
 ) & {
   /** Deleted values also replace those that clients have written in their places. */
   readonly overwrite?: boolean;
@@ -90,6 +104,51 @@ export type ApiUndoFinding = {
   readonly paths: readonly string[];
 };
 
+/** The znodes that one session has deleted; or the deleted ephemeral znodes that it owned. */
+export type ApiSessionShare = {
+  /** `0x0` for the server; null if the deletes are later than the files of `--from`. */
+  readonly session: Hex | null;
+  /** Null if the client is unknown, or if the visitor may not see authors. */
+  readonly author: ApiAuthor | null;
+  readonly count: number;
+  /** The deepest path that is, or is above, each of them; and one of them. */
+  readonly path: string;
+  readonly example: string;
+  /** The first and the last of the deletes. */
+  readonly first: ApiPoint;
+  readonly last: ApiPoint;
+};
+
+export type ApiBySession = {
+  readonly count: number;
+  /** The first 100 paths, and the 100 sessions with the most znodes. */
+  readonly paths: readonly string[];
+  readonly sessions: readonly ApiSessionShare[];
+  readonly sessionCount: number;
+};
+
+/** Why more can be missing than is reported, in words; empty if the comparison is complete. */
+export type ApiUnchecked = { readonly unchecked: readonly string[] };
+
+/** The missing znodes of the subtree `path` that were deleted after the transaction `from`. */
+export type ApiMissing = ApiUnchecked & {
+  readonly path: string;
+  readonly from: Hex;
+  /** The state before the recent deletes, and the last one before the reverted deletes ended. */
+  readonly at: ApiPoint;
+  readonly until: Hex;
+  /** Those that existed at some time from `at` to `until`. */
+  readonly lost: ApiBySession;
+  /** Ephemeral znodes that their sessions have not given up. Their clients must restart. */
+  readonly ephemeral: ApiBySession;
+  /** Those that `except` leaves out. */
+  readonly excepted: ApiBySession;
+  /** The rest: deleted before `at`, or created after `until`. */
+  readonly other: ApiBySession;
+  /** Present if this target would restore znodes of `lost`, too. */
+  readonly whole?: ApiMissingSince;
+};
+
 export type ApiUndoCounts = Readonly<Record<ApiUndoAction['kind'], number>>;
 
 export type ApiUndoPlan = {
@@ -112,8 +171,12 @@ export type ApiUndoPlan = {
   readonly behind: readonly ApiUndoFinding[];
   /** Number of znodes of which only counters are raised. */
   readonly raised: number;
-  /** Present if the row is, or may be, a part of an action: the target that has all of it. */
-  readonly whole?: ApiWhole;
+  /** Present if the plan is, or may be, a part: the target that has all of it. */
+  readonly whole?: ApiWhole | ApiMissingSince;
+  /** What will be missing afterwards; absent unless deletes are reverted. */
+  readonly missing?: ApiMissing | ApiUnchecked;
+  /** With `missingSince`: who has deleted the znodes that are restored. */
+  readonly deleters?: ApiBySession;
   /** Sentences about what else differs from the past afterwards. */
   readonly notes: readonly string[];
   /** Number of requests; 0 if there is nothing to do. */
@@ -144,4 +207,6 @@ export type ApiUndoLine =
       readonly leftOut: number;
       /** What still differs from the past, as in `2 znodes left out`. */
       readonly differences: readonly string[];
+      /** As in the plan, but read from the tree after the writes. */
+      readonly missing?: ApiMissing | ApiUnchecked;
     };

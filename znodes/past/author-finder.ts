@@ -5,6 +5,9 @@ import { isApiError, type Past, type PastSource, unlessRefused } from './past.ts
 /** Limit of the route `authors`. */
 const MAX_TXNS = 200;
 
+/** A row, or anything else that ends with a transaction of a session. */
+type Authored = Pick<ApiRow, 'session' | 'lastZxid'>;
+
 /** Finds the clients that have made rows, on whichever member they were connected. */
 export class AuthorFinder {
   readonly #past: Past;
@@ -50,8 +53,8 @@ export class AuthorFinder {
   }
 
   /** Returns the author of each row that has a known one. */
-  async find(rows: readonly ApiRow[]): Promise<Map<ApiRow, ApiAuthor>> {
-    const found = new Map<ApiRow, ApiAuthor>();
+  async find(rows: readonly Authored[]): Promise<Map<Authored, ApiAuthor>> {
+    const found = new Map<Authored, ApiAuthor>();
     const ofClients = rows.filter(({ session }) => session !== '0x0');
     for (let at = 0; at < ofClients.length && this.#remedy === null; at += MAX_TXNS) {
       const some = ofClients.slice(at, at + MAX_TXNS);
@@ -69,8 +72,8 @@ export class AuthorFinder {
   }
 
   /** Only the member to which a client was connected knows its port. */
-  async #askOthers(rows: readonly ApiRow[], found: Map<ApiRow, ApiAuthor>): Promise<void> {
-    const open = (): ApiRow[] => rows.filter((row) => (found.get(row)?.port ?? null) === null);
+  async #askOthers(rows: readonly Authored[], found: Map<Authored, ApiAuthor>): Promise<void> {
+    const open = (): Authored[] => rows.filter((row) => (found.get(row)?.port ?? null) === null);
     if (open().length === 0) return;
     const { sources, unreachable } = await this.#past.others();
     const unasked = [...unreachable];
@@ -91,8 +94,8 @@ export function isAuthor({ address, port, users }: ApiAuthor, wanted: string): b
 
 async function ask(
   { api }: PastSource,
-  rows: readonly ApiRow[],
-  found: Map<ApiRow, ApiAuthor>,
+  rows: readonly Authored[],
+  found: Map<Authored, ApiAuthor>,
 ): Promise<void> {
   const txns = rows.map(({ session, lastZxid }): ApiTxn => ({ session, zxid: lastZxid }));
   const { authors } = await api.authors(txns);

@@ -2,9 +2,9 @@
 
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import { parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { ROOT_PATH } from '../../protocol/path.ts';
 import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
-import type { ApiChange, ApiGap, ApiReach, ApiRow, ApiWhole, Hex } from '../api/api-types.ts';
+import type { ApiChange, ApiGap, ApiReach, ApiRow, Hex } from '../api/api-types.ts';
 import { type FoundRow, openHistory, type RowsQuery } from './history-rows.ts';
 import { addToHex, compareHex, NO_OTHERS, type Past, type PastSource } from './past.ts';
 import { unlessDenied, wholeOf } from './whole-rows.ts';
@@ -61,35 +61,6 @@ export async function findRow(past: Past, { zxid, ...scope }: RowQuery): Promise
     (scope.recursive && last?.op === 'delete' && last.path === scope.path) ||
     !(await goesOn(row.scope, then, (it) => it.action?.lastZxid === action.lastZxid));
   return { row: wasComplete ? { ...then, whole: wholeOf(action, session) } : row, reach };
-}
-
-/**
- * Returns the `whole` of a neighbouring row, if it includes this row of deletes. Of a delete that
- * has failed halfway, only some rows show that they are parts.
- */
-export async function wholeOfNeighbours(row: FoundRow): Promise<ApiWhole | undefined> {
-  const { session, counts, changes, action } = row;
-  if (action === undefined || row.cause !== 'client' || counts.create + counts.set + counts.acl > 0)
-    return undefined;
-  const parent = parentPath(row.path);
-  if (parent === ROOT_PATH && changes[0]!.path === row.path) return undefined;
-  const path = parent === ROOT_PATH ? row.path : parent;
-  const around = (ms: number): string => isoUtcTime(Math.max(0, ms));
-  const others: ApiRow[] = [];
-  for (const side of [
-    { since: row.lastZxid, until: around(row.lastWallMs + MAX_PAUSE_MS) },
-    { since: around(row.firstWallMs - MAX_PAUSE_MS), before: row.firstZxid },
-  ]) {
-    const query = { path, recursive: true, session, kinds: ['delete'], ephemerals: false } as const;
-    const page = await unlessDenied(row.source.api.history({ ...query, ...side }));
-    for (const it of page?.rows ?? []) if (it.kind === 'row') others.push(it);
-  }
-  const covers = (it: ApiWhole | undefined): boolean =>
-    it !== undefined &&
-    isBelow(row.path, it.path) &&
-    compareHex(it.to, row.firstZxid) < 0 &&
-    compareHex(it.until!, row.lastZxid) >= 0;
-  return others.map(({ whole }) => whole).find(covers);
 }
 
 /** Yields exactly the changes of a row, newest first. */

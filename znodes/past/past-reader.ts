@@ -348,7 +348,7 @@ function toApiRow(row: Row): Api.ApiRow {
       whole: {
         path: action.whole.path,
         to: toHex(action.whole.to),
-        until: toHex(action.whole.until ?? action.lastZxid),
+        until: toHex(action.lastZxid),
         deletedBy: toHex(row.session),
       },
     }),

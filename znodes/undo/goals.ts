@@ -68,13 +68,15 @@ const MAX_PATH_CHARACTERS = 20 << 20;
 const PATH_CHARACTERS = 100;
 
 export type GoalPorts = Pick<SpoolOptions<Fact>, 'openFile'> & {
-  /** Is told the size of each old or present znode, and throws to end the plan. */
-  readonly weigh?: (bytes: number, of: 'past' | 'present') => void;
+  /** Is told the size of each znode that is held, and throws to end the plan. */
+  readonly weigh?: (bytes: number, of: 'past' | 'present' | 'deleted' | 'compared') => void;
 };
 
 export class Goals {
   /** Whether a part of the later history is unknown, in which any znode may have been deleted. */
   lacksDeletes = false;
+  /** Whether a delete is among the changes that are reverted. */
+  hasDeletes = false;
   readonly #facts: Spool<Fact>;
   readonly #weigh: GoalPorts['weigh'];
   /** The paths that are to exist, with their highest numbers; null if they are too many. */
@@ -98,7 +100,13 @@ export class Goals {
   }
 
   /** Adds a change that is to be taken back, after the later changes of its znode. */
-  addChange({ path, op, before, after }: ApiChange): Promise<void> {
+  addChange({
+    path,
+    op,
+    before,
+    after,
+  }: Pick<ApiChange, 'path' | 'op' | 'before' | 'after'>): Promise<void> {
+    this.hasDeletes ||= op === 'delete';
     const fact = [path, op, before && toStored(before), after && toStored(after)] as const;
     if (before !== null) this.#want(path);
     this.#weigh?.(JSON.stringify(fact).length, 'past');

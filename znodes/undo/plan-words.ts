@@ -1,8 +1,10 @@
 /** What a plan of an undo says in words, on a terminal and in the console. */
+import { escapeUnprintable } from '../../lib/client-text.ts';
 import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
 import type { Finding } from '../tree/findings.ts';
 import type { BehindReason } from '../write/raising.ts';
 import { BEHIND_REASONS } from '../write/raising.ts';
+import type { Missing } from './checked-undo.ts';
 import type { Difference } from './send-undo.ts';
 import type { OfRow, Planned } from './undo-goals.ts';
 import type { UndoPlan } from './undo-plan.ts';
@@ -30,15 +32,17 @@ export const REASONS: Readonly<Record<Reason, string>> = {
   countersUnknown: 'the history lacks or hides its last counters, so numbers can be given again',
   same: 'it exists again with its old value, and stays',
   filled: 'it was made again, and gets its old value and ACL',
+  unfilled: 'it was made again, and stays without its old value, ACL, kind or version',
   kept: 'it was made again, and keeps its newer value and ACL',
   overwritten: 'it was made again, and loses its newer value and ACL',
-  deletedAgain: 'it was made and deleted again since, and returns',
+  deletedAgain: 'it was made and deleted again since, and returns as it was before that',
   heartbeat: 'a client keeps writing it, and whatever it has by then is lost',
 };
 
 const DIFFERENCES: Readonly<Record<Difference, string>> = {
   leftOut: 'left out',
   kept: 'kept with a newer value and ACL',
+  unfilled: 'made again without the old value, ACL, kind or version',
   otherKind: 'of another kind than before',
   countersUnknown: 'with counters that may be too low',
   behind: 'with lower counters than before',
@@ -46,6 +50,9 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
 
 export const MAY_BE_CUT =
   'The row may have begun earlier, where transactions are missing; those stay as they are.';
+
+/** Clients that a last line names. */
+const NAMED_CLIENTS = 3;
 
 /** Returns what differs from the past after the undo, although it succeeds. */
 export function caveats({ actions, kinds }: UndoPlan): string[] {
@@ -67,6 +74,31 @@ export function differenceTexts(
       reason === 'leftOut' ? '' : ` (${pathText(named[0]!)}${count > 1 ? ', …' : ''})`;
     return `${count} znode${count === 1 ? '' : 's'} ${DIFFERENCES[reason]}${example}`;
   });
+}
+
+/** Returns the parts of a sentence about the znodes that are missing after an undo. */
+export function missingTexts(missing: Missing, pathText: (path: string) => string): string[] {
+  if (missing === undefined) return [];
+  const doubts = missing.unchecked.map((why) => `more can be missing: ${why}`);
+  if (!('lost' in missing)) return doubts;
+  const { path, lost, ephemeral, excepted, other } = missing;
+  const counted = ({ count }: { readonly count: number }, noun: string): string =>
+    `${String(count).replace(/\B(?=(\d{3})+$)/g, ',')} ${noun}${count > 1 ? 's' : ''}`;
+  const clients = ephemeral.sessions
+    .slice(0, NAMED_CLIENTS)
+    .map(
+      ({ session, author }) =>
+        `session ${session}${author?.address ? ` at ${escapeUnprintable(author.address)}` : ''}`,
+    );
+  const more = ephemeral.sessionCount - clients.length;
+  const restart = `restart the client${ephemeral.sessionCount > 1 ? 's' : ''} of ${clients.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+  return [
+    lost.count > 0 && `only a part: ${counted(lost, 'znode')} still missing in ${pathText(path)}`,
+    ephemeral.count > 0 && `${counted(ephemeral, 'ephemeral znode')} still missing: ${restart}`,
+    excepted.count > 0 && `${counted(excepted, 'znode')} left out as asked`,
+    other.count > 0 && `${counted(other, 'other recently deleted znode')} not restored`,
+    ...doubts,
+  ].filter((it) => typeof it === 'string');
 }
 
 /** Returns whether a run of creates or deletes directly follows a gap, or begins the logs. */

@@ -22,7 +22,13 @@ export type UndoResult = {
   readonly differences: Findings<Difference>;
 };
 
-export type Difference = 'leftOut' | 'kept' | 'otherKind' | 'countersUnknown' | 'behind';
+export type Difference =
+  | 'leftOut'
+  | 'kept'
+  | 'unfilled'
+  | 'otherKind'
+  | 'countersUnknown'
+  | 'behind';
 
 /** `code` is an ErrorCode; CONNECTIONLOSS means that the outcome is unknown. */
 export type UndoFailure = {
@@ -140,7 +146,8 @@ export function sendUndo(
 }
 
 function differencesOf({ obstacle, limit, live }: Verdict): Difference[] {
-  const names: Difference[] = obstacle !== undefined ? ['leftOut'] : live === 'kept' ? [live] : [];
+  const stays = live === 'kept' || live === 'unfilled';
+  const names: Difference[] = obstacle !== undefined ? ['leftOut'] : stays ? [live] : [];
   return limit === 'otherKind' || limit === 'countersUnknown' ? [...names, limit] : names;
 }
 

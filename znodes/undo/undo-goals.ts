@@ -17,7 +17,7 @@ import type {
   ExportQuery,
   Hex,
 } from '../api/api-types.ts';
-import type { ApiScope } from '../api/undo-types.ts';
+import type { ApiMissingSince, ApiScope } from '../api/undo-types.ts';
 import { rowChanges } from '../past/find-row.ts';
 import type { Past, PastSource } from '../past/past.ts';
 import { addToHex, askAnyMember, compareHex, isApiError, unlessRefused } from '../past/past.ts';
@@ -57,7 +57,11 @@ export type Planned<Subject = UndoSubject> = Subject & {
   readonly reach: ApiReach;
 };
 
-type UndoSubject = OfRow | OfDeletes | { readonly kind: 'moment'; readonly at: ApiPoint };
+type UndoSubject =
+  | OfRow
+  | OfDeletes
+  | OfMissing
+  | { readonly kind: 'moment'; readonly at: ApiPoint };
 
 export type OfRow = {
   readonly kind: 'row';
@@ -74,6 +78,14 @@ type OfDeletes = {
   readonly at: ApiPoint;
   readonly until: Hex;
   readonly session: Hex;
+  readonly lastDelete: Hex;
+};
+
+/** What existed at `at`, and is missing. `target` has its zxid. */
+type OfMissing = {
+  readonly kind: 'missing';
+  readonly at: ApiPoint;
+  readonly target: ApiMissingSince;
 };
 
 /** Where the past of an undo is read, and the last transaction before what it takes back. */
@@ -83,7 +95,10 @@ type Start = {
   readonly reach: ApiReach;
   /** The last transaction of a move. */
   readonly moved?: Hex | undefined;
+  readonly onlyCreates?: UndoRules['onlyCreates'];
 };
+
+type CounterScope = ApiScope & { readonly when: Sighting };
 
 /** Ancestors that are read one by one. More are taken from one export, if they branch. */
 const FEW_ANCESTORS = 4;
@@ -148,10 +163,8 @@ export async function planDeletes(
 ): Promise<Planned> {
   const { at, ...start } = await findMoment(path, to, ports);
   const until = end ?? start.reach.to.zxid;
-  if (compareHex(until, start.reach.to.zxid) > 0) {
-    const problem = `cannot undo up to ${until}: the history ends with ${pointText(start.reach.to, ports.time)}`;
-    throw new ApiError('AFTER_REACH', problem, 'check the servers, or name newer files');
-  }
+  requireReached(until, start.reach, ports);
+  let lastDelete: Hex | undefined;
   async function* deletes(): AsyncGenerator<ApiChange | ApiGap> {
     const query = { path, recursive: true, firstZxid: addToHex(at.zxid, 1), lastZxid: until };
     // A multi checks that a znode does not exist by creating and deleting it. No client has seen
@@ -167,20 +180,33 @@ export async function planDeletes(
       held = null;
       if (it.kind === 'gap') yield it;
       else if (it.op === 'delete' && it.session === session && it.cause === 'client') held = it;
+      lastDelete ??= held?.zxid;
     }
     if (held !== null) yield held;
   }
   const fill = async (goals: Goals): Promise<void> => {
     await addChanges(goals, deletes(), { ...start, until }, ports);
     if (!goals.isEmpty) return;
-    const problem = `cannot undo ${ports.pathText(path)}: session ${session} has deleted nothing in it in that time`;
+    const problem = `cannot undo ${ports.pathText(path)}: you see no delete by session ${session} in it in that time`;
     throw new ApiError('NO_NODE', problem, 'check it with okapi history -r');
   };
-  return { kind: 'deletes', at, until, session, ...(await planGoals(fill, start, ports)) };
+  const planned = await planGoals(fill, start, ports);
+  return { kind: 'deletes', at, until, session, lastDelete: lastDelete!, ...planned };
+}
+
+/** @throws ApiError AFTER_REACH */
+export function requireReached(until: Hex, { to }: ApiReach, { time }: UndoPorts): void {
+  if (compareHex(until, to.zxid) <= 0) return;
+  const problem = `cannot undo up to ${until}: the history ends with ${pointText(to, time)}`;
+  throw new ApiError('AFTER_REACH', problem, 'check the servers, or name newer files');
 }
 
 /** Returns the target that means the same later, for an undo that is not of a row. */
-export function wholeTarget(path: string, subject: Exclude<UndoSubject, OfRow>): ApiWhole {
+export function wholeTarget(
+  path: string,
+  subject: Exclude<UndoSubject, OfRow>,
+): ApiWhole | ApiMissingSince {
+  if (subject.kind === 'missing') return subject.target;
   const only = subject.kind === 'deletes' && { until: subject.until, deletedBy: subject.session };
   return { path, to: subject.at.zxid, ...only };
 }
@@ -193,7 +219,8 @@ export function gapError(gap: ApiGap, time: PastClock): ApiError {
   );
 }
 
-function findMoment(
+/** Finds a member that has a state, and all transactions after it. */
+export function findMoment(
   path: string,
   at: ApiMoment,
   { past, time }: UndoPorts,
@@ -207,7 +234,7 @@ function findMoment(
 }
 
 /** Plans again with the ancestors that must return, such as containers that were left empty. */
-async function planGoals(
+export async function planGoals(
   fill: (goals: Goals) => Promise<void>,
   start: Start,
   ports: UndoPorts,
@@ -221,6 +248,7 @@ async function planGoals(
     sinceZxid: fromHex(zxid),
     overwrites,
     nowMs,
+    onlyCreates: start.onlyCreates,
     move: start.moved ? 'free' : undefined,
   };
   let undo: Undo = { tree, goals, maxBytes, rules, isFromFiles: ports.past.isFiles };
@@ -317,24 +345,45 @@ async function addChanges(
 /** Adds the counters with which znodes were deleted after `start`, or that files end with. */
 async function addLaterCounters(
   goals: Goals,
-  { when, ...scope }: ApiScope & { readonly when: Sighting },
-  { source, zxid, reach }: Start,
-  { past, openServers, time }: UndoPorts,
+  scope: CounterScope,
+  start: Start,
+  ports: UndoPorts,
 ): Promise<void> {
-  const addDeletes = async (from: PastSource, after: Hex): Promise<void> => {
-    for await (const it of deletesIn(from, { ...scope, firstZxid: addToHex(after, 1) })) {
-      if (it.kind === 'gap') throw gapError(it, time);
-      if (it.before === 'denied') await goals.addHiddenDelete(it.path);
-      else await goals.addCounters(it.path, when, it.before!);
-    }
-  };
-  await askAnyMember({ ...past, ...source }, (member) => addDeletes(member, zxid));
+  await askAnyMember({ ...ports.past, ...start.source }, (source) =>
+    addDeletedCounters(goals, scope, { source, zxid: start.zxid }, ports),
+  );
+  await addCountersAfterFiles(goals, scope, start, ports);
+}
+
+async function addDeletedCounters(
+  goals: Goals,
+  { when, ...scope }: CounterScope,
+  { source, zxid }: Pick<Start, 'source' | 'zxid'>,
+  { time }: UndoPorts,
+): Promise<void> {
+  for await (const it of deletesIn(source, { ...scope, firstZxid: addToHex(zxid, 1) })) {
+    if (it.kind === 'gap') throw gapError(it, time);
+    goals.hasDeletes = true;
+    if (it.before === 'denied') await goals.addHiddenDelete(it.path);
+    else await goals.addCounters(it.path, when, it.before!);
+  }
+}
+
+/** If the past is files, adds the counters with which they end, and those of later deletes. */
+export async function addCountersAfterFiles(
+  goals: Goals,
+  scope: CounterScope,
+  { source, reach }: Start,
+  ports: UndoPorts,
+): Promise<void> {
+  const { past, openServers } = ports;
   if (!past.isFiles) return;
   const end = { path: scope.path, at: reach.to.zxid, ...(!scope.recursive && { depth: 0 }) };
   await unlessRefused(addCountersAt(goals, nodesAt(source, end), 'once'));
   const servers = (await openServers?.()) ?? null;
   if (servers === null) return;
-  const later = addDeletes(servers, reach.to.zxid).catch((error: unknown) => {
+  const after = { source: servers, zxid: reach.to.zxid };
+  const later = addDeletedCounters(goals, scope, after, ports).catch((error: unknown) => {
     if (!isApiError(error, 'BEFORE_REACH', 'IN_GAP')) throw error;
     goals.lacksDeletes = true;
   });
@@ -358,7 +407,7 @@ async function* deletesIn(
 }
 
 /** Yields a past subtree without the server's znodes; nothing if it did not exist. */
-async function* nodesAt(
+export async function* nodesAt(
   { api }: PastSource,
   query: ExportQuery,
 ): AsyncGenerator<ApiNode | ApiDenied> {

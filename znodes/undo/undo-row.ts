@@ -8,9 +8,10 @@ import { isFolded } from '../../storage/timeline/rows.ts';
 import { ApiError } from '../api/api-error.ts';
 import { fromApiAcl } from '../api/api-json.ts';
 import type { ApiChange, ApiGap, ApiReach, Hex } from '../api/api-types.ts';
-import { findRow, wholeOfNeighbours } from '../past/find-row.ts';
+import { findRow } from '../past/find-row.ts';
 import type { RowsQuery } from '../past/history-rows.ts';
 import { openHistory } from '../past/history-rows.ts';
+import { notFoundText, omissionsOf } from '../past/omissions.ts';
 import type { Past } from '../past/past.ts';
 import { unlessRefused } from '../past/past.ts';
 import { reachText } from '../past/reach-text.ts';
@@ -61,12 +62,14 @@ export async function planRow(
   const { row, reach } = own?.row?.counts.create === 0 ? own : await find(true);
   const failure = `cannot undo ${ports.pathText(path)}`;
   if (row === null) {
-    const none = `no change of it is ${reach.limitedBy ? 'within your reach' : 'logged'}`;
-    const what = zxid === null ? none : `its history has no row ${zxid}`;
+    const doubt = notFoundText(omissionsOf({ reach }));
+    const none = `no change of it is ${doubt === null ? 'logged' : 'visible to you'}`;
+    const what =
+      zxid === null ? none : `its history ${doubt === null ? 'has' : 'shows you'} no row ${zxid}`;
     throw new ApiError(
       'NO_NODE',
       `${failure}: ${what}`,
-      `check it with okapi history. ${reachText(reach, ports)}`,
+      ['check it with okapi history.', doubt, reachText(reach, ports)].filter(Boolean).join(' '),
     );
   }
   const rest = zxid === null ? await planUnfinished(row, reach, ports) : null;
@@ -79,8 +82,7 @@ export async function planRow(
     );
   }
   const others = zxid === null ? await recentDeletes(path, row, reach, ports) : [];
-  const whole = row.whole ?? (await wholeOfNeighbours(row));
-  return { ...(await planChanges({ ...row, ...(whole && { whole }) }, reach, ports)), others };
+  return { ...(await planChanges(row, reach, ports)), others };
 }
 
 /** Counts the changes of a row's transaction that are outside the row. */

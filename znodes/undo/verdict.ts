@@ -6,7 +6,7 @@ import { compareInt64, equalInt64, int64ToNumber } from '../../protocol/int64.ts
 import { isSystemPath } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { hasNoOtherReaders, looksEqual, maskedAcl } from '../tree/acls.ts';
-import { countersOf, lowerCounters, shortfall } from '../tree/counters.ts';
+import { countersOf, lowerCounters, NO_COUNTERS, shortfall } from '../tree/counters.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
 import { hasOwner, isOtherKind } from '../tree/present-nodes.ts';
 import type { Unread } from '../tree/tree-port.ts';
@@ -39,7 +39,14 @@ export type LimitReason =
   | 'countersUnknown';
 
 /** What happens to a znode on which clients have worked since. */
-export type LiveReason = 'same' | 'filled' | 'kept' | 'overwritten' | 'deletedAgain' | 'heartbeat';
+export type LiveReason =
+  | 'same'
+  | 'filled'
+  | 'unfilled'
+  | 'kept'
+  | 'overwritten'
+  | 'deletedAgain'
+  | 'heartbeat';
 
 export type Verdict = {
   readonly change?: NodeChange | undefined;
@@ -56,6 +63,8 @@ export type UndoRules = {
   readonly sinceZxid: Zxid;
   /** Whether a deleted value also replaces one that a client has written in its place. */
   readonly overwrites: boolean;
+  /** Whether znodes that exist stay as they are, except for their next sequential numbers. */
+  readonly onlyCreates?: boolean | undefined;
   /** Time of the last transaction, by the leader's clock. */
   readonly nowMs: number;
   /** Present for a move. 'blocked' if a znode of its source cannot get its old value back. */
@@ -68,6 +77,28 @@ export type UndoRules = {
 const HEARTBEAT = { writes: 5, ageMs: 60_000 } as const;
 
 export function judge(goal: Goal, node: PresentNode | Unread, rules: UndoRules): Verdict {
+  const verdict = judgeFreely(goal, node, rules);
+  if (rules.onlyCreates !== true || node === 'missing') return verdict;
+  if (node === 'denied') return isAncestor(goal) ? verdict : { limit: 'countersUnknown' };
+  // An interrupted undo has created it, and has to finish it.
+  return isMarkedInterim(node.acl) ? verdict : withoutWrites(verdict, goal, node);
+}
+
+/** The sequence still rises: otherwise new children would get the numbers of restored ones. */
+function withoutWrites(verdict: Verdict, goal: Goal, node: PresentNode): Verdict {
+  const { change, obstacle, limit, live } = verdict;
+  if (change === undefined && obstacle === undefined) return verdict;
+  const present = countersOf(node.stat);
+  const counters = { ...NO_COUNTERS, sequence: goal.counters.sequence };
+  const raise = toRaise({ ...goal, counters }, node);
+  if (isAncestor(goal)) return { ...raise, limit };
+  const lacksVersions = lowerCounters(present, goal.counters).some((it) => it !== 'sequence');
+  if (live === 'filled' || (live === 'same' && lacksVersions))
+    return { ...raise, limit, live: 'unfilled' };
+  return { ...raise, limit, live: live === 'same' ? live : 'kept' };
+}
+
+function judgeFreely(goal: Goal, node: PresentNode | Unread, rules: UndoRules): Verdict {
   const { path, wanted, left } = goal;
   if (isAncestor(goal)) return judgeAncestor(goal, node, rules);
   if (isSystemPath(path)) return { limit: 'system' };

@@ -1,5 +1,6 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
+import { STOP_APPLICATION } from '../../../lib/text/partial-tree.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { Hex } from '../../../znodes/api/api-types.ts';
 import { AuthorFinder } from '../../../znodes/past/author-finder.ts';
@@ -7,6 +8,7 @@ import type { Past } from '../../../znodes/past/past.ts';
 import { addToHex, compareHex } from '../../../znodes/past/past.ts';
 import { pointText, reachText } from '../../../znodes/past/reach-text.ts';
 import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
+import type { CheckedUndo, Missing } from '../../../znodes/undo/checked-undo.ts';
 import type { Judged } from '../../../znodes/undo/judge-tree.ts';
 import { judgeTree } from '../../../znodes/undo/judge-tree.ts';
 import { caveats, MAY_BE_CUT, mayBeCut } from '../../../znodes/undo/plan-words.ts';
@@ -19,14 +21,14 @@ import type { Context } from '../../command/context.ts';
 import { toPlural } from '../../output/text-table.ts';
 import { pathText } from '../../output/value-text.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
+import { deleterLines, missingLines } from './missing-text.ts';
 import { actionJson, actionLines, changeLines, findingLine, findingLines } from './plan-text.ts';
 import type { TextPorts } from './row-text.ts';
 import { headLines, safePath, wrapped } from './row-text.ts';
 import { rowCommand, wholeCommand } from './undo-commands.ts';
 
-export type Proposal = {
+export type Proposal = CheckedUndo & {
   readonly path: string;
-  readonly planned: Planned;
   readonly past: Past;
   readonly args: Arguments;
   /** The servers that are written, and their last transaction before the past was opened. */
@@ -36,7 +38,7 @@ export type Proposal = {
 
 type OfRowProposal = Proposal & { readonly planned: Planned<OfRow> };
 
-/** Whether the plan has said that it may be only a part of what the user means. */
+/** Whether the plan has said that its row may be only a part of what the user means. */
 type Printed = { readonly isPart: boolean };
 
 export async function printPlan(proposal: Proposal, context: Context): Promise<Printed> {
@@ -65,21 +67,29 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
     out.line(await rowText(planned.row, past, context));
   } else if (planned.kind === 'moment')
     say(`Returning ${path} and all below to ${pointText(planned.at, time)}.`);
-  else
+  else if (planned.kind === 'missing') {
+    const newer = planned.target.until ? `, or was created up to ${planned.target.until},` : '';
+    say(
+      `Restoring what existed in ${path} at ${pointText(planned.at, time)}${newer} and is missing now.`,
+    );
+  } else
     say(
       `Bringing back what session ${planned.session} deleted in ${path} after ${pointText(planned.at, time)}.`,
     );
   await list('Plan:', actionLines(plan, style), ({ verdict: { change } }) =>
     change ? changeLines(change, style) : [],
   );
+  for (const line of deleterLines(proposal.deleters, { style, time, args })) out.line(line);
   await list('Written since:', findingLines(plan.live.all, style), each('live'));
+  if (plan.live.of('unfilled').count > 0)
+    say('With --fill, the znodes that were made again empty get their old state.');
   if (plan.live.of('kept').count > 0)
     say('With --overwrite, the old values replace the newer ones.');
   await list('Cannot be taken back:', findingLines(plan.obstacles.all, style), each('obstacle'));
   await list('Counters that would go back:', findingLines(plan.behind.all, style));
-  await list('Does not return:', findingLines(plan.limits.all, style), each('limit'));
+  await list('Not restored:', findingLines(plan.limits.all, style), each('limit'));
   const lost = caveats(plan).map((text) => `  ${text}`);
-  if (plan.limits.count === 0) await list('Does not return:', lost);
+  if (plan.limits.count === 0) await list('Not restored:', lost);
   else for (const line of lost) out.line(line);
   const isPart =
     planned.kind === 'row' && (await printSurroundings({ ...proposal, planned }, context)).isPart;
@@ -88,16 +98,35 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
       `The past is that of ${visibleLine(past.name)}, and the undo writes to ${visibleLine(proposal.servers)}.`,
     );
   say(reachText(planned.reach, { past, time }));
-  if (isAtomic(plan)) return { isPart };
-  const why = plan.tally.acls > 0 ? 'a multi cannot set ACLs' : 'it is too large for one multi';
-  say(`Not atomic: ${why}, so clients can see a part of it. After an interruption, repeat:`);
-  out.line(`  ${repetition(proposal)}`);
+  for (const line of missingLines(proposal.missing, { style, time, args })) out.line(line);
+  if (proposal.authorsNote !== null) say(proposal.authorsNote);
+  if (!isAtomic(plan)) {
+    const why = plan.tally.acls > 0 ? 'a multi cannot set ACLs' : 'it is too large for one multi';
+    say(`Not atomic: ${why}, so clients can see a part of it. After an interruption, repeat:`);
+    out.line(`  ${repetition(proposal)}`);
+  }
+  if (showsPart(proposal)) heading(wrapped(STOP_APPLICATION, style));
   return { isPart };
+}
+
+/** Returns whether clients can see a partly restored tree, during the undo or after it. */
+function showsPart({ planned: { plan }, missing }: Proposal): boolean {
+  return !isAtomic(plan) || (plan.tally.steps > 0 && lacksZnodes(missing));
+}
+
+export function lacksZnodes(missing: Missing): boolean {
+  return missing !== undefined && 'lost' in missing && missing.lost.count > 0;
+}
+
+/** Returns the command for the znodes that will be, or are, missing. */
+export function missingCommand(missing: Missing, args: Arguments): string | undefined {
+  const whole = missing && 'lost' in missing ? missing.whole : undefined;
+  return whole && wholeCommand(whole, args);
 }
 
 /** Says where a row reaches beyond the path, what it is a part of, and what else may be meant. */
 async function printSurroundings(proposal: OfRowProposal, context: Context): Promise<Printed> {
-  const { path, planned, past, args } = proposal;
+  const { path, planned, larger, past, args } = proposal;
   const { out, style } = context;
   const { row, others, reach } = planned;
   const { isPart, otherCount, endsEarly } = await findRest(proposal);
@@ -112,11 +141,11 @@ async function printSurroundings(proposal: OfRowProposal, context: Context): Pro
     );
   }
   if (mayBeCut(planned)) say(MAY_BE_CUT);
-  if (row.whole !== undefined) {
+  if (larger !== undefined) {
     say(
-      `The row may be only a part of what its client did. This takes back the whole${row.whole.deletedBy ? '' : ', and all later changes'}:`,
+      `The row may be only a part of what its client did. This takes back the whole${larger.deletedBy ? '' : ', and all later changes'}:`,
     );
-    out.line(`  ${wholeCommand(row.whole, args)}`);
+    out.line(`  ${wholeCommand(larger, args)}`);
   }
   if (endsEarly) {
     say(
@@ -134,6 +163,7 @@ async function printSurroundings(proposal: OfRowProposal, context: Context): Pro
 async function findRest({
   path,
   planned,
+  larger,
   past,
   args,
   startZxid,
@@ -143,27 +173,29 @@ async function findRest({
   const otherCount = isOneTransaction ? await countOthers(planned) : 0;
   const endsEarly =
     past.isFiles && args.text('row') === null && compareHex(reach.to.zxid, startZxid) < 0;
-  return { isPart: row.whole !== undefined || otherCount > 0 || endsEarly, otherCount, endsEarly };
+  return { isPart: larger !== undefined || otherCount > 0 || endsEarly, otherCount, endsEarly };
 }
 
 export async function printPlanJson(proposal: Proposal, { out }: Context): Promise<Printed> {
-  const { path, planned, args } = proposal;
+  const { path, planned, larger, missing, deleters, args } = proposal;
   const { plan, reach, undo } = planned;
   const isPart = planned.kind === 'row' && (await findRest({ ...proposal, planned })).isPart;
   const of =
     planned.kind !== 'row'
-      ? { to: planned.at }
+      ? { [planned.kind === 'missing' ? 'missingSince' : 'to']: planned.at }
       : {
           row: { firstZxid: planned.row.firstZxid, lastZxid: planned.row.lastZxid },
-          whole: planned.row.whole && wholeCommand(planned.row.whole, args),
           earlierDeletes: planned.others.map((it) => rowCommand(it, args)),
         };
   out.json({
     kind: 'plan',
     path,
     ...of,
-    ...(isPart && { isPart }),
+    ...((isPart || lacksZnodes(missing)) && { isPart: true }),
+    whole: missingCommand(missing, args) ?? (larger && wholeCommand(larger, args)),
+    ...{ deleters, missing },
     isAtomic: isAtomic(plan),
+    ...(showsPart(proposal) && { warning: STOP_APPLICATION }),
     repeat: repetition(proposal),
     reach,
   });

@@ -161,10 +161,14 @@ function whatText(row: ApiRow, style: TextStyle): string {
   }
   const hasTop = ops[0] === 'delete' && row.changes[0]?.path === row.path;
   const what = `${verb(ops[0]!)} ${toPlural(count, 'znode')}`;
-  return `${what}${hasTop ? `: ${path} and all below` : ` in ${path}`}${ending}`;
+  return `${what}${hasTop ? `: ${path} and ${toCountText(count - 1)} below it` : ` in ${path}`}${ending}`;
 }
 
-function whoText({ session }: ApiRow, author: RowAuthor, style: TextStyle): string {
+export function whoText(
+  { session }: Pick<ApiRow, 'session'>,
+  author: RowAuthor,
+  style: TextStyle,
+): string {
   if (session === '0x0') return 'the server';
   if (author === 'hidden') return `session ${session}`;
   if (author === null) return `session ${session}, client unknown`;

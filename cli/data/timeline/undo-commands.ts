@@ -2,6 +2,7 @@
 import { countOf } from '../../../lib/text/repeats.ts';
 import { momentOptions } from '../../../lib/text/undo-words.ts';
 import type { ApiWhole } from '../../../znodes/api/api-types.ts';
+import type { ApiMissingSince } from '../../../znodes/api/undo-types.ts';
 import { addToHex } from '../../../znodes/past/past.ts';
 import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -23,7 +24,7 @@ export function rowCommand(row: FoundRow, args: Arguments): string {
   return undoCommand([scope.path, ...(scope.recursive ? ['-r'] : []), '--row', lastZxid], args);
 }
 
-export function wholeCommand(whole: ApiWhole, args: Arguments): string {
+export function wholeCommand(whole: ApiWhole | ApiMissingSince, args: Arguments): string {
   return undoCommand([whole.path, ...momentOptions(whole)], args);
 }
 

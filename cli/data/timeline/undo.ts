@@ -1,34 +1,30 @@
-import { isBelow } from '../../../lib/text/znode-path.ts';
+import { ACL_COMMAND_REMEDY, LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
 import { addToHex } from '../../../znodes/past/past.ts';
 import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
 import type { Finding } from '../../../znodes/tree/findings.ts';
-import { differenceTexts, REASONS } from '../../../znodes/undo/plan-words.ts';
-import { sendUndo, UndoStoppedError } from '../../../znodes/undo/send-undo.ts';
-import type { UndoPorts } from '../../../znodes/undo/undo-goals.ts';
-import { type Planned, planDeletes, planToMoment } from '../../../znodes/undo/undo-goals.ts';
+import { type Missing, planChecked } from '../../../znodes/undo/checked-undo.ts';
+import { differenceTexts, missingTexts, REASONS } from '../../../znodes/undo/plan-words.ts';
+import { UndoStoppedError } from '../../../znodes/undo/send-undo.ts';
+import type { Planned, UndoPorts } from '../../../znodes/undo/undo-goals.ts';
 import { countsOf } from '../../../znodes/undo/undo-plan.ts';
-import { AmbiguousUndoError, planRow } from '../../../znodes/undo/undo-row.ts';
+import { AmbiguousUndoError } from '../../../znodes/undo/undo-row.ts';
 import type { ObstacleReason } from '../../../znodes/undo/verdict.ts';
 import { isConflict } from '../../../znodes/write/write-refusal.ts';
 import type { Arguments } from '../../command/arguments.ts';
-import { parseId } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { DEFAULT_SERVER } from '../../command/context.ts';
-import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
-import { MOMENT_FORM } from '../../command/moment.ts';
+import { CommandError, Exit } from '../../command/exit.ts';
 import { requireConsent, YES_OPTION } from '../../command/question.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
-import { resolvePath } from '../../command/znode-path.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
 import { toPlural } from '../../output/text-table.ts';
 import { hexText, pathText } from '../../output/value-text.ts';
 import { requestOn } from '../node/read-tree.ts';
 import { openPast, serversPast } from '../past/open-past.ts';
-import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../past/past-options.ts';
+import { FROM_OPTIONS, TOKEN_OPTION } from '../past/past-options.ts';
 import {
   COUNTERS_REMEDY,
   isExplained,
@@ -38,8 +34,16 @@ import {
 import { hasHistory } from '../write/repeated-command.ts';
 import { countsText } from './plan-text.ts';
 import type { Proposal } from './print-plan.ts';
-import { printPlan, printPlanJson, repetition, rowText } from './print-plan.ts';
+import {
+  lacksZnodes,
+  missingCommand,
+  printPlan,
+  printPlanJson,
+  repetition,
+  rowText,
+} from './print-plan.ts';
 import { rowCommand } from './undo-commands.ts';
+import { TARGET_OPTIONS, targetOf } from './undo-target.ts';
 
 const PART = '; the row may be only a part, see above';
 
@@ -47,9 +51,11 @@ export const undo: Command = {
   text: {
     name: 'undo',
     description:
-      'Takes back the last row of okapi history, with data, ACLs and counters. With --to it ' +
-      'returns the znode and its descendants to their state at that time. It first shows its ' +
-      'plan and what it cannot restore, and asks for confirmation.\n\n' +
+      'With --missing-since, restores the znodes that existed then and are missing now. With ' +
+      '--to, returns the subtree to its state at that time. Otherwise it reverts the last row of ' +
+      'okapi history. Data, ACLs and counters return. It first shows its plan and what will ' +
+      'still be missing, and asks for confirmation. Stop the application first: one that sees ' +
+      'only a part of its tree may delete its own data.\n\n' +
       'An undo is a new write with your own permissions, in one multi if possible. The undo ' +
       'of a delete keeps the new value of a znode that a client has created again, unless ' +
       '--overwrite is given. Undo stops before it would overwrite a change made after the ' +
@@ -58,26 +64,7 @@ export const undo: Command = {
       'also works on Apache ZooKeeper.',
     operands: [PATH_OPERAND],
     options: [
-      {
-        name: 'to',
-        value: 'time',
-        conflicts: 'row',
-        describe: `take back all changes in the subtree since then, ${MOMENT_FORM}`,
-      },
-      { name: 'recursive', short: 'rR', value: null, describe: 'the last row of history -r' },
-      { name: 'row', value: 'zxid', describe: 'the row with this zxid, and not the last one' },
-      {
-        name: 'deleted-by',
-        value: 'session',
-        implies: 'to',
-        describe: 'with --to: only bring back what this session has deleted since',
-      },
-      {
-        name: 'until',
-        value: 'zxid',
-        implies: 'deleted-by',
-        describe: 'with --deleted-by: the last transaction that counts',
-      },
+      ...TARGET_OPTIONS,
       {
         name: 'overwrite',
         value: null,
@@ -97,7 +84,8 @@ export const undo: Command = {
       ...CLIENT_OPTIONS,
     ],
     examples: [
-      ['undo /app/config', 'take back its last change, or its delete'],
+      ['undo /app --missing-since 14:05', 'restore what has been deleted since'],
+      ['undo /app/config', 'revert its last change, or its delete'],
       ['undo /app --to 1h', 'the subtree as it was an hour ago'],
       ['undo /app --to 2d --from /backup/zk1', 'the same, from a backup'],
     ],
@@ -107,14 +95,8 @@ export const undo: Command = {
 
 async function run(args: Arguments, context: Context): Promise<Exit> {
   const { time } = context;
-  const path = resolvePath(args.operand(0), context);
-  if (isBelow(path, ZOOKEEPER_PATH)) {
-    throw new InvocationError(`cannot undo ${pathText(path)}: ${REASONS.system}`);
-  }
-  const to = momentOption(args, 'to', time);
-  const [row, until] = [args.zxid('row'), args.zxid('until')];
-  const by = args.text('deleted-by');
-  const session = by === null ? null : hexText(parseId(by, `--deleted-by ${by}`, 'session id'));
+  const asked = targetOf(args, context);
+  const { path } = asked;
   const target = await context.openTarget(args);
   const client = await target.connect();
   // The plan must know all writes that were complete when the command began.
@@ -134,14 +116,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
           })
         : null,
   };
-  const plan = (): Promise<Planned> => {
-    // The root is never deleted, so its own rows lack the delete of its children.
-    const isRecursive = args.flag('recursive') || path === '/';
-    if (to === null) return planRow({ path, isRecursive, zxid: row && hexText(row) }, ports);
-    if (session === null) return planToMoment(path, to, ports);
-    return planDeletes({ path, to, session, until: until && hexText(until) }, ports);
-  };
-  const planned = await plan().catch(async (error: unknown) => {
+  const checked = await planChecked(asked, ports).catch(async (error: unknown) => {
     if (!(error instanceof AmbiguousUndoError)) throw error;
     const offer = async (it: FoundRow): Promise<string> =>
       `${await rowText(it, past, context)}\n  ${rowCommand(it, args)}`;
@@ -151,25 +126,25 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   });
   try {
     return await carryOut(
-      { path, planned, past, args, servers: target.connectString ?? DEFAULT_SERVER, startZxid },
+      { ...checked, path, past, args, servers: target.connectString ?? DEFAULT_SERVER, startZxid },
       context,
     );
   } finally {
-    await planned.undo.goals.close();
+    await checked.close();
   }
 }
 
 async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   const { out, progress } = context;
   const { args } = proposal;
-  const { plan, undo } = proposal.planned;
+  const { plan } = proposal.planned;
   const { forbidden, behind, tally } = plan;
   const { isPart } = await (args.flag('json') ? printPlanJson : printPlan)(proposal, context);
   out.flush();
   if (plan.obstacles.count > 0 && !args.flag('partial')) throw obstacleError(proposal);
   if (forbidden !== null) {
     throw new CommandError(
-      `nothing was changed: an ACL does not permit ${forbidden.kind} of ${pathText(forbidden.path)}; log in with --auth, or see why with okapi auth explain`,
+      `nothing was changed: an ACL does not permit ${forbidden.kind} of ${pathText(forbidden.path)}; ${ACL_COMMAND_REMEDY}`,
     );
   }
   if (behind.count > 0 && !args.flag('without-counters')) {
@@ -179,59 +154,77 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
   }
   if (tally.steps === 0) return endWithoutWrites(proposal, { isPart }, context);
   if (args.flag('dry-run')) return Exit.FINE;
-  await requireConsent(`Undo: ${countsText(countsOf(plan), 'plan')}?`, args, context);
+  const what = lacksZnodes(proposal.missing) ? 'Undo only a part' : 'Undo';
+  await requireConsent(`${what}: ${countsText(countsOf(plan), 'plan')}?`, args, context);
   progress.begin('undoing', tally.steps, 'steps');
-  const result = await sendUndo(undo, plan, ({ steps }) => progress.advance(steps)).catch(
-    (error: unknown) => {
+  const result = await proposal
+    .send(({ steps }) => progress.advance(steps))
+    .catch((error: unknown) => {
       throw error instanceof UndoStoppedError ? stopError(error, repetition(proposal)) : error;
-    },
-  );
+    });
   progress.end();
-  const { counts, differences } = result;
-  const summary = [countsText(counts, 'done'), ...differenceTexts(differences.all, pathText)].join(
-    '; ',
-  );
+  const { counts, differences, missing } = result;
+  const summary = [
+    countsText(counts, 'done'),
+    ...differenceTexts(differences.all, pathText),
+    ...missingTexts(missing, pathText),
+  ].join('; ');
   if (differences.of('behind').count > 0 && !args.flag('without-counters')) {
     throw new CommandError(
       `the undo is incomplete: ${summary}; pause their clients, and run: ${repetition(proposal)}`,
     );
   }
   const changed = counts.create + counts.change + counts.delete;
-  const rest = Object.fromEntries(differences.all.map(({ reason, count }) => [reason, count]));
-  if (args.flag('json'))
-    out.json({ kind: 'done', changed, leftOut: 0, ...rest, ...(isPart && { isPart }) });
-  else out.line(`Done: ${summary}${isPart ? PART : ''}.`);
-  return Exit.FINE;
+  const ending = { changed, differences: differences.all, missing, isPart };
+  return printEnd(`Done: ${summary}`, ending, args, context);
 }
 
 function endWithoutWrites(
-  { path, planned, args }: Proposal,
+  { path, planned, missing, args }: Proposal,
   { isPart }: { readonly isPart: boolean },
-  { out }: Context,
+  context: Context,
 ): Exit {
   const { obstacles, limits, live, behind } = planned.plan;
+  const remade = [live.of('kept'), live.of('unfilled'), limits.of('otherKind')];
   // Where other znodes are back, the ephemerals among them are no failure.
   const lost =
     planned.kind === 'moment' || live.count > 0
-      ? [limits.of('otherKind')]
+      ? remade
       : limits.all.filter(({ reason }) => reason !== 'gone');
-  const first = [...obstacles.all, live.of('kept'), ...lost, ...behind.all].find(
+  const isOfMissing = planned.kind === 'missing';
+  const first = [...obstacles.all, ...(isOfMissing ? [] : lost), ...behind.all].find(
     ({ count }) => count > 0,
   );
+  const notes = missingTexts(missing, pathText);
   if (first !== undefined) {
-    throw new CommandError(
-      `nothing was changed: ${pathText(first.named[0]!)} cannot return: ${REASONS[first.reason]}`,
-    );
+    const why = `${pathText(first.named[0]!)} cannot return: ${REASONS[first.reason]}`;
+    throw new CommandError(`nothing was changed: ${[why, ...notes].join('; ')}`);
   }
-  const unknown = limits.of('countersUnknown');
-  const rest = {
-    ...(unknown.count > 0 && { countersUnknown: unknown.count }),
-    ...(isPart && { isPart }),
-  };
-  const notes = differenceTexts(unknown.count > 0 ? [unknown] : [], pathText);
-  const summary = [`${pathText(path)} is as it was then`, ...notes].join('; ');
-  if (args.flag('json')) out.json({ kind: 'done', changed: 0, leftOut: 0, ...rest });
-  else out.line(`Nothing to do: ${summary}${isPart ? PART : ''}.`);
+  const differences = [...remade, limits.of('countersUnknown')].filter(({ count }) => count > 0);
+  const state =
+    isOfMissing || notes.length > 0
+      ? `this undo has nothing to restore in ${pathText(path)}`
+      : `${pathText(path)} is as it was then`;
+  const summary = [state, ...differenceTexts(differences, pathText), ...notes].join('; ');
+  const ending = { changed: 0, differences, missing, isPart };
+  return printEnd(`Nothing to do: ${summary}`, ending, args, context);
+}
+
+type Ending = {
+  readonly changed: number;
+  readonly differences: readonly Finding<string>[];
+  readonly missing: Missing;
+  readonly isPart: boolean;
+};
+
+function printEnd(summary: string, ending: Ending, args: Arguments, { out }: Context): Exit {
+  const { changed, differences, missing, isPart } = ending;
+  const whole = missingCommand(missing, args);
+  if (args.flag('json')) {
+    const rest = Object.fromEntries(differences.map(({ reason, count }) => [reason, count]));
+    const part = (isPart || lacksZnodes(missing)) && { isPart: true };
+    out.json({ kind: 'done', changed, leftOut: 0, ...rest, ...part, whole, missing });
+  } else out.line(`${summary}${isPart ? PART : ''}.${whole ? ` For the whole: ${whole}` : ''}`);
   return Exit.FINE;
 }
 
@@ -257,7 +250,7 @@ function obstacleError({ planned }: Proposal): CommandError {
 
 function remedyFor(reason: ObstacleReason, planned: Planned): string {
   if (['unknownValue', 'maskedAcl', 'hidden'].includes(reason))
-    return 'log in with more rights, or read files with --from';
+    return `log in with more rights, or read files with --from; ${LOCKED_OUT}`;
   if (reason === 'onlyCopy') return '--overwrite replaces newer values at the source of the move';
   if (planned.kind !== 'row') return 'try again';
   if (planned.undo.rules.move !== undefined) return 'okapi mv moves the subtree back as it is now';
@@ -268,6 +261,7 @@ function stopError({ failure, isUnchanged }: UndoStoppedError, repeat: string): 
   const { UNIMPLEMENTED, MARSHALLINGERROR } = ErrorCode;
   const hints: Readonly<Record<number, string>> = {
     [UNIMPLEMENTED]: ' (the leader has changed, or a TTL node needs extendedTypesEnabled=true)',
+    [ErrorCode.NOAUTH]: `; ${ACL_COMMAND_REMEDY}`,
     [MARSHALLINGERROR]: ' (the request is too long)',
     [ErrorCode.CONNECTIONLOSS]: ' (if this recurs, set --max-bytes below jute.maxbuffer)',
   };

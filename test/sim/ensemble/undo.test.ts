@@ -1,42 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiClient } from '../../../cli/command/api-client.ts';
-import type { Context, Target } from '../../../cli/command/context.ts';
-import { runCommand } from '../../../cli/command/run-command.ts';
-import { digestId } from '../../../client/digest-id.ts';
-import { OkapiClient } from '../../../client/okapi-client.ts';
-import { isZkError, ZkError } from '../../../client/zk-error.ts';
-import { toServerId } from '../../../election/server-id.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { ACL } from '../../../protocol/generated/data.ts';
 import { compareInt64 } from '../../../protocol/int64.ts';
-import { parentPath } from '../../../protocol/path.ts';
-import { OPEN_ACL_UNSAFE, Permission } from '../../../protocol/permission.ts';
 import { zxidToString } from '../../../protocol/zxid.ts';
 import type { PastNode } from '../../../storage/timeline/timeline-types.ts';
-import { PastReader } from '../../../znodes/past/past-reader.ts';
 import { usualOrFull } from '../../support/full-run.ts';
-import { contextOf, KeptOutput, parseOkapi } from '../../support/tool-run.ts';
 import type { ModelState } from '../../unit/storage/timeline/past-model.ts';
-import { hostName } from './sim-member.ts';
-import { CLIENT_PORT } from './sim-process.ts';
-import { TimelineRun } from './timeline-run.ts';
 
-const USER = { scheme: 'digest', id: digestId('undo', 'secret') };
-const reader = (name: string): ACL => ({ perms: 1, id: { scheme: 'digest', id: `${name}:hash` } });
-const OWNER: ACL = { perms: Permission.ALL, id: USER };
-const WRITABLE = [OPEN_ACL_UNSAFE, [OWNER], [OWNER, reader('ann')], [OWNER, reader('bob')]];
-/** These forbid the user to write, and to create children. */
-const SEALED = ['ann', 'bob'].map((name) => [
-  { perms: Permission.READ | Permission.DELETE | Permission.ADMIN, id: USER },
-  reader(name),
-]);
+import { forEachSeed, refused, type UndoRun, USER } from './undo-run.ts';
+
 /** Makes about two writes a multi. */
 const SMALL_PARTS = ['--max-bytes', '400'];
 
 test('after undo --to, data and ACLs are those of then, also after interruptions', async () => {
   const total = { interruptions: 0, interim: 0 };
-  await forEachSeed(async (run) => {
+  await forEachSeed(usualOrFull(3, 12), async (run) => {
     await run.timeline.play(40);
     await run.drive((client) => run.fill(client));
     const then = run.state;
@@ -69,9 +46,17 @@ test('after undo --to, data and ACLs are those of then, also after interruptions
   assert(total.interruptions > 10 && total.interim > 0, JSON.stringify(total));
 });
 
-test('the plain repetition of an interrupted undo restores the rest of a delete', async () => {
+test('the plain repetition of an interrupted undo restores the rest of a delete', () =>
+  repeatUntilRestored((path) => [path]));
+
+test('so does the repetition of --missing-since, which also replaces its interim ACLs', () =>
+  repeatUntilRestored((_, zxid) => ['/p', '--missing-since', zxid]));
+
+async function repeatUntilRestored(
+  target: (path: string, zxid: string) => string[],
+): Promise<void> {
   let interruptions = 0;
-  await forEachSeed(async (run) => {
+  await forEachSeed(usualOrFull(3, 12), async (run) => {
     await run.drive((client) => run.fill(client));
     await run.drive(async (client) => {
       for (let i = 0; i < 4; i++) await client.create('/p/n/q-', null, { mode: 2 }).catch(refused);
@@ -82,7 +67,12 @@ test('the plain repetition of an interrupted undo restores the rest of a delete'
       for (const path of paths.toReversed()) await client.delete(path);
     });
     const before = run.state;
-    const line = ['undo', run.timeline.random.pick(paths), '--yes', ...SMALL_PARTS];
+    const line = [
+      'undo',
+      ...target(run.timeline.random.pick(paths), zxidToString(then.zxid)),
+      '--yes',
+      ...SMALL_PARTS,
+    ];
     const isRestored = (): boolean =>
       JSON.stringify(lasting(run.state, then, then)) === JSON.stringify(lasting(then, then, then));
     for (let attempt = 0; !isRestored(); attempt++) {
@@ -94,13 +84,6 @@ test('the plain repetition of an interrupted undo restores the rest of a delete'
     assertProtected(run, before, then);
   });
   assert(interruptions > 10);
-});
-
-async function forEachSeed(play: (run: UndoRun) => Promise<void>): Promise<void> {
-  for (let seed = 1; seed <= usualOrFull(3, 12); seed++) {
-    const run = new UndoRun(await TimelineRun.start(seed));
-    await play(run).catch((cause) => Promise.reject(new Error(`seed ${seed}`, { cause })));
-  }
 }
 
 /** Returns the znodes of `state` that an undo to `then` controls, given the ephemerals of `now`. */
@@ -135,130 +118,4 @@ function assertProtected(run: UndoRun, before: ModelState, then: ModelState): nu
     assert(allowed.includes('anyone') || others.length === 0, `${others} can read ${node.path}`);
   }
   return interimCount;
-}
-
-function refused(error: unknown): void {
-  if (!isZkError(error) || error.code === ErrorCode.CONNECTIONLOSS) throw error;
-}
-
-/** Runs commands and the real client in the virtual time of a {@link TimelineRun}. */
-class UndoRun {
-  readonly timeline: TimelineRun;
-  #clientCount = 0;
-
-  constructor(timeline: TimelineRun) {
-    this.timeline = timeline;
-  }
-
-  get state(): ModelState {
-    return this.timeline.model().states.at(-1)!;
-  }
-
-  /** Creates a subtree /p with values that no two writes share, and seals some of its znodes. */
-  async fill(client: OkapiClient): Promise<void> {
-    const { random } = this.timeline;
-    const paths = ['/p', '/p/n'];
-    for (let i = 0; i < 8; i++) paths.push(`${random.pick(paths)}/${i}`);
-    for (const path of paths) {
-      await client.create(path, `${random.next()}`, { acl: random.pick(WRITABLE) });
-    }
-    for (const path of paths) if (random.chance(40)) await client.setACL(path, random.pick(SEALED));
-  }
-
-  /** Gives each znode of /p a writable ACL, and then changes, deletes and creates some. */
-  async scramble(client: OkapiClient): Promise<void> {
-    const { random } = this.timeline;
-    const paths = this.state.nodes.map(({ path }) => path).filter((it) => it.startsWith('/p'));
-    for (const path of paths) await client.setACL(path, random.pick(WRITABLE));
-    for (const path of paths.toReversed()) {
-      if (random.chance(60)) await client.setData(path, `${random.next()}`);
-      if (random.chance(60)) await client.delete(path).catch(refused);
-      const other = random.chance(50) ? path : `${parentPath(path)}/new`.replace('//', '/p/');
-      const acl = random.pick(WRITABLE);
-      if (random.chance(30)) await client.create(other, `${random.next()}`, { acl }).catch(refused);
-    }
-  }
-
-  /** Calls `act` with a session on a random member, while the ensemble runs. */
-  async drive<T>(act: (client: OkapiClient, sid: number) => Promise<T>): Promise<T> {
-    const { script, random } = this.timeline;
-    const sid = random.pick(script.sids);
-    const client = this.#client(sid);
-    let isDone = false;
-    const result = client
-      .addAuth('digest', 'undo:secret')
-      .then(() => act(client, sid))
-      .finally(() => client.close())
-      .finally(() => {
-        isDone = true;
-      });
-    result.catch(() => {});
-    await script.until(() => isDone);
-    return result;
-  }
-
-  /** Runs a command that never gets the reply to its write number `writes`, nor sends more. */
-  async okapi(
-    line: readonly string[],
-    writes: number,
-  ): Promise<{ exitCode: number; text: string }> {
-    const { command, args } = await parseOkapi(line);
-    const out = new KeptOutput();
-    const exitCode = await this.drive((client, sid) => {
-      const authors = { authorOf: async () => null };
-      const past = new PastReader({ openTimeline: () => this.timeline.timeline(sid), authors });
-      const api = Object.assign(past, { server: 'sim', me: async () => ({ serverId: null }) });
-      const target: Partial<Target> = {
-        connectString: null,
-        auth: 'digest:undo:secret',
-        connect: async () => interrupted(client, writes),
-        openApi: async () => api as unknown as ApiClient,
-      };
-      const context: Context = { ...contextOf(out), openTarget: async () => target as Target };
-      return runCommand(command, args, context);
-    });
-    return { exitCode, text: [...out.lines, ...out.errors].join('\n') };
-  }
-
-  #client(sid: number): OkapiClient {
-    const { script, random } = this.timeline;
-    const host = script.ensemble.network.startHost(`undo-${++this.#clientCount}`);
-    const client = new OkapiClient(
-      { servers: `${hostName(toServerId(sid))}:${CLIENT_PORT}` },
-      {
-        clock: {
-          monotonicMs: () => script.nowMs,
-          setTimer: (delayMs, fire) => script.clock.setTimer(delayMs, fire),
-          defer: (run) => script.clock.setTimer(0, run),
-        },
-        dialer: {
-          dial: (endpoint, events) => {
-            const link = host.dial(endpoint, 10_000, events);
-            return { send: (bytes) => link.write(bytes), close: () => link.destroy() };
-          },
-        },
-        random: () => random.below(1000) / 1000,
-      },
-    );
-    client.start();
-    return client;
-  }
-}
-
-function interrupted(client: OkapiClient, writes: number): OkapiClient {
-  let left = writes;
-  const lost = (): never => {
-    throw new ZkError({ code: ErrorCode.CONNECTIONLOSS, path: null, operation: 'write' });
-  };
-  for (const name of ['multi', 'setACL', 'setData', 'create'] as const) {
-    const send = client[name].bind(client) as (...args: unknown[]) => Promise<unknown>;
-    const limited = async (...args: unknown[]): Promise<unknown> => {
-      const isLast = --left === 0;
-      if (left < 0) lost();
-      const reply = await send(...args);
-      return isLast ? lost() : reply;
-    };
-    Object.assign(client, { [name]: limited });
-  }
-  return client;
 }

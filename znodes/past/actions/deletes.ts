@@ -1,7 +1,7 @@
 import { isBelow } from '../../../lib/text/znode-path.ts';
-import { compareInt64, equalInt64, int64Key } from '../../../protocol/int64.ts';
+import { equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { parentPath, ROOT_PATH } from '../../../protocol/path.ts';
-import { ancestorsOf, previousZxid } from '../../../storage/timeline/old-values.ts';
+import { ancestorsOf } from '../../../storage/timeline/old-values.ts';
 import { commonAncestor } from '../../../storage/timeline/rows.ts';
 import type { Step, StepLog, StepPoint } from '../../../storage/timeline/step-types.ts';
 import { deletesItsTop, walkDelete } from './delete-walk.ts';
@@ -14,7 +14,6 @@ const REFUSAL = { kind: 'refusal', below: ROOT_PATH } as const;
 
 /** A transaction that may be the last of a recursive delete of `top`. */
 type End = { readonly step: StepPoint; readonly top: string };
-type Burst = { readonly first: StepPoint; readonly last: StepPoint };
 
 /**
  * Finds recursive deletes. One ends with the delete of its top, or fails with NOTEMPTY, or breaks
@@ -26,15 +25,11 @@ export class Deletes {
   readonly #scope: string;
   /** By session and path: the first delete or refusal after the place `from`. */
   readonly #next = new Map<string, { from: number; step: StepPoint | null }>();
-  /** By session and path. */
-  readonly #bursts = new Map<string, Burst>();
   readonly #walks = new Map<string, Found>();
   /** By the place of a refusal. */
   readonly #failures = new Map<number, End | null>();
   /** By the place of a refusal: the next one of its session. */
   readonly #refusals = new Map<number, StepPoint | null>();
-  /** By session: the last search for the deletes before an action. */
-  readonly #series = new Map<string, { from: number; start: StepPoint; path: string }>();
 
   /**
    * @param horizon the place after which changes are ignored
@@ -58,34 +53,12 @@ export class Deletes {
     }
     const failed = await this.#failedAfter(found?.members.last ?? step, found?.path ?? path);
     const stopped = failed && (await this.#walk(failed, step));
-    if (stopped !== null)
-      found = { ...stopped, whole: stopped.whole ?? (await this.#beginningOf(stopped)) };
+    found = stopped ?? found;
     if (found === null && step.isLarge) found = await this.#walk(await this.#brokenOff(step), step);
-    if (found === null) return null;
-    if (found.members.count === 1 && step.ops.length === 1 && found.whole === null) return null;
-    const whole = found.whole ?? (step.isMulti ? null : await this.#seriesOf(found));
-    if (whole === null) return found;
-    const { first, last } = await this.#burstAround(found.members, whole.path);
-    const to = compareInt64(first.zxid, whole.to) > 0 ? whole.to : previousZxid(first.zxid);
-    return { ...found, whole: { path: whole.path, to, until: last.zxid } };
-  }
-
-  /** Extends some deletes by those of their session in a subtree, up to a pause on each side. */
-  async #burstAround(inner: Burst, top: string): Promise<Burst> {
-    const key = `${int64Key(inner.first.session)} ${top}`;
-    const known = this.#bursts.get(key);
-    if (known && known.first.place <= inner.first.place && inner.last.place <= known.last.place)
-      return known;
-    const follow = async (from: StepPoint, direction: 1 | -1): Promise<StepPoint> => {
-      let end = from;
-      for await (const step of this.#deletes(from, direction, top)) {
-        if (isPause(step, end)) break;
-        end = pointOf(step);
-      }
-      return end;
-    };
-    const burst = { first: await follow(inner.first, -1), last: await follow(inner.last, 1) };
-    return remember(this.#bursts, key, burst, MAX_REMEMBERED);
+    if (found?.members.count !== 1 || step.ops.length > 1 || found.whole !== null) return found;
+    // One delete is an action only as the end of a longer one that has failed.
+    const earlier = stopped && (await firstOf(this.#deletes(step, -1, highestOf(path))));
+    return earlier === null ? null : found;
   }
 
   async #walk({ step, top }: End, member: Step): Promise<Found | null> {
@@ -171,7 +144,7 @@ export class Deletes {
       if (await this.#goesOn(refusal, top)) continue;
       if (await this.#hasNewChild(refusal, top)) end = { step: pointOf(step), top };
     }
-    return end && { ...end, top: (await this.#subtreesBefore(end.step, end.top)).path };
+    return end && { ...end, top: await this.#subtreesBefore(end.step, end.top) };
   }
 
   /** Returns whether deletes follow a refusal at once: Curator tries each parent first. */
@@ -241,7 +214,7 @@ export class Deletes {
   }
 
   /** Follows the session back, as long as it deletes neighbouring subtrees without a pause. */
-  async #subtreesBefore(from: StepPoint, top: string): Promise<{ start: StepPoint; path: string }> {
+  async #subtreesBefore(from: StepPoint, top: string): Promise<string> {
     let [start, path] = [from, top];
     let others: string[] = [];
     for await (const step of this.#deletes(from, -1, highestOf(top))) {
@@ -256,33 +229,7 @@ export class Deletes {
       } else if (path !== top && isPause(step, start)) break;
       [start, others] = [pointOf(step), []];
     }
-    return { start, path };
-  }
-
-  /** A delete that has failed does not show its top. The deletes before it may belong to it. */
-  async #beginningOf({ members: { first }, path: top }: Found): Promise<Found['whole']> {
-    let [start, path] = [first, top];
-    for await (const step of this.#deletes(first, -1, highestOf(top))) {
-      if (start !== first && isPause(step, start)) break;
-      [start, path] = [pointOf(step), commonAncestor(path, step.top)];
-    }
-    return path === top ? null : { path, to: previousZxid(start.zxid) };
-  }
-
-  /** Subtrees that go one after the other can be the beginning of a delete that was interrupted. */
-  async #seriesOf({ members: { first }, path: top }: Found): Promise<Found['whole']> {
-    const key = int64Key(first.session);
-    let series = this.#series.get(key);
-    const { place } = first;
-    if (series === undefined || place > series.from || place < series.start.place) {
-      const before = await firstOf(this.#deletes(first, -1, highestOf(top)));
-      if (before === null || isPause(before, first)) return null;
-      series = { from: place, ...(await this.#subtreesBefore(first, top)) };
-      remember(this.#series, key, series, MAX_REMEMBERED);
-    }
-    const { path, start } = series;
-    const isPart = start.place < place && path !== top && isBelow(top, path);
-    return isPart ? { path, to: previousZxid(start.zxid) } : null;
+    return path;
   }
 }
 

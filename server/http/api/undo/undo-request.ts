@@ -15,14 +15,26 @@ const TYPES = {
   deletedBy: 'string',
   until: 'string',
   overwrite: 'boolean',
+  missingSince: 'string',
+  except: 'object',
+  fill: 'boolean',
 } as const;
-const FORMS = 'send {"path", "row"} with the lastZxid of a row, or {"path", "to"} with a moment';
+const FORMS =
+  'send {"path", "row"} with the lastZxid of a row, or {"path", "missingSince"} or {"path", "to"} with a moment';
+const MAX_EXCEPTIONS = 100;
+
+type Fields = {
+  readonly [Name in keyof typeof TYPES]?: {
+    string: string;
+    boolean: boolean;
+    object: unknown;
+  }[(typeof TYPES)[Name]];
+};
 
 /** @throws ApiError BAD_REQUEST */
 export function parseTarget(body: unknown): UndoTarget {
-  const { path, recursive, row, to, overwrite, deletedBy, until } = fieldsOf(body, TYPES) as {
-    [Name in keyof typeof TYPES]?: Name extends 'recursive' | 'overwrite' ? boolean : string;
-  };
+  const fields = fieldsOf(body, TYPES) as Fields;
+  const { path, recursive, row, to, overwrite, deletedBy, until } = fields;
   const why = path === undefined ? 'it is missing' : validatePath(path);
   if (path === undefined || why !== null) {
     throw new ApiError('BAD_REQUEST', `the path is invalid: ${why}`, 'write it as in /app/config');
@@ -30,6 +42,8 @@ export function parseTarget(body: unknown): UndoTarget {
   if (isSystemPath(path)) {
     throw new ApiError('BAD_REQUEST', `cannot undo ${path}: ${REASONS.system}`);
   }
+  if ('missingSince' in fields || 'except' in fields || 'fill' in fields)
+    return parseMissing(path, fields);
   if (
     (deletedBy !== undefined && to === undefined) ||
     (until !== undefined && deletedBy === undefined)
@@ -76,6 +90,30 @@ export function parseUndoRequest(body: unknown): UndoRequest {
     fingerprint,
     partial: partial === true,
     counters: counters !== false,
+  };
+}
+
+function parseMissing(path: string, fields: Fields): UndoTarget {
+  const { missingSince, until, except = [], fill, overwrite } = fields;
+  const other = fields.row ?? fields.to ?? fields.deletedBy;
+  if (missingSince === undefined || other !== undefined || fields.recursive === false) {
+    const problem = '"except" and "fill" need "missingSince", which excludes the other forms';
+    throw new ApiError('BAD_REQUEST', problem, FORMS);
+  }
+  parseMoment(missingSince);
+  const isValid = (it: unknown): it is string =>
+    typeof it === 'string' && (!it.startsWith('/') || validatePath(it) === null);
+  if (!Array.isArray(except) || except.length > MAX_EXCEPTIONS || !except.every(isValid)) {
+    const remedy = `send a list of up to ${MAX_EXCEPTIONS} sessions and paths`;
+    throw new ApiError('BAD_REQUEST', '"except" is invalid', remedy);
+  }
+  const exceptions = except.map((it) => (it.startsWith('/') ? it : toHex(fromHex(it))));
+  return {
+    ...{ path, missingSince },
+    ...(until !== undefined && { until: toHex(fromHex(until)) }),
+    ...(exceptions.length > 0 && { except: exceptions }),
+    ...(fill && { fill }),
+    ...(overwrite && { overwrite }),
   };
 }
 

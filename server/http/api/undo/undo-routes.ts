@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { TurnClock } from '../../../../lib/clock.ts';
+import { ACL_REMEDY } from '../../../../lib/text/acl-remedy.ts';
 import { actionDoubt } from '../../../../lib/text/action-doubt.ts';
 import { parseTime } from '../../../../lib/text/moment.ts';
 import { isoUtcTime } from '../../../../lib/utc-time.ts';
@@ -14,7 +15,7 @@ import { fromHex, toHex } from '../../../../znodes/api/api-json.ts';
 import type { ApiUndoLine, ApiUndoPlan, UndoTarget } from '../../../../znodes/api/undo-types.ts';
 import { addToHex } from '../../../../znodes/past/past.ts';
 import type { TreePort } from '../../../../znodes/tree/tree-port.ts';
-import { withoutAbort } from '../../../../znodes/tree/tree-walk.ts';
+import { type CheckedUndo, planChecked } from '../../../../znodes/undo/checked-undo.ts';
 import type { Agreed } from '../../../../znodes/undo/judge-tree.ts';
 import { planJson } from '../../../../znodes/undo/plan-json.ts';
 import {
@@ -22,19 +23,14 @@ import {
   differenceTexts,
   MAY_BE_CUT,
   mayBeCut,
+  missingTexts,
   REASONS,
 } from '../../../../znodes/undo/plan-words.ts';
-import { sendUndo, UndoStoppedError } from '../../../../znodes/undo/send-undo.ts';
-import type { UndoPorts } from '../../../../znodes/undo/undo-goals.ts';
-import {
-  type Planned,
-  planDeletes,
-  planToMoment,
-  wholeTarget,
-} from '../../../../znodes/undo/undo-goals.ts';
+import { UndoStoppedError } from '../../../../znodes/undo/send-undo.ts';
+import { type Planned, type UndoPorts, wholeTarget } from '../../../../znodes/undo/undo-goals.ts';
 import type { UndoPlan } from '../../../../znodes/undo/undo-plan.ts';
 import { isAtomic } from '../../../../znodes/undo/undo-plan.ts';
-import { countOthers, planRow } from '../../../../znodes/undo/undo-row.ts';
+import { countOthers } from '../../../../znodes/undo/undo-row.ts';
 import type { WriterTally } from '../../../../znodes/write/node-writer.ts';
 import { countersError } from '../../../../znodes/write/raising.ts';
 import { isConflict, RefusedWrite } from '../../../../znodes/write/write-refusal.ts';
@@ -52,6 +48,8 @@ export type UndoRoutePorts = {
 /** Limits of a plan, for the past and again for the present. A plan is held in memory. */
 const MAX_ZNODES = 10_000;
 const MAX_BYTES = 16 << 20;
+/** Limit of the creates and deletes that a plan looks through. */
+const MAX_CHANGES = 100_000;
 const UTC = { formatLocal: isoUtcTime, parse: parseTime };
 
 export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
@@ -81,10 +79,11 @@ export function undoRoutes(ports: UndoRoutePorts): ApiHandlers {
         try {
           const zxid = /^0x[0-9a-f]{1,16}(?=\.)/.exec(fingerprint)?.[0];
           if (zxid === undefined) throw outdatedError();
-          const planned = await propose(target, request, ports, { zxid: fromHex(zxid) });
+          const checked = await propose(target, request, ports, { zxid: fromHex(zxid) });
+          const { planned } = checked;
           if (fingerprintOf(planned, target) !== fingerprint) throw outdatedError();
           checkAgreed(planned.plan, { partial, counters });
-          await execute(planned, report);
+          await execute(checked, report);
         } finally {
           release();
         }
@@ -99,11 +98,13 @@ async function propose(
   request: ApiRequest,
   { pastOf, treeOf, clock }: UndoRoutePorts,
   earlier?: Agreed,
-): Promise<Planned> {
+): Promise<CheckedUndo> {
   const past = await pastOf(request);
   const tree = { tree: await treeOf(request), clock, signal: request.signal };
-  const { path } = target;
-  const scales = { past: scale(), present: scale() };
+  const scales = {
+    ...{ past: scale(MAX_ZNODES, 'undo'), present: scale(MAX_ZNODES, 'undo') },
+    ...{ deleted: scale(MAX_CHANGES, 'undo'), compared: scale(MAX_CHANGES, 'compare') },
+  };
   const ports: UndoPorts = {
     ...{ past, tree, earlier, time: UTC, pathText: String, openFile: null },
     overwrites: 'overwrite' in target,
@@ -111,31 +112,28 @@ async function propose(
   };
   await tree.tree.sync();
   try {
-    if ('to' in target) {
-      const { to, deletedBy: session, until = null } = target;
-      if (session === undefined) return await planToMoment(path, to, ports);
-      return await planDeletes({ path, to, session, until }, ports);
-    }
-    return await planRow({ path, isRecursive: target.recursive === true, zxid: target.row }, ports);
+    return await planChecked(target, ports);
   } catch (error) {
     throw error instanceof RefusedWrite ? outdatedError() : error;
   }
 }
 
 /** Returns a function that adds up znodes and their bytes, and throws beyond the limits. */
-function scale(): (bytes: number) => void {
+function scale(maxCount: number, verb: string): (bytes: number) => void {
   let [count, sum] = [0, 0];
   return (bytes) => {
     count += 1;
     sum += bytes;
-    if (count <= MAX_ZNODES && sum <= MAX_BYTES) return;
-    const limit = count > MAX_ZNODES ? `${MAX_ZNODES} znodes` : `${MAX_BYTES >> 20} MiB`;
-    const problem = `cannot undo this in the console: it concerns more than ${limit}`;
+    if (count <= maxCount && sum <= MAX_BYTES) return;
+    const limit = count > maxCount ? `${maxCount} znodes` : `${MAX_BYTES >> 20} MiB`;
+    const problem = `cannot ${verb} this in the console: it concerns more than ${limit}`;
     throw new ApiError('TOO_LARGE', problem, 'use okapi undo, which has no such limit');
   };
 }
 
-async function describe(planned: Planned, asked: UndoTarget): Promise<ApiUndoPlan> {
+async function describe(checked: CheckedUndo, asked: UndoTarget): Promise<ApiUndoPlan> {
+  const { planned, missing, deleters, larger } = checked;
+  const whole = larger ?? (missing && 'lost' in missing ? missing.whole : undefined);
   const { plan } = planned;
   const notes = caveats(plan);
   const shown = {
@@ -144,9 +142,12 @@ async function describe(planned: Planned, asked: UndoTarget): Promise<ApiUndoPla
     steps: plan.tally.steps,
     isAtomic: isAtomic(plan),
     fingerprint: fingerprintOf(planned, asked),
+    ...(whole && { whole }),
+    ...(missing && { missing }),
+    ...(deleters && { deleters }),
   };
   if (planned.kind !== 'row') return { ...shown, at: planned.at, notes };
-  const { firstZxid, lastZxid, firstWallMs, whole } = planned.row;
+  const { firstZxid, lastZxid, firstWallMs } = planned.row;
   const doubt = actionDoubt(planned.row.action);
   if (doubt) notes.push(doubt);
   if (mayBeCut(planned)) notes.push(MAY_BE_CUT);
@@ -157,7 +158,7 @@ async function describe(planned: Planned, asked: UndoTarget): Promise<ApiUndoPla
     );
   }
   const at = { zxid: addToHex(firstZxid, -1), wallMs: firstWallMs };
-  return { ...shown, at, notes, ...(whole && { whole }) };
+  return { ...shown, at, notes };
 }
 
 /** Returns the target that means the same later. */
@@ -191,28 +192,31 @@ function checkAgreed(
   }
   if (forbidden !== null) {
     const problem = `nothing was changed: an ACL does not permit ${forbidden.kind} of ${forbidden.path}`;
-    throw new ApiError('NO_AUTH', problem, 'log in as a user that the ACL names');
+    throw new ApiError('NO_AUTH', problem, ACL_REMEDY);
   }
   if (behind.count > 0 && agreed.counters) throw countersError(behind);
 }
 
 async function execute(
-  { undo, plan }: Planned,
+  { planned: { undo, plan }, send }: CheckedUndo,
   report: (line: ApiUndoLine) => void,
 ): Promise<void> {
   undo.tree.signal.throwIfAborted();
   const onStep = ({ steps: done }: WriterTally): void =>
     report({ kind: 'progress', done, steps: Math.max(done, plan.tally.steps) });
   try {
-    // Half of an undo can leave interim ACLs, and nobody would be told.
-    const result = await sendUndo({ ...undo, tree: withoutAbort(undo.tree) }, plan, onStep);
+    const { missing, ...result } = await send(onStep);
     const { raise: _, ...counts } = result.counts;
     const leftOut = result.differences.of('leftOut').count;
     report({
       kind: 'done',
       counts,
       leftOut,
-      differences: differenceTexts(result.differences.all, String),
+      differences: [
+        ...differenceTexts(result.differences.all, String),
+        ...missingTexts(missing, String),
+      ],
+      ...(missing && { missing }),
     });
   } catch (error) {
     throw error instanceof UndoStoppedError ? stopError(error) : error;
@@ -225,9 +229,10 @@ function stopError({ failure, isUnchanged }: UndoStoppedError): ApiError {
   const why = hasChanged ? `${failure.path} has changed since the plan` : failure.message;
   const codes = { [NOAUTH]: 'NO_AUTH', [CONNECTIONLOSS]: 'OUTCOME_UNKNOWN' } as const;
   const code = hasChanged ? 'CONFLICT' : (codes[failure.code as keyof typeof codes] ?? 'REFUSED');
+  const ofAcl = code === 'NO_AUTH' ? ACL_REMEDY : null;
   return isUnchanged
-    ? new ApiError(code, `nothing was changed: ${why}`, hasChanged ? 'check the new plan' : null)
-    : new ApiError(code, `the undo is incomplete: ${why}`, 'a new plan has the rest');
+    ? new ApiError(code, `nothing was changed: ${why}`, hasChanged ? 'check the new plan' : ofAcl)
+    : new ApiError(code, `the undo is incomplete: ${why}`, ofAcl ?? 'a new plan has the rest');
 }
 
 /** Yields what `work` reports, and fails as it does. The work does not wait for a slow reader. */

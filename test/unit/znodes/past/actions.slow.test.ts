@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { countOf } from '../../../../lib/text/repeats.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type { ApiChange, PastApi } from '../../../../znodes/api/api-types.ts';
-import { findRow, rowChanges, wholeOfNeighbours } from '../../../../znodes/past/find-row.ts';
+import { findRow, rowChanges } from '../../../../znodes/past/find-row.ts';
 import {
   type FoundRow,
   openHistory,
@@ -75,9 +75,9 @@ for (const [title, script, expected] of [
     'delete /a/c 2, delete /a/b 2',
   ],
   [
-    'without a pause, they may be an interrupted delete',
+    'also without a pause',
     '1 -/a/b/x, 1 -/a/b, 1 -/a/c/x, 1 -/a/c',
-    'delete /a/c 2 of /a, delete /a/b 2',
+    'delete /a/c 2, delete /a/b 2',
   ],
   [
     'complete multis are commands',
@@ -165,9 +165,9 @@ for (const [title, script, expected] of [
     'delete /a 2 of /a, delete /a/b 2, run /a/k 1',
   ],
   [
-    'a delete that fails after leaves names the whole',
+    'a delete that fails after leaves is two rows',
     '1 -/a/k1, 1 -/a/k2, 1 -/a/c/x, 1 -/a/c/y, 2 +/a/c/z, 1 notEmpty',
-    'delete /a/c 2 of /a, run /a 2',
+    'delete /a/c 2, run /a 2',
   ],
   [
     'an earlier setAcl does not cut a recursive one',
@@ -318,21 +318,6 @@ test('a delete is found in a block with very many parents', async () => {
     textOf((await rowsOf(log.past({ blockBytes: 1 << 20 }), { path: '/a' }))[0]!),
     'delete /a 2',
   );
-});
-
-test('each part of a delete that broke off leads to the same whole', async () => {
-  const log = new WrittenLog();
-  log.write('1 -/d/f/x, 1 -/d/f, 1 -/d/e/x, 1 -/d/e, 1 -/d/c, 1 -/d/b/x, 1 -/d/b, 1 -/d/a');
-  const rows = await rowsOf(log.past());
-  assert.equal(rows.length, 5);
-  for (const row of rows) {
-    assert.deepEqual(row.whole ?? (await wholeOfNeighbours(row)), {
-      path: '/d',
-      to: '0x0',
-      until: '0x8',
-      deletedBy: '0x1',
-    });
-  }
 });
 
 test('a later refusal does not add to a row that was shown', async () => {

@@ -419,8 +419,8 @@ describe('on a default installation', () => {
       ['get /kept --at 2001-01-01T12:00', 1, /at 2001-01-01 12:00:00: .*reaches back to/],
       ['history /kept --since soon', 2, /expected a zxid or a time/],
       ['history /typo', 1, /has no history/],
-      ['undo /typo --yes', 1, /no change of it is logged/],
-      ['undo /kept --row 0x1 --yes', 1, /has no row 0x1/],
+      ['undo /typo --yes', 1, /no change of it is visible to you/],
+      ['undo /kept --row 0x1 --yes', 1, /shows you no row 0x1/],
       ['undo /zookeeper --yes', 2, /belongs to the server/],
       ['history /kept --from no-such-folder', 1, /does not exist/],
     ] as const) {

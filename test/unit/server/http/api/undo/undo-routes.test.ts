@@ -33,6 +33,10 @@ async function undo(
     toApiNode({ ...old, path: it, lifetime: { kind: 'persistent' } }, 'whole');
   const api = runnerApi(async function* (call) {
     if (call.route === 'changes') return;
+    if (call.route === 'history') {
+      yield Buffer.from(JSON.stringify({ rows: [], reach: REACH }));
+      return;
+    }
     assert(call.route === 'node' || call.route === 'export');
     const top = call.query.path;
     if (top !== '/' && !oldPaths.includes(top)) throw new ApiError('NO_NODE', 'it did not exist');
@@ -72,7 +76,7 @@ const failureOf = (undone: Promise<void>): Promise<string> =>
 test('an undo whose first write is refused says why, and that nothing was changed', async () => {
   const cases: readonly [code: number, failure: RegExp][] = [
     [ErrorCode.BADVERSION, /^CONFLICT nothing was changed: \/a has changed since the plan; check/],
-    [ErrorCode.NOAUTH, /^NO_AUTH nothing was changed: .* \/a with NOAUTH$/],
+    [ErrorCode.NOAUTH, /^NO_AUTH nothing was changed: .* \/a with NOAUTH; .*Locked out/],
     [ErrorCode.QUOTAEXCEEDED, /^REFUSED nothing was changed: .* \/a with QUOTAEXCEEDED$/],
   ];
   for (const [code, failure] of cases) {

@@ -1,0 +1,129 @@
+/** Reads the deletes of a subtree: those after a moment, and the recent ones before. */
+
+import { toHex } from '../api/api-json.ts';
+import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../api/api-types.ts';
+import { addToHex, compareHex, type PastSource } from '../past/past.ts';
+import { PresentNodes } from '../tree/present-nodes.ts';
+import { type Deletions, ownerOf } from './deletions.ts';
+import { gapError, nodesAt, type UndoPorts } from './undo-goals.ts';
+
+/** Age up to which a delete is reported, and up to which it counts as a part of an accident. */
+const REPORTED_MS = 24 * 3_600_000;
+export const ACCIDENT_MS = 3_600_000;
+/** Changes of a higher age that end the search. A single one can have a wrong timestamp. */
+const OLD_CHANGES = 1000;
+/** Limits of the other writes among which earlier deletes are searched. */
+const SEARCHED = { writes: 50_000, characters: 64 << 20 } as const;
+/** An application deletes about as much as it creates. A subtree shrinks above this ratio. */
+const DELETES_PER_CREATE = 2;
+const READ_NODES = 256;
+
+export type Subtree = { readonly source: PastSource; readonly path: string };
+
+/**
+ * Adds the deletes after a transaction. Resolves with the last transaction that was read, and with
+ * the time of the oldest of the deletes.
+ *
+ * @throws ApiError, also at a gap
+ */
+export async function readLater(
+  deletions: Deletions,
+  { source, path, after }: Subtree & { readonly after: Hex },
+  { time }: UndoPorts,
+): Promise<{ readonly end: Hex; readonly firstDeleteMs: number | null }> {
+  const firstZxid = addToHex(after, 1);
+  let end: Hex | null = null;
+  let firstDeleteMs: number | null = null;
+  for await (const it of source.api.changes({ path, recursive: true, firstZxid })) {
+    if (it.kind === 'gap') throw gapError(it, time);
+    end ??= it.zxid;
+    if (it.op === 'delete') firstDeleteMs = it.wallMs;
+    await deletions.addChange(it);
+  }
+  return { end: end ?? after, firstDeleteMs };
+}
+
+/** Adds the znodes with which files end, and which the present tree lacks or has created anew. */
+export async function readVanished(
+  deletions: Deletions,
+  { source, path, end }: Subtree & { readonly end: Hex },
+  { tree }: UndoPorts,
+): Promise<void> {
+  const present = new PresentNodes(tree);
+  const deleted = { zxid: addToHex(end, 1), wallMs: null };
+  const nodes: (ApiNode | ApiDenied)[] = [];
+  const compare = async (): Promise<void> => {
+    for await (const pairs of present.beside(nodes.splice(0))) {
+      for (const [old, now] of pairs) {
+        const isAnother =
+          old.kind === 'node' &&
+          typeof now !== 'string' &&
+          compareHex(toHex(now.stat.czxid), old.stat.czxid) !== 0;
+        if (now === 'missing' || isAnother) await deletions.addVanished(old, deleted);
+      }
+    }
+  };
+  for await (const it of nodesAt(source, { path, at: end }))
+    if (nodes.push(it) === READ_NODES) await compare();
+  await compare();
+}
+
+export type Earlier = {
+  /** The state before the subtree began to shrink. */
+  readonly baseline: ApiPoint;
+  /** Deletes after this transaction are recent enough to be reported. */
+  readonly from: Hex;
+  /** Where a gap or a limit has ended the search; null if it has ended by itself. */
+  readonly cut: (ApiPoint & { readonly isGap: boolean }) | null;
+};
+
+/**
+ * Adds the recent deletes up to `start`, and finds the state before them by the size of the subtree
+ * alone. The choice only divides the report: the deletes before that state are reported, too.
+ *
+ * @param accidentMs the time from which ages count
+ */
+export async function readEarlier(
+  deletions: Deletions,
+  query: Subtree & { readonly start: ApiPoint; readonly accidentMs: number },
+): Promise<Earlier> {
+  const { source, path, start, accidentMs } = query;
+  let [baseline, from] = [start, start.zxid];
+  let [shrinkage, highest, oldCount, writeCount, characters] = [0, 0, 0, 0, 0];
+  let last: ApiChange | null = null;
+  const passTransaction = ({ zxid, wallMs }: ApiChange): void => {
+    if (accidentMs - wallMs > REPORTED_MS) return;
+    from = addToHex(zxid, -1);
+    if (shrinkage > highest && accidentMs - wallMs <= ACCIDENT_MS)
+      [baseline, highest] = [{ zxid: from, wallMs }, shrinkage];
+  };
+  for await (const it of source.api.changes({ path, recursive: true, lastZxid: start.zxid })) {
+    if (last !== null && (it.kind === 'gap' || it.zxid !== last.zxid)) {
+      passTransaction(last);
+      if (oldCount >= OLD_CHANGES) return { baseline, from, cut: null };
+      if (writeCount >= SEARCHED.writes || characters >= SEARCHED.characters)
+        return { baseline, from, cut: { zxid: last.zxid, wallMs: last.wallMs, isGap: false } };
+    }
+    if (it.kind === 'gap') return { baseline, from, cut: { ...it.before, isGap: true } };
+    last = it;
+    shrinkage += shrinkageBy(it);
+    if (accidentMs - it.wallMs > REPORTED_MS) oldCount += 1;
+    if (it.op !== 'delete') writeCount += 1;
+    characters += charactersOf(it.after);
+    await deletions.addChange(it);
+  }
+  if (last !== null) passTransaction(last);
+  return { baseline, from, cut: null };
+}
+
+function shrinkageBy({ op, cause, before, after }: ApiChange): number {
+  if (ownerOf(before ?? after) !== null) return 0;
+  if (op === 'create') return -DELETES_PER_CREATE;
+  return op === 'delete' && cause === 'client' ? 1 : 0;
+}
+
+function charactersOf(value: ApiChange['after']): number {
+  const data = value === 'denied' ? null : value?.data;
+  if (!data || typeof data === 'string') return 0;
+  return ('text' in data ? data.text : data.base64).length;
+}

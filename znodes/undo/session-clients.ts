@@ -1,0 +1,68 @@
+import type { ApiAuthor, Hex } from '../api/api-types.ts';
+import type { ApiBySession, ApiMissing, ApiSessionShare } from '../api/undo-types.ts';
+import { AuthorFinder } from '../past/author-finder.ts';
+import { type Past, unlessRefused } from '../past/past.ts';
+
+/** Owners of ephemeral znodes whose clients are looked up, with one query each. */
+const NAMED_OWNERS = 20;
+
+/** Adds the client of each session to the report of an undo, if the user may see authors. */
+export class SessionClients {
+  readonly #past: Past;
+  readonly #finder: AuthorFinder;
+  readonly #known = new Map<Hex | null, ApiAuthor>();
+
+  constructor(past: Past) {
+    this.#past = past;
+    this.#finder = new AuthorFinder(past);
+  }
+
+  get note(): string | null {
+    return this.#finder.note;
+  }
+
+  async ofDeleters(part: ApiBySession): Promise<ApiBySession> {
+    await this.#learn(part.sessions.map(({ session, last }) => ({ session, lastZxid: last.zxid })));
+    return this.#fill(part);
+  }
+
+  async ofAll(missing: ApiMissing): Promise<ApiMissing> {
+    for (const name of ['lost', 'excepted', 'other', 'ephemeral'] as const)
+      await this.ofDeleters(missing[name]);
+    const unknown = missing.ephemeral.sessions.filter(({ session }) => !this.#known.has(session));
+    for (const it of this.#finder.isDenied ? [] : unknown.slice(0, NAMED_OWNERS))
+      await unlessRefused(this.#learnOwner(it));
+    return this.withKnown(missing);
+  }
+
+  withKnown(missing: ApiMissing): ApiMissing {
+    const { lost, ephemeral, excepted, other } = missing;
+    return {
+      ...{ ...missing, lost: this.#fill(lost), ephemeral: this.#fill(ephemeral) },
+      ...{ excepted: this.#fill(excepted), other: this.#fill(other) },
+    };
+  }
+
+  /** Authors are recorded by transaction, and an owner may not have written for a long time. */
+  async #learnOwner({ session, example: path }: ApiSessionShare): Promise<void> {
+    for await (const it of this.#past.api.changes({ path, session: session! })) {
+      if (it.kind === 'change') return this.#learn([{ session, lastZxid: it.zxid }]);
+    }
+  }
+
+  async #learn(txns: readonly { session: Hex | null; lastZxid: Hex }[]): Promise<void> {
+    const open = txns.flatMap(({ session, lastZxid }) =>
+      session === null || this.#known.has(session) ? [] : [{ session, lastZxid }],
+    );
+    for (const [{ session }, author] of await this.#finder.find(open))
+      this.#known.set(session, author);
+  }
+
+  #fill(part: ApiBySession): ApiBySession {
+    const sessions = part.sessions.map((it) => ({
+      ...it,
+      author: this.#known.get(it.session) ?? null,
+    }));
+    return { ...part, sessions };
+  }
+}

@@ -28,7 +28,9 @@ type Cursor<Item> = {
   readonly rank: number;
   readonly blocks: AsyncIterator<string> | Iterator<string>;
   items: Item[];
+  /** The keys of the next item, and of the last one in its block. */
   key: string;
+  lastKey: string;
 };
 
 /**
@@ -87,12 +89,17 @@ export class Spool<Item> {
       const { done, value } = await cursor.blocks.next();
       if (done === true) return;
       cursor.items = (JSON.parse(value) as Item[]).reverse();
+      cursor.lastKey = this.#keyOf(cursor.items[0]!);
       place(cursor);
     };
-    for (const [rank, blocks] of runs.entries()) await load({ rank, blocks, items: [], key: '' });
+    for (const [rank, blocks] of runs.entries())
+      await load({ rank, blocks, items: [], key: '', lastKey: '' });
     const batch: Item[] = [];
     for (let cursor = cursors.pop(); cursor !== undefined; cursor = cursors.pop()) {
-      batch.push(cursor.items.pop()!);
+      // Runs rarely overlap, so one key usually shows that a whole block comes next.
+      const isNext = cursor.lastKey < (cursors.at(-1)?.key ?? '') || cursors.length === 0;
+      do batch.push(cursor.items.pop()!);
+      while (isNext && cursor.items.length > 0);
       if (cursor.items.length > 0) place(cursor);
       else {
         yield batch.splice(0);

@@ -3,7 +3,9 @@
 /** Whether `path` is `prefix` or below it. */
 export function isBelow(path: string, prefix: string): boolean {
   if (prefix === '/') return true;
-  return path === prefix || path.startsWith(`${prefix}/`);
+  return (
+    path === prefix || (path[prefix.length] === '/' && path.slice(0, prefix.length) === prefix)
+  );
 }
 
 /** Returns the path of a child. */

@@ -6,7 +6,7 @@ import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { KEEPER_PATH } from '../../protocol/keeper.ts';
-import { isSystemPath, parentPath, ROOT_PATH } from '../../protocol/path.ts';
+import { isSystemPath, ROOT_PATH } from '../../protocol/path.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import { isMaskedAcl, looksEqual, permitsAll } from '../tree/acls.ts';
@@ -133,7 +133,8 @@ async function* chunksOf(
   let bytes = 0;
   for await (const node of nodes) {
     const previous = chunk.at(-1);
-    if (previous?.node.path === parentPath(node.path)) previous.hasChildren = true;
+    if (previous !== undefined && isBelow(node.path, previous.node.path))
+      previous.hasChildren = true;
     if (chunk.length >= IN_FLIGHT || bytes >= CHUNK_BYTES) {
       yield chunk.splice(0);
       bytes = 0;

@@ -37,14 +37,17 @@ export async function checkExport(
       ...(hasCounters ? [] : [NO_COUNTERS_NOTE]),
       ...(step.value.hasKinds ? [] : [UNKNOWN_KINDS]),
     ],
-    async *read() {
-      for await (const node of read()) {
-        const sequence = sequences.get(node.path) ?? 0;
-        const { counters = NO_COUNTERS } = node;
-        yield sequence > counters.sequence
-          ? { ...node, counters: { ...counters, sequence } }
-          : node;
-      }
-    },
+    read:
+      sequences.size === 0
+        ? read
+        : async function* () {
+            for await (const node of read()) {
+              const sequence = sequences.get(node.path) ?? 0;
+              const { counters = NO_COUNTERS } = node;
+              yield sequence > counters.sequence
+                ? { ...node, counters: { ...counters, sequence } }
+                : node;
+            }
+          },
   };
 }

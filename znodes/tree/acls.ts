@@ -41,7 +41,7 @@ export function looksEqual(a: readonly ACL[], b: readonly ACL[]): boolean {
 
 /** Returns whether every client has all these permissions. */
 export function permitsAll(acl: readonly ACL[], perms: number): boolean {
-  return (grantedTo(acl, OPEN_ACL_UNSAFE[0]!) & perms) === perms;
+  return perms === 0 || (grantedTo(acl, OPEN_ACL_UNSAFE[0]!) & perms) === perms;
 }
 
 export function hasEntry(acl: readonly ACL[], entry: ACL): boolean {

@@ -1,6 +1,7 @@
 /** Sizes of multis. */
 
 import { ErrorCode } from '../../protocol/error-code.ts';
+import { sizeACL } from '../../protocol/generated/data.ts';
 import { ROOT_PATH } from '../../protocol/path.ts';
 import type { TreePort, WriteOp } from '../tree/tree-port.ts';
 
@@ -38,7 +39,7 @@ export function opBytes(op: WriteOp): number {
   if (op.kind === 'create' && op.minVersion !== undefined) bytes *= 2;
   if ('data' in op) bytes += op.data?.length ?? 0;
   if (op.kind !== 'create') return bytes;
-  for (const { id } of op.acl) bytes += 12 + Buffer.byteLength(`${id.scheme}${id.id}`);
+  for (const entry of op.acl) bytes += sizeACL(entry);
   return bytes;
 }
 

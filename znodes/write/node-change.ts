@@ -61,17 +61,15 @@ export function opsOf(change: NodeChange, acl?: readonly ACL[]): WriteOp[] {
       },
     ];
   const { lifetime, replacedVersion: version } = change;
-  return [
-    ...(version === undefined ? [] : [{ kind: 'delete', path, version } as const]),
-    {
-      kind,
-      path,
-      data,
-      acl: acl ?? change.acl,
-      mode: modeOf(lifetime),
-      ttlMs: lifetime?.ttlMs ?? 0,
-    },
-  ];
+  const create = {
+    kind,
+    path,
+    data,
+    acl: acl ?? change.acl,
+    mode: modeOf(lifetime),
+    ttlMs: lifetime?.ttlMs ?? 0,
+  };
+  return version === undefined ? [create] : [{ kind: 'delete', path, version }, create];
 }
 
 /** Returns a change that deletes a znode and creates it with another kind. */

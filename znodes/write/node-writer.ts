@@ -157,7 +157,10 @@ export class NodeWriter {
   async add(change: NodeChange): Promise<void> {
     const { kind, path } = change;
     const open = this.#open;
-    while (open.length > 0 && !isBelow(path, open.at(-1)!.change.path)) await this.#close();
+    while (open.length > 0 && !isBelow(path, open.at(-1)!.change.path)) {
+      const closed = this.#close();
+      if (closed.raising !== null) await this.#settle(closed);
+    }
     const parent = open.at(-1)?.change.path === parentPath(path) ? open.at(-1)! : null;
     const entry: Entry = {
       change,
@@ -181,15 +184,16 @@ export class NodeWriter {
     const groups = grouped(this.#batch, this.#limitBytes);
     if (groups.length === 1) return;
     this.#options.onSplit?.();
-    this.#batch = groups.pop()!;
+    const batch = this.#batch;
+    this.#batch = batch.splice(-groups.at(-1)!.length);
     this.#batchBytes = groupBytes(this.#batch);
-    await this.#flush(groups.flat());
+    await this.#flush(batch);
     this.#maxBytes = Math.min(this.#maxBytes, SHORT_MULTI_BYTES);
   }
 
   /** Sends what remains. */
   async end(): Promise<void> {
-    while (this.#open.length > 0) await this.#close();
+    while (this.#open.length > 0) await this.#settle(this.#close());
     await this.#flush(this.#batch.splice(0));
   }
 
@@ -215,19 +219,20 @@ export class NodeWriter {
         parent.needs |= Permission.DELETE;
       if (change.kind === 'create' && parent.raising !== null) parent.raising.comingChildren += 1;
     }
-    entry.raising = await this.#rules.begin(change);
-    await this.#settle(entry);
+    const raising = this.#rules.begin(change);
+    entry.raising = raising && (await raising);
+    if (raising !== null) await this.#settle(entry);
     if (change.kind !== 'create' || parent?.raising?.awaitsChild() !== true) return;
     const bytes = opsBytes(parent.raising.sequenceOps(1).flat());
     if (entryBytes(entry) + bytes > this.#tree.maxRequestBytes) entry.jumpBytes = null;
     else if (parent.raising.comingChildren === 1) entry.jumpBytes = bytes;
   }
 
-  #close(): Promise<void> {
+  #close(): Entry {
     const entry = this.#open.pop()!;
     entry.isClosed = true;
     this.#closed.push(entry);
-    return this.#settle(entry);
+    return entry;
   }
 
   async #settle(entry: Entry): Promise<void> {
@@ -239,12 +244,17 @@ export class NodeWriter {
     raising.isApart ||= entryBytes(entry) > limit;
   }
 
-  async #flush(batch: readonly Entry[]): Promise<void> {
+  async #flush(batch: Entry[]): Promise<void> {
     // Children and counters can have added to an entry since it came.
     for (const entry of batch)
       if (entry.needs !== 0 || entry.raising !== null) entry.bytes = entryBytes(entry);
-    for (const part of divided(grouped(batch, this.#limitBytes), groupBytes, this.#maxBytes))
-      await this.#send(part.flat());
+    const parts =
+      groupBytes(batch) <= this.#maxBytes
+        ? [batch]
+        : divided(grouped(batch, this.#limitBytes), groupBytes, this.#maxBytes).map((it) =>
+            it.flat(),
+          );
+    for (const part of parts) await this.#send(part);
     for (const entry of this.#closed)
       if (entry.raising !== null) await this.#raiseApart(entry, entry.raising);
     await this.#setFinalAcls(this.#closed);
@@ -363,7 +373,10 @@ export class NodeWriter {
     opened: Map<Entry, readonly ACL[]>,
   ): Promise<void> {
     const acls = new Map<Entry, { acl: readonly ACL[]; state: Entry['aclState'] }>();
-    for (const entry of new Set(entries.flatMap((it) => [it.parent ?? it, it]))) {
+    const existing = entries.filter(
+      (it) => it.change.kind === 'change' || it.parent?.change.kind === 'change',
+    );
+    for (const entry of new Set(existing.flatMap((it) => [it.parent ?? it, it]))) {
       const { change, aclState } = entry;
       const needs = needsOf(entry);
       if (change.kind !== 'change' || change.acl === undefined) continue;

@@ -176,11 +176,15 @@ export class RaisingRules {
     this.#tree = tree;
   }
 
-  /** Resolves with null if the change alone reaches its counters. */
-  async begin(change: NodeChange): Promise<Raising | null> {
+  /** Returns null at once if the change alone reaches its counters, as most do. */
+  begin(change: NodeChange): Promise<Raising> | null {
     if (change.kind === 'delete') return null;
     this.#steps += STEPS_PER_ZNODE;
     if (lowerCounters(startOf(change), change.counters ?? NO_COUNTERS).length === 0) return null;
+    return this.#plan(change);
+  }
+
+  async #plan(change: NodeCreation | NodeUpdate): Promise<Raising> {
     this.#canRaise ??= await this.#tree.canRaise();
     const counting = new Raising(change, { jumps: false });
     const nearEnd = COUNTER_NAMES.filter(

@@ -1,3 +1,4 @@
+import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { equalInt64 } from '../../protocol/int64.ts';
 import { ApiError } from '../api/api-error.ts';
@@ -239,11 +240,7 @@ export function unreadError(path: string, why: Unread): ApiError {
         `${failure}: the znode does not exist`,
         'its history shows when it existed',
       )
-    : new ApiError(
-        'NO_AUTH',
-        `${failure}: its ACL denies READ`,
-        'log in as a user that the ACL names',
-      );
+    : new ApiError('NO_AUTH', `${failure}: its ACL denies READ`, ACL_REMEDY);
 }
 
 /** Returns what precedes the name in the path of a child. */

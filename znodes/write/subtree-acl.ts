@@ -1,3 +1,4 @@
+import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { ACL, Stat } from '../../protocol/generated/data.ts';
@@ -84,8 +85,7 @@ async function listDescendants(request: TreeRequest, change: SubtreeAcl): Promis
     for (const { path, entry } of batch) {
       if (top === '/' && !hasChroot && isBelow(path, ZOOKEEPER_PATH)) continue;
       if (entry === 'denied') {
-        const remedy = 'log in as a user that its ACL names';
-        throw new ApiError('NO_AUTH', `${failure}: ${path} may not be read`, remedy);
+        throw new ApiError('NO_AUTH', `${failure}: ${path} may not be read`, ACL_REMEDY);
       }
       if (path !== top) paths.push(path);
       characters += path.length;

@@ -1,3 +1,4 @@
+import { ACL_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { ErrorCode, errorCodeName } from '../../protocol/error-code.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { ApiError } from '../api/api-error.ts';
@@ -84,7 +85,7 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
       };
       const owner = kind === 'create' || kind === 'delete' ? parentPath(path) : path;
       const why = `the ACL of ${owner} denies ${needed[kind]}`;
-      return ['NO_AUTH', why, 'log in as a user that the ACL names'];
+      return ['NO_AUTH', why, ACL_REMEDY];
     }
     case ErrorCode.INVALIDACL:
       return [

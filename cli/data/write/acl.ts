@@ -1,3 +1,4 @@
+import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { setSubtreeAcl } from '../../../znodes/write/subtree-acl.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -81,11 +82,12 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     }
     for await (const entry of walkEntries(tree, { path: top, parts: 'head' })) {
       if (entry.kind === 'denied') {
-        context.out.error(`okapi acl: ${lineText(entry.path)} may not be read; log in with --auth`);
+        context.out.error(`okapi acl: ${lineText(entry.path)} may not be read`);
         exit = Exit.FOUND_PROBLEM;
       } else print(entry.path, entry.acl);
       await context.out.drained();
     }
   }
+  if (exit !== Exit.FINE) context.out.error(`okapi acl: ${ACL_COMMAND_REMEDY}`);
   return exit;
 }

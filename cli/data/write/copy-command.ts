@@ -1,5 +1,7 @@
 /** The options and messages that `cp`, `mv` and `import` share. */
+
 import { isZkError } from '../../../client/zk-error.ts';
+import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
@@ -118,7 +120,7 @@ export function copyRules(args: Arguments): CopyRules {
 /** Why a znode is not written, and what the user can do. */
 const OBSTACLES: Readonly<Record<CopyObstacle, string>> = {
   differs: 'the destination has other data or another ACL; add --overwrite or --skip-existing',
-  unreadable: 'the destination exists and may not be read; log in with the right to read it',
+  unreadable: `the destination exists and may not be read; ${ACL_COMMAND_REMEDY}`,
   masked:
     'the ACL has a masked hash (digest:user:x), because it was read without the permission a; read it as an administrator, or give a new ACL with --acl',
   ephemeral: 'ephemeral znodes belong to their sessions',
@@ -246,7 +248,7 @@ export class CopyCommand {
         // A server closes the connection at a request that is too long.
         const hint = isLost ? ' (if this recurs, set --max-bytes below jute.maxbuffer)' : '';
         throw new CommandError(
-          `${error.message}; the copy has stopped after ${toPlural(copy.writtenCount, 'znode')}; ${remedy}${hint}`,
+          `${error.message}; the copy has stopped after ${toPlural(copy.writtenCount, 'znode')}; ${remedy}${hint}${aclHint(error)}`,
         );
       });
     progress.end();
@@ -260,6 +262,11 @@ export class CopyCommand {
 /** Returns whether an error has a message for the user, and is no bug. */
 export function isExplained(error: unknown): error is Error {
   return isZkError(error) || error instanceof CommandError || error instanceof ApiError;
+}
+
+/** Returns a further line for the message about a write that an ACL has refused; otherwise ''. */
+export function aclHint(error: unknown): string {
+  return isZkError(error, ErrorCode.NOAUTH) ? `\nFirst ${ACL_COMMAND_REMEDY}.` : '';
 }
 
 function behindTexts(behind: CopyResult['behind']): string[] {

@@ -10,6 +10,7 @@ import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { toPlural } from '../../output/text-table.ts';
 import { lineText } from '../../output/value-text.ts';
 import {
+  aclHint,
   CopyCommand,
   type CopyRules,
   copyRules,
@@ -112,7 +113,7 @@ async function deleteOriginals(
     if (!isExplained(error)) throw error;
     const left = toPlural(originals.count - originals.deletedCount, 'znode');
     throw new CommandError(
-      `${error.message}\nThe copy is written, and the source still has ${left}; to continue, run the command with --overwrite. What clients have deleted from the source meanwhile stays in the copy; okapi history -r shows it.`,
+      `${error.message}\nThe copy is written, and the source still has ${left}; to continue, run the command with --overwrite. What clients have deleted from the source meanwhile stays in the copy; okapi history -r shows it.${aclHint(error)}`,
     );
   }
   progress.end();

@@ -1,5 +1,6 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
 import { momentOptions } from '../../../lib/text/undo-words.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
@@ -145,6 +146,6 @@ async function remove(
   if (failure === undefined) return;
   if (!isZkError(failure, ErrorCode.NOTEMPTY)) throw failure;
   throw new CommandError(
-    `${failure.message} that were not counted: they are new, or it may not be read; run the command again, or log in with --auth`,
+    `${failure.message} that were not counted: they are new, or it may not be read; run the command again, or ${ACL_COMMAND_REMEDY}`,
   );
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ACL_REMEDY } from '../../../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { applyEdits } from '../../../../znodes/write/apply-edits.ts';
 import { parseEdits } from '../../../../znodes/write/edits.ts';
@@ -78,7 +79,7 @@ test('a delete in parts that fails says how many znodes it has deleted', async (
       code: 'NO_AUTH',
       message:
         'cannot delete /a/b: the ACL of /a denies DELETE (znodes that were changed before: 2)',
-      remedy: 'log in as a user that the ACL names',
+      remedy: ACL_REMEDY,
       details: { index: 0, path: '/a/b', error: 'NOAUTH', applied: 2 },
     },
   });

@@ -65,8 +65,11 @@ for (const [title, sids] of [
       for (const line of [
         `set ${top}/config w`,
         `create ${top}/new`,
-        `undo ${top} --yes`,
         `acl ${top} --set world:anyone:cdrwa`,
+        `acl -r ${top} --set world:anyone:cdrwa --yes`,
+        `rm -r ${top} --yes`,
+        `cp /read-only/config ${top}/copy`,
+        `undo ${top} --yes`,
       ]) {
         assertRun(await run(line), 1, REMEDY);
       }

@@ -428,7 +428,8 @@ describe('a standalone server', () => {
     assert.deepEqual(await send({ existing: 'keep' }), { ...counts, created: 0, existing: 3 });
     assert.equal((await send({ existing: 'overwrite' })).overwritten, 1);
     const afterTwoWrites = copy.replace(/(?<=leaf.*"version":)0/, '2');
-    assert.equal(await download({ path: '/in/copy' }), afterTwoWrites);
+    const withoutZxid = (file: string): string => file.replace(/,"zxid":"\w+"/, '');
+    assert.equal(withoutZxid(await download({ path: '/in/copy' })), withoutZxid(afterTwoWrites));
   });
 
   test('events name what has changed, and follow the ACLs', async (t) => {

@@ -99,9 +99,10 @@ test('okapi vip moves an address only when it must', async (t) => {
     // An agent that starts again repeats what it has told.
     const holders = new Set(readFileSync(programs.pathOf('holders'), 'utf8').trim().split('\n'));
     const epochs = [...holders].map((line) => Number(line.split(' ')[1]));
+    // The reload that added an address began epoch 2. As under keepalived, it ran no script.
     assert.deepEqual(
       epochs,
-      [...epochs.keys()].map((index) => index + 1),
+      [...epochs.keys()].map((index) => (index === 0 ? 1 : index + 2)),
     );
   });
 

@@ -1,5 +1,6 @@
 import { parentPath } from '../../protocol/path.ts';
 import { NO_COUNTERS, sequenceByName } from '../tree/counters.ts';
+import { aclBytes } from '../tree/tree-walk.ts';
 import { UNKNOWN_KINDS } from './copy-source.ts';
 import type { ExportSummary, SourceNode } from './export-reader.ts';
 
@@ -8,28 +9,50 @@ export type CheckedExport = ExportSummary & {
   /** Sentences about what its import lacks. */
   readonly notes: readonly string[];
   /** Yields the znodes. Where lines lack counters, a parent continues after its highest child. */
-  read(): AsyncGenerator<SourceNode>;
+  read(): AsyncIterable<SourceNode> | Iterable<SourceNode>;
 };
 
 const NO_COUNTERS_NOTE =
   'the file lacks counters, as exports of release 0.2.0 do: versions begin at 0, and numbers of deleted sequential children can be given again; export the znodes again if they still exist';
 
-/** Reads a whole export. `read` is called for each pass. @throws ExportError */
+/** Memory of a parsed znode besides its path, data and ACL. */
+const NODE_BYTES = 400;
+
+/**
+ * Reads a whole export.
+ *
+ * @param read is called again for each pass, unless the parsed znodes fit into `heldBytes`
+ * @throws ExportError
+ */
 export async function checkExport(
   read: () => AsyncGenerator<SourceNode, ExportSummary>,
   onNode: (count: number) => void = () => {},
+  heldBytes = 0,
 ): Promise<CheckedExport> {
   const sequences = new Map<string, number>();
   let hasCounters = true;
+  let held: SourceNode[] | null = [];
+  let bytes = 0;
   const nodes = read();
   let step = await nodes.next();
   for (let count = 1; step.done !== true; step = await nodes.next()) {
-    const { path, counters } = step.value;
+    const { path, data, acl, counters } = step.value;
+    bytes += NODE_BYTES + path.length + (data?.length ?? 0) + aclBytes(acl);
+    if (bytes > heldBytes) held = null;
+    held?.push(step.value);
     onNode(count++);
     if (counters !== undefined) continue;
     hasCounters = false;
     const [parent, sequence] = [parentPath(path), sequenceByName(path)];
     if (sequence > (sequences.get(parent) ?? 0)) sequences.set(parent, sequence);
+  }
+  const again = (): ReturnType<CheckedExport['read']> => held ?? read();
+  async function* withSequences(): AsyncGenerator<SourceNode> {
+    for await (const node of again()) {
+      const sequence = sequences.get(node.path) ?? 0;
+      const { counters = NO_COUNTERS } = node;
+      yield sequence > counters.sequence ? { ...node, counters: { ...counters, sequence } } : node;
+    }
   }
   return {
     ...step.value,
@@ -37,17 +60,6 @@ export async function checkExport(
       ...(hasCounters ? [] : [NO_COUNTERS_NOTE]),
       ...(step.value.hasKinds ? [] : [UNKNOWN_KINDS]),
     ],
-    read:
-      sequences.size === 0
-        ? read
-        : async function* () {
-            for await (const node of read()) {
-              const sequence = sequences.get(node.path) ?? 0;
-              const { counters = NO_COUNTERS } = node;
-              yield sequence > counters.sequence
-                ? { ...node, counters: { ...counters, sequence } }
-                : node;
-            }
-          },
+    read: sequences.size === 0 ? again : withSequences,
   };
 }

@@ -15,6 +15,9 @@ import { lineText } from '../../../output/value-text.ts';
 import { COPY_OPTIONS, CopyCommand, copyRules } from '../copy-command.ts';
 import { openInput } from './repeatable-input.ts';
 
+/** Memory in which about 100,000 small znodes are kept, so that their file is parsed only once. */
+const HELD_BYTES = 64 << 20;
+
 export const importNodes: Command = {
   text: {
     name: 'import',
@@ -58,7 +61,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   try {
     const read = () => readExport(readLines(input.read(), name), name);
     context.progress.begin('checking the file', null, 'znodes');
-    const checked = await checkExport(read, (count) => context.progress.advance(count));
+    const checked = await checkExport(read, (count) => context.progress.advance(count), HELD_BYTES);
     const { path: from, deniedCount } = checked;
     const to = place ?? from;
     const target = await context.openTarget(args);

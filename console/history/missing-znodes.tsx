@@ -59,7 +59,7 @@ export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | nu
     <Notice tone="warn">More can be missing: {marked(why)}.</Notice>
   ));
   if (!('lost' in missing)) return <>{doubts}</>;
-  const { path, lost, whole, other, ephemeral } = missing;
+  const { path, lost, whole, other, emptied, ephemeral } = missing;
   const offer = (share: ApiSessionShare): VNode => {
     const { session, first, last } = share;
     const deletes = { path: share.path, to: addToZxid(first.zxid, -1), until: last.zxid };
@@ -115,6 +115,14 @@ export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | nu
               </p>
             )}
           />
+        </Notice>
+      )}
+      {emptied.count > 0 && (
+        <Notice tone="warn">
+          <p>
+            <strong>Deleted with a value, and made again empty</strong>
+          </p>
+          <Sessions part={emptied} show={offer} />
         </Notice>
       )}
       {other.count > 0 && (

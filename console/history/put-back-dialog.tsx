@@ -177,7 +177,7 @@ function Plan({
   readonly onChoose: (target: UndoTarget) => void;
 }): VNode {
   const { live, missing } = plan;
-  const whole = plan.whole && 'to' in plan.whole ? plan.whole : undefined;
+  const whole = missing !== undefined && 'whole' in missing ? undefined : plan.whole;
   const isPart = missing !== undefined && 'lost' in missing && missing.lost.count > 0;
   const overwrites = 'overwrite' in plan.target;
   const hasKept = live.some(({ reason }) => reason === 'kept');
@@ -284,7 +284,7 @@ function Plan({
       )}
       {(limits.length > 0 || notes.length > 0) && (
         <section class="history-limits">
-          <h3>What does not return</h3>
+          <h3>Not restored</h3>
           <Findings findings={limits} />
           {notes.map((note) => (
             <p>{marked(capitalized(note.replace(/\.?$/, '.')))}</p>

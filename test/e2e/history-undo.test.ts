@@ -75,6 +75,14 @@ test('a backup has the past, and an undo reads it', async (t) => {
   assertRun(await run(`undo /b --from ${backup} --yes`), 1, /changed later/);
   assertRun(await run(`undo /b --to ${zxid} --from ${backup} --yes`), 0, /-later\n +\+saved/);
   assert.equal(String((await client.getData('/b')).data), 'saved');
+  await client.delete('/b');
+  assertRun(
+    await run(`undo /b --missing-since ${zxid} --from ${backup} --yes`),
+    0,
+    /after the end of the files {2}\/b.*Done: created 1 znode; more can be missing: the files lack/s,
+  );
+  const { data, stat } = await client.getData('/b');
+  assert.deepEqual([String(data), stat.version], ['saved', 3]);
 });
 
 test('beyond history.retainHours, the past and its counters need the token', async (t) => {

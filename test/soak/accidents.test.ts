@@ -4,10 +4,12 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, type OkapiClient } from '../../client/index.ts';
 import type { ApiGap, ApiRow } from '../../znodes/api/api-types.ts';
+import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { Culprit, skipWithoutCulprits } from './accidents/culprit.ts';
 import { assertEqualsModel, drawModel, plant } from './accidents/model.ts';
 import { rowsOf, undoByButton, undoByCommand } from './accidents/remedies.ts';
+import { SEQUENCES, SUPER_DIGEST } from './accidents/sequences.ts';
 import { ACCIDENTS, type Accident, COPIES, NODE_COUNT, type Scene } from './accidents/table.ts';
 import { TENANT_PATHS, Tenant } from './accidents/tenant.ts';
 import { throughGate } from './accidents/write-gate.ts';
@@ -40,6 +42,7 @@ const CONFIG = {
   'znode.container.checkIntervalMs': '86400000',
   // One accident sets an ACL for an address, which the API must then read.
   'http.ipAcls': 'true',
+  'DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
 };
 const skip = process.platform === 'linux' ? skipWithoutCulprits() : 'needs Linux';
 
@@ -52,6 +55,7 @@ test('a subtree equals its model after an undo, and after a copy', { skip }, asy
     load: 0.05,
     incidents: [],
     config: CONFIG,
+    program: ['--import', new URL('accidents/wrong-clock.js', import.meta.url).href, OKAPI_MAIN],
   });
   await busy.run(async () => {
     const members = await Promise.all(
@@ -63,6 +67,7 @@ test('a subtree equals its model after an undo, and after a copy', { skip }, asy
     );
     for (let seed = FIRST_SEED; seed <= LAST_SEED; seed += 1) {
       await runSeed(t, { java, python, members }, seed);
+      await runSequences(t, { java, python, members }, busy, seed);
     }
     await Promise.all(members.map(({ client }) => client.close()));
   });
@@ -93,6 +98,29 @@ async function runSeed(t: TestContext, site: Site, seed: number): Promise<void> 
       await copy(port, original, to);
       await runLine(`${HOST}:${port}`, `okapi diff --counters ${original} ${to}`);
       await assertEqualsModel(client, to, model);
+    });
+  }
+}
+
+async function runSequences(
+  t: TestContext,
+  site: Site,
+  busy: BusyEnsemble,
+  seed: number,
+): Promise<void> {
+  const random = new Random(~seed);
+  for (const [at, [name, play]] of Object.entries(SEQUENCES).entries()) {
+    await t.test(`seed ${seed}: ${name}`, async () => {
+      const { port, client } = random.pick(site.members);
+      const home = `/accidents/${seed}-sequence-${at}`;
+      const [top, pulse, server] = [`${home}/top`, `${home}/pulse`, `${HOST}:${port}`];
+      const model = drawModel(random, TENANT_PATHS, NODE_COUNT);
+      await client.create(pulse, null, { parents: true });
+      await plant(client, top, model);
+      const tenant = new Tenant(client, top, model);
+      await tenant.round();
+      await play({ ...site, busy, server, port, client, top, pulse, tenant, model, random });
+      await assertEqualsModel(client, top, model);
     });
   }
 }

@@ -145,6 +145,8 @@ export type ApiMissing = ApiUnchecked & {
   readonly excepted: ApiBySession;
   /** The rest: deleted before `at`, or created after `until`. */
   readonly other: ApiBySession;
+  /** Znodes whose value is missing: they exist again, but empty, and were never set. */
+  readonly emptied: ApiBySession;
   /** Present if this target would restore znodes of `lost`, too. */
   readonly whole?: ApiMissingSince;
 };
@@ -171,8 +173,8 @@ export type ApiUndoPlan = {
   readonly behind: readonly ApiUndoFinding[];
   /** Number of znodes of which only counters are raised. */
   readonly raised: number;
-  /** Present if the plan is, or may be, a part: the target that has all of it. */
-  readonly whole?: ApiWhole | ApiMissingSince;
+  /** Present if the row may be a part of what its session did: the target that has all of that. */
+  readonly whole?: ApiWhole;
   /** What will be missing afterwards; absent unless deletes are reverted. */
   readonly missing?: ApiMissing | ApiUnchecked;
   /** With `missingSince`: who has deleted the znodes that are restored. */

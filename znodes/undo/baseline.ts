@@ -4,7 +4,7 @@ import { isoUtcTime } from '../../lib/utc-time.ts';
 import { commonAncestor } from '../../storage/timeline/rows.ts';
 import type { ApiPoint, ApiReach, Hex } from '../api/api-types.ts';
 import type { PastSource } from '../past/past.ts';
-import { addToHex, askAnyMember, isApiError, unlessRefused } from '../past/past.ts';
+import { addToHex, askAnyMember, compareHex, isApiError, unlessRefused } from '../past/past.ts';
 import { pointText } from '../past/reach-text.ts';
 import type { FoundRow } from '../past/whole-rows.ts';
 import { isPresent } from '../tree/present-nodes.ts';
@@ -97,18 +97,26 @@ async function read(subtree: Subtree, planned: Planned, ports: UndoPorts): Promi
   const deletions = new Deletions({ keepsValues: false }, ports);
   try {
     const later = await readLater(deletions, { ...subtree, after: start.zxid }, ports);
-    if (ports.past.isFiles)
-      await readVanished(deletions, { ...subtree, end: reach.to.zxid }, ports);
+    const unchecked: string[] = [];
+    if (ports.past.isFiles) {
+      const end = reach.to.zxid;
+      const vanished = await readVanished(deletions, { ...subtree, end }, ports);
+      if (vanished > 0 || compareHex(end, ports.presentZxid ?? end) < 0)
+        unchecked.push(
+          `the files lack the znodes, values and ACLs written after ${pointText(reach.to, ports.time)}`,
+        );
+    }
     // A timestamp from a clock that was ahead must not make the earlier deletes look old.
     const accidentMs = Math.min(later.firstDeleteMs ?? Infinity, reach.to.wallMs ?? Infinity);
     const earlier = await readEarlier(deletions, { ...subtree, start, accidentMs });
     const cut = earlier.cut ?? beginningOf(reach);
     const isCut = cut !== null && accidentMs - (cut.wallMs ?? Infinity) < ACCIDENT_MS;
     const why = cut?.isGap ? 'the history lacks the' : 'too many writes follow the';
+    if (isCut) unchecked.push(`${why} time before ${pointText(cut, ports.time)}`);
     return {
       ...{ ...subtree, deletions, at: earlier.baseline, until, from: earlier.from, end: later.end },
       hidden: reach.aclsApply === false ? null : await findHidden(subtree, start.zxid, ports),
-      unchecked: isCut ? [`${why} time before ${pointText(cut, ports.time)}`] : [],
+      unchecked,
       lacksLogs: isCut && cut.isGap,
     };
   } catch (error) {

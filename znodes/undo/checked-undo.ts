@@ -1,10 +1,9 @@
 /** An undo from its target to the check of its result, for the command and for the console. */
 
-import { isBelow } from '../../lib/text/znode-path.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { ApiWhole, Hex } from '../api/api-types.ts';
 import type { ApiBySession, ApiMissing, ApiMissingSince, ApiUnchecked } from '../api/undo-types.ts';
-import { compareHex } from '../past/past.ts';
+import { addToHex, compareHex } from '../past/past.ts';
 import { withoutAbort } from '../tree/tree-walk.ts';
 import type { WriterOptions } from '../write/node-writer.ts';
 import { type Baseline, findBaseline } from './baseline.ts';
@@ -30,7 +29,7 @@ export type CheckedUndo = {
   readonly missing: Missing;
   /** Who has deleted the znodes that it restores; only for `missingSince`. */
   readonly deleters: ApiBySession | undefined;
-  /** The larger change that a row may be a part of, unless the comparison covers it. */
+  /** The larger change of its own session that a row may be a part of. */
   readonly larger: ApiWhole | undefined;
   /** Why authors are missing, in one line; null if there is no reason to give. */
   readonly authorsNote: string | null;
@@ -64,11 +63,11 @@ export async function planChecked(target: Target, ports: UndoPorts): Promise<Che
     [comparison, missing] = [null, toUnchecked(error)];
   }
   const send: CheckedUndo['send'] = async (onStep) => {
-    const late = await comparison?.catchUp().catch(toUnchecked);
     // Half of an undo can leave interim ACLs, and nobody would be told.
     const undo = { ...planned.undo, tree: withoutAbort(planned.undo.tree) };
     const result = await sendUndo(undo, planned.plan, onStep);
     if (comparison === null) return { ...result, missing };
+    const late = await comparison.catchUp(result.session).catch(toUnchecked);
     const now = await comparison.ofTree().then((it) => clients.withKnown(it), toUnchecked);
     const unchecked = [...now.unchecked, ...(late?.unchecked ?? [])];
     return { ...result, missing: { ...now, unchecked } };
@@ -88,10 +87,13 @@ function planTarget(target: Target, ports: UndoPorts): Promise<Planned> {
 }
 
 function largerThan(planned: Planned, missing: Missing): ApiWhole | undefined {
-  const whole = planned.kind === 'row' ? planned.row.whole : undefined;
-  if (whole?.deletedBy === undefined || missing === undefined || !('lost' in missing)) return whole;
-  const isCovered = isBelow(whole.path, missing.path) && compareHex(missing.from, whole.to) <= 0;
-  return isCovered && missing.unchecked.length === 0 ? undefined : whole;
+  if (planned.kind !== 'row') return undefined;
+  const { whole, session, firstZxid, lastZxid } = planned.row;
+  if (missing === undefined || !('lost' in missing) || missing.whole === undefined) return whole;
+  const own = missing.lost.sessions.find((it) => it.session === session && session !== '0x0');
+  if (own === undefined) return whole;
+  const zxids = [firstZxid, lastZxid, own.first.zxid, own.last.zxid].sort(compareHex);
+  return { path: missing.path, to: addToHex(zxids[0]!, -1), until: zxids[3]!, deletedBy: session };
 }
 
 /** A failure of the comparison is not one of the writes, so it becomes a part of the report. */

@@ -6,26 +6,29 @@
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { parentPath } from '../../protocol/path.ts';
 import { comparePaths } from '../../storage/timeline/path-filter.ts';
+import type { Hex } from '../api/api-types.ts';
 import type { ApiBySession, ApiMissing, ApiMissingSince } from '../api/undo-types.ts';
 import { compareHex } from '../past/past.ts';
 import { Pace } from '../tree/pace.ts';
+import type { TreeEntry, Unread } from '../tree/tree-port.ts';
 import type { Baseline } from './baseline.ts';
 import type { DeletedPath, Incarnation } from './deletions.ts';
-import { isAncestor } from './goals.ts';
 import { type Judged, judgeTree } from './judge-tree.ts';
-import { readLater } from './read-deletions.ts';
+import { readLater, readVanished } from './read-deletions.ts';
 import { Selection } from './selection.ts';
 import { SessionTally } from './session-tally.ts';
 import type { Planned, UndoPorts } from './undo-goals.ts';
 
 type Reason = 'lost' | 'ephemeral' | 'excepted' | 'other';
 
-/** A path that is missing, unless it exists again. */
-type Candidate = {
-  readonly path: string;
-  readonly reason: Reason;
-  readonly incarnation: Incarnation;
-};
+/** How a deleted path is reported, unless it exists again. */
+type Candidate = { readonly reason: Reason; readonly incarnation: Incarnation };
+
+/** 'empty': it has no data, and was never set. */
+type Presence = 'missing' | 'empty' | 'present';
+
+/** Returns what a plan makes of a path; null if it stays as it is. */
+type Forecast = (it: DeletedPath, candidate: Candidate) => Promise<Presence | null>;
 
 /** Znodes that the tree is asked for at a time. */
 const READ_PATHS = 1000;
@@ -36,6 +39,8 @@ export class Comparison {
   readonly #ports: UndoPorts;
   readonly #except: readonly string[];
   readonly #selection: Selection;
+  /** What `missingSince` restores; null for another target. */
+  readonly #own: Selection | null;
   /** Znodes that the plan leaves out for an obstacle. Another undo would meet the same one. */
   #blockedCount = 0;
   /** Whether the whole has znodes that are newer than the baseline. */
@@ -48,37 +53,40 @@ export class Comparison {
     this.#except = planned.kind === 'missing' ? (planned.target.except ?? []) : [];
     const { at, until } = baseline;
     this.#selection = new Selection({ at: at.zxid, until, except: this.#except });
+    this.#own =
+      planned.kind === 'missing'
+        ? new Selection({ at: planned.at.zxid, until, except: this.#except })
+        : null;
   }
 
   /** Returns what will be missing after the plan, and who has deleted what it restores. */
   async ofPlan(): Promise<{ readonly missing: ApiMissing; readonly deleters: ApiBySession }> {
-    const planned = this.#planned;
-    const own =
-      planned.kind === 'missing'
-        ? new Selection({ at: planned.at.zxid, until: this.#baseline.until, except: this.#except })
-        : this.#selection;
     const deleters = new SessionTally();
-    const wanted = new WantedPaths(judgeTree(planned.undo, null));
-    const missing = await this.#count(async (it, candidate) => {
-      const verdict = (await wanted.find(it.path))?.verdict;
-      if (verdict === undefined || candidate.reason !== 'lost')
-        return verdict?.change !== undefined;
-      if (verdict.change === undefined) {
+    const wanted = new WantedPaths(judgeTree(this.#planned.undo, null));
+    const missing = await this.#count(async (it, { reason }) => {
+      const judged = await wanted.find(it.path);
+      const change = judged?.verdict.change;
+      if (judged?.node === 'missing' && change === undefined && reason === 'lost')
         this.#blockedCount += 1;
-        return false;
-      }
-      const restored = own.pick(it) ?? candidate.incarnation;
-      deleters.add(restored.deleter, it.path, restored);
-      return true;
+      if (change === undefined || change.kind === 'delete') return null;
+      const restored = judged!.node === 'missing' ? this.#own?.pick(it) : undefined;
+      if (restored !== undefined) deleters.add(restored.deleter, it.path, restored);
+      if (change.data?.length || change.counters?.version) return 'present';
+      if (change.kind === 'create') return 'empty';
+      return change.data === undefined ? null : 'present';
     });
     return { missing, deleters: deleters.toJson() };
   }
 
-  /** Adds what was deleted since the plan, while the user was asked. Call it before the writes. */
-  async catchUp(): Promise<void> {
+  /** Adds what others have deleted since the plan. `writer` is the session of the undo. */
+  async catchUp(writer: Hex): Promise<void> {
     const { deletions, source, path, end } = this.#baseline;
-    if (!this.#ports.past.isFiles)
-      await readLater(deletions, { source, path, after: end }, this.#ports);
+    const [ports, { plan, reach }] = [this.#ports, this.#planned];
+    if (!ports.past.isFiles)
+      await readLater(deletions, { source, path, after: end, without: writer }, ports);
+    // Files cannot tell the undo's own deletes from others.
+    else if (plan.actions.of('delete').count === 0)
+      await readVanished(deletions, { source, path, end: reach.to.zxid }, ports);
   }
 
   /** Reads from the tree what is missing now. */
@@ -87,9 +95,7 @@ export class Comparison {
     return this.#count(null);
   }
 
-  async #count(
-    isRestored: ((it: DeletedPath, candidate: Candidate) => Promise<boolean>) | null,
-  ): Promise<ApiMissing> {
+  async #count(forecast: Forecast | null): Promise<ApiMissing> {
     const { deletions, path, at, until, from, unchecked } = this.#baseline;
     const { tree, clock, signal } = this.#ports.tree;
     const pace = new Pace(clock, signal);
@@ -97,17 +103,22 @@ export class Comparison {
       ...{ lost: new SessionTally(), ephemeral: new SessionTally() },
       ...{ excepted: new SessionTally(), other: new SessionTally() },
     };
+    const emptied = new SessionTally();
     let hidden = this.#baseline.hidden;
-    const unread: Candidate[] = [];
+    const add = (it: DeletedPath, { reason, incarnation }: Candidate, presence: Presence): void => {
+      if (incarnation.value === 'denied' && incarnation.owner === null) hidden ??= it.path;
+      if (presence === 'missing')
+        tallies[reason].add(incarnation.owner ?? incarnation.deleter, it.path, incarnation);
+      const filled = presence === 'empty' ? this.#lastWithData(it) : undefined;
+      if (filled !== undefined) emptied.add(filled.deleter, it.path, filled);
+    };
+    const unread: (readonly [DeletedPath, Candidate])[] = [];
     const read = async (): Promise<void> => {
       await pace.step();
-      const paths = unread.slice(0, READ_PATHS).map((it) => it.path);
+      const paths = unread.slice(0, READ_PATHS).map(([it]) => it.path);
       const nodes = await tree.read(paths, 'stat');
-      for (const [i, { path, reason, incarnation }] of unread.splice(0, nodes.length).entries()) {
-        if (incarnation.value === 'denied' && incarnation.owner === null) hidden ??= path;
-        if (nodes[i] === 'missing')
-          tallies[reason].add(incarnation.owner ?? incarnation.deleter, path, incarnation);
-      }
+      for (const [i, pair] of unread.splice(0, nodes.length).entries())
+        add(...pair, presenceOf(nodes[i]!));
     };
     const above: DeletedPath[] = [];
     const atZxid = BigInt(at.zxid);
@@ -119,7 +130,9 @@ export class Comparison {
         above.push(it);
         if (candidate === null) continue;
         this.#hasNewer ||= candidate.reason === 'lost' && candidate.incarnation.created > atZxid;
-        if (isRestored === null || !(await isRestored(it, candidate))) unread.push(candidate);
+        const presence = forecast && (await forecast(it, candidate));
+        if (presence === null) unread.push([it, candidate]);
+        else add(it, candidate, presence);
       }
       while (unread.length >= READ_PATHS) await read();
     }
@@ -130,6 +143,7 @@ export class Comparison {
     return {
       ...{ path, at, until, from, lost, ephemeral: tallies.ephemeral.toJson() },
       ...{ excepted: tallies.excepted.toJson(), other: tallies.other.toJson() },
+      emptied: emptied.toJson(),
       ...(lost.count > this.#blockedCount && { whole: this.#whole() }),
       unchecked: [...unchecked, ...acl],
     };
@@ -139,15 +153,13 @@ export class Comparison {
   #classify(it: DeletedPath, above: DeletedPath | undefined): Candidate | null {
     const { path, incarnations } = it;
     const picked = this.#selection.pick(it);
-    if (picked !== undefined) return { path, reason: 'lost', incarnation: picked };
+    if (picked !== undefined) return { reason: 'lost', incarnation: picked };
     const incarnation = incarnations.at(-1)!;
-    const { owner, deleter, deleted, created, hasSessionEnded } = incarnation;
-    if (deleted <= BigInt(this.#baseline.from)) return null;
+    const { owner, deleter, hasSessionEnded } = incarnation;
+    if (!this.#isReported(incarnation)) return null;
     if (owner === null) {
-      // Who returns to a moment does not want what is newer.
-      if (this.#planned.kind === 'moment' && created > BigInt(this.#baseline.until)) return null;
       const reason = this.#selection.isExcepted(path, incarnation) ? 'excepted' : 'other';
-      return { path, reason, incarnation };
+      return { reason, incarnation };
     }
     // An owner knows of its own delete, such as that of a lock, unless it was a recursive one.
     const isOfRecursive =
@@ -155,23 +167,41 @@ export class Comparison {
       this.#selection.existed(incarnation) &&
       this.#selection.pick(above)?.deleter === owner;
     const isUnnoticed = !hasSessionEnded && (deleter !== owner || isOfRecursive);
-    return isUnnoticed ? { path, reason: 'ephemeral', incarnation } : null;
+    return isUnnoticed ? { reason: 'ephemeral', incarnation } : null;
+  }
+
+  /** Leaves out what the user has excluded, and what the plan of `missingSince` names itself. */
+  #lastWithData(it: DeletedPath): Incarnation | undefined {
+    const last = it.incarnations.findLast(({ hasData, owner }) => hasData && owner === null);
+    if (last === undefined || !this.#isReported(last) || last === this.#own?.pick(it))
+      return undefined;
+    return this.#selection.isExcepted(it.path, last) ? undefined : last;
+  }
+
+  #isReported({ created, deleted, owner }: Incarnation): boolean {
+    const { from, until } = this.#baseline;
+    // Who returns to a moment does not want what is newer.
+    const isUnwanted = this.#planned.kind === 'moment' && owner === null && created > BigInt(until);
+    return deleted > BigInt(from) && !isUnwanted;
   }
 
   #whole(): ApiMissingSince {
     const { path, at, until } = this.#baseline;
     const [planned, except] = [this.#planned, this.#except];
+    // The whole does at least what the plan does.
+    const fills =
+      planned.kind === 'missing' ? planned.target.fill : planned.plan.live.of('filled').count > 0;
     return {
       path,
       missingSince: at.zxid,
       ...(this.#hasNewer && compareHex(until, at.zxid) > 0 && { until }),
       ...(except.length > 0 && { except }),
-      ...((planned.kind !== 'missing' || planned.target.fill === true) && { fill: true }),
+      ...(fills && { fill: true }),
     };
   }
 }
 
-/** The missing znodes that an undo wants to restore, to be looked up in the order of paths. */
+/** The znodes that an undo wants to restore, to be looked up in the order of paths. */
 class WantedPaths {
   readonly #batches: AsyncIterator<readonly Judged[]>;
   /** The next one is the last. */
@@ -195,6 +225,13 @@ class WantedPaths {
   }
 }
 
-function isWanted({ goal, node }: Judged): boolean {
-  return node === 'missing' && goal.wanted !== null && !isAncestor(goal);
+/** Deletes come after their children, and so out of order. */
+function isWanted({ goal, verdict }: Judged): boolean {
+  const isDeleted = verdict.limit === 'holdsEphemeral' || verdict.obstacle === 'hasChildren';
+  return goal.wanted !== null && verdict.change?.kind !== 'delete' && !isDeleted;
+}
+
+function presenceOf(node: TreeEntry | Unread): Presence {
+  if (typeof node === 'string') return node === 'missing' ? node : 'present';
+  return node.stat.dataLength === 0 && node.stat.version === 0 ? 'empty' : 'present';
 }

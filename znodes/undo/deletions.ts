@@ -1,7 +1,8 @@
 /** The znodes that were deleted in a subtree, by path: when each existed, and who deleted it. */
 
 import { Spool } from '../../lib/spool.ts';
-import { isSystemPath } from '../../protocol/path.ts';
+import { isBelow } from '../../lib/text/znode-path.ts';
+import { QUOTA_PATH } from '../../protocol/path.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../api/api-types.ts';
 import { countersOf } from '../tree/counters.ts';
 import type { GoalPorts } from './goals.ts';
@@ -17,6 +18,7 @@ export type Incarnation = {
   /** The session of an ephemeral znode; otherwise null. */
   readonly owner: Hex | null;
   readonly hasSessionEnded: boolean;
+  readonly hasData: boolean;
   /** The state before the delete; null if it was not kept. */
   readonly value: ApiChange['before'];
 };
@@ -36,6 +38,7 @@ type Fact =
       deleter: Hex | null,
       owner: Hex | null,
       hasSessionEnded: boolean,
+      hasData: boolean,
       value: ApiChange['before'],
     ];
 
@@ -57,19 +60,28 @@ export class Deletions {
     const hasEnded = cause === 'session end';
     const owner = hasEnded ? session : ownerOf(before);
     const value = before === 'denied' || (this.#keepsValues && owner === null) ? before : null;
-    return this.#add([path, zxid, wallMs, session, owner, hasEnded, value]);
+    return this.#add([
+      path,
+      zxid,
+      wallMs,
+      session,
+      owner,
+      hasEnded,
+      charactersOf(before) > 0,
+      value,
+    ]);
   }
 
   /** Adds a znode with which files end, and which is gone. `deleted` is any point after them. */
   addVanished(node: ApiNode | ApiDenied, { zxid, wallMs }: ApiPoint): Promise<void> {
     if (node.kind === 'denied')
-      return this.#add([node.path, zxid, wallMs, null, null, false, 'denied']);
+      return this.#add([node.path, zxid, wallMs, null, null, false, false, 'denied']);
     const { path, data, acl, lifetime, stat } = node;
     // The sequence at its delete is unknown.
     const { version, aversion } = countersOf(stat);
     const value = { data, acl, lifetime, version, aversion };
     const kept = this.#keepsValues ? value : null;
-    return this.#add([path, zxid, wallMs, null, ownerOf(value), false, kept]);
+    return this.#add([path, zxid, wallMs, null, ownerOf(value), false, stat.dataLength > 0, kept]);
   }
 
   /** Yields the paths depth first, in the order of `Goals`. */
@@ -97,7 +109,8 @@ export class Deletions {
   }
 
   async #add(fact: Fact): Promise<void> {
-    if (isSystemPath(fact[0])) return;
+    // Quotas stay as they are. Other such paths can be ordinary znodes in a chroot.
+    if (isBelow(fact[0], QUOTA_PATH)) return;
     this.#weigh?.(JSON.stringify(fact).length, this.#keepsValues ? 'deleted' : 'compared');
     await this.#facts.add(fact);
   }
@@ -109,6 +122,13 @@ export function ownerOf(value: ApiChange['before']): Hex | null {
   return value.lifetime.kind === 'ephemeral' ? value.lifetime.session : null;
 }
 
+/** Returns the length of the data in JSON; 0 if it is not known. */
+export function charactersOf(value: ApiChange['after']): number {
+  const data = value === 'denied' ? null : value?.data;
+  if (!data || typeof data === 'string') return 0;
+  return ('text' in data ? data.text : data.base64).length;
+}
+
 function toIncarnations(facts: readonly Fact[]): Incarnation[] {
   const events = facts.map((fact) => ({ fact, zxid: BigInt(fact[1]) })).reverse();
   const incarnations: Incarnation[] = [];
@@ -117,8 +137,17 @@ function toIncarnations(facts: readonly Fact[]): Incarnation[] {
     if (fact.length === 2) created = zxid;
     // No client has seen a znode that existed only within a multi.
     else if (zxid !== created) {
-      const [, , wallMs, deleter, owner, hasSessionEnded, value] = fact;
-      incarnations.push({ created, deleted: zxid, wallMs, deleter, owner, hasSessionEnded, value });
+      const [, , wallMs, deleter, owner, hasSessionEnded, hasData, value] = fact;
+      incarnations.push({
+        created,
+        deleted: zxid,
+        wallMs,
+        deleter,
+        owner,
+        hasSessionEnded,
+        hasData,
+        value,
+      });
     }
   }
   return incarnations;

@@ -36,6 +36,8 @@ export type Goal = {
   readonly knowsCounters: boolean;
   /** Whether it was created and deleted once more after the delete that is taken back. */
   readonly isDeletedAgain: boolean;
+  /** Whether it was also deleted with other data, which the user may want. Default false. */
+  readonly hasSeveralValues?: boolean;
   /** Whether it is an ancestor that may have been deleted and made again. Default false. */
   readonly mayBeRemade?: boolean;
 };
@@ -56,6 +58,7 @@ type Fact =
   | readonly [path: string, kind: 'then', value: Stored]
   | readonly [path: string, kind: 'now']
   | readonly [path: string, kind: 'hidden']
+  | readonly [path: string, kind: 'several']
   | readonly [path: string, kind: Sighting | 'above', numbers: Numbers];
 
 /** When counters were seen: at some time, just before the delete, or before a later delete. */
@@ -156,6 +159,11 @@ export class Goals {
     await this.#facts.add([path, 'hidden']);
   }
 
+  /** Adds that a znode was also deleted with other data than that which returns. */
+  addOtherValue(path: string): Promise<void> {
+    return this.#facts.add([path, 'several']);
+  }
+
   /** Yields the goals depth first, each after all of its ancestors. */
   async *batches(): AsyncGenerator<readonly Goal[]> {
     const goals: Goal[] = [];
@@ -237,7 +245,7 @@ function toGoal(facts: readonly Fact[], { lacksDeletes }: Goals): Goal | null {
       if (fact[1] === 'now') continue;
       wanted = fact[2];
       see(wanted[3], false);
-    } else if (fact[1] !== 'hidden') {
+    } else if (fact.length === 3) {
       see(fact[2], fact[1] === 'last' || fact[1] === 'again');
       isDeletedAgain ||= fact[1] === 'again';
     }
@@ -263,6 +271,7 @@ function toGoal(facts: readonly Fact[], { lacksDeletes }: Goals): Goal | null {
     counters,
     knowsCounters,
     isDeletedAgain,
+    hasSeveralValues: facts.some(([, kind]) => kind === 'several'),
   };
 }
 

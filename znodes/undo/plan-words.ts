@@ -36,6 +36,7 @@ export const REASONS: Readonly<Record<Reason, string>> = {
   kept: 'it was made again, and keeps its newer value and ACL',
   overwritten: 'it was made again, and loses its newer value and ACL',
   deletedAgain: 'it was made and deleted again since, and returns as it was before that',
+  severalValues: 'it was deleted more than once, with different values; check which one you need',
   heartbeat: 'a client keeps writing it, and whatever it has by then is lost',
 };
 
@@ -43,6 +44,7 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   leftOut: 'left out',
   kept: 'kept with a newer value and ACL',
   unfilled: 'made again without the old value, ACL, kind or version',
+  severalValues: 'with one of several deleted values',
   otherKind: 'of another kind than before',
   countersUnknown: 'with counters that may be too low',
   behind: 'with lower counters than before',
@@ -81,7 +83,7 @@ export function missingTexts(missing: Missing, pathText: (path: string) => strin
   if (missing === undefined) return [];
   const doubts = missing.unchecked.map((why) => `more can be missing: ${why}`);
   if (!('lost' in missing)) return doubts;
-  const { path, lost, ephemeral, excepted, other } = missing;
+  const { path, lost, ephemeral, excepted, other, emptied } = missing;
   const counted = ({ count }: { readonly count: number }, noun: string): string =>
     `${String(count).replace(/\B(?=(\d{3})+$)/g, ',')} ${noun}${count > 1 ? 's' : ''}`;
   const clients = ephemeral.sessions
@@ -97,6 +99,8 @@ export function missingTexts(missing: Missing, pathText: (path: string) => strin
     ephemeral.count > 0 && `${counted(ephemeral, 'ephemeral znode')} still missing: ${restart}`,
     excepted.count > 0 && `${counted(excepted, 'znode')} left out as asked`,
     other.count > 0 && `${counted(other, 'other recently deleted znode')} not restored`,
+    emptied.count > 0 &&
+      `${counted(emptied, 'deleted value')} still missing in znodes that were made again`,
     ...doubts,
   ].filter((it) => typeof it === 'string');
 }

@@ -4,7 +4,7 @@ import { toHex } from '../api/api-json.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../api/api-types.ts';
 import { addToHex, compareHex, type PastSource } from '../past/past.ts';
 import { PresentNodes } from '../tree/present-nodes.ts';
-import { type Deletions, ownerOf } from './deletions.ts';
+import { charactersOf, type Deletions, ownerOf } from './deletions.ts';
 import { gapError, nodesAt, type UndoPorts } from './undo-goals.ts';
 
 /** Age up to which a delete is reported, and up to which it counts as a part of an accident. */
@@ -24,11 +24,12 @@ export type Subtree = { readonly source: PastSource; readonly path: string };
  * Adds the deletes after a transaction. Resolves with the last transaction that was read, and with
  * the time of the oldest of the deletes.
  *
+ * @param without a session whose changes are left out
  * @throws ApiError, also at a gap
  */
 export async function readLater(
   deletions: Deletions,
-  { source, path, after }: Subtree & { readonly after: Hex },
+  { source, path, after, without }: Subtree & { readonly after: Hex; readonly without?: Hex },
   { time }: UndoPorts,
 ): Promise<{ readonly end: Hex; readonly firstDeleteMs: number | null }> {
   const firstZxid = addToHex(after, 1);
@@ -38,17 +39,21 @@ export async function readLater(
     if (it.kind === 'gap') throw gapError(it, time);
     end ??= it.zxid;
     if (it.op === 'delete') firstDeleteMs = it.wallMs;
-    await deletions.addChange(it);
+    if (it.session !== without) await deletions.addChange(it);
   }
   return { end: end ?? after, firstDeleteMs };
 }
 
-/** Adds the znodes with which files end, and which the present tree lacks or has created anew. */
+/**
+ * Adds the znodes with which files end, and which the present tree lacks or has created anew.
+ * Resolves with their number.
+ */
 export async function readVanished(
   deletions: Deletions,
   { source, path, end }: Subtree & { readonly end: Hex },
   { tree }: UndoPorts,
-): Promise<void> {
+): Promise<number> {
+  let count = 0;
   const present = new PresentNodes(tree);
   const deleted = { zxid: addToHex(end, 1), wallMs: null };
   const nodes: (ApiNode | ApiDenied)[] = [];
@@ -59,13 +64,16 @@ export async function readVanished(
           old.kind === 'node' &&
           typeof now !== 'string' &&
           compareHex(toHex(now.stat.czxid), old.stat.czxid) !== 0;
-        if (now === 'missing' || isAnother) await deletions.addVanished(old, deleted);
+        if (now !== 'missing' && !isAnother) continue;
+        count += 1;
+        await deletions.addVanished(old, deleted);
       }
     }
   };
   for await (const it of nodesAt(source, { path, at: end }))
     if (nodes.push(it) === READ_NODES) await compare();
   await compare();
+  return count;
 }
 
 export type Earlier = {
@@ -120,10 +128,4 @@ function shrinkageBy({ op, cause, before, after }: ApiChange): number {
   if (ownerOf(before ?? after) !== null) return 0;
   if (op === 'create') return -DELETES_PER_CREATE;
   return op === 'delete' && cause === 'client' ? 1 : 0;
-}
-
-function charactersOf(value: ApiChange['after']): number {
-  const data = value === 'denied' ? null : value?.data;
-  if (!data || typeof data === 'string') return 0;
-  return ('text' in data ? data.text : data.base64).length;
 }

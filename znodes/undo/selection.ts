@@ -25,15 +25,15 @@ export class Selection {
   }
 
   /**
-   * Returns the incarnation that is to return. It is the first one, because a later one is mostly
-   * an empty parent that a client has created between two attempts at a recursive delete.
+   * Returns the incarnation that is to return: the last selected one that has data. An empty one is
+   * mostly a parent that a client has created between two attempts at a recursive delete.
    */
   pick({ path, incarnations }: DeletedPath): Incarnation | undefined {
-    const first = incarnations.findIndex((it) => it.owner === null && this.existed(it));
-    if (first < 0) return undefined;
-    return incarnations.find(
-      (it, index) => index >= first && it.owner === null && !this.isExcepted(path, it),
-    );
+    const lasting = incarnations.filter((it) => it.owner === null && it.deleted > this.#at);
+    if (!lasting.some((it) => this.existed(it)) || this.isExcepted(path, lasting.at(-1)!))
+      return undefined;
+    const counted = lasting.filter((it) => !this.isExcepted(path, it));
+    return counted.findLast((it) => it.hasData && this.existed(it)) ?? counted[0];
   }
 }
 

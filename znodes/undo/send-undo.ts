@@ -2,6 +2,8 @@
 
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { ApiError } from '../api/api-error.ts';
+import { toHex } from '../api/api-json.ts';
+import type { Hex } from '../api/api-types.ts';
 import { Findings } from '../tree/findings.ts';
 import { readPresent } from '../tree/present-nodes.ts';
 import type { NodeChange } from '../write/node-change.ts';
@@ -20,12 +22,15 @@ import { kindOf } from './verdict.ts';
 export type UndoResult = {
   readonly counts: Record<ActionKind, number>;
   readonly differences: Findings<Difference>;
+  /** The session that has written. */
+  readonly session: Hex;
 };
 
 export type Difference =
   | 'leftOut'
   | 'kept'
   | 'unfilled'
+  | 'severalValues'
   | 'otherKind'
   | 'countersUnknown'
   | 'behind';
@@ -71,7 +76,7 @@ export function sendUndo(
 ): Promise<UndoResult> {
   const { tree } = undo.tree;
   const { agreed } = plan;
-  const result: UndoResult = {
+  const result: Omit<UndoResult, 'session'> = {
     counts: { create: 0, change: 0, delete: 0, raise: 0 },
     differences: new Findings(1),
   };
@@ -141,13 +146,13 @@ export function sendUndo(
     for (const { count, named } of writer.behind.all) {
       for (let i = 0; i < count; i++) result.differences.add('behind', named[0]!);
     }
-    return result;
+    return { ...result, session: toHex(session.id) };
   });
 }
 
 function differencesOf({ obstacle, limit, live }: Verdict): Difference[] {
-  const stays = live === 'kept' || live === 'unfilled';
-  const names: Difference[] = obstacle !== undefined ? ['leftOut'] : stays ? [live] : [];
+  const differs = live === 'kept' || live === 'unfilled' || live === 'severalValues';
+  const names: Difference[] = obstacle !== undefined ? ['leftOut'] : differs ? [live] : [];
   return limit === 'otherKind' || limit === 'countersUnknown' ? [...names, limit] : names;
 }
 

@@ -27,7 +27,7 @@ export class SessionClients {
   }
 
   async ofAll(missing: ApiMissing): Promise<ApiMissing> {
-    for (const name of ['lost', 'excepted', 'other', 'ephemeral'] as const)
+    for (const name of ['lost', 'excepted', 'other', 'emptied', 'ephemeral'] as const)
       await this.ofDeleters(missing[name]);
     const unknown = missing.ephemeral.sessions.filter(({ session }) => !this.#known.has(session));
     for (const it of this.#finder.isDenied ? [] : unknown.slice(0, NAMED_OWNERS))
@@ -36,10 +36,10 @@ export class SessionClients {
   }
 
   withKnown(missing: ApiMissing): ApiMissing {
-    const { lost, ephemeral, excepted, other } = missing;
+    const { lost, ephemeral, excepted, other, emptied } = missing;
     return {
       ...{ ...missing, lost: this.#fill(lost), ephemeral: this.#fill(ephemeral) },
-      ...{ excepted: this.#fill(excepted), other: this.#fill(other) },
+      ...{ excepted: this.#fill(excepted), other: this.#fill(other), emptied: this.#fill(emptied) },
     };
   }
 

@@ -45,6 +45,8 @@ export type UndoPorts = GoalPorts &
     readonly pathText: (path: string) => string;
     /** The present time, if `past` is files. */
     readonly nowMs?: number;
+    /** The last transaction of the servers before the files were opened. */
+    readonly presentZxid?: Hex;
     readonly overwrites: boolean;
     /** The plan that this one repeats. */
     readonly earlier?: Agreed | undefined;
@@ -89,13 +91,15 @@ type OfMissing = {
 };
 
 /** Where the past of an undo is read, and the last transaction before what it takes back. */
-type Start = {
+export type Start = {
   readonly source: PastSource;
   readonly zxid: Hex;
   readonly reach: ApiReach;
   /** The last transaction of a move. */
   readonly moved?: Hex | undefined;
   readonly onlyCreates?: UndoRules['onlyCreates'];
+  /** Whether ancestors return as they were at their deletes, and not as they were at `zxid`. */
+  readonly takesLastValues?: boolean;
 };
 
 type CounterScope = ApiScope & { readonly when: Sighting };
@@ -290,6 +294,17 @@ async function addAncestors(
     paths.length > FEW_ANCESTORS && new Set(paths.map(parentPath)).size < paths.length;
   for (const path of recursive ? [paths.reduce((a, b) => commonAncestor(a, b))] : paths) {
     const unread = new Set(recursive ? paths : [path]);
+    if (start.takesLastValues === true) {
+      const query = { path, recursive, firstZxid: addToHex(start.zxid, 1) };
+      const addDeleted = async (): Promise<void> => {
+        for await (const it of deletesIn(start.source, query)) {
+          if (it.kind === 'gap' || ancestors.get(it.path) !== 'whole') continue;
+          unread.delete(it.path);
+          await goals.addChange(it);
+        }
+      };
+      await unlessDenied(addDeleted());
+    }
     /** Resolves with whether the user may read all of them. */
     const read = async (): Promise<boolean> => {
       const query = { path, at: start.zxid, ...(!recursive && { depth: 0 }) };

@@ -10,7 +10,7 @@ import { type DeletedPath, Deletions, type Incarnation } from './deletions.ts';
 import type { Goals } from './goals.ts';
 import { readLater, readVanished } from './read-deletions.ts';
 import { excepts, Selection } from './selection.ts';
-import type { Planned, UndoPorts } from './undo-goals.ts';
+import type { Planned, Start, UndoPorts } from './undo-goals.ts';
 import {
   addCountersAfterFiles,
   findMoment,
@@ -50,21 +50,13 @@ export async function planMissing(asked: ApiMissingSince, ports: UndoPorts): Pro
           await addGoal(goals, it, picked);
       }
     }
+    if (goals.isEmpty) await requireExisted(path, start, ports);
     for (const it of unused) await requireMeaningful(it, path, ports);
     await addCountersAfterFiles(goals, { path, recursive: true, when: 'last' }, start, ports);
   };
-  let existed = false;
-  for await (const _ of nodesAt(source, { path, at: at.zxid, depth: 0 })) existed = true;
-  if (!existed && asked.until === undefined) {
-    throw new ApiError(
-      'NO_NODE',
-      `cannot undo ${ports.pathText(path)}: it did not exist then`,
-      'check the path, or find a moment before its delete with okapi history',
-    );
-  }
   try {
     const onlyCreates = asked.fill !== true && !ports.overwrites;
-    const planned = await planGoals(fill, { ...start, onlyCreates }, ports);
+    const planned = await planGoals(fill, { ...start, onlyCreates, takesLastValues: true }, ports);
     return { kind: 'missing', at, target: { ...asked, missingSince: at.zxid }, ...planned };
   } finally {
     await deletions.close();
@@ -82,6 +74,23 @@ async function addGoal(
     if (value === 'denied') await goals.addHiddenDelete(path);
     else await goals.addCounters(path, deleted > picked.deleted ? 'again' : 'once', value);
   }
+  const dataOf = ({ value }: Incarnation): string =>
+    JSON.stringify(value !== 'denied' && value?.data);
+  const others = incarnations.filter((it) => it !== picked && it.hasData && it.owner === null);
+  if (others.some((it) => dataOf(it) !== dataOf(picked))) await goals.addOtherValue(path);
+}
+
+async function requireExisted(
+  path: string,
+  { source, zxid }: Start,
+  ports: UndoPorts,
+): Promise<void> {
+  for await (const _ of nodesAt(source, { path, at: zxid, depth: 0 })) return;
+  throw new ApiError(
+    'NO_NODE',
+    `cannot undo ${ports.pathText(path)}: it did not exist then`,
+    'check the path, or find a moment before its delete with okapi history',
+  );
 }
 
 /** With a mistyped exception, the undo would restore what the user wants to leave out. */

@@ -46,6 +46,7 @@ export type LiveReason =
   | 'kept'
   | 'overwritten'
   | 'deletedAgain'
+  | 'severalValues'
   | 'heartbeat';
 
 export type Verdict = {
@@ -161,7 +162,11 @@ function toCreate(goal: Goal, { data, acl, lifetime, isMasked }: GoalValue): Ver
   return {
     change: { kind: 'create', path: goal.path, data, acl, lifetime, counters: goal.counters },
     limit: goal.knowsCounters ? undefined : 'countersUnknown',
-    live: goal.isDeletedAgain ? 'deletedAgain' : undefined,
+    live: goal.hasSeveralValues
+      ? 'severalValues'
+      : goal.isDeletedAgain
+        ? 'deletedAgain'
+        : undefined,
   };
 }
 

@@ -9,7 +9,7 @@ import type { Arguments } from '../../command/arguments.ts';
 import { toCountText, toPlural } from '../../output/text-table.ts';
 import { paint } from '../../output/visible-text.ts';
 import { INDENT, safePath, type TextPorts, whoText, wrapped } from './row-text.ts';
-import { wholeCommand } from './undo-commands.ts';
+import { widerCommand } from './undo-commands.ts';
 
 type Ports = TextPorts & { readonly args: Arguments };
 
@@ -38,7 +38,7 @@ export function missingLines(missing: Missing, ports: Ports): string[] {
     ...commandLine(it, args),
   ];
   if ('lost' in missing) {
-    const { path, at, lost, whole, ephemeral, excepted, other } = missing;
+    const { path, at, lost, whole, ephemeral, excepted, other, emptied } = missing;
     if (lost.count > 0) {
       heading(
         `This restores only a part: ${safePath(path, style)} will lack ${toPlural(lost.count, 'znode')} deleted after ${pointText(at, time)}.`,
@@ -46,8 +46,8 @@ export function missingLines(missing: Missing, ports: Ports): string[] {
       if (whole !== undefined) {
         lines.push(
           wrapped('For the whole, unless the application has deleted them itself:', style),
-          `  ${wholeCommand(whole, args)}`,
-          'Or for the deletes of one session:',
+          `  ${widerCommand(whole, args)}`,
+          'Deleted by:',
         );
       }
       lines.push(...sessionLines(lost, ports, whole ? offer : (it) => [deletedLine(it, ports)]));
@@ -56,6 +56,8 @@ export function missingLines(missing: Missing, ports: Ports): string[] {
     lines.push(...sessionLines(excepted, ports, (it) => [deletedLine(it, ports)]));
     if (other.count > 0) heading('Other recent deletes, which this does not revert:');
     lines.push(...sessionLines(other, ports, offer));
+    if (emptied.count > 0) heading('Deleted with a value, and made again empty:');
+    lines.push(...sessionLines(emptied, ports, offer));
     if (ephemeral.count > 0) {
       heading(`${toPlural(ephemeral.count, 'ephemeral znode')} will be missing.`);
       lines.push(wrapped(`${RESTART_OWNERS}:`, style));
@@ -93,9 +95,10 @@ function deletedLine(share: ApiSessionShare, { style, time }: Ports): string {
 }
 
 function commandLine({ session, path, first, last }: ApiSessionShare, args: Arguments): string[] {
-  if (session === null || session === '0x0') return [];
+  // `--deleted-by` cannot leave out a subtree.
+  if (session === null || session === '0x0' || args.text('except')?.includes('/')) return [];
   const deletes = { path, to: addToHex(first.zxid, -1), until: last.zxid, deletedBy: session };
-  return [INDENT + wholeCommand(deletes, args)];
+  return [INDENT + widerCommand(deletes, args)];
 }
 
 function ownerLine({ session, author, count, example }: ApiSessionShare, { style }: Ports): string {

@@ -25,7 +25,7 @@ import { deleterLines, missingLines } from './missing-text.ts';
 import { actionJson, actionLines, changeLines, findingLine, findingLines } from './plan-text.ts';
 import type { TextPorts } from './row-text.ts';
 import { headLines, safePath, wrapped } from './row-text.ts';
-import { rowCommand, wholeCommand } from './undo-commands.ts';
+import { rowCommand, wholeCommand, widerCommand } from './undo-commands.ts';
 
 export type Proposal = CheckedUndo & {
   readonly path: string;
@@ -121,7 +121,11 @@ export function lacksZnodes(missing: Missing): boolean {
 /** Returns the command for the znodes that will be, or are, missing. */
 export function missingCommand(missing: Missing, args: Arguments): string | undefined {
   const whole = missing && 'lost' in missing ? missing.whole : undefined;
-  return whole && wholeCommand(whole, args);
+  return whole && widerCommand(whole, args);
+}
+
+export function missingJson(missing: Missing, args: Arguments): object | undefined {
+  return missing && { ...missing, command: missingCommand(missing, args) };
 }
 
 /** Says where a row reaches beyond the path, what it is a part of, and what else may be meant. */
@@ -141,7 +145,7 @@ async function printSurroundings(proposal: OfRowProposal, context: Context): Pro
     );
   }
   if (mayBeCut(planned)) say(MAY_BE_CUT);
-  if (larger !== undefined) {
+  if (larger !== undefined && missingCommand(proposal.missing, args) === undefined) {
     say(
       `The row may be only a part of what its client did. This takes back the whole${larger.deletedBy ? '' : ', and all later changes'}:`,
     );
@@ -192,8 +196,8 @@ export async function printPlanJson(proposal: Proposal, { out }: Context): Promi
     path,
     ...of,
     ...((isPart || lacksZnodes(missing)) && { isPart: true }),
-    whole: missingCommand(missing, args) ?? (larger && wholeCommand(larger, args)),
-    ...{ deleters, missing },
+    whole: larger && wholeCommand(larger, args),
+    ...{ deleters, missing: missingJson(missing, args) },
     isAtomic: isAtomic(plan),
     ...(showsPart(proposal) && { warning: STOP_APPLICATION }),
     repeat: repetition(proposal),

@@ -28,8 +28,18 @@ export function wholeCommand(whole: ApiWhole | ApiMissingSince, args: Arguments)
   return undoCommand([whole.path, ...momentOptions(whole)], args);
 }
 
-function undoCommand(words: readonly string[], args: Arguments): string {
-  const flags = REPEATED_FLAGS.filter((name) => args.flag(name)).map((name) => `--${name}`);
+/** For more znodes than the user has named, and so more than `--overwrite` was meant for. */
+export function widerCommand(whole: ApiWhole | ApiMissingSince, args: Arguments): string {
+  const flags = REPEATED_FLAGS.filter((it) => it !== 'overwrite');
+  return undoCommand([whole.path, ...momentOptions(whole)], args, flags);
+}
+
+function undoCommand(
+  words: readonly string[],
+  args: Arguments,
+  repeated: readonly string[] = REPEATED_FLAGS,
+): string {
+  const flags = repeated.filter((name) => args.flag(name)).map((name) => `--${name}`);
   const options = REPEATED_OPTIONS.flatMap((name) => {
     const value = args.text(name);
     return value === null ? [] : [`--${name}`, value];

@@ -37,6 +37,7 @@ import type { Proposal } from './print-plan.ts';
 import {
   lacksZnodes,
   missingCommand,
+  missingJson,
   printPlan,
   printPlanJson,
   repetition,
@@ -105,8 +106,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const past = await openPast(args, context, { session: { target, client } });
   const ports: UndoPorts = {
     ...{ past, time, pathText, nowMs: time.nowMs(), openFile: context.openScratch },
-    tree: requestOn(ClientTree.of(client, target)),
+    tree: requestOn(ClientTree.of(client, target), context),
     maxBytes: args.count('max-bytes') ?? undefined,
+    presentZxid: startZxid,
     overwrites: args.flag('overwrite'),
     openServers: async () =>
       (await hasHistory(client, target))
@@ -223,8 +225,18 @@ function printEnd(summary: string, ending: Ending, args: Arguments, { out }: Con
   if (args.flag('json')) {
     const rest = Object.fromEntries(differences.map(({ reason, count }) => [reason, count]));
     const part = (isPart || lacksZnodes(missing)) && { isPart: true };
-    out.json({ kind: 'done', changed, leftOut: 0, ...rest, ...part, whole, missing });
-  } else out.line(`${summary}${isPart ? PART : ''}.${whole ? ` For the whole: ${whole}` : ''}`);
+    out.json({
+      kind: 'done',
+      changed,
+      leftOut: 0,
+      ...rest,
+      ...part,
+      missing: missingJson(missing, args),
+    });
+  } else
+    out.line(
+      `${summary}${isPart && !whole ? PART : ''}.${whole ? ` For the whole: ${whole}` : ''}`,
+    );
   return Exit.FINE;
 }
 

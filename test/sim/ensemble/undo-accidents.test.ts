@@ -190,8 +190,8 @@ async function undoChecked(
       why,
     );
   }
-  assert.equal(done.whole !== undefined, lost.count > 0, why);
-  return done;
+  assert.equal(done.missing.command !== undefined, lost.count > 0, why);
+  return { missing: done.missing, whole: done.missing.command };
 }
 
 function statesBetween(run: UndoRun, from: string, to: string): ModelState[] {

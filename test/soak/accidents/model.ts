@@ -8,6 +8,7 @@ import {
   OPEN_ACL_UNSAFE,
   Permission,
 } from '../../../client/index.ts';
+import type { ApiMissing } from '../../../znodes/api/undo-types.ts';
 import type { Random } from '../../support/random.ts';
 import { drawNames } from '../../support/shapes.ts';
 
@@ -128,6 +129,29 @@ export async function assertEqualsModel(
   );
 }
 
+/** Asserts that an undo has reported exactly the znodes of a model that its subtree lacks. */
+export async function assertReported(
+  {
+    client,
+    top,
+    model,
+  }: { readonly client: OkapiClient; readonly top: string; readonly model: Model },
+  { lost, other, ephemeral, unchecked }: ApiMissing,
+  registered: readonly string[],
+): Promise<void> {
+  await client.sync('/');
+  const present = await pathsIn(client, top);
+  const lacking = (paths: readonly string[]) => paths.filter((it) => !present.includes(it)).sort();
+  assert.deepEqual(
+    { lasting: [...lost.paths, ...other.paths].sort(), ephemeral: ephemeral.paths, unchecked },
+    {
+      lasting: lacking([...model.keys()].map((below) => top + below)),
+      ephemeral: lacking(registered),
+      unchecked: [],
+    },
+  );
+}
+
 /** Resolves with the number of a new sequential child, which is gone again. */
 export async function takeNumber(client: OkapiClient, parent: string): Promise<number> {
   const mode = CreateMode.EPHEMERAL_SEQUENTIAL;
@@ -140,7 +164,7 @@ export function numberOf(sequentialPath: string): number {
   return Number(sequentialPath.slice(-10));
 }
 
-async function pathsIn(client: OkapiClient, top: string): Promise<string[]> {
+export async function pathsIn(client: OkapiClient, top: string): Promise<string[]> {
   const names = await client.getChildren(top);
   const below = await Promise.all(names.map((name) => pathsIn(client, `${top}/${name}`)));
   return [top, ...below.flat()];

@@ -74,6 +74,13 @@ export class Tenant {
     await this.round();
   }
 
+  /** Accepts the ACL of any heartbeat that it has had, after several of them were deleted. */
+  async adoptHeartbeat(): Promise<void> {
+    const { acl } = await this.#client.getACL(this.#top + HEARTBEAT);
+    this.#model.get(HEARTBEAT)!.acl = acl.length === 1 ? OPEN_ACL_UNSAFE : this.#heartbeatAcl;
+    await this.round();
+  }
+
   async #ensure(below: string): Promise<void> {
     try {
       await this.#client.create(this.#top + below);

@@ -132,8 +132,7 @@ function scale(maxCount: number, verb: string): (bytes: number) => void {
 }
 
 async function describe(checked: CheckedUndo, asked: UndoTarget): Promise<ApiUndoPlan> {
-  const { planned, missing, deleters, larger } = checked;
-  const whole = larger ?? (missing && 'lost' in missing ? missing.whole : undefined);
+  const { planned, missing, deleters, larger: whole } = checked;
   const { plan } = planned;
   const notes = caveats(plan);
   const shown = {

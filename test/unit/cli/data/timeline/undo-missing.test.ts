@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { hexText } from '../../../../../cli/output/value-text.ts';
 import { CreateMode, type OkapiClient } from '../../../../../client/index.ts';
+import { throughGate } from '../../../../soak/accidents/write-gate.ts';
 import { type CliOptions, runInProcess } from '../../../../support/in-process-cli.ts';
 import { InProcessPort } from '../../../../support/in-process-port.ts';
 import { assertRun, deleteTree, ofBob, session, treeOf } from './history-fixtures.ts';
@@ -89,13 +90,28 @@ test('the whole of a repeated delete has what was created between the attempts',
   assertRun(await run(`${whole} --yes`), 0, /Done: created 6 znodes\.$/m);
 });
 
+test('a value that only the first attempt has deleted is reported', async (t) => {
+  const [first, second] = [await session(t, server.address), await session(t, server.address)];
+  await plant(first, '/v', 'conf');
+  await first.delete('/v/conf');
+  await first.create('/v/conf');
+  await deleteTree(second, '/v');
+  const undo = await run('undo /v --yes');
+  assertRun(undo, 0, /Done: created 2 znodes; 1 deleted value still missing/);
+  const rest = /made again empty:\n.*\n +okapi (.*) -s /.exec(undo.out)![1];
+  assertRun(await run(`${rest} --yes`), 0, /Done: changed 1 znode\.$/m);
+  assertRun(await run('get /v/conf'), 0, /^\/v\/conf$/m);
+});
+
 test('each row of a delete that broke off leads to the same whole', async (t) => {
   const client = await session(t, server.address);
   const zxid = await plant(client, '/e', 'a b b/x c d d/x stays');
   for (const name of ['d', 'c', 'b', 'a']) await deleteTree(client, `/e/${name}`);
   for (const name of ['a', 'b', 'c', 'd']) {
     const { out } = await run(`undo /e/${name} --dry-run`);
-    assert(out.includes(`okapi undo /e --fill --missing-since ${zxid} -s`), out);
+    assert(out.includes(`okapi undo /e --missing-since ${zxid} -s`), out);
+    const json = await run(`undo /e/${name} --dry-run --json`);
+    assert(json.out.includes(`"whole":"okapi undo /e --to ${zxid} --until`), json.out);
   }
 });
 
@@ -142,4 +158,66 @@ test('deletes that an ACL hides are never reported as absent', async (t) => {
   const hint = /ore can be missing: an ACL/;
   assertRun(await run(`undo -r /h --row ${hexText(other.lastZxidSeen)} --yes`), 0, hint);
   assertRun(await run(`undo /h --missing-since ${zxid} --yes`), 0, hint);
+});
+
+test('a missing ancestor returns with its last value and ACL', async (t) => {
+  const bob = await session(t, server.address, 'bob:pw');
+  const zxid = await plant(bob, '/i', 'x');
+  await bob.setData('/i', 'last');
+  await bob.setACL('/i', [ofBob(31)]);
+  const then = await treeOf(bob, '/i');
+  await deleteTree(bob, '/i');
+  assertRun(
+    await run(`undo /i/x --missing-since ${zxid} --yes --auth digest:bob:pw`),
+    0,
+    /Done: created 2 znodes\.$/m,
+  );
+  assert.deepEqual(await treeOf(bob, '/i'), then);
+  assertRun(await run(`undo /typo --missing-since ${zxid} --until ${zxid}`), 1, /did not exist/);
+});
+
+test('a delete in reaction to a half-restored tree is reported', async (t) => {
+  const app = await session(t, server.address);
+  const names = Array.from({ length: 100 }, (_, i) => `t/${i}`);
+  const zxid = await plant(app, '/j', `victim t ${names.join(' ')}`);
+  await deleteTree(app, '/j/t');
+  const { result } = await throughGate(
+    Number(server.address.split(':')[1]),
+    async (writeCount) => (writeCount === 1 ? app.delete('/j/victim') : undefined),
+    (gate) =>
+      runInProcess(`undo /j --missing-since ${zxid} --yes --max-bytes 1024 -s ${gate}`.split(' ')),
+  );
+  assertRun(result, 0, /Done: created 101 znodes; only a part: 1 znode still missing/);
+});
+
+test('the whole keeps a replaced value, does not overwrite, and respects a later exception', async (t) => {
+  const [app, culprit] = [await session(t, server.address), await session(t, server.address)];
+  await plant(app, '/k', '1 2 3 conf');
+  for (const name of ['1', '2', '3', 'conf']) await app.delete(`/k/${name}`);
+  await app.create('/k/conf', 'v2');
+  await deleteTree(culprit, '/k');
+  const whole = /okapi (.*--missing-since.*) -s /.exec(
+    (await run('undo /k --overwrite --dry-run')).out,
+  )![1]!;
+  assert.doesNotMatch(whole, /--overwrite|--fill/);
+  assertRun(
+    await run(`${whole} --yes`),
+    0,
+    /created 5 .*one of several deleted values \(\/k\/conf/,
+  );
+  assertRun(await run('get /k/conf'), 0, /^v2$/m);
+  await app.delete('/k/conf');
+  assertRun(
+    await run(`${whole} --yes --except ${idOf(app)}`),
+    0,
+    /Nothing to do.*1 znode left out/,
+  );
+});
+
+test('a znode named zookeeper in a chroot is reported', async (t) => {
+  const client = await session(t, server.address);
+  const zxid = await plant(client, '/l', 'x zookeeper');
+  for (const name of ['x', 'zookeeper']) await client.delete(`/l/${name}`);
+  const line = `undo / --missing-since ${zxid} --yes -s ${server.address}/l`;
+  assertRun(await runInProcess(line.split(' ')), 0, /created 1 znode; only a part: 1 znode/);
 });

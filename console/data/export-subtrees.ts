@@ -10,12 +10,7 @@ import { atOption } from './place.ts';
 import { readNode } from './requests.ts';
 
 /** The lines of an export between its first and its last, and what the last one says. */
-type Part = {
-  readonly lines: string;
-  readonly count: number;
-  readonly denied: number;
-  readonly zxid: bigint;
-};
+type Part = { readonly lines: string; readonly count: number; readonly denied: number };
 
 /**
  * Saves subtrees as one file of `okapi export`, and reports the outcome. Such a file has one top,
@@ -32,11 +27,10 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
     }
     const count = parts.reduce((sum, it) => sum + it.count, 0);
     const denied = parts.reduce((sum, it) => sum + it.denied, 0);
-    const zxid = parts.reduce((last, it) => (it.zxid > last ? it.zxid : last), 0n);
     download(`${top === '/' ? 'tree' : nameOf(top)}.jsonl`, [
       toLine({ format: 'okapi-export', version: 1, path: top }),
       ...parts.map((it) => it.lines),
-      toLine({ end: true, count, denied, zxid: `0x${zxid.toString(16)}` }),
+      toLine({ end: true, count, denied }),
     ]);
     const ancestors = all.length - tops.length;
     const message = [
@@ -60,7 +54,7 @@ async function readSubtree(path: string, at: string | undefined): Promise<Part> 
   const last = text.endsWith('}\n') ? JSON.parse(text.slice(lastStart)) : {};
   if (last.end !== true) throw new Error(`${last.message ?? 'the reply is cut off'}; try again`);
   const lines = text.slice(text.indexOf('}\n') + 2, lastStart);
-  return { lines, count: last.count, denied: last.denied, zxid: BigInt(last.zxid ?? 0) };
+  return { lines, count: last.count, denied: last.denied };
 }
 
 async function readAncestor(path: string, at: string | undefined): Promise<Part> {
@@ -71,7 +65,7 @@ async function readAncestor(path: string, at: string | undefined): Promise<Part>
     id: id ?? '',
     permissions: toLetters(perms),
   }));
-  return { lines: toLine({ path, value: node.data, acl }), count: 1, denied: 0, zxid: 0n };
+  return { lines: toLine({ path, value: node.data, acl }), count: 1, denied: 0 };
 }
 
 function toLine(fields: object): string {

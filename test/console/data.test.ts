@@ -301,6 +301,8 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await button(page, 'Import').click();
     await page.getByLabel('File of an export').setInputFiles(file);
     await page.getByLabel('Path of its top').fill('/to');
+    await page.getByText('fencing tokens can fall').waitFor();
+    await page.getByText('Znodes: 4 new').waitFor();
     await confirm(page, 'Import');
     assert.deepEqual((await client.getChildren('/to')).toSorted(), ['a', 'a-b']);
     assert.equal(await read('/to/a/x'), '2');

@@ -1,4 +1,5 @@
 /** The routes on the present tree, on real servers. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { CreateMode, connect, digestId, isZkError, type OkapiClient } from '../../client/index.ts';
@@ -8,6 +9,7 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../protocol/permission.ts';
 import { toApiAcl, toHex } from '../../znodes/api/api-json.ts';
 import type { ApiAuthors, ApiLastLine } from '../../znodes/api/api-types.ts';
 import type * as Api from '../../znodes/api/tree-types.ts';
+import { UNKNOWN_TOKENS } from '../../znodes/transfer/falling-tokens.ts';
 import { ApiVisitor, RefusedError, refusalOf } from '../support/api-visitor.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
@@ -409,14 +411,15 @@ describe('a standalone server', () => {
       overwritten: 0,
       ephemeral: 1,
     };
-    assert.deepEqual(await send({ dryRun: true }), counts);
+    const warned = { ...counts, warnings: [UNKNOWN_TOKENS] };
+    assert.deepEqual(await send({ dryRun: true }), warned);
     assert.equal(await codeOf(send({ file: { text: text.slice(0, -40) } })), '400 BAD_REQUEST');
     const masked = { text: await download({ path: '/out' }, new ApiVisitor(server.port)) };
     assert.match((await refusalOf(send({ file: masked }))).message, /masked hash/);
     assert.equal(await client.exists('/in'), null);
     assert.deepEqual(
       await send({ file: { base64: Buffer.from(`\ufeff${text}`, 'utf16le').toString('base64') } }),
-      counts,
+      warned,
     );
     const copy = await download({ path: '/in/copy' });
     assert.deepEqual(
@@ -428,8 +431,7 @@ describe('a standalone server', () => {
     assert.deepEqual(await send({ existing: 'keep' }), { ...counts, created: 0, existing: 3 });
     assert.equal((await send({ existing: 'overwrite' })).overwritten, 1);
     const afterTwoWrites = copy.replace(/(?<=leaf.*"version":)0/, '2');
-    const withoutZxid = (file: string): string => file.replace(/,"zxid":"\w+"/, '');
-    assert.equal(withoutZxid(await download({ path: '/in/copy' })), withoutZxid(afterTwoWrites));
+    assert.equal(await download({ path: '/in/copy' }), afterTwoWrites);
   });
 
   test('events name what has changed, and follow the ACLs', async (t) => {

@@ -53,11 +53,10 @@ export async function importFile(request: TreeRequest, body: unknown): Promise<A
     path: from,
     read,
     notes,
-    zxid,
   } = await checkFile(request, fields.data('file') ?? Buffer.alloc(0));
   const to = fields.has('path') ? fields.path('path') : from;
   const job: CopyJob = {
-    ...{ ...RULES, read, from, to, lastZxid: () => zxid },
+    ...{ ...RULES, read, from, to },
     existing: rule === 'overwrite' ? rule : 'skip',
     acl: hasAcls ? null : OPEN_ACL_UNSAFE,
   };

@@ -31,7 +31,6 @@ export function toSourceNode(
     isEphemeral: hasOwner(stat),
     lifetime,
     counters: countersToKeep(entry),
-    zxid: compareInt64(stat.mzxid, stat.pzxid) > 0 ? stat.mzxid : stat.pzxid,
   };
 }
 

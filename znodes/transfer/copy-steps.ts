@@ -26,8 +26,8 @@ import { movedPath } from './export-reader.ts';
 export type CopyJob = {
   /** Yields the subtree `from`, each znode followed by its descendants. Is called for each pass. */
   readonly read: () => AsyncIterable<SourceNode> | Iterable<SourceNode>;
-  /** Returns the last zxid of the source, after a pass; undefined if it is unknown. */
-  readonly lastZxid: () => Zxid | undefined;
+  /** Returns the last zxid of the source, after a pass. Absent for an export. */
+  readonly lastZxid?: () => Zxid;
   readonly from: string;
   readonly to: string;
   /** The chroot of the destination; empty if it has none. */

@@ -49,9 +49,4 @@ export type ExportEnd = {
   readonly denied: number;
   /** Present if the server did not show containers and TTLs. */
   readonly kinds?: false;
-  /**
-   * The last transaction that has created, set or deleted a znode of the subtree, as in `0x1fa`. No
-   * lock in it has had a higher fencing token. Absent in the files of earlier releases.
-   */
-  readonly zxid?: string;
 };

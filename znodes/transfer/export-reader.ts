@@ -1,10 +1,8 @@
 import { hasTooManyValues, MAX_JSON_VALUES } from '../../lib/json-values.ts';
 import { fromLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { int64FromHex } from '../../protocol/int64.ts';
 import type { NodeLifetime } from '../../protocol/lifetimes.ts';
 import { parentPath, validatePath } from '../../protocol/path.ts';
-import type { Zxid } from '../../protocol/zxid.ts';
 import { MAX_TTL_MS } from '../../storage/txn/ephemeral-type.ts';
 import type { Counters } from '../tree/counters.ts';
 import { MAX_SEQUENCE } from '../tree/counters.ts';
@@ -20,8 +18,6 @@ export type SourceNode = {
   /** Each is absent if the source does not tell it. */
   readonly lifetime?: NodeLifetime | undefined;
   readonly counters?: Counters | undefined;
-  /** The last change of its data or of its list of children. */
-  readonly zxid?: Zxid;
 };
 
 /** What the first and the last line of an export say. */
@@ -29,8 +25,6 @@ export type ExportSummary = {
   readonly path: string;
   readonly deniedCount: number;
   readonly hasKinds: boolean;
-  /** Absent if the file does not record it. */
-  readonly zxid?: Zxid;
 };
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -59,7 +53,6 @@ export async function* readExport(
   let order: NodeOrder | null = null;
   let deniedCount: number | null = null;
   let hasKinds = true;
-  let zxid: Zxid | null = null;
   let count = 0;
   let lastNumber = 0;
   for await (const { number, text } of lines) {
@@ -77,7 +70,6 @@ export async function* readExport(
       else if (fields['end'] === true) {
         deniedCount = readEnd(fields, count);
         hasKinds = fields['kinds'] !== false;
-        zxid = readZxid(fields);
       } else {
         node = readNode(fields);
         order.add(node);
@@ -100,7 +92,7 @@ export async function* readExport(
       'copy or export it again',
     );
   }
-  return { path: order.top, deniedCount, hasKinds, ...(zxid && { zxid }) };
+  return { path: order.top, deniedCount, hasKinds };
 }
 
 /** Returns the path that a znode of the subtree `from` has in the subtree `to`. */
@@ -187,13 +179,6 @@ function readEnd({ count, denied = 0 }: Fields, foundCount: number): number {
     `"count" is ${count}, but the file has ${foundCount} ${foundCount === 1 ? 'znode' : 'znodes'}`,
     'if you have added or removed lines, correct "count"; otherwise export the znodes again',
   );
-}
-
-function readZxid({ zxid }: Fields): Zxid | null {
-  if (zxid === undefined) return null;
-  const value = typeof zxid === 'string' ? int64FromHex(zxid.replace(/^0x/, '')) : undefined;
-  if (value !== undefined) return value;
-  throw new LineProblem('"zxid" is not a zxid such as "0x1fa"');
 }
 
 function readNode(fields: Fields): SourceNode {

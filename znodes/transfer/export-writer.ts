@@ -2,8 +2,6 @@ import { isUtf8 } from 'node:buffer';
 import { asBuffer } from '../../lib/as-buffer.ts';
 import { toLetters } from '../../lib/text/permission-letters.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
-import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
-import { type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import {
   EXPORT_FORMAT,
   EXPORT_VERSION,
@@ -28,15 +26,13 @@ export class ExportWriter {
   hasKinds = true;
   /** Most znodes have the ACL of the one before. */
   #aclText = toAclText([]);
-  #zxid: Zxid | null = null;
 
   header(path: string): string {
     return asciiJson({ format: EXPORT_FORMAT, version: EXPORT_VERSION, path });
   }
 
   /** Returns an {@link ExportedNode}. Joining its parts is faster than `JSON.stringify`. */
-  node({ path, data, acl, isEphemeral, lifetime, counters, zxid }: SourceNode): string {
-    if (zxid !== undefined && compareInt64(zxid, this.#zxid ?? INT64_ZERO) >= 0) this.#zxid = zxid;
+  node({ path, data, acl, isEphemeral, lifetime, counters }: SourceNode): string {
     if (!isIdenticalAcl(acl, this.#aclText.acl)) this.#aclText = toAclText(acl);
     const { json, isMasked } = this.#aclText;
     this.count += 1;
@@ -58,7 +54,6 @@ export class ExportWriter {
       count: this.count,
       denied: deniedCount,
       ...(!this.hasKinds && { kinds: false }),
-      ...(this.#zxid && { zxid: zxidToString(this.#zxid) }),
     } satisfies ExportEnd);
   }
 }

@@ -7,7 +7,7 @@ import type { TreePort } from '../tree/tree-port.ts';
 const DANGER =
   'A resource that checks tokens then rejects every new lock holder. If the application uses them, see "Fencing tokens" in docs/znodes.md before you start it.';
 
-/** The warning for an export that does not record the zxid of its source. */
+/** The warning for an import. An export has no zxids, so that equal subtrees give equal files. */
 export const UNKNOWN_TOKENS: string = `The file does not record the zxids of its source. If it comes from another ensemble, fencing tokens can fall. ${DANGER}`;
 
 /**

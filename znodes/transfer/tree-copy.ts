@@ -103,7 +103,7 @@ export class TreeCopy {
     // New znodes of one multi appear together, even if their final ACLs follow.
     const partCount = result.counts.overwritten > 0 ? writeCount : writer.tally.multis;
     if (partCount > 1 || (this.#job.isMove && !this.deletesOriginals)) this.warnings.push(IN_PARTS);
-    const zxid = this.#job.lastZxid();
+    const zxid = this.#job.lastZxid?.();
     if (zxid === undefined && writeCount > 0) this.warnings.push(UNKNOWN_TOKENS);
     const falling = zxid && (await fallingTokens(tree, zxid));
     if (falling) this.warnings.push(falling);

@@ -80,7 +80,6 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     const source = {
       read: checked.read,
       notes: () => checked.notes,
-      lastZxid: () => checked.zxid,
       from,
     };
     const job = { ...source, to, tree, connectString, createsParents: true, isMove: false };

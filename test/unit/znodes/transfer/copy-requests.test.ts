@@ -63,7 +63,7 @@ test('an import fails if its final ACL is refused, or if that reply is lost', as
   await assert.rejects(importInto(losing), /the reply is lost .* changed before: 3\)/);
 });
 
-test('a dry run warns of several transactions, and of a file without a zxid', async () => {
+test('a dry run warns of several transactions, and of fencing tokens', async () => {
   const tree = treeOfParts(() => ErrorCode.OK);
   const { warnings } = await importInto(tree, { dryRun: true });
   assert.match(warnings!.join('\n'), /Stop the application first.*\n.*fencing tokens can fall/);

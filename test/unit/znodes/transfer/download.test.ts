@@ -17,7 +17,7 @@ test('a download leaves out a subtree that may not be read, and counts it', asyn
   const tree = new MemoryTree('/a', '/a/b', '/a/b/below', '/a/c');
   tree.denied.add('/a/b');
   const content = await contentOf(downloadPresent(tree.request, '/a'));
-  assert.deepEqual(content, ['/a', '/a/c', { end: true, count: 2, denied: 1, zxid: '0x1' }]);
+  assert.deepEqual(content, ['/a', '/a/c', { end: true, count: 2, denied: 1 }]);
 });
 
 test('a long download of the past has each znode once, and counts the denied', async () => {
@@ -29,5 +29,5 @@ test('a long download of the past has each znode once, and counts the denied', a
     yield toApiNode({ ...node, path: '/a/c', lifetime: { kind: 'persistent' } }, 'whole');
   }
   const content = await contentOf(downloadPast(lines(), '/a'));
-  assert.deepEqual(content, ['/a', '/a/c', { end: true, count: 2, denied: 1, zxid: '0x1' }]);
+  assert.deepEqual(content, ['/a', '/a/c', { end: true, count: 2, denied: 1 }]);
 });

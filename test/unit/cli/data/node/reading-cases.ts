@@ -1,12 +1,10 @@
 /** Cases of the commands that read znodes, which must hold for Okapi and Apache ZooKeeper. */
-
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { textWidth } from '../../../../../cli/output/fitted-table.ts';
 import { CreateMode, connect, type OkapiClient, Permission } from '../../../../../client/index.ts';
-import { zxidToString } from '../../../../../protocol/zxid.ts';
 import {
   type CaseServer,
   runInProcess,
@@ -106,7 +104,6 @@ export function readingCases(kind: CaseServer): void {
             end: true,
             count: 4,
             denied: 0,
-            zxid: zxidToString((await client.exists('/app/a-b'))!.czxid),
             ...(kind.name.startsWith('Apache') && { kinds: false }),
           },
         ],

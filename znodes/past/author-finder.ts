@@ -21,7 +21,8 @@ export class AuthorFinder {
 
   /** Why authors are missing, in one line; null if there is no reason to give. */
   get note(): string | null {
-    if (this.#remedy !== null) return `To see who it was: ${this.#remedy}; or add --from DATADIR.`;
+    const other = this.#past.isFiles ? '' : '; or add --from DATADIR';
+    if (this.#remedy !== null) return `To see who it was: ${this.#remedy}${other}.`;
     if (this.#unasked.size === 0) return null;
     return `Could not ask ${[...this.#unasked].join(', ')} for unknown clients.`;
   }

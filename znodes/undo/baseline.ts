@@ -11,6 +11,7 @@ import { isPresent } from '../tree/present-nodes.ts';
 import { Deletions } from './deletions.ts';
 import type { Subtree } from './read-deletions.ts';
 import { ACCIDENT_MS, readEarlier, readLater, readVanished } from './read-deletions.ts';
+import { type Period, Shrinkage } from './shrinkage.ts';
 import { nodesAt, type Planned, type UndoPorts } from './undo-goals.ts';
 
 /** The caller closes `deletions`. */
@@ -22,6 +23,8 @@ export type Baseline = Subtree & {
   /** `deletions` has all deletes after `from`, up to `end`. */
   readonly from: Hex;
   readonly end: Hex;
+  /** Whether the whole subtree was missing, so that `deletions` has all of its znodes. */
+  readonly isGone: boolean;
   /** A znode below which an ACL may hide deletes from the user. */
   readonly hidden: string | null;
   /** Why more can be missing. */
@@ -91,12 +94,17 @@ async function readFromAnyMember(path: string, planned: Planned, ports: UndoPort
 }
 
 async function read(subtree: Subtree, planned: Planned, ports: UndoPorts): Promise<Read> {
-  const { start, until } = periodOf(planned);
+  const { at: start, until: reverted } = periodOf(planned);
+  const isOfMissing = planned.kind === 'missing';
+  const shrinkage = new Shrinkage(isOfMissing ? (planned.target.except ?? []) : []);
   const { source, path } = subtree;
+  const isGone = !(await isPresent(ports.tree.tree, path));
   const { reach } = await source.api.history({ path, since: start.zxid, until: start.zxid });
   const deletions = new Deletions({ keepsValues: false }, ports);
   try {
-    const later = await readLater(deletions, { ...subtree, after: start.zxid }, ports);
+    // The moment of `missingSince` can be too early: it then lacks the newest victims.
+    const after = { ...subtree, after: start.zxid };
+    const later = await readLater(deletions, after, ports, isOfMissing ? shrinkage : undefined);
     const unchecked: string[] = [];
     if (ports.past.isFiles) {
       const end = reach.to.zxid;
@@ -108,14 +116,19 @@ async function read(subtree: Subtree, planned: Planned, ports: UndoPorts): Promi
     }
     // A timestamp from a clock that was ahead must not make the earlier deletes look old.
     const accidentMs = Math.min(later.firstDeleteMs ?? Infinity, reach.to.wallMs ?? Infinity);
-    const earlier = await readEarlier(deletions, { ...subtree, start, accidentMs });
+    const earlier = await readEarlier(deletions, { ...subtree, start, accidentMs }, shrinkage);
+    const at = shrinkage.largest?.at ?? start;
+    const until = [reverted, shrinkage.largest?.until ?? reverted].sort(compareHex)[1]!;
     const cut = earlier.cut ?? beginningOf(reach);
     const isCut = cut !== null && accidentMs - (cut.wallMs ?? Infinity) < ACCIDENT_MS;
-    const why = cut?.isGap ? 'the history lacks the' : 'too many writes follow the';
-    if (isCut) unchecked.push(`${why} time before ${pointText(cut, ports.time)}`);
+    const why = cut?.isGap ? 'the history lacks them' : 'there are too many later writes';
+    if (isCut)
+      unchecked.push(`deletes before ${pointText(cut, ports.time)} were not compared, as ${why}`);
     return {
-      ...{ ...subtree, deletions, at: earlier.baseline, until, from: earlier.from, end: later.end },
-      hidden: reach.aclsApply === false ? null : await findHidden(subtree, start.zxid, ports),
+      ...{ ...subtree, deletions, at, until, from: earlier.from, end: later.end },
+      isGone,
+      // An unreadable znode that is gone shows by its own delete.
+      hidden: isGone || reach.aclsApply === false ? null : await findHidden(subtree, start.zxid),
       unchecked,
       lacksLogs: isCut && cut.isGap,
     };
@@ -126,13 +139,7 @@ async function read(subtree: Subtree, planned: Planned, ports: UndoPorts): Promi
 }
 
 /** The history leaves out the deletes below a znode that the user may not read, without a trace. */
-async function findHidden(
-  { source, path }: Subtree,
-  at: Hex,
-  { tree }: UndoPorts,
-): Promise<string | null> {
-  // Then such a znode is gone too, and its own delete shows it.
-  if (!(await isPresent(tree.tree, path))) return null;
+async function findHidden({ source, path }: Subtree, at: Hex): Promise<string | null> {
   const search = async (): Promise<{ readonly path: string | null }> => {
     let bytes = 0;
     for await (const it of nodesAt(source, { path, at })) {
@@ -152,17 +159,17 @@ function beginningOf(reach: ApiReach): (ApiPoint & { readonly isGap: true }) | n
 }
 
 /** Returns the state before the reverted deletes, and the last one that has any of their znodes. */
-function periodOf(planned: Planned): { readonly start: ApiPoint; readonly until: Hex } {
+function periodOf(planned: Planned): Period {
   switch (planned.kind) {
     case 'row': {
       const { firstZxid, firstWallMs: wallMs, lastZxid } = planned.row;
-      return { start: { zxid: addToHex(firstZxid, -1), wallMs }, until: addToHex(lastZxid, -1) };
+      return { at: { zxid: addToHex(firstZxid, -1), wallMs }, until: addToHex(lastZxid, -1) };
     }
     case 'deletes':
-      return { start: planned.at, until: addToHex(planned.lastDelete, -1) };
+      return { at: planned.at, until: addToHex(planned.lastDelete, -1) };
     case 'missing':
-      return { start: planned.at, until: planned.target.until ?? planned.at.zxid };
+      return { at: planned.at, until: planned.target.until ?? planned.at.zxid };
     case 'moment':
-      return { start: planned.at, until: planned.at.zxid };
+      return { at: planned.at, until: planned.at.zxid };
   }
 }

@@ -15,7 +15,7 @@ import type { Baseline } from './baseline.ts';
 import type { DeletedPath, Incarnation } from './deletions.ts';
 import { type Judged, judgeTree } from './judge-tree.ts';
 import { readLater, readVanished } from './read-deletions.ts';
-import { Selection } from './selection.ts';
+import { excepts, Selection } from './selection.ts';
 import { SessionTally } from './session-tally.ts';
 import type { Planned, UndoPorts } from './undo-goals.ts';
 
@@ -45,6 +45,8 @@ export class Comparison {
   #blockedCount = 0;
   /** Whether the whole has znodes that are newer than the baseline. */
   #hasNewer = false;
+  /** The exceptions that concern a delete after the baseline. The whole would refuse others. */
+  readonly #applying = new Set<string>();
 
   constructor(planned: Planned, baseline: Baseline, ports: UndoPorts) {
     this.#planned = planned;
@@ -55,7 +57,11 @@ export class Comparison {
     this.#selection = new Selection({ at: at.zxid, until, except: this.#except });
     this.#own =
       planned.kind === 'missing'
-        ? new Selection({ at: planned.at.zxid, until, except: this.#except })
+        ? new Selection({
+            at: planned.at.zxid,
+            until: planned.target.until ?? planned.at.zxid,
+            except: this.#except,
+          })
         : null;
   }
 
@@ -80,7 +86,8 @@ export class Comparison {
 
   /** Adds what others have deleted since the plan. `writer` is the session of the undo. */
   async catchUp(writer: Hex): Promise<void> {
-    const { deletions, source, path, end } = this.#baseline;
+    const { deletions, source, path, end, isGone } = this.#baseline;
+    if (isGone) return;
     const [ports, { plan, reach }] = [this.#ports, this.#planned];
     if (!ports.past.isFiles)
       await readLater(deletions, { source, path, after: end, without: writer }, ports);
@@ -128,6 +135,14 @@ export class Comparison {
         while (above.length > 0 && !isBelow(it.path, above.at(-1)!.path)) above.pop();
         const candidate = this.#classify(it, above.at(-1));
         above.push(it);
+        for (const exception of this.#except) {
+          if (
+            it.incarnations.some(
+              (each) => each.deleted > atZxid && excepts(exception, it.path, each),
+            )
+          )
+            this.#applying.add(exception);
+        }
         if (candidate === null) continue;
         this.#hasNewer ||= candidate.reason === 'lost' && candidate.incarnation.created > atZxid;
         const presence = forecast && (await forecast(it, candidate));
@@ -152,7 +167,7 @@ export class Comparison {
   /** @param above the nearest deleted ancestor */
   #classify(it: DeletedPath, above: DeletedPath | undefined): Candidate | null {
     const { path, incarnations } = it;
-    const picked = this.#selection.pick(it);
+    const picked = this.#selection.pick(it) ?? this.#own?.pick(it);
     if (picked !== undefined) return { reason: 'lost', incarnation: picked };
     const incarnation = incarnations.at(-1)!;
     const { owner, deleter, hasSessionEnded } = incarnation;
@@ -170,11 +185,11 @@ export class Comparison {
     return isUnnoticed ? { reason: 'ephemeral', incarnation } : null;
   }
 
-  /** Leaves out what the user has excluded, and what the plan of `missingSince` names itself. */
   #lastWithData(it: DeletedPath): Incarnation | undefined {
-    const last = it.incarnations.findLast(({ hasData, owner }) => hasData && owner === null);
-    if (last === undefined || !this.#isReported(last) || last === this.#own?.pick(it))
-      return undefined;
+    const last = it.incarnations.findLast(
+      ({ dataHash, owner }) => dataHash !== null && owner === null,
+    );
+    if (last === undefined || !this.#isReported(last)) return undefined;
     return this.#selection.isExcepted(it.path, last) ? undefined : last;
   }
 
@@ -187,7 +202,7 @@ export class Comparison {
 
   #whole(): ApiMissingSince {
     const { path, at, until } = this.#baseline;
-    const [planned, except] = [this.#planned, this.#except];
+    const [planned, except] = [this.#planned, [...this.#applying]];
     // The whole does at least what the plan does.
     const fills =
       planned.kind === 'missing' ? planned.target.fill : planned.plan.live.of('filled').count > 0;

@@ -3,6 +3,7 @@
 import { Spool } from '../../lib/spool.ts';
 import { isBelow } from '../../lib/text/znode-path.ts';
 import { QUOTA_PATH } from '../../protocol/path.ts';
+import { pathHash } from '../../storage/timeline/step-log.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../api/api-types.ts';
 import { countersOf } from '../tree/counters.ts';
 import type { GoalPorts } from './goals.ts';
@@ -18,7 +19,8 @@ export type Incarnation = {
   /** The session of an ephemeral znode; otherwise null. */
   readonly owner: Hex | null;
   readonly hasSessionEnded: boolean;
-  readonly hasData: boolean;
+  /** Null if the data is empty or unknown. */
+  readonly dataHash: number | null;
   /** The state before the delete; null if it was not kept. */
   readonly value: ApiChange['before'];
 };
@@ -38,7 +40,7 @@ type Fact =
       deleter: Hex | null,
       owner: Hex | null,
       hasSessionEnded: boolean,
-      hasData: boolean,
+      dataHash: number | null,
       value: ApiChange['before'],
     ];
 
@@ -60,28 +62,19 @@ export class Deletions {
     const hasEnded = cause === 'session end';
     const owner = hasEnded ? session : ownerOf(before);
     const value = before === 'denied' || (this.#keepsValues && owner === null) ? before : null;
-    return this.#add([
-      path,
-      zxid,
-      wallMs,
-      session,
-      owner,
-      hasEnded,
-      charactersOf(before) > 0,
-      value,
-    ]);
+    return this.#add([path, zxid, wallMs, session, owner, hasEnded, hashOf(before), value]);
   }
 
   /** Adds a znode with which files end, and which is gone. `deleted` is any point after them. */
   addVanished(node: ApiNode | ApiDenied, { zxid, wallMs }: ApiPoint): Promise<void> {
     if (node.kind === 'denied')
-      return this.#add([node.path, zxid, wallMs, null, null, false, false, 'denied']);
+      return this.#add([node.path, zxid, wallMs, null, null, false, null, 'denied']);
     const { path, data, acl, lifetime, stat } = node;
     // The sequence at its delete is unknown.
     const { version, aversion } = countersOf(stat);
     const value = { data, acl, lifetime, version, aversion };
     const kept = this.#keepsValues ? value : null;
-    return this.#add([path, zxid, wallMs, null, ownerOf(value), false, stat.dataLength > 0, kept]);
+    return this.#add([path, zxid, wallMs, null, ownerOf(value), false, hashOf(value), kept]);
   }
 
   /** Yields the paths depth first, in the order of `Goals`. */
@@ -122,11 +115,16 @@ export function ownerOf(value: ApiChange['before']): Hex | null {
   return value.lifetime.kind === 'ephemeral' ? value.lifetime.session : null;
 }
 
-/** Returns the length of the data in JSON; 0 if it is not known. */
-export function charactersOf(value: ApiChange['after']): number {
+/** Returns the data as JSON has it; empty if it is unknown. */
+export function textOf(value: ApiChange['after']): string {
   const data = value === 'denied' ? null : value?.data;
-  if (!data || typeof data === 'string') return 0;
-  return ('text' in data ? data.text : data.base64).length;
+  if (!data || typeof data === 'string') return '';
+  return 'text' in data ? data.text : data.base64;
+}
+
+function hashOf(value: ApiChange['before']): number | null {
+  const text = textOf(value);
+  return text === '' ? null : pathHash(text);
 }
 
 function toIncarnations(facts: readonly Fact[]): Incarnation[] {
@@ -137,7 +135,7 @@ function toIncarnations(facts: readonly Fact[]): Incarnation[] {
     if (fact.length === 2) created = zxid;
     // No client has seen a znode that existed only within a multi.
     else if (zxid !== created) {
-      const [, , wallMs, deleter, owner, hasSessionEnded, hasData, value] = fact;
+      const [, , wallMs, deleter, owner, hasSessionEnded, dataHash, value] = fact;
       incarnations.push({
         created,
         deleted: zxid,
@@ -145,7 +143,7 @@ function toIncarnations(facts: readonly Fact[]): Incarnation[] {
         deleter,
         owner,
         hasSessionEnded,
-        hasData,
+        dataHash,
         value,
       });
     }

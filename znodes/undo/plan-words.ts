@@ -36,7 +36,8 @@ export const REASONS: Readonly<Record<Reason, string>> = {
   kept: 'it was made again, and keeps its newer value and ACL',
   overwritten: 'it was made again, and loses its newer value and ACL',
   deletedAgain: 'it was made and deleted again since, and returns as it was before that',
-  severalValues: 'it was deleted more than once, with different values; check which one you need',
+  severalValues:
+    'it was deleted more than once, and returns with its first value; okapi history shows the others',
   heartbeat: 'a client keeps writing it, and whatever it has by then is lost',
 };
 
@@ -44,7 +45,7 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   leftOut: 'left out',
   kept: 'kept with a newer value and ACL',
   unfilled: 'made again without the old value, ACL, kind or version',
-  severalValues: 'with one of several deleted values',
+  severalValues: 'with the first of several deleted values',
   otherKind: 'of another kind than before',
   countersUnknown: 'with counters that may be too low',
   behind: 'with lower counters than before',
@@ -52,6 +53,9 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
 
 export const MAY_BE_CUT =
   'The row may have begun earlier, where transactions are missing; those stay as they are.';
+
+export const WAS_SPLIT: string =
+  'written in parts, unlike the plan: check that no client has acted on a part of the tree';
 
 /** Clients that a last line names. */
 const NAMED_CLIENTS = 3;

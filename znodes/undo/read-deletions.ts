@@ -4,7 +4,8 @@ import { toHex } from '../api/api-json.ts';
 import type { ApiChange, ApiDenied, ApiNode, ApiPoint, Hex } from '../api/api-types.ts';
 import { addToHex, compareHex, type PastSource } from '../past/past.ts';
 import { PresentNodes } from '../tree/present-nodes.ts';
-import { charactersOf, type Deletions, ownerOf } from './deletions.ts';
+import { type Deletions, textOf } from './deletions.ts';
+import type { Shrinkage } from './shrinkage.ts';
 import { gapError, nodesAt, type UndoPorts } from './undo-goals.ts';
 
 /** Age up to which a delete is reported, and up to which it counts as a part of an accident. */
@@ -14,8 +15,6 @@ export const ACCIDENT_MS = 3_600_000;
 const OLD_CHANGES = 1000;
 /** Limits of the other writes among which earlier deletes are searched. */
 const SEARCHED = { writes: 50_000, characters: 64 << 20 } as const;
-/** An application deletes about as much as it creates. A subtree shrinks above this ratio. */
-const DELETES_PER_CREATE = 2;
 const READ_NODES = 256;
 
 export type Subtree = { readonly source: PastSource; readonly path: string };
@@ -31,16 +30,26 @@ export async function readLater(
   deletions: Deletions,
   { source, path, after, without }: Subtree & { readonly after: Hex; readonly without?: Hex },
   { time }: UndoPorts,
+  shrinkage?: Shrinkage,
 ): Promise<{ readonly end: Hex; readonly firstDeleteMs: number | null }> {
   const firstZxid = addToHex(after, 1);
   let end: Hex | null = null;
   let firstDeleteMs: number | null = null;
+  let last: ApiChange | null = null;
+  const passTransaction = (): void => {
+    if (last !== null) shrinkage?.beginAt(last);
+    shrinkage?.mayEnd();
+  };
   for await (const it of source.api.changes({ path, recursive: true, firstZxid })) {
     if (it.kind === 'gap') throw gapError(it, time);
+    if (it.zxid !== last?.zxid) passTransaction();
+    last = it;
+    shrinkage?.add(it);
     end ??= it.zxid;
     if (it.op === 'delete') firstDeleteMs = it.wallMs;
     if (it.session !== without) await deletions.addChange(it);
   }
+  passTransaction();
   return { end: end ?? after, firstDeleteMs };
 }
 
@@ -77,8 +86,6 @@ export async function readVanished(
 }
 
 export type Earlier = {
-  /** The state before the subtree began to shrink. */
-  readonly baseline: ApiPoint;
   /** Deletes after this transaction are recent enough to be reported. */
   readonly from: Hex;
   /** Where a gap or a limit has ended the search; null if it has ended by itself. */
@@ -86,46 +93,38 @@ export type Earlier = {
 };
 
 /**
- * Adds the recent deletes up to `start`, and finds the state before them by the size of the subtree
- * alone. The choice only divides the report: the deletes before that state are reported, too.
+ * Adds the recent deletes up to `start`.
  *
  * @param accidentMs the time from which ages count
  */
 export async function readEarlier(
   deletions: Deletions,
   query: Subtree & { readonly start: ApiPoint; readonly accidentMs: number },
+  shrinkage: Shrinkage,
 ): Promise<Earlier> {
   const { source, path, start, accidentMs } = query;
-  let [baseline, from] = [start, start.zxid];
-  let [shrinkage, highest, oldCount, writeCount, characters] = [0, 0, 0, 0, 0];
+  let from = start.zxid;
+  let [oldCount, writeCount, characters] = [0, 0, 0];
   let last: ApiChange | null = null;
-  const passTransaction = ({ zxid, wallMs }: ApiChange): void => {
-    if (accidentMs - wallMs > REPORTED_MS) return;
-    from = addToHex(zxid, -1);
-    if (shrinkage > highest && accidentMs - wallMs <= ACCIDENT_MS)
-      [baseline, highest] = [{ zxid: from, wallMs }, shrinkage];
+  const passTransaction = (it: ApiChange): void => {
+    if (accidentMs - it.wallMs <= REPORTED_MS) from = addToHex(it.zxid, -1);
+    if (accidentMs - it.wallMs <= ACCIDENT_MS) shrinkage.beginAt(it);
   };
   for await (const it of source.api.changes({ path, recursive: true, lastZxid: start.zxid })) {
     if (last !== null && (it.kind === 'gap' || it.zxid !== last.zxid)) {
       passTransaction(last);
-      if (oldCount >= OLD_CHANGES) return { baseline, from, cut: null };
+      if (oldCount >= OLD_CHANGES) return { from, cut: null };
       if (writeCount >= SEARCHED.writes || characters >= SEARCHED.characters)
-        return { baseline, from, cut: { zxid: last.zxid, wallMs: last.wallMs, isGap: false } };
+        return { from, cut: { zxid: last.zxid, wallMs: last.wallMs, isGap: false } };
     }
-    if (it.kind === 'gap') return { baseline, from, cut: { ...it.before, isGap: true } };
+    if (it.kind === 'gap') return { from, cut: { ...it.before, isGap: true } };
     last = it;
-    shrinkage += shrinkageBy(it);
+    shrinkage.add(it);
     if (accidentMs - it.wallMs > REPORTED_MS) oldCount += 1;
     if (it.op !== 'delete') writeCount += 1;
-    characters += charactersOf(it.after);
+    characters += textOf(it.after).length;
     await deletions.addChange(it);
   }
   if (last !== null) passTransaction(last);
-  return { baseline, from, cut: null };
-}
-
-function shrinkageBy({ op, cause, before, after }: ApiChange): number {
-  if (ownerOf(before ?? after) !== null) return 0;
-  if (op === 'create') return -DELETES_PER_CREATE;
-  return op === 'delete' && cause === 'client' ? 1 : 0;
+  return { from, cut: null };
 }

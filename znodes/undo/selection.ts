@@ -25,19 +25,24 @@ export class Selection {
   }
 
   /**
-   * Returns the incarnation that is to return: the last selected one that has data. An empty one is
-   * mostly a parent that a client has created between two attempts at a recursive delete.
+   * Returns the incarnation that is to return: the first one. A later one is mostly an empty parent
+   * that a client has created again, or a sequential znode that has got a lost number.
    */
   pick({ path, incarnations }: DeletedPath): Incarnation | undefined {
     const lasting = incarnations.filter((it) => it.owner === null && it.deleted > this.#at);
-    if (!lasting.some((it) => this.existed(it)) || this.isExcepted(path, lasting.at(-1)!))
-      return undefined;
-    const counted = lasting.filter((it) => !this.isExcepted(path, it));
-    return counted.findLast((it) => it.hasData && this.existed(it)) ?? counted[0];
+    const picked = lasting.find((it) => !this.isExcepted(path, it));
+    if (picked === undefined || !this.existed(lasting[0]!)) return undefined;
+    // An earlier undo has restored it, and the application has consumed it since.
+    const last = lasting.at(-1)!;
+    return last.dataHash === picked.dataHash && this.isExcepted(path, last) ? undefined : picked;
   }
 }
 
 /** Returns whether a value of `--except` concerns a delete. */
-export function excepts(exception: string, path: string, { deleter }: Incarnation): boolean {
+export function excepts(
+  exception: string,
+  path: string,
+  { deleter }: Pick<Incarnation, 'deleter'>,
+): boolean {
   return exception.startsWith('/') ? isBelow(path, exception) : exception === deleter;
 }

@@ -22,6 +22,8 @@ import { kindOf } from './verdict.ts';
 export type UndoResult = {
   readonly counts: Record<ActionKind, number>;
   readonly differences: Findings<Difference>;
+  /** Whether it has taken several transactions, although the plan had one. */
+  readonly wasSplit: boolean;
   /** The session that has written. */
   readonly session: Hex;
 };
@@ -76,7 +78,7 @@ export function sendUndo(
 ): Promise<UndoResult> {
   const { tree } = undo.tree;
   const { agreed } = plan;
-  const result: Omit<UndoResult, 'session'> = {
+  const result: Omit<UndoResult, 'session' | 'wasSplit'> = {
     counts: { create: 0, change: 0, delete: 0, raise: 0 },
     differences: new Findings(1),
   };
@@ -146,7 +148,8 @@ export function sendUndo(
     for (const { count, named } of writer.behind.all) {
       for (let i = 0; i < count; i++) result.differences.add('behind', named[0]!);
     }
-    return { ...result, session: toHex(session.id) };
+    const wasSplit = isAtomic(plan) && !isAtomic(writer);
+    return { ...result, wasSplit, session: toHex(session.id) };
   });
 }
 

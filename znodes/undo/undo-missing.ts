@@ -74,10 +74,9 @@ async function addGoal(
     if (value === 'denied') await goals.addHiddenDelete(path);
     else await goals.addCounters(path, deleted > picked.deleted ? 'again' : 'once', value);
   }
-  const dataOf = ({ value }: Incarnation): string =>
-    JSON.stringify(value !== 'denied' && value?.data);
-  const others = incarnations.filter((it) => it !== picked && it.hasData && it.owner === null);
-  if (others.some((it) => dataOf(it) !== dataOf(picked))) await goals.addOtherValue(path);
+  const isOther = (it: Incarnation): boolean =>
+    it.owner === null && it.dataHash !== null && it.dataHash !== picked.dataHash;
+  if (incarnations.some(isOther)) await goals.addOtherValue(path);
 }
 
 async function requireExisted(

@@ -117,7 +117,7 @@ export function namedActions({ actions }: UndoPlan, kind: ActionKind): NodeChang
 }
 
 /** Returns whether the steps take effect at once or not at all. */
-export function isAtomic({ tally }: UndoPlan): boolean {
+export function isAtomic({ tally }: Pick<UndoPlan, 'tally'>): boolean {
   return tally.multis + tally.acls <= 1;
 }
 

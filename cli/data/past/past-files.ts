@@ -8,6 +8,7 @@ import {
   openTimeline,
   TimelineCache,
 } from '../../../storage/timeline/timeline.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { PastApi } from '../../../znodes/api/api-types.ts';
 import { PastReader } from '../../../znodes/past/past-reader.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -42,8 +43,15 @@ export async function openPastFiles(
       `cannot read the past from ${place}: ${directories.logDir} has no transactions; if the logs are in a dataLogDir, name zoo.cfg, or add --log-dir`,
     );
   }
-  const authors = new AuthorReader(directories.snapDir, disk);
-  return new PastReader({ openTimeline: async () => timeline, authors });
+  const reader = new AuthorReader(directories.snapDir, disk);
+  // Only the server's user can read these files, but the logs are of use without them.
+  const authorOf: AuthorReader['authorOf'] = (session, zxid) =>
+    reader.authorOf(session, zxid).catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error;
+      const problem = `cannot read the authors in ${place}: permission denied`;
+      throw new ApiError('NOT_ADMINISTRATOR', problem, 'run the command as the server’s user');
+    });
+  return new PastReader({ openTimeline: async () => timeline, authors: { authorOf } });
 }
 
 async function openFiles(

@@ -72,11 +72,13 @@ export function targetOf(args: Arguments, context: Context): Target {
   const until = last && { until: hexText(last) };
   if (missingSince !== null) {
     // Names of znodes can have commas, as those of HBase's servers do.
-    const except = (args.text('except')?.split(/,(?=\/|0x)/) ?? []).map((it) =>
-      it.startsWith('/')
-        ? resolvePath(it, context)
-        : hexText(parseId(it, `--except ${it}`, 'session id, or a path that begins with /')),
-    );
+    const except = (args.text('except')?.split(/,(?=\/|0x)/) ?? []).map((it) => {
+      if (it.startsWith('/')) return resolvePath(it, context);
+      if (it.startsWith('0x')) return hexText(parseId(it, `--except ${it}`, 'session id'));
+      throw new InvocationError(
+        `--except ${it}: expected a session as in 0x100a3f20000, or a whole path as in /app/queue`,
+      );
+    });
     return { path, missingSince, ...until, except, fill: args.flag('fill') };
   }
   if (until !== null && by === null)

@@ -4,7 +4,12 @@ import { addToHex } from '../../../znodes/past/past.ts';
 import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
 import type { Finding } from '../../../znodes/tree/findings.ts';
 import { type Missing, planChecked } from '../../../znodes/undo/checked-undo.ts';
-import { differenceTexts, missingTexts, REASONS } from '../../../znodes/undo/plan-words.ts';
+import {
+  differenceTexts,
+  missingTexts,
+  REASONS,
+  WAS_SPLIT,
+} from '../../../znodes/undo/plan-words.ts';
 import { UndoStoppedError } from '../../../znodes/undo/send-undo.ts';
 import type { Planned, UndoPorts } from '../../../znodes/undo/undo-goals.ts';
 import { countsOf } from '../../../znodes/undo/undo-plan.ts';
@@ -165,7 +170,8 @@ async function carryOut(proposal: Proposal, context: Context): Promise<Exit> {
       throw error instanceof UndoStoppedError ? stopError(error, repetition(proposal)) : error;
     });
   progress.end();
-  const { counts, differences, missing } = result;
+  const { counts, differences, missing, wasSplit } = result;
+  if (wasSplit) out.error(`warning: ${WAS_SPLIT}`);
   const summary = [
     countsText(counts, 'done'),
     ...differenceTexts(differences.all, pathText),

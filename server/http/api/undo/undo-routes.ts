@@ -25,6 +25,7 @@ import {
   mayBeCut,
   missingTexts,
   REASONS,
+  WAS_SPLIT,
 } from '../../../../znodes/undo/plan-words.ts';
 import { UndoStoppedError } from '../../../../znodes/undo/send-undo.ts';
 import { type Planned, type UndoPorts, wholeTarget } from '../../../../znodes/undo/undo-goals.ts';
@@ -214,6 +215,7 @@ async function execute(
       differences: [
         ...differenceTexts(result.differences.all, String),
         ...missingTexts(missing, String),
+        ...(result.wasSplit ? [WAS_SPLIT] : []),
       ],
       ...(missing && { missing }),
     });

@@ -72,7 +72,7 @@ test('a moment that is too early or too late leads to the rest', async (t) => {
   assertRun(
     await run(`undo /c --missing-since ${early} --yes`),
     0,
-    /\/c\/young {2}by .*\n {4}okapi undo[\s\S]*Done: created 1 znode; 1 other recently deleted/,
+    /\/c\/young {2}by .*\n {4}okapi undo[\s\S]*Done: created 1 znode; only a part: 1 znode/,
   );
   assertRun(await run(`${wholeIn(late)} --yes`), 0, /Done: created 1 znode\.$/m);
   assertRun(await run(`undo /c/young --missing-since ${early}`), 1, /did not exist then/);
@@ -190,28 +190,30 @@ test('a delete in reaction to a half-restored tree is reported', async (t) => {
   assertRun(result, 0, /Done: created 101 znodes; only a part: 1 znode still missing/);
 });
 
-test('the whole keeps a replaced value, does not overwrite, and respects a later exception', async (t) => {
+test('an item returns although its name was used again, but not after it was consumed', async (t) => {
   const [app, culprit] = [await session(t, server.address), await session(t, server.address)];
-  await plant(app, '/k', '1 2 3 conf');
-  for (const name of ['1', '2', '3', 'conf']) await app.delete(`/k/${name}`);
-  await app.create('/k/conf', 'v2');
+  const zxid = await plant(app, '/k', 'n0 n1');
   await deleteTree(culprit, '/k');
-  const whole = /okapi (.*--missing-since.*) -s /.exec(
-    (await run('undo /k --overwrite --dry-run')).out,
-  )![1]!;
-  assert.doesNotMatch(whole, /--overwrite|--fill/);
-  assertRun(
-    await run(`${whole} --yes`),
-    0,
-    /created 5 .*one of several deleted values \(\/k\/conf/,
-  );
-  assertRun(await run('get /k/conf'), 0, /^v2$/m);
-  await app.delete('/k/conf');
-  assertRun(
-    await run(`${whole} --yes --except ${idOf(app)}`),
-    0,
-    /Nothing to do.*1 znode left out/,
-  );
+  await app.create('/k');
+  await app.delete(await app.create('/k/n0', 'consumed'));
+  const line = `undo /k --missing-since ${zxid} --except ${idOf(app)} --fill --yes`;
+  assertRun(await run(line), 0, /created 2 .*the first of several deleted values \(\/k\/n0/);
+  assertRun(await run('get /k/n0'), 0, /^\/k\/n0$/m);
+  await app.delete('/k/n0');
+  assertRun(await run(line), 0, /Nothing to do.*1 znode left out/);
+});
+
+test('on a busy tree, a moment that is too early leads to the one before the accident', async (t) => {
+  const [app, culprit] = [await session(t, server.address), await session(t, server.address)];
+  const early = await plant(app, '/m', 'conf');
+  for (let i = 0; i < 5; i++) await app.delete(await app.create(`/m/done${i}`));
+  await app.create('/m/waiting');
+  await deleteTree(culprit, '/m');
+  const undo = await run(`undo /m --missing-since ${early} --overwrite --yes`);
+  assertRun(undo, 0, /created 2 znodes; only a part: 1 znode still missing in \/m; 5 other/);
+  assert.doesNotMatch(wholeIn(undo), /--overwrite|--fill/);
+  assertRun(await run(`${wholeIn(undo)} --yes`), 0, /Done: created 1 znode; 5 other/);
+  assert.deepEqual((await app.getChildren('/m')).toSorted(), ['conf', 'waiting']);
 });
 
 test('a znode named zookeeper in a chroot is reported', async (t) => {

@@ -42,7 +42,9 @@ export class HandOverRequests {
     if (!isLower && this.#command?.epoch !== epoch) this.#hasAsked = false;
     const { machine, name, leaseMs, preemptDelayMs } = me.settings;
     if (held.length === 0 || !held.every(({ value }) => isMember(value, me.settings))) return null;
-    const boundMs = Math.max(...held.map(({ value }) => boundUntilMs(value, me)));
+    // On a slow ensemble, one grant follows the other. None forbids taking a freed record.
+    const unbound = { ...me, grantedUntilMs: 0 };
+    const boundMs = Math.max(...held.map(({ value }) => boundUntilMs(value, unbound)));
     if (!this.#wakeUp.isDue(nowMs, boundMs)) return null;
     const isCommand = this.#command?.epoch === epoch;
     const delayMs = claims.includes('after delay') ? preemptDelayMs : 0;

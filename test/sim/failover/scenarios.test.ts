@@ -419,3 +419,14 @@ test('a hand-over completes although the lease ends while it waits for a slow re
     ok(isHandedOver, world.states.join('\n'));
   }
 });
+
+test('a machine that keeps granting the lease on a slow ensemble still preempts', () => {
+  const world = new World({ onEnsembleLoss: 'askPeers' });
+  world.start();
+  world.a.latencyMs = [600, 600];
+  world.pass(10_000);
+  equal(world.holder, 'a');
+  world.b.setHealth({ priority: 200, hasLostPoints: false, isFaulty: false });
+  world.pass(progressLimitMs(3000, 1200));
+  equal(world.holder, 'b');
+});

@@ -1,4 +1,3 @@
-import type { Timer } from '../../lib/clock.ts';
 import type { NotifyMode } from '../config/model.ts';
 import { endText, hasSucceeded } from '../programs.ts';
 import type { Notification } from './notification.ts';
@@ -7,7 +6,7 @@ import { type NotifyPorts, NotifyQueue } from './notify-queue.ts';
 export type ScriptPorts = NotifyPorts & { readonly log: (line: string) => void };
 
 /** The scripts of one change, which have started together. */
-type Batch = { readonly startedMs: number; runningCount: number };
+type Batch = { runningCount: number };
 
 /**
  * Runs the notify scripts of one unit or server. In the mode `once`, they run as under keepalived:
@@ -20,7 +19,6 @@ export class NotifyScripts {
   readonly #queue: NotifyQueue;
   /** Null when the scripts of the last change have ended. */
   #latest: Batch | null = null;
-  #deferred: { readonly notification: Notification; readonly timer: Timer } | null = null;
   #onEnded: (() => void)[] = [];
   #problems: readonly string[] = [];
 
@@ -41,22 +39,14 @@ export class NotifyScripts {
   /**
    * Notifies a change, also one without scripts.
    *
-   * @param headStartMs time from their start for which the scripts of the last change run alone
+   * @param onEnded called when these scripts have ended; at once in the mode `retry`
    */
-  run(notification: Notification, mode: NotifyMode, headStartMs = 0): void {
-    // The state is over: its scripts would start a service beside that of the next holder.
-    for (const { command } of this.#takeDeferred()?.steps ?? []) {
-      this.#ports.log(`${command.text} is not run: the state has changed again before its start`);
-    }
+  run(notification: Notification, mode: NotifyMode, onEnded: () => void = () => {}): void {
     if (this.#problems.length > 0) this.#setProblems([]);
     // An empty notification ends the retries of the last state.
     const none = { ...notification, steps: [] };
     this.#queue.push(mode === 'retry' ? notification : none);
-    const { clock } = this.#ports;
-    const waitMs = this.#latest && this.#latest.startedMs + headStartMs - clock.monotonicMs();
-    if (mode === 'retry') this.#start(none);
-    else if (waitMs === null || waitMs <= 0) this.#start(notification);
-    else this.#deferred = { notification, timer: clock.setTimer(waitMs, () => this.#advance()) };
+    this.#start(mode === 'retry' ? none : notification, onEnded);
   }
 
   /** Calls `onIdle` once when the scripts of the last change have ended. */
@@ -69,10 +59,16 @@ export class NotifyScripts {
     this.#queue.close(() => this.#whenEnded(onClosed));
   }
 
-  #start({ steps, environment }: Notification): void {
-    const { clock, programs, log } = this.#ports;
-    const batch: Batch = { startedMs: clock.monotonicMs(), runningCount: steps.length };
+  #start({ steps, environment }: Notification, onEnded: () => void): void {
+    const { programs, log } = this.#ports;
+    const batch: Batch = { runningCount: steps.length };
     this.#latest = batch;
+    const finish = (): void => {
+      onEnded();
+      if (batch !== this.#latest) return;
+      this.#latest = null;
+      for (const waiter of this.#onEnded.splice(0)) waiter();
+    };
     for (const { command, args } of steps) {
       programs.run(command, { timeoutMs: Number.POSITIVE_INFINITY, args, environment }, (end) => {
         if (!hasSucceeded(end)) {
@@ -81,24 +77,10 @@ export class NotifyScripts {
           if (batch === this.#latest) this.#setProblems([...this.#problems, problem]);
         }
         batch.runningCount -= 1;
-        if (batch === this.#latest && batch.runningCount === 0) this.#advance();
+        if (batch.runningCount === 0) finish();
       });
     }
-    if (steps.length === 0) this.#advance();
-  }
-
-  #advance(): void {
-    this.#latest = null;
-    const deferred = this.#takeDeferred();
-    if (deferred !== null) this.#start(deferred);
-    else for (const onEnded of this.#onEnded.splice(0)) onEnded();
-  }
-
-  #takeDeferred(): Notification | null {
-    const deferred = this.#deferred;
-    this.#deferred = null;
-    deferred?.timer.cancel();
-    return deferred?.notification ?? null;
+    if (steps.length === 0) finish();
   }
 
   #whenEnded(onEnded: () => void): void {

@@ -1,4 +1,4 @@
-import type { MonotonicClock } from '../../lib/clock.ts';
+import type { MonotonicClock, Timer } from '../../lib/clock.ts';
 import type { VipConfig, VrrpInstance } from '../config/model.ts';
 import type { LeaseState } from '../lease/lease-events.ts';
 import type { LeaseUnit } from '../lease-unit.ts';
@@ -35,6 +35,12 @@ export class UnitNotices {
   #told = '';
   /** The state that the scripts know, and whose scripts those are; null before the first. */
   #last: { readonly change: LeaseState; readonly subjects: readonly NotifySubject[] } | null = null;
+  /** Number of changes to other states than MASTER whose scripts still run. */
+  #stoppingCount = 0;
+  /** Time of the last such change. */
+  #stoppingSinceMs = 0;
+  /** The change to MASTER that waits for those scripts. */
+  #promotion: { readonly enter: () => void; readonly timer: Timer } | null = null;
 
   /** @param onProblems called when `problems` has changed */
   constructor(ports: NoticePorts, onProblems: () => void) {
@@ -52,6 +58,10 @@ export class UnitNotices {
    */
   tell(change: LeaseState, facts: ChangeFacts): void {
     const { unit, config } = facts;
+    // The state is over: its scripts would start a service beside that of the next holder.
+    if (change.state !== 'master' && this.#takePromotion() !== null) {
+      this.#ports.log('the scripts for MASTER are not run: the state has changed again');
+    }
     if (config.okapi.notify === 'once') this.#runOnce(change, facts);
     const key = change.state === 'master' ? `master ${change.epoch}` : change.state;
     if (key === this.#told) return;
@@ -59,6 +69,7 @@ export class UnitNotices {
     this.#told = key;
     const subjects = subjectsOf(facts);
     if (config.okapi.notify === 'retry') {
+      this.#takePromotion();
       this.#last = { change, subjects };
       this.repeat();
     }
@@ -77,7 +88,7 @@ export class UnitNotices {
 
   /** Runs the notify scripts of the last change in the mode `retry`. */
   repeat(): void {
-    if (this.#last === null) return;
+    if (this.#last === null || this.#promotion !== null) return;
     this.#scripts.run(notificationOf(this.#last.change, this.#last.subjects), 'retry');
   }
 
@@ -101,17 +112,38 @@ export class UnitNotices {
       if (change.state === 'master' && isSudden) {
         this.#enter({ ...change, state: 'backup' }, subjects, facts);
       }
-      this.#enter(change, subjects, facts);
+      if (change.state === 'master') this.#promote(change, subjects, facts);
+      else this.#enter(change, subjects, facts);
     } else if (facts.fate === 'removed') this.#enter(change, [], facts);
     else if (before === 'master') this.#enter({ ...change, state: 'backup' }, subjects, facts);
   }
 
+  /**
+   * keepalived stays in BACKUP for three advertisements, but a lease can come within milliseconds.
+   * Without that time, a script that stops a service would race with notify_master.
+   */
+  #promote(change: LeaseState, subjects: readonly NotifySubject[], facts: ChangeFacts): void {
+    const { clock } = this.#ports;
+    // After a reload, the scripts of the new configuration wait instead.
+    this.#takePromotion();
+    const enter = (): void => this.#enter(change, subjects, facts);
+    const headStartMs = 3 * facts.unit.instances[0]!.advertIntervalMs;
+    const waitMs = this.#stoppingSinceMs + headStartMs - clock.monotonicMs();
+    if (this.#stoppingCount === 0 || waitMs <= 0) enter();
+    else
+      this.#promotion = { enter, timer: clock.setTimer(waitMs, () => this.#takePromotion()?.()) };
+  }
+
+  /** Ends the wait for MASTER, and returns what runs its scripts; null if nothing waits. */
+  #takePromotion(): (() => void) | null {
+    const promotion = this.#promotion;
+    this.#promotion = null;
+    promotion?.timer.cancel();
+    return promotion?.enter ?? null;
+  }
+
   /** Notifies the subjects to which the state is new, and FAULT to instances that were removed. */
-  #enter(
-    change: LeaseState,
-    subjects: readonly NotifySubject[],
-    { unit, config }: ChangeFacts,
-  ): void {
+  #enter(change: LeaseState, subjects: readonly NotifySubject[], { config }: ChangeFacts): void {
     const before = this.#last?.change.state;
     const known = this.#last?.subjects ?? [];
     this.#last = { change, subjects };
@@ -131,11 +163,17 @@ export class UnitNotices {
     changed.sort((a, b) => Number(b === first) - Number(a === first));
     const { steps, environment } = notificationOf(change, changed);
     const faults = notificationOf({ ...change, state: 'fault' }, removed).steps;
-    // keepalived stays in BACKUP for three advertisements, a lease can come within milliseconds.
-    // Without that time, a notify_backup that stops a service would race with notify_master.
-    const isPromoted = before === 'backup' && change.state === 'master';
-    const headStartMs = isPromoted ? 3 * unit.instances[0]!.advertIntervalMs : 0;
-    this.#scripts.run({ steps: [...faults, ...steps], environment }, 'once', headStartMs);
+    const notification = { steps: [...faults, ...steps], environment };
+    if (change.state === 'master') {
+      this.#scripts.run(notification, 'once');
+      return;
+    }
+    this.#stoppingCount += 1;
+    this.#stoppingSinceMs = this.#ports.clock.monotonicMs();
+    this.#scripts.run(notification, 'once', () => {
+      this.#stoppingCount -= 1;
+      if (this.#stoppingCount === 0) this.#takePromotion()?.();
+    });
   }
 }
 

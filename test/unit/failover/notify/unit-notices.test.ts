@@ -88,8 +88,8 @@ test('with retry, a change runs the scripts of the instances, then the group’s
 });
 
 /** An instance with the default mode, whose scripts run until the test ends them. */
-async function startInstance() {
-  const { config } = await loadText('vrrp_instance VI_1 {\n notify "/any.sh"\n }');
+async function startInstance(text: string = 'vrrp_instance VI_1 {\n notify "/any.sh"\n }') {
+  const { config } = await loadText(text);
   const clock = new SimClock();
   const programs = new ScriptedPrograms();
   const states: string[] = [];
@@ -104,7 +104,11 @@ async function startInstance() {
     clock.pass(ms);
     clock.fireTimers();
   };
-  return { clock, programs, states, notices, tell, pass };
+  const reload = async (next: string): Promise<void> => {
+    facts.config = (await loadText(next)).config;
+    facts.unit = leaseUnitsOf(facts.config)[0]!;
+  };
+  return { clock, programs, states, notices, tell, pass, reload };
 }
 
 test('a failed script is a problem until the next change, and does not run again', async () => {
@@ -154,4 +158,35 @@ test('a reload with other addresses runs scripts only if the lease is given up',
   tell('master');
   tell('stopped', 'restarted');
   assert.deepEqual(states, ['BACKUP', 'MASTER', 'BACKUP']);
+});
+
+for (const isEnding of [true, false]) {
+  test(`MASTER waits for a notify_fault that ${isEnding ? 'ends' : 'hangs'}`, async () => {
+    const { programs, tell, pass } = await startInstance(
+      'vrrp_instance VI_1 {\n notify_fault /stop\n notify_master /start\n }',
+    );
+    tell('fault');
+    pass(5000);
+    tell('backup');
+    tell('master');
+    pass(2999);
+    assert.deepEqual(programs.running, ['/stop']);
+    if (isEnding) programs.first.end(0);
+    else pass(1);
+    assert.deepEqual(programs.running, isEnding ? ['/start'] : ['/stop', '/start']);
+  });
+}
+
+test('after a reload, a waiting MASTER runs once for the present members of the group', async () => {
+  const group = (...names: readonly string[]): string =>
+    `${names.map((it) => `vrrp_instance ${it} {\n notify_master /${it}\n }\n`).join('')}
+    vrrp_sync_group G {\n group {\n ${names.join('\n')}\n }\n notify_backup /stop\n }`;
+  const { programs, tell, pass, reload } = await startInstance(group('kept', 'removed'));
+  tell('master');
+  await reload(group('kept', 'added'));
+  tell('master');
+  assert.deepEqual(programs.running, ['/stop']);
+  programs.first.end(0);
+  pass(3000);
+  assert.deepEqual([...programs.running].sort(), ['/added', '/kept']);
 });

@@ -17,7 +17,7 @@ import { LeaseDriver } from './lease/lease-driver.ts';
 import type { Health, LeaseProblem, LeaseState } from './lease/lease-events.ts';
 import type { LeaseSettings } from './lease/lease-settings.ts';
 import type { Ensemble, GrantRequest, Peers } from './lease/ports.ts';
-import type { LeaseUnit } from './lease-unit.ts';
+import { type LeaseUnit, routerIdOf } from './lease-unit.ts';
 import type { KernelRouting } from './routing/kernel-routing.ts';
 import { RoutedAddresses } from './routing/routed-addresses.ts';
 
@@ -183,7 +183,7 @@ export class UnitAgent {
       {
         onState: (state) => this.#onState(state),
         onProblem: (problem) =>
-          this.#setProblem('lease', problem === null ? null : LEASE_PROBLEMS[problem]),
+          this.#setProblem('lease', problem === null ? null : leaseProblemText(problem, unit)),
         onRepeat: () => listener.onConflict(),
       },
     );
@@ -342,4 +342,10 @@ function announcedAddresses({ instances }: LeaseUnit, { global }: VipConfig) {
   return instances.flatMap(({ addresses, announcements }) =>
     addresses.map((address) => ({ address, announcements, pauseMs: pauseOf(address) })),
   );
+}
+
+function leaseProblemText(problem: LeaseProblem, unit: LeaseUnit): string {
+  const text = LEASE_PROBLEMS[problem];
+  if (problem !== 'password' || routerIdOf(unit) === null) return text;
+  return `${text}; if an unrelated pair has this name, wait until it has an upgraded MASTER, or give this pair its own @okapi site`;
 }

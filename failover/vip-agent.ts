@@ -212,7 +212,7 @@ export class VipAgent {
     const { openEnsemble, openPeers, log, ...ports } = this.#ports;
     const [first] = unit.instances;
     const ensemble = openEnsemble(config, first!.password);
-    const { paths, leaseMs } = settings;
+    const { paths, leaseMs, machine } = settings;
     const routerId = routerIdOf(unit);
     const onPlace = (path: string): void => {
       const node = path.slice(path.lastIndexOf('/') + 1);
@@ -223,7 +223,7 @@ export class VipAgent {
     const named =
       routerId === null
         ? null
-        : new NamedLease({ path: paths[0]!, routerId, leaseMs }, ensemble, onPlace);
+        : new NamedLease({ path: paths[0]!, routerId, leaseMs, machine }, ensemble, onPlace);
     const agent = new UnitAgent(
       { unit, settings, config, served },
       {

@@ -84,7 +84,7 @@ export class AddressConflictProbe {
           onResult(result);
         });
       },
-      create: (path, data, onDone) => ensemble.create(path, data, onDone),
+      create: (...args) => ensemble.create(...args),
     };
   }
 

@@ -104,8 +104,10 @@ export class EnsembleSessions implements Ensemble {
     });
   }
 
-  create(path: string, data: Uint8Array, onDone: () => void): void {
-    const node = { path: this.#chroot + path, data, acl: this.#acl };
+  create(path: string, data: Uint8Array, onDone: () => void, access?: 'public'): void {
+    const open =
+      access === 'public' ? [{ perms: Permission.READ | Permission.WRITE, id: ANYONE }] : [];
+    const node = { path: this.#chroot + path, data, acl: [...open, ...this.#acl] };
     this.#send<ChangeResult>('write', {
       request: () => (connection, onReply) => {
         this.#createParents(connection, node.path);

@@ -32,7 +32,7 @@ export function routerNode(common: string, routerId: number): string {
   return `${common}@${routerId}`;
 }
 
-/** Returns the node which says that an agent with a known router id is admitted to `common`. */
-export function markerPath(common: string): string {
+/** Returns the node with the `NameState` of a lease without addresses. */
+export function nameStatePath(common: string): string {
   return `${requestPath(common)}@`;
 }

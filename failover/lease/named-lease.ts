@@ -1,4 +1,4 @@
-import { markerPath, requestPath, routerNode } from './lease-paths.ts';
+import { nameStatePath, requestPath, routerNode } from './lease-paths.ts';
 import {
   decodeRecord,
   encodeRecord,
@@ -8,6 +8,7 @@ import {
   retiredRecord,
 } from './lease-record.ts';
 import { NO_REQUEST } from './move-request.ts';
+import { decodeNameState, encodeNameState, LAYOUT_VERSION, type NameState } from './name-state.ts';
 import type { Ensemble, NodeChange, ReadResult, WriteResult } from './ports.ts';
 
 type Found = Extract<ReadResult, { kind: 'node' }>;
@@ -29,27 +30,27 @@ const EMPTY = new Uint8Array();
  * the common node.
  *
  * Invariants, which keep a router id from having a holder in each node:
+ * - No own node has a record until the common node is retired. No release takes a retired node.
  * - Only a write that the agent is entitled to make retires the common node. The same transaction
- *   puts the record into the own node. No release ever takes a retired node.
- * - The own node is empty until the common node is retired, or belongs to another password.
- * - An agent creates its empty own node before the marker `requests/VI_1@`. So a machine that is
- *   refused by the common node, finds the marker, and has no own node, has another router id.
+ *   puts the record into the own node, and publishes the retirement in the `NameState`.
+ *
+ * Other router ids ask for the retirement in the `NameState`. The holder keeps its lease.
  */
 export class NamedLease implements Ensemble {
   readonly #ensemble: Ensemble;
-  readonly #paths: { readonly common: string; readonly own: string; readonly marker: string };
+  readonly #paths: { readonly common: string; readonly own: string; readonly state: string };
+  readonly #machine: string;
   readonly #routerId: number;
   readonly #leaseMs: number;
   readonly #onPlace: (path: string) => void;
   /** Null until the lease is found. */
   #place: 'common' | 'own' | null = null;
-  /** Whether the own node was read as empty, and so has version 0. A watch resets it. */
-  #isOwnEmpty = false;
-  /** `onChanged` of the agent's last read of the common node. */
-  #onOwnChanged: () => void = () => {};
-  /** Whether another router id uses the common node. */
+  /** `busy` while a request or the watch of `#prepare` is pending; `ready` to retire the node. */
+  #preparation: 'due' | 'busy' | 'ready' = 'due';
+  /** Whether this agent has been asked to retire the common node. */
   #isContested = false;
-  #needsMarker = true;
+  /** What `#contest` has read; undefined if the node may have changed since. */
+  #watchedState: NameState | null | undefined;
   /** The node to create after the last read has reported a missing one; null for the common one. */
   #missing: NewNode | null = null;
   /** Makes the agent read the requests where the lease is now. */
@@ -57,12 +58,18 @@ export class NamedLease implements Ensemble {
 
   /** @param onPlace called with the node of the lease when it is found, and when it changes */
   constructor(
-    options: { readonly path: string; readonly routerId: number; readonly leaseMs: number },
+    options: {
+      readonly path: string;
+      readonly routerId: number;
+      readonly leaseMs: number;
+      readonly machine: string;
+    },
     ensemble: Ensemble,
     onPlace: (path: string) => void,
   ) {
-    const { path, routerId, leaseMs } = options;
-    this.#paths = { common: path, own: routerNode(path, routerId), marker: markerPath(path) };
+    const { path, routerId, leaseMs, machine } = options;
+    this.#paths = { common: path, own: routerNode(path, routerId), state: nameStatePath(path) };
+    this.#machine = machine;
     this.#routerId = routerId;
     this.#leaseMs = leaseMs;
     this.#ensemble = ensemble;
@@ -72,14 +79,15 @@ export class NamedLease implements Ensemble {
   /** The nodes that belong to the password of this unit. */
   get ownedPaths(): readonly string[] {
     const { common, own } = this.#paths;
-    return this.#place === 'own' ? [own] : [common, own];
+    if (this.#place === 'own') return [own];
+    return this.#isContested ? [common, own] : [common];
   }
 
   read(path: string, onResult: Reader['onResult'], onChanged: () => void): void {
     const reader = { onResult, onChanged };
     if (path !== this.#paths.common) this.#readRequest(reader);
-    else if (this.#isOwnEmpty) this.#readCommon(reader);
-    else this.#readOwn(reader);
+    else if (this.#place === 'own') this.#readOwn(reader, () => this.#readCommon(reader));
+    else this.#readCommon(reader);
   }
 
   create(path: string, data: Uint8Array, onDone: () => void): void {
@@ -89,19 +97,33 @@ export class NamedLease implements Ensemble {
 
   /** @param changes one: a unit without addresses has one lease */
   write(changes: readonly NodeChange[], onResult: (result: WriteResult) => void): void {
-    const { common, own } = this.#paths;
-    const { path, version, data } = changes[0]!;
-    if (path !== common) this.#post(data, onResult);
+    const { common, own, state } = this.#paths;
+    const { path, version } = changes[0]!;
+    const data = this.#signed(changes[0]!.data);
+    if (path !== common)
+      this.#ensemble.write([{ path: this.#requestPath, version, data }], onResult);
     else if (version > OWN_VERSIONS / 2) {
       this.#writeOwn([{ path: own, version: version - OWN_VERSIONS, data }], onResult);
-    } else if (this.#isContested) {
-      const retired = encodeRecord(retiredRecord(decodeRecord(data, this.#leaseMs)));
-      // An empty node has never been written.
-      const moved = { path: own, version: 0, data };
-      this.#writeOwn([moved, { path, version, data: retired }], onResult);
+    } else if (this.#preparation === 'ready') {
+      // If this fails, the next write is a plain renewal.
+      this.#preparation = 'due';
+      const retired = retiredRecord(decodeRecord(data, this.#leaseMs));
+      const published = encodeNameState({
+        phase: 'retired',
+        routerId: this.#routerId,
+        epoch: retired.epoch,
+      });
+      const retirement = [
+        { path: own, version: 0, data },
+        { path, version, data: this.#signed(encodeRecord(retired)) },
+        { path: state, version: -1, data: published },
+      ];
+      this.#writeOwn(retirement, onResult);
     } else {
-      this.#ensemble.write([{ path, version, data: this.#signed(data) }], onResult);
-      this.#mark();
+      this.#ensemble.write([{ path, version, data }], (result) => {
+        onResult(result);
+        if (result.kind === 'written' && this.#preparation === 'due') this.#prepare();
+      });
     }
   }
 
@@ -109,69 +131,111 @@ export class NamedLease implements Ensemble {
     return requestPath(this.#paths[this.#place ?? 'common']);
   }
 
-  #readOwn(reader: Reader): void {
-    let wasEmpty = false;
-    const onRead = (result: ReadResult): void => {
-      if (result.kind === 'missing') this.#readWithoutOwn(reader);
-      else if (result.kind !== 'node') reader.onResult(result);
-      else if (result.data.length > 0) this.#reportOwn(result, reader);
-      else {
-        wasEmpty = true;
-        this.#isOwnEmpty = true;
-        this.#readCommon(reader);
-      }
-    };
-    this.#ensemble.read(this.#paths.own, onRead, () => {
-      // The watch on an empty node serves all later reads of the common one.
-      const onChanged = wasEmpty ? this.#onOwnChanged : reader.onChanged;
-      this.#isOwnEmpty = false;
-      onChanged();
-    });
-  }
-
-  /** Finds out which node must be created. */
-  #readWithoutOwn(reader: Reader): void {
-    const { common, own, marker } = this.#paths;
-    const onMarker = ({ kind }: ReadResult): void => {
-      if (kind === 'unknown') reader.onResult({ kind });
-      // Only earlier releases use the common node, and they may have this router id.
-      else if (kind === 'missing') reader.onResult({ kind: 'refused' });
-      else this.#reportMissing({ path: own, data: encodeRecord(newRecord(this.#leaseMs)) }, reader);
-    };
-    const onCommon = ({ kind }: ReadResult): void => {
-      if (kind === 'unknown') reader.onResult({ kind });
-      else if (kind === 'refused') this.#ensemble.read(marker, onMarker, () => {});
-      else this.#reportMissing(kind === 'node' ? { path: own, data: EMPTY } : null, reader);
-    };
-    this.#ensemble.read(common, onCommon, () => {});
-  }
-
   #readCommon(reader: Reader): void {
-    this.#onOwnChanged = reader.onChanged;
     const onRead = (result: ReadResult): void => {
-      if (result.kind === 'missing') this.#reportMissing(null, reader);
-      else if (result.kind === 'node') this.#onCommon(result, reader);
-      else reader.onResult(result);
+      if (result.kind === 'node') this.#onCommon(result, reader);
+      else if (result.kind === 'unknown') reader.onResult(result);
+      // A record in the own node proves the retirement, also if the common node was deleted.
+      else if (result.kind === 'missing')
+        this.#readOwn(reader, () => this.#reportMissing(null, reader));
+      else this.#readOwn(reader, (own) => this.#onRefused(own, reader));
     };
     this.#ensemble.read(this.#paths.common, onRead, reader.onChanged);
   }
 
   #onCommon(found: Found, reader: Reader): void {
     const record = decodeRecord(found.data, this.#leaseMs);
-    this.#mark();
     if (isRetired(record)) {
-      // The epoch is a fencing token, so it continues in each own node.
-      const data = encodeRecord({ ...newRecord(this.#leaseMs), epoch: record.epoch });
-      this.#reportOwn({ kind: 'node', version: 0, data }, reader);
+      this.#readOwn(reader, (own) => this.#beginOwn(own, record.epoch, reader));
       return;
     }
     this.#settle('common');
-    if (record.holder !== null && this.#isForeign(found.data)) {
-      this.#isContested = true;
-      // The holder learns of this router id, and retires the node with its next renewal.
-      this.#post(NO_REQUEST, () => {});
-    }
+    const isOthers = record.holder !== null && record.holder !== this.#machine;
+    if (isOthers && this.#isForeign(found.data)) this.#contest(() => {});
     reader.onResult(found);
+  }
+
+  #onRefused(own: ReadResult, reader: Reader): void {
+    this.#contest((state) => {
+      if (state?.phase === 'retired') this.#beginOwn(own, state.epoch, reader);
+      else reader.onResult({ kind: 'refused' });
+    });
+  }
+
+  /** Reports the record of the own node; calls `onUnused` if the node is missing or empty. */
+  #readOwn(reader: Reader, onUnused: (own: ReadResult) => void): void {
+    const onRead = (result: ReadResult): void => {
+      if (result.kind === 'node' && result.data.length > 0) this.#reportOwn(result, reader);
+      else if (result.kind === 'node' || result.kind === 'missing') onUnused(result);
+      else reader.onResult(result);
+    };
+    this.#ensemble.read(this.#paths.own, onRead, reader.onChanged);
+  }
+
+  /** @param epoch of the retired node: it is a fencing token, so it continues in each own node */
+  #beginOwn(own: ReadResult, epoch: number, reader: Reader): void {
+    const data = this.#signed(encodeRecord({ ...newRecord(this.#leaseMs), epoch }));
+    if (own.kind === 'node') this.#reportOwn({ ...own, data }, reader);
+    else this.#reportMissing({ path: this.#paths.own, data }, reader);
+  }
+
+  /** Asks for the retirement, unless the holder has this router id, or has not published any. */
+  #contest(onState: (state: NameState | null) => void): void {
+    // Each read of an unchanged node would add a watch.
+    if (this.#watchedState !== undefined) {
+      onState(this.#watchedState);
+      return;
+    }
+    const path = this.#paths.state;
+    const forget = (): void => {
+      this.#watchedState = undefined;
+    };
+    const onRead = (result: ReadResult): void => {
+      const state = result.kind === 'node' ? decodeNameState(result.data) : null;
+      if (result.kind === 'node') {
+        this.#watchedState = state;
+        if (state?.phase === 'used' && state.routerId !== this.#routerId) {
+          const data = encodeNameState({ ...state, phase: 'contested' });
+          this.#ensemble.write([{ path, version: result.version, data }], forget);
+        }
+      }
+      onState(state);
+    };
+    this.#ensemble.read(path, onRead, forget);
+  }
+
+  /** Takes the holder's next step: publishes its router id, or watches for a contest. */
+  #prepare(): void {
+    const path = this.#paths.state;
+    const data = encodeNameState({ phase: 'used', routerId: this.#routerId, epoch: 0 });
+    const again = (): void => {
+      this.#preparation = 'due';
+    };
+    const onFound = ({ version, data: found }: Found): void => {
+      const state = decodeNameState(found);
+      if (state === null) return;
+      if (state.phase !== 'retired' && state.routerId !== this.#routerId) {
+        this.#ensemble.write([{ path, version, data }], again);
+      } else if (state.phase !== 'used') this.#prepareOwn(again);
+    };
+    const onRead = (result: ReadResult): void => {
+      if (result.kind === 'node') onFound(result);
+      else if (result.kind === 'missing') this.#ensemble.create(path, data, again, 'public');
+      else again();
+    };
+    this.#preparation = 'busy';
+    this.#ensemble.read(path, onRead, again);
+  }
+
+  /** Creates the empty own node. If another password has it, the lease stays where it is. */
+  #prepareOwn(again: () => void): void {
+    const { own } = this.#paths;
+    const onRead = (result: ReadResult): void => {
+      if (result.kind === 'unknown' || result.kind === 'missing') again();
+      else if (result.kind === 'node' && result.version === 0) this.#preparation = 'ready';
+    };
+    this.#isContested = true;
+    this.#ensemble.create(own, EMPTY, () => this.#ensemble.read(own, onRead, () => {}));
   }
 
   #reportOwn(found: Found, { onResult }: Reader): void {
@@ -181,7 +245,6 @@ export class NamedLease implements Ensemble {
 
   #reportMissing(node: NewNode | null, { onResult }: Reader): void {
     this.#missing = node;
-    this.#needsMarker = true;
     onResult({ kind: 'missing' });
   }
 
@@ -194,11 +257,7 @@ export class NamedLease implements Ensemble {
     const onRead = (result: ReadResult): void => {
       if (result.kind !== 'node') onResult(result);
       else if (place === 'own') onResult({ ...result, version: result.version + OWN_VERSIONS });
-      else if (!this.#isForeign(result.data)) onResult(result);
-      else {
-        this.#isContested = true;
-        onResult({ ...result, data: NO_REQUEST });
-      }
+      else onResult(this.#isForeign(result.data) ? { ...result, data: NO_REQUEST } : result);
     };
     this.#ensemble.read(this.#requestPath, onRead, onChanged);
   }
@@ -206,19 +265,12 @@ export class NamedLease implements Ensemble {
   /** @param changes that of the own node comes first */
   #writeOwn(changes: readonly NodeChange[], onResult: (result: WriteResult) => void): void {
     this.#ensemble.write(changes, (result) => {
-      // Also without a reply, the write may have been executed.
-      this.#isOwnEmpty = false;
       if (result.kind !== 'written') onResult(result);
       else {
         this.#settle('own');
         onResult({ ...result, versions: [result.versions[0]! + OWN_VERSIONS] });
       }
     });
-  }
-
-  #post(request: Uint8Array, onResult: (result: WriteResult) => void): void {
-    const change = { path: this.#requestPath, version: -1, data: this.#signed(request) };
-    this.#ensemble.write([change], onResult);
   }
 
   #settle(place: 'common' | 'own'): void {
@@ -228,24 +280,11 @@ export class NamedLease implements Ensemble {
     this.#followRequests?.();
   }
 
-  /** Creates the marker, unless a read has found it. */
-  #mark(): void {
-    if (!this.#needsMarker) return;
-    this.#needsMarker = false;
-    const { marker } = this.#paths;
-    const again = (): void => {
-      this.#needsMarker = true;
-    };
-    const onRead = ({ kind }: ReadResult): void => {
-      if (kind === 'missing') this.#ensemble.create(marker, EMPTY, again);
-      else if (kind === 'unknown') again();
-    };
-    this.#ensemble.read(marker, onRead, () => {});
-  }
-
-  /** Adds the router id to a record or a request. Earlier releases neither read nor copy it. */
+  /** Adds the layout and the router id. Earlier releases neither read nor copy them. */
   #signed(data: Uint8Array): Uint8Array {
-    return Buffer.from(JSON.stringify({ ...parseObject(data), routerId: this.#routerId }));
+    return Buffer.from(
+      JSON.stringify({ ...parseObject(data), version: LAYOUT_VERSION, routerId: this.#routerId }),
+    );
   }
 
   #isForeign(data: Uint8Array): boolean {

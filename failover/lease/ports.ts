@@ -60,8 +60,10 @@ export interface Ensemble {
   /**
    * Creates a persistent node with an ACL that admits only machines with the same password, and its
    * parents for all machines. Has no effect if it exists.
+   *
+   * @param access `public` lets every client read and write the node
    */
-  create(path: string, data: Uint8Array, onDone: () => void): void;
+  create(path: string, data: Uint8Array, onDone: () => void, access?: 'public'): void;
 }
 
 /**

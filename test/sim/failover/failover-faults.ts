@@ -1,6 +1,14 @@
+import { requestPath, routerNode } from '../../../failover/lease/lease-paths.ts';
+import { decodeRecord } from '../../../failover/lease/lease-record.ts';
+import { ownerOf } from '../../../failover/lease/node-owner.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimClock } from '../clock.ts';
-import type { Defect, FailoverProfile, FaultKind } from './failover-profile.ts';
+import {
+  type Defect,
+  type FailoverProfile,
+  type FaultKind,
+  PASSWORDS,
+} from './failover-profile.ts';
 import { SERVER_COUNT, type SimEnsemble } from './sim-ensemble.ts';
 import { REFUSALS } from './sim-kernel.ts';
 import type { SimMachine } from './sim-machine.ts';
@@ -38,6 +46,7 @@ export class FailoverFaults {
     leave: () => this.#leave(),
     move: () => this.#move(),
     'other release': () => this.#changeRelease(),
+    'other password': () => this.#changePassword(),
   };
   #isOver = false;
 
@@ -79,6 +88,7 @@ export class FailoverFaults {
       machine.kernel.stallPercent = 0;
       machine.kernel.refuse('hangs', 0);
       this.#setFreezing(machine, 0);
+      this.#correctPassword(machine);
       if (mustUpgrade) {
         machine.isEarlierRelease = false;
         machine.kill();
@@ -156,6 +166,33 @@ export class FailoverFaults {
     this.#tell(`${machine.name} is ${machine.isEarlierRelease ? 'rolled back' : 'upgraded'}`);
     if (this.#world.random.chance(50)) this.#kill(machine);
     else this.#leave(machine);
+  }
+
+  #changePassword(): void {
+    const machine = this.#pick();
+    machine.password = this.#world.random.pick(PASSWORDS);
+    this.#tell(`${machine.name} gets the password ${machine.password}`);
+    this.#kill(machine);
+  }
+
+  /** Gives a machine its pair's password, and does what `okapi vip password` does after a typo. */
+  #correctPassword(machine: SimMachine): void {
+    const { ensemble, machines } = this.#world;
+    const { password, routerId, paths } = machine.settings;
+    if (password === undefined || routerId === undefined) return;
+    if (machine.password !== password) machine.kill();
+    machine.password = password;
+    const common = paths[0]!;
+    // The common node goes to the pair of its last holder: with `askPeers`, no other may take it.
+    const found = ensemble.read(common, () => {});
+    const last = found.kind === 'node' ? decodeRecord(found.data, 0).name : '';
+    const isOwner = machine.name === (last || machines[0]!.name);
+    for (const lease of [routerNode(common, routerId), ...(isOwner ? [common] : [])]) {
+      for (const path of [lease, requestPath(lease)]) {
+        // Also for a missing node: a create with the wrong password may still be on its way.
+        ensemble.acls.set(path, [ownerOf(password)]);
+      }
+    }
   }
 
   #kill(machine: SimMachine = this.#pick()): void {

@@ -24,7 +24,9 @@ export const FAULTS = [
   'leave',
   'move',
 ] as const;
-export type FaultKind = (typeof FAULTS)[number] | 'other release';
+export type FaultKind = (typeof FAULTS)[number] | 'other release' | 'other password';
+
+export const PASSWORDS = ['one', 'two'] as const;
 
 /** Lasting faults, with which a machine is not healthy. */
 export type Defect = 'off' | 'check fails' | 'cut from ensemble' | Refusal;
@@ -102,20 +104,34 @@ export function drawProfile(random: Random): FailoverProfile {
 
 /**
  * Returns a run with a pair of machines for each router id. Their instances have one name and no
- * address, and the machines are upgraded and rolled back in any order.
+ * address, and the machines are upgraded and rolled back in any order, with any password.
  */
 export function drawNamedProfile(random: Random, routerIds: readonly number[]): FailoverProfile {
   const base = drawProfile(random);
+  const passwords = routerIds.map(() => random.pick(PASSWORDS));
   const machines = routerIds.flatMap((routerId, pair) =>
     base.machines.slice(0, 2).map((machine, index) => {
       const [name, peer] = ['abcdef'[2 * pair + index]!, 'badcfe'[2 * pair + index]!];
-      return { ...machine, name, self: name, peers: [peer], paths: ['/vip/VI_1'], routerId };
+      return {
+        ...machine,
+        name,
+        self: name,
+        peers: [peer],
+        paths: ['/vip/VI_1'],
+        routerId,
+        password: passwords[pair]!,
+      };
     }),
   );
   return {
     ...base,
     machines,
-    faults: [...FAULTS, ...Array<FaultKind>(6).fill('other release')],
+    faults: [
+      ...FAULTS,
+      ...Array<FaultKind>(6).fill('other release'),
+      'other password',
+      'other password',
+    ],
     latenciesMs: machines.map(() => random.pick(base.latenciesMs)),
     defects: routerIds.flatMap(() => [random.pick([null, ...DEFECTS]), null]),
   };

@@ -38,7 +38,7 @@ test(`never do two machines answer, and somebody does when faults are over (${SE
 });
 
 test('on a slow disk, a machine on probation does not starve a healthy one', () => {
-  ok(new FailoverRun({ seed: 118, isNamed: true }).run().has('stable on a slow disk'));
+  ok(new FailoverRun({ seed: 504, isNamed: true }).run().has('stable on a slow disk'));
 });
 
 test(`pairs of one name have one holder each, through upgrades and rollbacks (${SEEDS} seeds)`, () => {

@@ -19,6 +19,7 @@ const RETRANSMIT_MS = 200;
 const RECONNECT_MS = 250;
 
 const UNKNOWN = { kind: 'unknown' } as const;
+const REFUSED = { kind: 'refused' } as const;
 
 /** The network between an agent and one server. */
 export type ServerLink = {
@@ -26,6 +27,7 @@ export type ServerLink = {
   readonly random: Random;
   readonly ensemble: SimEnsemble;
   readonly process: SimProcess;
+  readonly password: string | null;
   readonly limits: ConnectionLimits;
   /** Time until which no packet passes. */
   readonly cutUntilMs: () => number;
@@ -77,22 +79,30 @@ export class SimConnection implements ServerConnection {
   }
 
   read(path: string, onResult: (result: ReadResult) => void, onChanged: () => void): void {
-    const { ensemble } = this.#link;
+    const { ensemble, password } = this.#link;
     const socket = this.#open;
     const notify = (): void => this.#toClient(socket, onChanged);
+    const read = (): ReadResult =>
+      ensemble.admits(path, password) ? ensemble.read(path, notify) : REFUSED;
     this.#call<ReadResult>(
-      (reply) =>
-        this.#whenLed(socket, () => ensemble.sync(() => reply(ensemble.read(path, notify)))),
+      (reply) => this.#whenLed(socket, () => ensemble.sync(() => reply(read()))),
       { onResult, lost: UNKNOWN },
     );
   }
 
   write(changes: readonly NodeChange[], onResult: (result: WriteResult) => void): void {
-    this.#transact<WriteResult>(() => this.#link.ensemble.write(changes), onResult);
+    const { ensemble, password } = this.#link;
+    const isAdmitted = (): boolean => changes.every(({ path }) => ensemble.admits(path, password));
+    this.#transact<WriteResult>(() => (isAdmitted() ? ensemble.write(changes) : REFUSED), onResult);
   }
 
-  create({ path, data }: NewNode, onResult: (result: ChangeResult) => void): void {
-    this.#transact<ChangeResult>(() => this.#link.ensemble.create(path, data), onResult);
+  create({ path, data, acl }: NewNode, onResult: (result: ChangeResult) => void): void {
+    const { ensemble } = this.#link;
+    this.#transact<ChangeResult>(() => {
+      if (ensemble.versionOf(path) === null && !ensemble.acls.has(path))
+        ensemble.acls.set(path, acl);
+      return ensemble.create(path, data);
+    }, onResult);
   }
 
   setAcl(_path: string, _acl: readonly ACL[], onResult: (result: ChangeResult) => void): void {

@@ -1,3 +1,5 @@
+import { type ACL, Permission } from '../../../client/index.ts';
+import { ownerOf } from '../../../failover/lease/node-owner.ts';
 import type { NodeChange, ReadResult, WriteResult } from '../../../failover/lease/ports.ts';
 import type { ChangeResult } from '../../../failover/lease/server-connection.ts';
 import type { Random } from '../../support/random.ts';
@@ -17,6 +19,8 @@ export class SimEnsemble {
   readonly #clock: SimClock;
   readonly #random: Random;
   readonly #nodes = new Map<string, NodeState[]>();
+  /** The ACL that a node has, or gets when it is created. A node without one is open. */
+  readonly acls: Map<string, readonly ACL[]> = new Map();
   #watches: { readonly path: string; readonly fire: () => void }[] = [];
   /** What runs after the present flush; null while the disk is idle. */
   #flushing: (() => void)[] | null = null;
@@ -86,6 +90,15 @@ export class SimEnsemble {
   create(path: string, data: Uint8Array | null): ChangeResult {
     if (!this.#nodes.has(path)) this.#commit(path, 0, data ?? new Uint8Array());
     return { kind: 'done' };
+  }
+
+  /** Whether a password may read and write a node. */
+  admits(path: string, password: string | null): boolean {
+    if (!this.#nodes.has(path)) return true;
+    const isAdmitted = ({ perms, id }: ACL): boolean =>
+      (perms & Permission.WRITE) !== 0 &&
+      (id.scheme === 'world' || (password !== null && id.id === ownerOf(password).id.id));
+    return this.acls.get(path)?.some(isAdmitted) ?? true;
   }
 
   /** Returns the present version of a node; null if it is missing. */

@@ -22,6 +22,7 @@ export type MachineSettings = Omit<LeaseSettings, 'machine'> & {
   readonly priority: number;
   /** Only for an instance without addresses. Machines with the same one are a pair. */
   readonly routerId?: number;
+  readonly password?: string;
 };
 
 export type MachinePorts = {
@@ -59,6 +60,8 @@ export class SimMachine {
   freezePercent = 0;
   /** Whether the next agent is of a release that ignores the router id. */
   isEarlierRelease = false;
+  /** The `auth_pass` of the next agent. */
+  password: string | null;
   /** Time at which the last probation has ended, after which the agent may preempt. */
   probationEndMs: number = Number.NEGATIVE_INFINITY;
 
@@ -66,6 +69,7 @@ export class SimMachine {
   constructor(settings: MachineSettings, rate: number, ports: MachinePorts) {
     const { clock, random, sabotage } = ports;
     this.settings = settings;
+    this.password = settings.password ?? null;
     this.health = { priority: settings.priority, hasLostPoints: false, isFaulty: false };
     this.#ports = ports;
     this.#rate = rate;
@@ -207,7 +211,8 @@ export class SimMachine {
     const limits = connectionLimits(this.settings.leaseMs);
     const requestTimeoutMs =
       sabotage === 'close a connection after 500 ms' ? 500 : limits.sessionTimeoutMs;
-    const link = { clock, random, ensemble, process, limits, requestTimeoutMs };
+    const { password } = this;
+    const link = { password, clock, random, ensemble, process, limits, requestTimeoutMs };
     const servers = Array.from({ length: SERVER_COUNT }, (_, index): OpenConnection => {
       const cutUntilMs = (): number => Math.max(this.cutUntilMs, ensemble.silentUntilMs[index]!);
       return (onState) =>
@@ -215,7 +220,7 @@ export class SimMachine {
     });
     const sessions = new EnsembleSessions(
       servers,
-      { chroot: '', password: null, requestLimitMs: limits.requestLimitMs },
+      { chroot: '', password, requestLimitMs: limits.requestLimitMs },
       this.#clockOf(process, () => 0),
     );
     const withLatestVersion = (change: NodeChange): NodeChange => ({
@@ -224,7 +229,7 @@ export class SimMachine {
     });
     const direct: Ensemble = {
       read: (path, onResult, onChanged) => sessions.read(path, onResult, onChanged),
-      create: (path, data, onDone) => sessions.create(path, data, onDone),
+      create: (...args) => sessions.create(...args),
       write: (changes, onResult) => {
         const sentMs = clock.monotonicMs();
         const send = (asSent: typeof changes): void =>
@@ -246,7 +251,13 @@ export class SimMachine {
         sabotage === 'leave the common node to earlier releases' ? changes.map(unretired) : changes,
         onResult,
       );
-    return new NamedLease({ path: paths[0]!, routerId, leaseMs }, { ...direct, write }, (path) =>
+    const options = {
+      path: paths[0]!,
+      routerId,
+      leaseMs,
+      machine: `${this.name}-${this.#bootCount}`,
+    };
+    return new NamedLease(options, { ...direct, write }, (path) =>
       this.#ports.tell(`${this.name} finds its lease in ${path}`),
     );
   }

@@ -104,8 +104,6 @@ test('a lease continues through reloads, also with another password', async () =
           '/okapi-vip/default/machines/ka1:VI_1',
           '/okapi-vip/default/VI_1',
           '/okapi-vip/default/requests/VI_1',
-          '/okapi-vip/default/VI_1@1',
-          '/okapi-vip/default/requests/VI_1@1',
         ]);
         nodes.password = to!;
       },

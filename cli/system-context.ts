@@ -12,7 +12,6 @@ export function systemContext(environment: Environment): SystemContext {
       (await import('./connect/io/open-target.ts')).openTarget(args, options, (it) =>
         sessions.push(it),
       ),
-    afterTurn: (run) => void setImmediate(run),
     openScratch: async () => (await import('./command/io/open-scratch.ts')).openScratch(),
     openVip: async (args) =>
       (await import('./vip/io/system-vip-ports.ts')).systemVipPorts(args, context),

@@ -24,8 +24,6 @@ export type Context = Environment & {
    * @throws InvocationError
    */
   openTarget(args: Arguments, options?: TargetOptions): Promise<Target>;
-  /** Calls `run` after the events that are ready now. */
-  afterTurn(run: () => void): void;
   /** Opens a temporary file. Its methods reject with CommandError. */
   openScratch(): Promise<ScratchFile>;
   /** Opens the access to keepalived's files, and to the network of this machine. */

@@ -7,7 +7,6 @@ import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { ApiError } from '../api/api-error.ts';
 import type { Finding } from '../tree/findings.ts';
 import { Findings } from '../tree/findings.ts';
-import { readAhead } from '../tree/read-ahead.ts';
 import type { TreePort, WriteSession } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { refusalOf } from '../write/multis.ts';
@@ -159,7 +158,7 @@ export class TreeCopy {
     const kinds = new Findings<'otherKind'>(NAMED_ZNODES);
     /** The ancestors with hidden counters. One that gets a child could give its number again. */
     const hidden: string[] = [];
-    for await (const steps of readAhead(copySteps(this.#request, this.#job), this.#request.clock)) {
+    for await (const steps of copySteps(this.#request, this.#job)) {
       for (const step of steps) {
         const { outcome, path, why, change } = step;
         await onStep(step);

@@ -9,7 +9,6 @@ import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { PresentNode } from '../tree/present-nodes.ts';
 import { hasOwner, PresentNodes } from '../tree/present-nodes.ts';
-import { readAhead } from '../tree/read-ahead.ts';
 import type { Unread } from '../tree/tree-port.ts';
 import type { TreeRequest } from '../tree/tree-walk.ts';
 import { isMarkedInterim } from '../write/interim-acl.ts';
@@ -56,11 +55,10 @@ export type Agreed = {
  *
  * @throws RefusedWrite at a change that would destroy what was written after the agreed plan
  */
-export function judgeTree(undo: Undo, agreed: Agreed | null): AsyncGenerator<readonly Judged[]> {
-  return readAhead(verdicts(undo, agreed), undo.tree.clock);
-}
-
-async function* verdicts(undo: Undo, agreed: Agreed | null): AsyncGenerator<readonly Judged[]> {
+export async function* judgeTree(
+  undo: Undo,
+  agreed: Agreed | null,
+): AsyncGenerator<readonly Judged[]> {
   const present = new PresentNodes(undo.tree);
   const open: Judged[] = [];
   const done: Judged[] = [];

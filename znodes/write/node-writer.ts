@@ -10,14 +10,7 @@ import type { Findings } from '../tree/findings.ts';
 import type { TreePort, WriteOp, WriteOutcome, WriteSession } from '../tree/tree-port.ts';
 import type { InterimForm } from './interim-acl.ts';
 import { interimAcl } from './interim-acl.ts';
-import {
-  divided,
-  IN_FLIGHT,
-  MAX_MULTI_BYTES,
-  opBytes,
-  REPLY_BYTES,
-  SHORT_MULTI_BYTES,
-} from './multis.ts';
+import { divided, IN_FLIGHT, MAX_MULTI_BYTES, opBytes, REPLY_BYTES } from './multis.ts';
 import type { NodeChange } from './node-change.ts';
 import { opsOf } from './node-change.ts';
 import type { BehindReason } from './raising.ts';
@@ -78,6 +71,8 @@ type Write = { readonly op: WriteOp; readonly entry: Entry };
 
 /** Allowance for the entries of an interim ACL, and the identities that replace `auth`. */
 const INTERIM_BYTES = 300;
+/** Other clients' writes wait for each multi, but with short ones a partial tree lasts longer. */
+const LATER_MULTI_BYTES = 400_000;
 /** Attempts to write one znode that other clients keep changing. */
 const MAX_ATTEMPTS = 100;
 /** Conflicts after which a multi is halved, since each sends all of it again. */
@@ -112,7 +107,7 @@ export function writeNodes(
 /**
  * Writes a stream of changes in bounded memory. They come depth first: a znode before its
  * descendants, but after them if it is deleted. They are one multi if they fit; further multis are
- * short, and go one at a time, so that nothing follows a failure.
+ * shorter, and go one at a time, so that nothing follows a failure.
  *
  * A multi cannot set an ACL, so that happens when the subtree of its znode is written. After each
  * request, a value can be read only by the user, and by clients that could read it with its own
@@ -188,7 +183,7 @@ export class NodeWriter {
     this.#batch = batch.splice(-groups.at(-1)!.length);
     this.#batchBytes = groupBytes(this.#batch);
     await this.#flush(batch);
-    this.#maxBytes = Math.min(this.#maxBytes, SHORT_MULTI_BYTES);
+    this.#maxBytes = Math.min(this.#maxBytes, LATER_MULTI_BYTES);
   }
 
   /** Sends what remains. */

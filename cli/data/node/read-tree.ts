@@ -36,12 +36,9 @@ export type WalkEntry =
 /** A command serves nobody else, so its work needs no slices. */
 const NO_SLICES: SliceClock = { monotonicMs: () => 0, afterTurn: (run) => queueMicrotask(run) };
 
-/** Returns what `znodes/` needs to work for a command. With real turns, reads overlap writes. */
-export function requestOn<Tree extends TreeReader>(
-  tree: Tree,
-  { afterTurn }: Pick<SliceClock, 'afterTurn'> = NO_SLICES,
-): TreeRequest<Tree> {
-  return { tree, clock: { ...NO_SLICES, afterTurn }, signal: new AbortController().signal };
+/** Returns what the functions of `znodes/` need to work for a command. */
+export function requestOn<Tree extends TreeReader>(tree: Tree): TreeRequest<Tree> {
+  return { tree, clock: NO_SLICES, signal: new AbortController().signal };
 }
 
 /** Reads one znode. @throws ZkError NONODE, NOAUTH */

@@ -111,7 +111,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const past = await openPast(args, context, { session: { target, client } });
   const ports: UndoPorts = {
     ...{ past, time, pathText, nowMs: time.nowMs(), openFile: context.openScratch },
-    tree: requestOn(ClientTree.of(client, target), context),
+    tree: requestOn(ClientTree.of(client, target)),
     maxBytes: args.count('max-bytes') ?? undefined,
     presentZxid: startZxid,
     overwrites: args.flag('overwrite'),

@@ -15,7 +15,7 @@ import { MAX_MULTI_BYTES } from '../../../znodes/write/multis.ts';
 import { BEHIND_REASONS } from '../../../znodes/write/raising.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { CommandOption } from '../../command/command.ts';
-import type { Context } from '../../command/context.ts';
+import type { Environment } from '../../command/environment.ts';
 import { CommandError } from '../../command/exit.ts';
 import { chrootOf } from '../../connect/chroot.ts';
 import { toCountText, toPlural } from '../../output/text-table.ts';
@@ -142,19 +142,15 @@ const NAMED_COUNT = 10;
 export class CopyCommand {
   readonly #order: CopyOrder;
   readonly #rules: CopyRules;
-  readonly #ports: Pick<Context, 'out' | 'progress'>;
+  readonly #ports: Pick<Environment, 'out' | 'progress'>;
   readonly copy: TreeCopy;
 
-  constructor(
-    order: CopyOrder,
-    rules: CopyRules,
-    ports: Pick<Context, 'afterTurn' | 'out' | 'progress'>,
-  ) {
+  constructor(order: CopyOrder, rules: CopyRules, ports: Pick<Environment, 'out' | 'progress'>) {
     this.#order = order;
     this.#rules = rules;
     this.#ports = ports;
     const job = { ...order, ...rules, chroot: chrootOf(order), isDataOnly: false };
-    this.copy = new TreeCopy(requestOn(order.tree, ports), job, {
+    this.copy = new TreeCopy(requestOn(order.tree), job, {
       maxBytes: rules.maxBytes,
       originals: order.originals,
     });

@@ -12,6 +12,7 @@ import { execFile } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import { connect, type MultiOp, type OkapiClient } from '../../client/index.ts';
+import { zxidToString } from '../../protocol/zxid.ts';
 import { BusyEnsemble } from '../soak/busy-ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { record } from './samples.ts';
@@ -100,11 +101,15 @@ async function measure(busy: BusyEnsemble, probes: OkapiClient[], count: number)
     `${count} znodes; longest wait in ${quietSeconds} s without a command: ${quietMs} ms\n`,
   );
   await okapi('cp -r', 'cp -r /app /copy');
+  assert.equal(await okapi('diff', 'diff --counters /app /copy'), '');
+  const zxid = zxidToString(probes[0]!.lastZxidSeen);
   const [, hint] = /to undo: okapi (.*)/.exec(await okapi('rm -r', 'rm -r /app'))!;
   await okapi('printed undo', `${hint} --yes`);
   await okapi('rm -r', 'rm -r /copy');
   await okapi('plain undo', 'undo /copy --yes');
-  assert.equal(await okapi('diff', 'diff --counters /app /copy'), '');
+  // How far a counter exceeds its original depends on the borders of the multis.
+  for (const path of ['/app', '/copy'])
+    assert.equal(await okapi('diff', `diff --counters ${path} --at ${zxid}`), '');
 }
 
 const counts = values.nodes.split(',').map(Number);

@@ -115,7 +115,10 @@ async function read(subtree: Subtree, planned: Planned, ports: UndoPorts): Promi
         );
     }
     // A timestamp from a clock that was ahead must not make the earlier deletes look old.
-    const accidentMs = Math.min(later.firstDeleteMs ?? Infinity, reach.to.wallMs ?? Infinity);
+    const accidentMs = Math.min(
+      later.firstDeleteMs ?? start.wallMs ?? Infinity,
+      reach.to.wallMs ?? Infinity,
+    );
     const earlier = await readEarlier(deletions, { ...subtree, start, accidentMs }, shrinkage);
     const at = shrinkage.largest?.at ?? start;
     const until = [reverted, shrinkage.largest?.until ?? reverted].sort(compareHex)[1]!;

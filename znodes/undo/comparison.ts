@@ -69,6 +69,7 @@ export class Comparison {
   async ofPlan(): Promise<{ readonly missing: ApiMissing; readonly deleters: ApiBySession }> {
     const deleters = new SessionTally();
     const wanted = new WantedPaths(judgeTree(this.#planned.undo, null));
+    let restoresEarlier = false;
     const missing = await this.#count(async (it, { reason }) => {
       const judged = await wanted.find(it.path);
       const change = judged?.verdict.change;
@@ -77,11 +78,17 @@ export class Comparison {
       if (change === undefined || change.kind === 'delete') return null;
       const restored = judged!.node === 'missing' ? this.#own?.pick(it) : undefined;
       if (restored !== undefined) deleters.add(restored.deleter, it.path, restored);
+      restoresEarlier ||= restored !== undefined && this.#selection.pick(it) === undefined;
       if (change.data?.length || change.counters?.version) return 'present';
       if (change.kind === 'create') return 'empty';
       return change.data === undefined ? null : 'present';
     });
-    return { missing, deleters: deleters.toJson() };
+    const planned = this.#planned;
+    // In place of the plan, the whole must also have what was deleted before the baseline.
+    const wider = restoresEarlier &&
+      planned.kind === 'missing' &&
+      missing.whole !== undefined && { whole: { ...planned.target, until: missing.until } };
+    return { missing: { ...missing, ...wider }, deleters: deleters.toJson() };
   }
 
   /** Adds what others have deleted since the plan. `writer` is the session of the undo. */

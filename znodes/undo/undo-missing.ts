@@ -39,7 +39,9 @@ export async function planMissing(asked: ApiMissingSince, ports: UndoPorts): Pro
     // The user has not agreed to restore what was deleted after the plan.
     const agreed = ports.past.isFiles ? undefined : ports.earlier && toHex(ports.earlier.zxid);
     const unused = new Set(except);
+    let hasDeletes = false;
     for await (const batch of deletions.batches()) {
+      hasDeletes ||= batch.length > 0;
       for (const it of batch) {
         for (const exception of unused) {
           if (it.incarnations.some((each) => excepts(exception, it.path, each)))
@@ -50,7 +52,7 @@ export async function planMissing(asked: ApiMissingSince, ports: UndoPorts): Pro
           await addGoal(goals, it, picked);
       }
     }
-    if (goals.isEmpty) await requireExisted(path, start, ports);
+    if (!hasDeletes) await requireExisted(path, start, ports);
     for (const it of unused) await requireMeaningful(it, path, ports);
     await addCountersAfterFiles(goals, { path, recursive: true, when: 'last' }, start, ports);
   };

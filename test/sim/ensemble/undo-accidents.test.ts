@@ -166,7 +166,12 @@ async function undoChecked(
   const { states, changes } = run.timeline.model();
   const now = states.at(-1)!;
   const why = `${options}\n${text}`;
-  assert.deepEqual([plan.missing, unchecked], [done.missing, []], why);
+  const { whole, command } = plan.missing;
+  assert.deepEqual(
+    [{ ...plan.missing, whole, command }, unchecked],
+    [{ ...done.missing, whole, command }, []],
+    why,
+  );
   const reported = [lost, excepted, other].flatMap(({ paths }) => paths);
   assert.deepEqual(reported.sort(), lastingIn(states, now), why);
   const expected = lastingIn(statesBetween(run, at.zxid, until), now);

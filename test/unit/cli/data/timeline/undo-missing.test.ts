@@ -67,6 +67,7 @@ test('a moment that is too early or too late leads to the rest', async (t) => {
   const early = await plant(client, '/c', 'old');
   await client.create('/c/young');
   for (const name of ['old', 'young']) await client.delete(`/c/${name}`);
+  assertRun(await run(`undo /c/young --missing-since ${early}`), 0, /Nothing to do.*For the whole/);
   const late = await run(`undo /c --missing-since ${hexText(client.lastZxidSeen)} --yes`);
   assertRun(late, 0, /Nothing to do.* 2 znodes still missing in \/c\. For the whole/);
   assertRun(
@@ -75,7 +76,6 @@ test('a moment that is too early or too late leads to the rest', async (t) => {
     /\/c\/young {2}by .*\n {4}okapi undo[\s\S]*Done: created 1 znode; only a part: 1 znode/,
   );
   assertRun(await run(`${wholeIn(late)} --yes`), 0, /Done: created 1 znode\.$/m);
-  assertRun(await run(`undo /c/young --missing-since ${early}`), 1, /did not exist then/);
 });
 
 test('the whole of a repeated delete has what was created between the attempts', async (t) => {
@@ -214,6 +214,17 @@ test('on a busy tree, a moment that is too early leads to the one before the acc
   assert.doesNotMatch(wholeIn(undo), /--overwrite|--fill/);
   assertRun(await run(`${wholeIn(undo)} --yes`), 0, /Done: created 1 znode; 5 other/);
   assert.deepEqual((await app.getChildren('/m')).toSorted(), ['conf', 'waiting']);
+});
+
+test('the whole in a plan has all that the plan would restore', async (t) => {
+  const client = await session(t, server.address);
+  const zxid = await plant(client, '/n', 'conf');
+  await client.delete('/n/conf');
+  await plant(client, '/n/jobs', '1 2');
+  await deleteTree(client, '/n/jobs');
+  const { out } = await run(`undo /n --missing-since ${zxid} --dry-run`);
+  const whole = /okapi (.*--missing-since.*) -s /.exec(out)![1];
+  assertRun(await run(`${whole} --yes`), 0, /Done: created 4 znodes\.$/m);
 });
 
 test('a znode named zookeeper in a chroot is reported', async (t) => {

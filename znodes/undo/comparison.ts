@@ -85,9 +85,8 @@ export class Comparison {
     });
     const planned = this.#planned;
     // In place of the plan, the whole must also have what was deleted before the baseline.
-    const wider = restoresEarlier &&
-      planned.kind === 'missing' &&
-      missing.whole !== undefined && { whole: { ...planned.target, until: missing.until } };
+    const isWider = restoresEarlier && planned.kind === 'missing' && missing.whole !== undefined;
+    const wider = isWider ? { whole: { ...planned.target, until: missing.until } } : {};
     return { missing: { ...missing, ...wider }, deleters: deleters.toJson() };
   }
 

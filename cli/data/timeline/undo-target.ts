@@ -43,7 +43,6 @@ export const TARGET_OPTIONS: readonly CommandOption[] = [
   {
     name: 'row',
     value: 'zxid',
-    conflicts: 'missing-since',
     describe: 'the row with this zxid, and not the last one',
   },
   {
@@ -71,6 +70,7 @@ export function targetOf(args: Arguments, context: Context): Target {
   const [row, last, by] = [args.zxid('row'), args.zxid('until'), args.text('deleted-by')];
   const until = last && { until: hexText(last) };
   if (missingSince !== null) {
+    if (row !== null) throw new InvocationError('--missing-since excludes --row; give one');
     // Names of znodes can have commas, as those of HBase's servers do.
     const except = (args.text('except')?.split(/,(?=\/|0x)/) ?? []).map((it) => {
       if (it.startsWith('/')) return resolvePath(it, context);

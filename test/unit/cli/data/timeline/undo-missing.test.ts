@@ -53,6 +53,7 @@ test('the plan names each deleter, and --except leaves out a session or a subtre
   assertRun(await run(`${line} --dry-run`), 0, new RegExp(`Deleted by:\n.*${deleters}`));
   assertRun(await run(`${line} --yes --except 0x1234`), 1, /that session has deleted nothing/);
   assertRun(await run(`${line} --yes --except /b/typo`), 1, /\/b has no such znode/);
+  assertRun(await run(`${line} --yes --row ${zxid}`), 2, /excludes --row/);
   assertRun(await run(`${line} --yes --except bob`), 2, /--except bob: expected/);
   assertRun(
     await run(`${line} --yes --except ${idOf(app)} --except /b/rs,1,2`),

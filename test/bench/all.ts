@@ -6,9 +6,11 @@
  * --dir DIR       where the servers have their data; it must be on a disk
  * --resume        measures only the sections that the results lack
  * --only A,B      measures these sections again, and keeps the others
+ * --partial       with --only or --render: writes only the measured tables, with their commit, and
+ *                 leaves the others as they are. Its results are in .scratch/bench/partial.json
  * --render        measures nothing, and writes the tables from the results
  * --results FILE  where the results are kept; by default .scratch/bench/results.json
- * --minutes N     the last section leaves out a round that would end later than this; default 33
+ * --minutes N     the last section leaves out a round that would end later than this; default 47
  * --quick         tries the sections with small sizes, also in a changed tree. Results and pages go
  *                 to .scratch/bench/quick/, and their figures mean nothing.
  *
@@ -43,14 +45,17 @@ const { values } = parseArgs({
     dir: { type: 'string', default: tmpdir() },
     resume: { type: 'boolean', default: false },
     only: { type: 'string' },
+    partial: { type: 'boolean', default: false },
     render: { type: 'boolean', default: false },
     results: { type: 'string' },
-    minutes: { type: 'string', default: '33' },
+    minutes: { type: 'string', default: '47' },
     quick: { type: 'boolean', default: false },
   },
 });
 const scratch = path.join(REPOSITORY, '.scratch/bench', values.quick ? 'quick' : '');
-const resultsFile = path.resolve(values.results ?? path.join(scratch, 'results.json'));
+const resultsFile = path.resolve(
+  values.results ?? path.join(scratch, values.partial ? 'partial.json' : 'results.json'),
+);
 
 function say(text: string): void {
   process.stdout.write(`bench all: ${text}\n`);
@@ -74,7 +79,8 @@ function begin(directory: string): Results {
     throw new RefusalError(`figures must be of a commit, but ${changed} differs; commit it`);
   }
   const earlier = values.resume || values.only !== undefined ? readResults(resultsFile) : null;
-  const results = continued(earlier, setting);
+  const isOutdated = values.partial && earlier?.setting.commit !== setting.commit;
+  const results = continued(isOutdated ? null : earlier, setting);
   // Finds missing markers before the time is spent.
   renderPages(results);
   return results;
@@ -124,7 +130,12 @@ function storedResults(): Results {
 function renderPages(results: Results): (ReturnType<typeof renderPage> & { file: string })[] {
   return Object.entries(PAGES).map(([file, blocks]) => ({
     file,
-    ...renderPage(readFileSync(path.join(REPOSITORY, file), 'utf8'), blocks, results),
+    ...renderPage(
+      readFileSync(path.join(REPOSITORY, file), 'utf8'),
+      blocks,
+      results,
+      values.partial ? 'measured' : 'all',
+    ),
   }));
 }
 
@@ -141,7 +152,7 @@ function writePages(results: Results): boolean {
   }
   const missing = pages.flatMap((page) => page.missing);
   for (const name of missing) say(`FAILED: there are no samples of ${name}`);
-  const lacking = NAMES.filter((name) => !(name in results.sections));
+  const lacking = values.partial ? [] : NAMES.filter((name) => !(name in results.sections));
   if (lacking.length > 0) say(`NOT MEASURED: ${lacking.join(', ')}; add them with --resume`);
   return missing.length + lacking.length === 0;
 }

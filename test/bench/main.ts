@@ -8,6 +8,7 @@ import { inRepository, moduleUrl } from '../support/repository.ts';
 const BENCHMARKS: readonly (readonly [name: string, file: string, measures: string])[] = [
   ['all', 'all', 'all tables of docs/performance.md, which it writes there'],
   ['throughput', 'throughput', 'requests per second, latency and CPU time'],
+  ['everyday', 'everyday', 'CPU time, latency and device writes at a fixed, moderate rate'],
   ['start', 'start', 'time from the start of an empty server to the first read'],
   ['idle', 'idle-sessions', 'memory of an idle session'],
   ['growth', 'growth', 'start, memory, catch-up and pauses, by number of znodes'],

@@ -13,6 +13,8 @@ export type Section = {
 export type SectionName =
   | 'throughput'
   | 'ensemble'
+  | 'everyday'
+  | 'everyday-ensemble'
   | 'start'
   | 'kill'
   | 'growth-small'
@@ -46,6 +48,11 @@ function throughput(options: string, benchOptions: string, seconds: number): Sec
   };
 }
 
+function everyday(options: string, seconds: number): Section {
+  const quick = '--nodes 5000 --rounds 1 --seconds 1 --warm-up 1 --idle-seconds 1';
+  return { command: `everyday ${options} --rounds 3`, quick, seconds };
+}
+
 function growth(nodes: number, options: string, seconds: number): Section {
   const command = `growth --nodes ${nodes} ${options}`;
   return { command, quick: '--nodes 5000 --rounds 1', seconds };
@@ -59,10 +66,12 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     150,
   ),
   ensemble: throughput('--members 3 --warm-up 2', '--case get-64x1,set-64x1,set-16x32', 60),
+  everyday: everyday('--seconds 35 --warm-up 15', 440),
   start: { command: 'start --rounds 5', quick: '--rounds 1', seconds: 10 },
   kill: { command: 'failover --rounds 3', quick: '--rounds 1', seconds: 30 },
   'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 140),
   'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 240),
+  'everyday-ensemble': everyday('--members 3 --seconds 25 --warm-up 30', 390),
   freeze: { command: 'failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
   'slow-disk': {
     command: 'failover --fault slow-disk --rounds 2',

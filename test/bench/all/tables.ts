@@ -1,6 +1,7 @@
 import { median } from '../../../cli/bench/figures.ts';
 import { apacheHeapMb } from '../at-size/servers.ts';
 import { BURST_CASES } from '../burst/cases.ts';
+import { EVERYDAY_FIGURES, type Figure, okapiWith } from '../everyday/figures.ts';
 import { PUBLISHED_STEPS } from '../long-steps/published.ts';
 import { spread } from './markdown.ts';
 import type { Results } from './results.ts';
@@ -21,7 +22,7 @@ export type Block = {
 const OKAPI = 'Okapi';
 const APACHE = 'Apache ZooKeeper';
 const SERVERS = [OKAPI, APACHE] as const;
-const NOT_MEASURED = 'not measured';
+export const NOT_MEASURED = 'not measured';
 
 function cell(values: readonly number[], unit = '', factor = 1): string {
   if (values.length === 0) return NOT_MEASURED;
@@ -93,6 +94,30 @@ function throughput(section: SectionName, cases: readonly string[]): Block {
   return { sections: [section], rows };
 }
 
+/** A table with Apache's figures, and with those of each of `servers` and their ratios. */
+function everyday(
+  section: SectionName,
+  servers: readonly string[],
+  more: readonly Figure[] = [],
+): Block {
+  const figures: readonly Figure[] = ['cpu', 'idle', 'device', 'p50', 'p99', 'p99.9', ...more];
+  const rows = (of: Lookup): Rows => [
+    ['', 'Apache', ...servers.flatMap((server) => [server, 'Ratio'])],
+    ...figures.map((figure) => {
+      const { label, unit } = EVERYDAY_FIGURES[figure];
+      const other = of(section, APACHE, figure);
+      return [
+        label,
+        cell(other, unit),
+        ...servers
+          .map((server) => of(section, server, figure))
+          .flatMap((own) => [cell(own, unit), cell(own.map((it, round) => it / other[round]!))]),
+      ];
+    }),
+  ];
+  return { sections: [section], rows };
+}
+
 /** Rows of a table of growth: label, name of the samples, unit. */
 function growth(figures: readonly (readonly [string, string, string])[]): Block {
   const sizes = GROWTH_NODES.map((nodes) => `${nodes / 1e6} million`);
@@ -158,6 +183,12 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     'create-64x1',
     ...Object.keys(CASE_LABELS),
   ]),
+  everyday: everyday('everyday', ['0', '2'].map(okapiWith)),
+  'everyday-ensemble': everyday(
+    'everyday-ensemble',
+    [okapiWith('0')],
+    ['empty restart', 'restart'],
+  ),
   'long-data': throughput('long-data', ['get-64x1', 'set-64x1']),
   tls: throughput('tls', ['get-64x1', 'get-16x32', 'set-64x1']),
   ensemble: throughput('ensemble', ['get-64x1', 'set-64x1', 'set-16x32']),
@@ -380,6 +411,10 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
       [
         'Writes a second: three servers on one machine',
         ...both(of, 'ensemble', ['set-64x1', 'opsPerSecond']),
+      ],
+      [
+        'Latency, p99.9: one server, 6,000 requests a second, half of them writes of 200 B',
+        ...[okapiWith('0'), APACHE].map((server) => cell(of('everyday', server, 'p99.9'), 'ms')),
       ],
       ['Start without data', ...both(of, 'start', [], 's', 1e-3)],
       ['Start with 1,000,000 znodes', ...both(of, 'growth-small', ['start'], 's')],

@@ -1,13 +1,17 @@
 import { OpCode } from '../../../protocol/op-code.ts';
 import { RawConnection } from './raw-connection.ts';
-import { dataOf, nodePath, RequestEncoder, scatteredNode, upperPaths } from './tree.ts';
+import { type Acl, dataOf, nodePath, RequestEncoder, scatteredNode, upperPaths } from './tree.ts';
 
 const CREATES_PER_MULTI = 100;
 const OUTSTANDING_MULTIS = 64;
 const OUTSTANDING_CHANGES = 500;
 
 /** Makes a tree of `nodes` nodes, besides those above them, with multis one behind the other. */
-export async function fillTree(port: number, nodes: number): Promise<void> {
+export async function fillTree(
+  port: number,
+  nodes: number,
+  { dataBytes, acl }: { readonly dataBytes?: number; readonly acl?: Acl } = {},
+): Promise<void> {
   const encoder = new RequestEncoder();
   const upper = upperPaths();
   const all = upper.length + nodes;
@@ -18,10 +22,10 @@ export async function fillTree(port: number, nodes: number): Promise<void> {
     const steps = Array.from({ length: count }, (_, i) => {
       const node = first + i - upper.length;
       const path = upper[first + i] ?? nodePath(node);
-      const data = node < 0 ? Buffer.alloc(0) : dataOf(node, 0);
+      const data = node < 0 ? Buffer.alloc(0) : dataOf(node, 0, dataBytes);
       return { type: OpCode.create, path, data };
     });
-    return encoder.multi(multi + 1, steps);
+    return encoder.multi(multi + 1, steps, acl);
   });
 }
 

@@ -1,15 +1,5 @@
-import { OpCode } from '../../../protocol/op-code.ts';
-import { RawConnection } from './raw-connection.ts';
-import { dataOf, nodePath, RequestEncoder, scatteredNode } from './tree.ts';
+import type { RawConnection } from './raw-connection.ts';
 
-/**
- * Connections for reads, and as many for multis: a read would wait for the multis of its own
- * session.
- */
-const CONNECTIONS_PER_KIND = 16;
-/** Every fifth request is a multi. */
-const MULTI_EVERY = 5;
-const CHANGES_PER_MULTI = 2;
 /** Requests without an answer in a closed loop: enough for a server to be never idle. */
 const CLOSED_OUTSTANDING = 256;
 /** Between two looks at what is due. */
@@ -17,12 +7,16 @@ const PAUSE_MS = 0.1;
 const DRAIN_TIMEOUT_MS = 30_000;
 
 export type LoadOptions = {
-  readonly port: number;
-  /** Nodes in the tree. */
-  readonly nodes: number;
   readonly seconds: number;
   /** Requests a second; null: as many as the server answers. */
   readonly rate: number | null;
+};
+
+/** The requests of a load, by their index from 0 on. */
+export type Requests = {
+  readonly connections: readonly RawConnection[];
+  connectionOf(index: number): RawConnection;
+  frameOf(index: number): Buffer;
 };
 
 /** What became of each request of a load, in the order in which they were due. */
@@ -38,7 +32,7 @@ export type LoadResult = {
 };
 
 /**
- * Reads and multis, four of the former to one of the latter, on nodes anywhere in a tree.
+ * Sends requests, and measures their latency.
  *
  * With a rate it is an open loop: requests are due at fixed times, whatever the server does, and
  * their latency counts from then on, also when this process or the server is late. Without, a
@@ -46,9 +40,7 @@ export type LoadResult = {
  */
 export class Load {
   readonly #options: LoadOptions;
-  readonly #readers: readonly RawConnection[];
-  readonly #writers: readonly RawConnection[];
-  readonly #encoder: RequestEncoder = new RequestEncoder();
+  readonly #requests: Requests;
   readonly #dueMs: Float64Array;
   readonly #latencyMs: Float64Array;
   readonly #corked: Set<RawConnection> = new Set();
@@ -57,26 +49,18 @@ export class Load {
   #answered = 0;
   #errorCount = 0;
 
-  private constructor(options: LoadOptions, connections: readonly RawConnection[]) {
+  private constructor(options: LoadOptions, requests: Requests) {
     this.#options = options;
-    this.#readers = connections.slice(CONNECTIONS_PER_KIND);
-    this.#writers = connections.slice(0, CONNECTIONS_PER_KIND);
+    this.#requests = requests;
     const most = Math.ceil(options.seconds * (options.rate ?? 200_000));
     this.#dueMs = new Float64Array(most);
     this.#latencyMs = new Float64Array(most).fill(Number.NaN);
   }
 
-  static async run(options: LoadOptions): Promise<LoadResult> {
-    const connections = await Promise.all(
-      Array.from({ length: 2 * CONNECTIONS_PER_KIND }, () => RawConnection.open(options.port)),
-    );
-    const load = new Load(options, connections);
-    const lost = Promise.race(connections.map(({ closed }) => closed));
-    try {
-      return await Promise.race([load.#run(), lost]);
-    } finally {
-      for (const connection of connections) await connection.close();
-    }
+  /** Rejects if the server closes a connection. */
+  static run(options: LoadOptions, requests: Requests): Promise<LoadResult> {
+    const lost = requests.connections.map(({ closed }) => closed);
+    return Promise.race([new Load(options, requests).#run(), ...lost]);
   }
 
   async #run(): Promise<LoadResult> {
@@ -104,10 +88,7 @@ export class Load {
         this.#send(startMs + this.#sent * gapMs);
       }
       this.#flush();
-      await new Promise(setImmediate);
-      // A timer would come late by up to a millisecond, and to look without a pause would take a
-      // core from the server.
-      Atomics.wait(this.#never, 0, 0, PAUSE_MS);
+      await this.#pause();
     }
   }
 
@@ -117,20 +98,15 @@ export class Load {
         this.#send(nowMs);
       }
       this.#flush();
-      await new Promise(setImmediate);
+      await this.#pause();
     }
   }
 
   #send(dueMs: number): void {
     const index = this.#sent++;
-    const { nodes } = this.#options;
     this.#dueMs[index] = performance.timeOrigin + dueMs;
-    const isMulti = index % MULTI_EVERY === 0;
-    const connections = isMulti ? this.#writers : this.#readers;
-    const connection = connections[index % CONNECTIONS_PER_KIND]!;
-    const frame = isMulti
-      ? this.#multi(index)
-      : this.#encoder.getData(index + 1, nodePath(scatteredNode(index, nodes)));
+    const connection = this.#requests.connectionOf(index);
+    const frame = this.#requests.frameOf(index);
     if (!this.#corked.has(connection)) {
       this.#corked.add(connection);
       connection.cork();
@@ -142,15 +118,6 @@ export class Load {
     });
   }
 
-  #multi(index: number): Buffer {
-    const { nodes } = this.#options;
-    const steps = Array.from({ length: CHANGES_PER_MULTI }, (_, change) => {
-      const node = scatteredNode(CHANGES_PER_MULTI * index + change, nodes);
-      return { type: OpCode.setData, path: nodePath(node), data: dataOf(node, index) };
-    });
-    return this.#encoder.multi(index + 1, steps);
-  }
-
   /** What was sent since the last time leaves, in one write a connection. */
   #flush(): void {
     for (const connection of this.#corked) connection.uncork();
@@ -160,7 +127,16 @@ export class Load {
   async #drain(): Promise<void> {
     const endMs = performance.now() + DRAIN_TIMEOUT_MS;
     while (this.#answered < this.#sent && performance.now() < endMs) {
-      await new Promise(setImmediate);
+      await this.#pause();
     }
+  }
+
+  /**
+   * Sleeps briefly, then reads the replies. A timer would be up to a millisecond late, and polling
+   * without a pause would take a core from the server.
+   */
+  #pause(): Promise<unknown> {
+    Atomics.wait(this.#never, 0, 0, PAUSE_MS);
+    return new Promise(setImmediate);
   }
 }

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 
 /** Memory of a process in bytes. */
 export type ProcessMemory = {
@@ -13,6 +13,7 @@ export type ProcessMemory = {
 };
 
 const CLOCK_TICK_MS = 10;
+const SECTOR_BYTES = 512;
 
 export function processMemory(pid: number): ProcessMemory {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
@@ -41,4 +42,20 @@ export function cpuMs(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) * CLOCK_TICK_MS;
+}
+
+/**
+ * Bytes that all processes have written so far to the block device of `directory`. The counter of a
+ * process overstates them: it counts a whole folio of the page cache for each changed block.
+ */
+export function deviceWrittenBytes(directory: string): number {
+  const { dev } = statSync(directory);
+  const [major, minor] = [(dev >>> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xfff00)];
+  if (major === 0) {
+    throw new Error(
+      `device writes cannot be counted: ${directory} has no block device; choose ext4 or XFS by --dir`,
+    );
+  }
+  const fields = readFileSync(`/sys/dev/block/${major}:${minor}/stat`, 'utf8').trim().split(/ +/);
+  return SECTOR_BYTES * Number(fields[6]);
 }

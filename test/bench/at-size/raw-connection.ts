@@ -42,12 +42,13 @@ export class RawConnection {
   }
 
   /** Connects and makes a session. Rejects if that does not come to anything within `timeoutMs`. */
-  static async open(
-    port: number,
-    timeoutMs = 30_000,
-    localAddress?: string,
-  ): Promise<RawConnection> {
+  static open(port: number, timeoutMs = 30_000, localAddress?: string): Promise<RawConnection> {
     const socket = connect({ host: '127.0.0.1', port, localAddress, noDelay: true });
+    return RawConnection.over(socket, timeoutMs);
+  }
+
+  /** Makes a session on a new socket, such as one with TLS. */
+  static async over(socket: Socket, timeoutMs = 30_000): Promise<RawConnection> {
     const connection = new RawConnection(socket);
     const timer = setTimeout(() => socket.destroy(new Error('no answer')), timeoutMs);
     try {

@@ -1,5 +1,6 @@
 import { JuteWriter } from 'jute-ts';
 import {
+  type CreateRequest,
   writeCreateRequest,
   writeGetDataRequest,
   writeMultiHeader,
@@ -14,8 +15,10 @@ import { OpCode } from '../../../protocol/op-code.ts';
 export const PARENT_COUNT = 500;
 export const DATA_BYTES = 100;
 
+export type Acl = CreateRequest['acl'];
+
 const TOP = '/size';
-const OPEN_ACL = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
+const OPEN_ACL: Acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 
 /**
  * The path of a node's parent. Nodes go to the parents in turn, as in a tree that has grown for a
@@ -35,10 +38,10 @@ export function upperPaths(): readonly string[] {
   return [TOP, ...Array.from({ length: PARENT_COUNT }, (_, parent) => parentPath(parent))];
 }
 
-/** Data of a node; each `generation` is different. */
-export function dataOf(node: number, generation: number): Buffer {
-  const data = Buffer.allocUnsafe(DATA_BYTES);
-  for (let at = 0; at < DATA_BYTES; at += 4) {
+/** Data of a node; each `generation` is different. `bytes` is a multiple of 4. */
+export function dataOf(node: number, generation: number, bytes: number = DATA_BYTES): Buffer {
+  const data = Buffer.allocUnsafe(bytes);
+  for (let at = 0; at < bytes; at += 4) {
     data.writeInt32LE(Math.imul(node + at, 0x9e3779b1) ^ Math.imul(generation + 1, 0x85ebca6b), at);
   }
   return data;
@@ -79,12 +82,12 @@ export class RequestEncoder {
     });
   }
 
-  multi(xid: number, steps: readonly MultiStep[]): Buffer {
+  multi(xid: number, steps: readonly MultiStep[], acl: Acl = OPEN_ACL): Buffer {
     return this.frame(xid, OpCode.multi, (writer) => {
       for (const { type, path, data } of steps) {
         writeMultiHeader(writer, { type, done: false, err: -1 });
         if (type === OpCode.setData) writeSetDataRequest(writer, { path, data, version: -1 });
-        else writeCreateRequest(writer, { path, data, acl: OPEN_ACL, flags: 0 });
+        else writeCreateRequest(writer, { path, data, acl, flags: 0 });
       }
       writeMultiHeader(writer, { type: -1, done: true, err: -1 });
     });

@@ -17,7 +17,13 @@ const REST_MS = 2000;
 /** What happens to the leader: SIGKILL closes its connections, SIGSTOP keeps them open. */
 export type LeaderFault = 'kill' | 'freeze';
 
-export type BenchMember = { readonly id: number; readonly directory: string; server: BenchServer };
+export type BenchMember = {
+  readonly id: number;
+  readonly directory: string;
+  /** Its lines of zoo.cfg. */
+  readonly config: Readonly<Record<string, string>>;
+  server: BenchServer;
+};
 
 /** Three servers of one kind on this machine. */
 export class BenchEnsemble {
@@ -25,11 +31,16 @@ export class BenchEnsemble {
   readonly #config: Readonly<Record<string, string>>;
   readonly #members: readonly BenchMember[];
 
-  /** Starts an ensemble in `directory` and resolves when all of its members answer reads. */
+  /**
+   * Starts an ensemble in `directory` and resolves when all of its members answer reads.
+   *
+   * @param ownSettings further lines of zoo.cfg for the first, second and third member
+   */
   static async start(
     kind: ServerKind,
     directory: string,
     settings: Readonly<Record<string, string>> = {},
+    ownSettings: readonly Readonly<Record<string, string>>[] = [],
   ): Promise<BenchEnsemble> {
     const config: Record<string, string> = { ...CONFIG, ...settings };
     for (const id of MEMBERS) {
@@ -40,7 +51,13 @@ export class BenchEnsemble {
         const home = path.join(directory, String(id));
         await mkdir(path.join(home, 'data'), { recursive: true });
         await writeFile(path.join(home, 'data', 'myid'), `${id}\n`);
-        return { id, directory: home, server: await BenchServer.start(kind, home, config) };
+        const own = { ...config, ...ownSettings[id - 1] };
+        return {
+          id,
+          directory: home,
+          config: own,
+          server: await BenchServer.start(kind, home, own),
+        };
       }),
     );
     return new BenchEnsemble(kind, config, members);
@@ -54,6 +71,10 @@ export class BenchEnsemble {
     this.kind = kind;
     this.#config = config;
     this.#members = members;
+  }
+
+  get servers(): readonly BenchServer[] {
+    return this.#members.map(({ server }) => server);
   }
 
   get ports(): readonly number[] {
@@ -100,7 +121,7 @@ export class BenchEnsemble {
     }
     await leader.server.kill('SIGKILL');
     const restart = async (): Promise<void> => {
-      leader.server = await BenchServer.start(this.kind, leader.directory, this.#config);
+      leader.server = await BenchServer.start(this.kind, leader.directory, leader.config);
     };
     return { survivors, restart, lostMs };
   }
@@ -118,7 +139,7 @@ export class BenchEnsemble {
   async restart(member: BenchMember): Promise<void> {
     const { port } = member.server;
     await member.server.stop();
-    const config = { ...this.#config, clientPort: `${port}` };
+    const config = { ...member.config, clientPort: `${port}` };
     member.server = await BenchServer.start(this.kind, member.directory, config);
   }
 

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { digestId } from '../../../client/digest-id.ts';
-import { makeCertificates } from '../../support/certificates.ts';
+import { type Certificates, makeCertificates } from '../../support/certificates.ts';
 
 /** What the servers and `okapi bench` need for TLS and for a login. */
 export type Security = {
@@ -23,8 +23,11 @@ export const DIGEST_LOGIN: Security = {
 };
 
 /** Writes certificates for servers and clients to `directory`. Both servers get the same suite. */
-export async function prepareTls(directory: string): Promise<Security> {
-  const { ca, server, client } = await makeCertificates(directory, { formats: 'pem' });
+export async function prepareTls(
+  directory: string,
+): Promise<Security & { readonly certificates: Certificates }> {
+  const certificates = await makeCertificates(directory, { formats: 'pem' });
+  const { ca, server, client } = certificates;
   const file = path.join(directory, 'client.cfg');
   await writeFile(
     file,
@@ -42,5 +45,6 @@ export async function prepareTls(directory: string): Promise<Security> {
       'ssl.ciphersuites': 'TLS_AES_128_GCM_SHA256',
     },
     options: ['--client-configuration', file],
+    certificates,
   };
 }

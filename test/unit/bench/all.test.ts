@@ -50,6 +50,24 @@ test('no earlier figure remains where a section or a sample is missing', () => {
   assert.deepEqual(missing, ['kill: Apache ZooKeeper/first write']);
 });
 
+test('a partial run rewrites only the rows that it has measured, and names its commit', () => {
+  const render = (file: string, section: string): readonly string[] => {
+    const samples = { 'Okapi/first write': [1], 'Apache ZooKeeper/first write': [2] };
+    const results = { setting: SETTING, sections: { [section]: { samples, seconds: 1 } } };
+    const page = readFileSync(path.join(REPOSITORY, file), 'utf8');
+    const { text } = renderPage(page, PAGES[file]!, results, 'measured');
+    return text.split('\n').filter((line) => !page.includes(line));
+  };
+  assert.deepEqual(render('README.md', 'kill'), [
+    '| Killed leader to next acknowledged write | 1.00 ms (one run) | 2.00 ms (one run) |',
+  ]);
+  assert.deepEqual(render('docs/performance.md', 'slow-disk'), [
+    '# Measured on commit aaaaaaaa.',
+    '| SIGKILL of the leader | 0.00100 s (one run) | 0.00200 s (one run) |',
+  ]);
+  assert.throws(() => render('docs/performance.md', 'kill'), /in part; add freeze/);
+});
+
 test('results are completed only in the same setting', () => {
   assert.equal(continued(NOTHING, { ...SETTING }), NOTHING);
   for (const key of Object.keys(SETTING)) {

@@ -30,7 +30,7 @@ export type MemoryGuardPorts = {
   readonly tree: () => TreeMemory;
 };
 
-export type TreeMemory = Pick<DataTree, 'reservedBytes' | 'memory' | 'keepsMemory'>;
+export type TreeMemory = Pick<DataTree, 'reservedBytes' | 'memory'>;
 
 /** A level with its low-water mark. */
 export type MarkedLevel = MemoryLevel & { readonly lowWaterBytes: number };
@@ -279,7 +279,6 @@ export class MemoryGuard implements GrowthLimit {
     this.#lastTreeBytes = tree.reservedBytes;
     this.#treeLimitBytes = tree.reservedBytes + Math.max(0, growthBytes);
     this.#setLow(isLow);
-    tree.keepsMemory = isLow;
     if (headroomOf(level) >= level.lowWaterBytes * RESUME_PART) this.#whenLow = null;
     this.#exhaustedBytes = Math.max(
       tree.reservedBytes + headroomOf(level) + level.lowWaterBytes * FIRST_CHANGES_PART,

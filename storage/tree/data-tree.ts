@@ -8,6 +8,7 @@ import { EncodedOp, type EncodedTxn } from '../txn/encoded-txn.ts';
 import type { EphemeralRules } from '../txn/ephemeral-type.ts';
 import { AclCache } from './acl.ts';
 import { childrenReplyBytes, dataReplyBytes } from './long-nodes.ts';
+import type { CompactionScope } from './memory/compaction.ts';
 import { StatOffset } from './memory/stat-layout.ts';
 import { ROOT_SLOT, type ZnodeMemory, ZnodeStore } from './memory/znode-store.ts';
 import { ZnodeField } from './memory/znode-table.ts';
@@ -54,8 +55,8 @@ export type LongNode = {
  * the tree and the txn, so the same txns create the same tree on every server; `digest` verifies
  * that.
  *
- * A node is identified by its slot, an integer. Slots and views of a node's bytes are valid until
- * the next `apply`.
+ * A node is identified by its slot, an integer. Slots are valid until the next `apply`. Views of a
+ * node's bytes are valid until the next `apply` or `compact`, so they must not outlive a turn.
  */
 export class DataTree {
   readonly #store: ZnodeStore;
@@ -133,7 +134,7 @@ export class DataTree {
     return this.#store.blocks.hasPath(node, path);
   }
 
-  /** Returns the bytes of the path of a node, which are valid until the next `apply`. */
+  /** Returns a view of the path of a node. */
   pathBytes(node: number): PathBytes {
     return this.#store.blocks.pathBytes(node);
   }
@@ -200,7 +201,7 @@ export class DataTree {
     return this.#store.get(node, ZnodeField.CHILD_COUNT);
   }
 
-  /** Returns a view of the data, valid until the next `apply`; null if the data is null. */
+  /** Returns a view of the data; null if the data is null. */
   data(node: number): Buffer | null {
     return this.#store.blocks.data(node);
   }
@@ -333,12 +334,15 @@ export class DataTree {
     return this.#store.reservedBytes;
   }
 
-  /**
-   * Whether memory of deleted nodes is kept for new ones. Otherwise most of it returns to the
-   * operating system eventually.
-   */
-  set keepsMemory(keepsMemory: boolean) {
-    this.#store.keepsMemory = keepsMemory;
+  /** The part of `reservedBytes` that `compact` would make available. */
+  get reclaimableBytes(): number {
+    return this.#store.compaction.reclaimableBytes;
+  }
+
+  /** Makes one short step of a Compaction. Returns true when its pass is complete. */
+  compact(scope: CompactionScope): boolean {
+    this.#sharing?.beforeChange();
+    return this.#store.compaction.step(scope);
   }
 
   get memory(): ZnodeMemory {

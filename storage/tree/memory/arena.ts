@@ -1,18 +1,22 @@
 import assert from 'node:assert';
+import { copyWords, WORD_COPY_BYTES } from '../../../lib/copy-bytes.ts';
+import { RELEASED_BYTE } from '../../../lib/reused-buffers.ts';
 import { BLOCK_UNITS, LARGEST_CLASS_UNITS, sizeClassOf, UNIT_BYTES } from './size-class.ts';
 import { MemoryKind, TreeMemory } from './tree-memory.ts';
 
 /** Size of a slab: large enough that a million znodes need a few hundred buffers. */
 export const SLAB_BYTES: number = 1 << 20;
 const SLAB_UNITS = SLAB_BYTES / UNIT_BYTES;
+/**
+ * A class with less than a slab of blocks gets small slabs of about this size. Otherwise one znode
+ * of each size would hold 88 MiB.
+ */
+const SMALL_SLAB_UNITS = SLAB_UNITS / 16;
 /** Address of a block: `slab << 16 | unit`, in 32 bits. */
 export const MAX_SLABS: number = 1 << 16;
-/**
- * Number of empty slabs kept for reuse before they are returned to the operating system; see
- * `keepsSlabs`.
- */
+/** Number of empty slabs kept for reuse. */
 const SPARE_SLABS = 8;
-/** Number of empty slabs up to which `addSlab` adds one. */
+/** Number of empty slabs up to which `addSlab` adds one, and that `releaseSpare` keeps. */
 const ADDED_SLABS = 2;
 
 /** `class` of a slab that is not divided into blocks. */
@@ -33,6 +37,10 @@ const UNTOUCHED = 3;
 /** Links of the list of slabs of one class with free blocks. */
 const PREVIOUS = 4;
 const NEXT = 5;
+/** Number of blocks that the slab has room for. */
+const CAPACITY = 6;
+/** 1 if its blocks are to be moved. It is then in no list, and gets no new blocks. */
+const IS_DRAINING = 7;
 const SLAB_FIELDS = 8;
 
 /** Sizes in bytes, as the arena counts them. */
@@ -57,7 +65,7 @@ export type ArenaStats = {
  * blocks in use can serve another class. So only the slabs cost the garbage collector anything. A
  * block larger than an eighth of a slab gets a buffer of its own, and uses one slab number.
  *
- * An address is an int32 (as unsigned, slab and unit), valid from `allocate` to `free`.
+ * An address is an int32 (as unsigned, slab and unit), valid from `allocate` to `free` or `move`.
  */
 export class Arena {
   readonly #memory: TreeMemory;
@@ -67,6 +75,9 @@ export class Arena {
   #records: Int32Array = new Int32Array(64 * SLAB_FIELDS);
   /** First slab with free blocks, by size class. */
   readonly #roomy: Int32Array = new Int32Array(BLOCK_UNITS.length).fill(NONE);
+  /** Numbers of blocks in use and of free ones, by size class. */
+  readonly #liveCounts: Int32Array = new Int32Array(BLOCK_UNITS.length);
+  readonly #freeCounts: Int32Array = new Int32Array(BLOCK_UNITS.length);
   /** Numbers of slabs with a buffer but without a class. */
   readonly #spare: number[] = [];
   /** Numbers of slabs without a buffer. */
@@ -74,11 +85,7 @@ export class Arena {
   #reservedBytes = 0;
   #usedBytes = 0;
   #blocks = 0;
-  /**
-   * Whether all empty slabs are kept for reuse. Otherwise the operating system gets one back after
-   * a garbage collection, and not always.
-   */
-  keepsSlabs = false;
+  #drainingCount = 0;
 
   constructor(memory: TreeMemory = new TreeMemory()) {
     this.#memory = memory;
@@ -119,6 +126,8 @@ export class Arena {
       records[record + UNTOUCHED] = unit + blockUnits;
     }
     records[record + LIVE_BLOCKS]!++;
+    this.#liveCounts[sizeClass]!++;
+    this.#freeCounts[sizeClass]!--;
     this.#blocks++;
     this.#usedBytes += blockUnits << 4;
     if (!this.#hasFreeSpace(slab)) this.#unlink(slab);
@@ -150,11 +159,22 @@ export class Arena {
       this.#vacate(slab);
       return;
     }
-    assert(sizeClass >= 0, 'a block must lie in a slab that is in use');
+    assert(
+      sizeClass >= 0 && records[record + LIVE_BLOCKS]! > 0,
+      'a block must lie in a slab that is in use',
+    );
     this.#usedBytes -= BLOCK_UNITS[sizeClass]! << 4;
+    this.#liveCounts[sizeClass]!--;
+    this.#freeCounts[sizeClass]!++;
     const hadFreeSpace = this.#hasFreeSpace(slab);
-    if (--records[record + LIVE_BLOCKS]! === 0) {
-      if (hadFreeSpace) this.#unlink(slab);
+    const isEmpty = --records[record + LIVE_BLOCKS]! === 0;
+    if (records[record + IS_DRAINING] === 1) {
+      if (isEmpty) this.#closeSlab(slab);
+      return;
+    }
+    // A small slab fits no other class. It stays, or each create of a lock would allocate one.
+    if (isEmpty && !this.#isSmall(slab)) {
+      this.#unlink(slab);
       this.#closeSlab(slab);
       return;
     }
@@ -208,6 +228,108 @@ export class Arena {
     this.#memories[slab] = memory ?? undefined;
   }
 
+  // --- compaction ---
+
+  /** Memory that `drainSparse` would free, at least: each class keeps a slab's worth of gaps. */
+  get reclaimableBytes(): number {
+    let units = 0;
+    for (let sizeClass = 0; sizeClass < BLOCK_UNITS.length; sizeClass++) {
+      const keptUnits = this.#isRare(sizeClass) ? smallSlabUnits(sizeClass) : SLAB_UNITS;
+      units += Math.max(0, this.#freeCounts[sizeClass]! * BLOCK_UNITS[sizeClass]! - keptUnits);
+    }
+    return units * UNIT_BYTES;
+  }
+
+  get hasDrainingSlabs(): boolean {
+    return this.#drainingCount > 0;
+  }
+
+  /**
+   * Begins to drain the emptiest slabs, as far as their blocks fit into the gaps of the others, and
+   * the large slabs of rare classes.
+   */
+  drainSparse(): void {
+    const records = this.#records;
+    for (let sizeClass = 0; sizeClass < BLOCK_UNITS.length; sizeClass++) {
+      // A slab with room has less than 2^16 blocks in use.
+      const keys: number[] = [];
+      let roomy = this.#roomy[sizeClass]!;
+      for (; roomy !== NONE; roomy = records[roomy * SLAB_FIELDS + NEXT]!) {
+        keys.push((records[roomy * SLAB_FIELDS + LIVE_BLOCKS]! << 16) | roomy);
+      }
+      let freeCount = this.#freeCounts[sizeClass]!;
+      for (const key of new Uint32Array(keys).sort()) {
+        const slab = key & 0xffff;
+        const capacity = records[slab * SLAB_FIELDS + CAPACITY]!;
+        if (capacity > freeCount && (this.#isSmall(slab) || !this.#isRare(sizeClass))) continue;
+        freeCount -= capacity;
+        this.#drain(slab);
+      }
+    }
+  }
+
+  /** Begins to drain every slab that is divided into blocks. */
+  drainAll(): void {
+    for (let slab = 0; slab < this.#buffers.length; slab++) {
+      if (this.#records[slab * SLAB_FIELDS + CLASS]! >= 0) this.#drain(slab);
+    }
+  }
+
+  /** Returns whether a block has to be moved. */
+  isDraining(address: number): boolean {
+    return this.#records[(address >>> 16) * SLAB_FIELDS + IS_DRAINING] === 1;
+  }
+
+  /** Returns the size of a block that shares its slab. */
+  blockBytes(address: number): number {
+    return BLOCK_UNITS[this.#records[(address >>> 16) * SLAB_FIELDS + CLASS]!]! * UNIT_BYTES;
+  }
+
+  /**
+   * Moves a block out of a draining slab, and returns its new address. The old bytes are
+   * overwritten, so that a stale reference fails in its first test.
+   */
+  move(old: number): number {
+    const bytes = this.blockBytes(old);
+    const address = this.allocate(bytes);
+    const from = this.offset(old);
+    const to = this.offset(address);
+    if (bytes <= WORD_COPY_BYTES) copyWords(this.view(old), from, this.view(address), to, bytes);
+    else this.buffer(old).copy(this.buffer(address), to, from, from + bytes);
+    this.buffer(old).fill(RELEASED_BYTE, from, from + bytes);
+    this.free(old);
+    return address;
+  }
+
+  /** Frees most of the empty slabs. */
+  releaseSpare(): void {
+    while (this.#spare.length > ADDED_SLABS) this.#vacate(this.#spare.pop()!);
+  }
+
+  #drain(slab: number): void {
+    const record = slab * SLAB_FIELDS;
+    assert(this.#records[record + IS_DRAINING] === 0, 'a slab must be drained once');
+    if (this.#hasFreeSpace(slab)) this.#unlink(slab);
+    this.#records[record + IS_DRAINING] = 1;
+    this.#drainingCount++;
+    if (this.#records[record + LIVE_BLOCKS] === 0) this.#closeSlab(slab);
+  }
+
+  /** Half of the size at which a class gets large slabs, so that it does not alternate. */
+  #isRare(sizeClass: number): boolean {
+    return this.#liveUnits(sizeClass) < SLAB_UNITS / 2;
+  }
+
+  // --- slabs ---
+
+  #liveUnits(sizeClass: number): number {
+    return this.#liveCounts[sizeClass]! * BLOCK_UNITS[sizeClass]!;
+  }
+
+  #isSmall(slab: number): boolean {
+    return this.#buffers[slab]!.length < SLAB_BYTES;
+  }
+
   #allocateOversized(bytes: number): number {
     const slab = this.#newSlab(new SharedArrayBuffer(bytes));
     this.#records[slab * SLAB_FIELDS] = OVERSIZED;
@@ -219,21 +341,31 @@ export class Arena {
   #hasFreeSpace(slab: number): boolean {
     const records = this.#records;
     const record = slab * SLAB_FIELDS;
-    if (records[record + FREE_LIST] !== 0) return true;
-    return records[record + UNTOUCHED]! + BLOCK_UNITS[records[record + CLASS]!]! <= SLAB_UNITS;
+    return records[record + LIVE_BLOCKS]! < records[record + CAPACITY]!;
   }
 
   #openSlab(sizeClass: number): number {
-    const slab = this.#spare.pop() ?? this.#newSlab(new SharedArrayBuffer(SLAB_BYTES));
+    const isSmall = this.#liveUnits(sizeClass) < SLAB_UNITS;
+    const units = isSmall ? smallSlabUnits(sizeClass) : SLAB_UNITS;
+    const spare = isSmall ? undefined : this.#spare.pop();
+    const slab = spare ?? this.#newSlab(new SharedArrayBuffer(units * UNIT_BYTES));
     const record = slab * SLAB_FIELDS;
+    const capacity = Math.floor(units / BLOCK_UNITS[sizeClass]!);
     this.#records.fill(0, record, record + SLAB_FIELDS);
     this.#records[record + CLASS] = sizeClass;
+    this.#records[record + CAPACITY] = capacity;
+    this.#freeCounts[sizeClass]! += capacity;
     this.#link(slab);
     return slab;
   }
 
   #closeSlab(slab: number): void {
-    if (this.#spare.length >= SPARE_SLABS && !this.keepsSlabs) {
+    const records = this.#records;
+    const record = slab * SLAB_FIELDS;
+    this.#freeCounts[records[record + CLASS]!]! -= records[record + CAPACITY]!;
+    this.#drainingCount -= records[record + IS_DRAINING]!;
+    records[record + IS_DRAINING] = 0;
+    if (this.#spare.length >= SPARE_SLABS || this.#isSmall(slab)) {
       this.#vacate(slab);
       return;
     }
@@ -282,4 +414,10 @@ export class Arena {
     else records[previous * SLAB_FIELDS + NEXT] = next;
     if (next !== NONE) records[next * SLAB_FIELDS + PREVIOUS] = previous;
   }
+}
+
+/** Returns the size of a small slab, which is a whole number of blocks. */
+function smallSlabUnits(sizeClass: number): number {
+  const blockUnits = BLOCK_UNITS[sizeClass]!;
+  return Math.ceil(SMALL_SLAB_UNITS / blockUnits) * blockUnits;
 }

@@ -21,7 +21,8 @@ const MORE = 1;
  * finds nothing and a split need no record, which the processor would have to fetch from memory.
  *
  * The index uses linear hashing: when there are more slots than buckets, it splits one bucket in
- * two. So it grows by one short chain at a time, and never pauses, whatever its size.
+ * two. So it grows by one short chain at a time, and never pauses, whatever its size. `shrink`
+ * reverses the splits.
  */
 export class PathIndex {
   readonly #table: ZnodeTable;
@@ -60,6 +61,12 @@ export class PathIndex {
   /** Size of the buckets in bytes. */
   get reservedBytes(): number {
     return this.#segments.length * SEGMENT_BUCKETS * 8;
+  }
+
+  /** Memory that `shrink` would free. */
+  get reclaimableBytes(): number {
+    const neededCount = 1 + ((2 * this.#count) >>> SEGMENT_SHIFT);
+    return Math.max(0, this.#segments.length - neededCount) * SEGMENT_BUCKETS * 8;
   }
 
   /**
@@ -201,9 +208,34 @@ export class PathIndex {
     this.#count--;
   }
 
-  /** Sets the memory of a segment. Readers of another thread's index call it. */
-  show(segment: number, memory: SharedArrayBuffer): void {
-    this.#segments[segment] = new Int32Array(memory);
+  /**
+   * Merges up to `count` buckets into those that they were split from. Returns whether there are
+   * still far more buckets than slots.
+   */
+  shrink(count: number): boolean {
+    for (let left = count; left > 0 && this.reclaimableBytes > 0; left--) {
+      const last = this.#buckets - 1;
+      const segment = last >>> SEGMENT_SHIFT;
+      const at = (last & SEGMENT_MASK) << 1;
+      const first = this.#segments[segment]![at]!;
+      this.#segments[segment]![at] = -1;
+      this.#buckets = last;
+      if (last <= this.#mask >>> 1) this.#mask >>>= 1;
+      this.#pushChain(first);
+      if (at > 0) continue;
+      this.show(segment, null);
+      this.#memory.free(MemoryKind.BUCKETS, segment);
+    }
+    return this.reclaimableBytes > 0;
+  }
+
+  /**
+   * Sets the memory of a segment; null removes the last one. Readers of another thread's index call
+   * it.
+   */
+  show(segment: number, memory: SharedArrayBuffer | null): void {
+    if (memory === null) this.#segments.length = segment;
+    else this.#segments[segment] = new Int32Array(memory);
   }
 
   #addSegment(): void {

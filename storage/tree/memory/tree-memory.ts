@@ -10,12 +10,14 @@ export const MemoryKind = {
 
 export type MemoryKind = (typeof MemoryKind)[keyof typeof MemoryKind];
 
-/** A part that was added, or freed if `memory` is null. */
+/** A part that was added or replaced, or freed if `memory` is null. */
 export type MemoryPart = {
   readonly kind: MemoryKind;
   /** Number of the part among those of its kind. */
   readonly index: number;
   readonly memory: SharedArrayBuffer | null;
+  /** Size of the memory that the part had before. */
+  readonly freedBytes: number;
   /** Number of changes up to this one; see `TreeMemory.version`. */
   readonly version: number;
 };
@@ -35,14 +37,13 @@ export class TreeMemory {
   /** Size of all parts that were ever freed, in bytes. */
   freedBytes = 0;
 
-  /** Adds a part and returns it. */
+  /** Adds or replaces a part, and returns it. */
   add(kind: MemoryKind, index: number, memory: SharedArrayBuffer): SharedArrayBuffer {
     this.#set(kind, index, memory);
     return memory;
   }
 
   free(kind: MemoryKind, index: number): void {
-    this.freedBytes += this.#parts[kind]![index]?.byteLength ?? 0;
     this.#set(kind, index, null);
   }
 
@@ -56,14 +57,16 @@ export class TreeMemory {
     const { version } = this;
     return Object.values(MemoryKind).flatMap((kind) =>
       (this.#parts[kind] ?? []).flatMap((memory, index) =>
-        memory === null ? [] : [{ kind, index, memory, version }],
+        memory === null ? [] : [{ kind, index, memory, freedBytes: 0, version }],
       ),
     );
   }
 
   #set(kind: MemoryKind, index: number, memory: SharedArrayBuffer | null): void {
+    const freedBytes = this.#parts[kind]![index]?.byteLength ?? 0;
+    this.freedBytes += freedBytes;
     this.#parts[kind]![index] = memory;
     this.version = (this.version + 1) | 0;
-    this.#onChange?.({ kind, index, memory, version: this.version });
+    this.#onChange?.({ kind, index, memory, freedBytes, version: this.version });
   }
 }

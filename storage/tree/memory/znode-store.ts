@@ -7,6 +7,7 @@ import { DEFAULT_MAX_REPLY_BYTES, LongNodes } from '../long-nodes.ts';
 import { PersistedOffset, type SnapshotNode } from '../node-record.ts';
 import { Arena } from './arena.ts';
 import { ChildLinks } from './child-links.ts';
+import { Compaction } from './compaction.ts';
 import { hashPath, hashPathIn } from './path-hash.ts';
 import { PathIndex } from './path-index.ts';
 import { StatOffset } from './stat-layout.ts';
@@ -37,8 +38,8 @@ export type ZnodeMemory = {
 
 /**
  * Stores znodes without an object per node. Each has a record of int32s (ZnodeTable) and a block
- * (ZnodeBlocks). Nodes are identified by their slot. Slots and views of data are valid until the
- * next change to the tree.
+ * (ZnodeBlocks). Nodes are identified by their slot. Views of data are valid until the next change
+ * to the tree, or the next step of `compaction`.
  */
 export class ZnodeStore {
   /** The memory of the nodes and their index. */
@@ -50,6 +51,7 @@ export class ZnodeStore {
   readonly #index: PathIndex = new PathIndex(this.#table, this.sharedMemory);
   readonly #links: ChildLinks = new ChildLinks(this.#table);
   readonly #lastList: LastList = new LastList();
+  readonly compaction: Compaction = new Compaction(this.#arena, this.#table, this.#index);
   readonly hashSeed: number;
 
   /** Nodes that Java clients cannot read. */
@@ -68,11 +70,6 @@ export class ZnodeStore {
   /** Memory allocated from the system, in bytes. */
   get reservedBytes(): number {
     return this.#arena.reservedBytes + this.#table.reservedBytes + this.#index.reservedBytes;
-  }
-
-  /** Whether to keep unused memory; see Arena. */
-  set keepsMemory(keepsMemory: boolean) {
-    this.#arena.keepsSlabs = keepsMemory;
   }
 
   /** Uses memory from elsewhere for the next nodes. Returns whether it is suitable and needed. */
@@ -106,9 +103,8 @@ export class ZnodeStore {
   /** Sets a part of the memory. */
   show({ kind, index, memory }: MemoryPart): void {
     if (kind === MemoryKind.BLOCKS) this.#arena.show(index, memory);
-    else if (memory === null) assert.fail('only blocks are freed');
-    else if (kind === MemoryKind.RECORDS) this.#table.show(index, memory);
-    else this.#index.show(index, memory);
+    else if (kind === MemoryKind.BUCKETS) this.#index.show(index, memory);
+    else this.#table.show(index, memory ?? assert.fail('a chunk of records is only replaced'));
   }
 
   // --- finding nodes ---

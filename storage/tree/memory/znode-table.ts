@@ -1,11 +1,23 @@
 import assert from 'node:assert';
+import {
+  CHUNK_SHIFT,
+  CHUNK_SLOTS,
+  isPacked,
+  newChunk,
+  pack,
+  packedBytes,
+  RECORD_INTS,
+  type RecordChunk,
+  recordIn,
+  unpack,
+} from './record-chunk.ts';
 import { MemoryKind, TreeMemory } from './tree-memory.ts';
 
 /** Fields of a znode's record: int32 each, 64 bytes together. */
 export const ZnodeField = {
   /** Address of its block in the arena. */
   ADDRESS: 0,
-  /** Slot of the parent; −1 for the root. In a free slot: the next free slot, or −1. */
+  /** Slot of the parent; −1 for the root. In a free slot: the next free one of its chunk, or −1. */
   PARENT: 1,
   /** Slot of the oldest child, −1 if there is none. */
   FIRST_CHILD: 2,
@@ -44,18 +56,22 @@ export const BlockForm = { FULL: 0, SHORT: 1, OWNED: 2 } as const;
 const ID_HI_MASK = 0xff_ffff;
 const FORM_SHIFT = 24;
 
-const RECORD_SHIFT = 4;
-const RECORD_INTS = 1 << RECORD_SHIFT;
-/** Records in a chunk (1 MiB): growth allocates a chunk and copies nothing. */
-const CHUNK_SHIFT = 14;
-const CHUNK_RECORDS = 1 << CHUNK_SHIFT;
-const CHUNK_MASK = CHUNK_RECORDS - 1;
+/** A chunk is packed if that leaves at most this part of it. */
+const PACKED_PART = 3 / 4;
 
-/** One fixed-size record for each znode, at a slot (0, 1, …) that is reused after `release`. */
+/**
+ * One fixed-size record for each znode, at a slot (0, 1, …) that is reused after `release`. A node
+ * keeps its slot for life. A chunk with many free slots can be packed, until a new node needs one.
+ */
 export class ZnodeTable {
   readonly #memory: TreeMemory;
-  readonly #chunks: Int32Array[] = [];
-  #freeSlot = -1;
+  readonly #chunks: RecordChunk[] = [];
+  /** By chunk: the number of records in use, and the first released slot or −1. */
+  readonly #counts: number[] = [];
+  readonly #freeSlots: number[] = [];
+  /** Chunks with free slots, the packed ones first. The last one gets the next node. */
+  readonly #roomy: number[] = [];
+  #reservedBytes = 0;
   /** Number of slots that were ever used. */
   #slots = 0;
   #count = 0;
@@ -83,33 +99,46 @@ export class ZnodeTable {
 
   /** Bytes of all chunks. */
   get reservedBytes(): number {
-    return this.#chunks.length * CHUNK_RECORDS * RECORD_INTS * 4;
+    return this.#reservedBytes;
+  }
+
+  get chunkCount(): number {
+    return this.#chunks.length;
+  }
+
+  /** Memory that `packIfSparse` would free, without the chunk that the next node needs. */
+  get reclaimableBytes(): number {
+    let bytes = 0;
+    for (let at = 0; at < this.#roomy.length - 1; at++) bytes += this.#gainOf(this.#roomy[at]!);
+    return bytes;
   }
 
   get(slot: number, field: number): number {
-    return this.#chunks[slot >>> CHUNK_SHIFT]![((slot & CHUNK_MASK) << RECORD_SHIFT) | field]!;
+    const chunk = this.#chunks[slot >>> CHUNK_SHIFT]!;
+    return chunk[recordIn(chunk, slot) | field]!;
   }
 
   set(slot: number, field: number, value: number): void {
-    this.#chunks[slot >>> CHUNK_SHIFT]![((slot & CHUNK_MASK) << RECORD_SHIFT) | field] = value;
+    const chunk = this.#chunks[slot >>> CHUNK_SHIFT]!;
+    chunk[recordIn(chunk, slot) | field] = value;
   }
 
   add(slot: number, field: number, difference: number): void {
-    this.#chunks[slot >>> CHUNK_SHIFT]![((slot & CHUNK_MASK) << RECORD_SHIFT) | field]! +=
-      difference;
+    const chunk = this.#chunks[slot >>> CHUNK_SHIFT]!;
+    chunk[recordIn(chunk, slot) | field]! += difference;
   }
 
   /**
    * Returns the chunk that contains the slot's record, from `recordAt` on: for setting many fields
    * at once.
    */
-  chunk(slot: number): Int32Array {
+  chunk(slot: number): RecordChunk {
     return this.#chunks[slot >>> CHUNK_SHIFT]!;
   }
 
   /** Returns the offset of the slot's record in `chunk`. */
   recordAt(slot: number): number {
-    return (slot & CHUNK_MASK) << RECORD_SHIFT;
+    return recordIn(this.chunk(slot), slot);
   }
 
   /** Sets the memory of a chunk. Readers of another thread's table call it. */
@@ -119,21 +148,19 @@ export class ZnodeTable {
 
   /** Returns a slot with a new record: no links, all numbers 0, with an id. */
   allocate(): number {
-    let slot = this.#freeSlot;
+    const roomy = this.#roomy;
+    if (roomy.length === 0) this.#addChunk();
+    const index = roomy[roomy.length - 1]!;
+    if (isPacked(this.#chunks[index]!)) this.#unpack(index);
+    let slot = this.#freeSlots[index]!;
     const isReused = slot >= 0;
-    if (isReused) {
-      this.#freeSlot = this.get(slot, ZnodeField.PARENT);
-    } else {
-      slot = this.#slots++;
-      if (slot >>> CHUNK_SHIFT === this.#chunks.length) {
-        const memory = new SharedArrayBuffer(CHUNK_RECORDS * RECORD_INTS * 4);
-        const chunk = this.#chunks.length;
-        this.show(chunk, this.#memory.add(MemoryKind.RECORDS, chunk, memory));
-      }
-    }
+    // Only the last chunk can have room without a released slot.
+    if (isReused) this.#freeSlots[index] = this.get(slot, ZnodeField.PARENT);
+    else slot = this.#slots++;
+    if (++this.#counts[index]! === CHUNK_SLOTS) roomy.pop();
     this.#count++;
-    const chunk = this.#chunks[slot >>> CHUNK_SHIFT]!;
-    const record = (slot & CHUNK_MASK) << RECORD_SHIFT;
+    const chunk = this.#chunks[index]!;
+    const record = recordIn(chunk, slot);
     if (isReused) chunk.fill(0, record, record + RECORD_INTS);
     chunk[record + ZnodeField.PARENT] = -1;
     chunk[record + ZnodeField.FIRST_CHILD] = -1;
@@ -150,7 +177,7 @@ export class ZnodeTable {
   /** Returns the id of the node in the slot; 0 if the slot is free. */
   nodeId(slot: number): number {
     const chunk = this.#chunks[slot >>> CHUNK_SHIFT]!;
-    const record = (slot & CHUNK_MASK) << RECORD_SHIFT;
+    const record = recordIn(chunk, slot);
     const idHi = chunk[record + ZnodeField.ID_HI]! & ID_HI_MASK;
     const idLo = chunk[record + ZnodeField.ID_LO]!;
     // V8 keeps the sum as a double, which needs an allocation in each object that stores it.
@@ -177,22 +204,79 @@ export class ZnodeTable {
   /** Resets slots and ids when no record is in use. */
   clear(): void {
     assert(this.#count === 0, 'a table must be empty to be reset');
+    assert(this.#chunks.length <= 1, 'only a small table may be reset');
     for (let slot = 0; slot < this.#slots; slot++) {
       const record = this.recordAt(slot);
       this.chunk(slot).fill(0, record, record + RECORD_INTS);
     }
     this.#slots = 0;
-    this.#freeSlot = -1;
+    this.#freeSlots.fill(-1);
     this.#lastIdHi = 0;
     this.#lastIdLo = 0;
   }
 
   /** Frees the slot for another node. */
   release(slot: number): void {
-    this.set(slot, ZnodeField.PARENT, this.#freeSlot);
+    const index = slot >>> CHUNK_SHIFT;
     this.set(slot, ZnodeField.ID_HI, 0);
     this.set(slot, ZnodeField.ID_LO, 0);
-    this.#freeSlot = slot;
+    this.#listAsFree(slot);
+    if (this.#counts[index]!-- === CHUNK_SLOTS) this.#roomy.push(index);
     this.#count--;
+  }
+
+  /** Replaces a sparse chunk by a packed one. Returns whether it did. */
+  packIfSparse(index: number): boolean {
+    if (this.#gainOf(index) === 0) return false;
+    this.#replace(index, pack(this.#chunks[index]!, this.#usedSlots(index)));
+    this.#roomy.splice(this.#roomy.indexOf(index), 1);
+    this.#roomy.unshift(index);
+    return true;
+  }
+
+  #gainOf(index: number): number {
+    const { byteLength } = this.#chunks[index]!;
+    const bytes = packedBytes(this.#counts[index]!);
+    return bytes <= byteLength * PACKED_PART ? byteLength - bytes : 0;
+  }
+
+  #unpack(index: number): void {
+    this.#replace(index, unpack(this.#chunks[index]!, this.#usedSlots(index)));
+    this.#freeSlots[index] = -1;
+    for (let slot = this.#endOf(index) - 1; slot >= index * CHUNK_SLOTS; slot--) {
+      if (this.nodeId(slot) === 0) this.#listAsFree(slot);
+    }
+  }
+
+  #listAsFree(slot: number): void {
+    this.set(slot, ZnodeField.PARENT, this.#freeSlots[slot >>> CHUNK_SHIFT]!);
+    this.#freeSlots[slot >>> CHUNK_SHIFT] = slot;
+  }
+
+  #usedSlots(index: number): number[] {
+    const slots: number[] = [];
+    for (let slot = index * CHUNK_SLOTS, end = this.#endOf(index); slot < end; slot++) {
+      if (this.nodeId(slot) !== 0) slots.push(slot);
+    }
+    assert(slots.length === this.#counts[index], 'each record in use must have an id');
+    return slots;
+  }
+
+  #endOf(index: number): number {
+    return Math.min((index + 1) * CHUNK_SLOTS, this.#slots);
+  }
+
+  #addChunk(): void {
+    const index = this.#chunks.length;
+    this.#replace(index, newChunk());
+    this.#counts.push(0);
+    this.#freeSlots.push(-1);
+    this.#roomy.push(index);
+  }
+
+  #replace(index: number, chunk: RecordChunk): void {
+    this.#reservedBytes += chunk.byteLength - (this.#chunks[index]?.byteLength ?? 0);
+    this.#chunks[index] = chunk;
+    this.#memory.add(MemoryKind.RECORDS, index, chunk.buffer);
   }
 }

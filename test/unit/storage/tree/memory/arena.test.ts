@@ -59,8 +59,10 @@ describe('Arena', () => {
       [true, true, false, false],
     );
     assert.equal(arena.stats.spareBytes, 2 * SLAB_BYTES);
-    const buffers = new Set([100, 200, 300].map((size) => arena.buffer(arena.allocate(size))));
-    assert.equal(arena.stats.reservedBytes, 3 * SLAB_BYTES);
+    // The first MiB of a class lies in small slabs.
+    for (let i = 0; i < 1024; i++) arena.allocate(1024);
+    const buffers = new Set(Array.from({ length: 3072 }, () => arena.buffer(arena.allocate(1024))));
+    assert.equal(arena.stats.reservedBytes, 4 * SLAB_BYTES);
     const used = [...buffers].map(({ buffer }) => added.indexOf(buffer as SharedArrayBuffer));
     assert.deepEqual(used, [1, 0, -1]);
   });
@@ -77,6 +79,7 @@ describe('Arena', () => {
 
   it('reuses an empty slab for blocks of another size', () => {
     const arena = new Arena();
+    for (let i = 0; i < 1024; i++) arena.allocate(1000);
     const small = Array.from({ length: 20_000 }, () => arena.allocate(100));
     for (const address of small) arena.free(address);
     const reserved = arena.stats.reservedBytes;
@@ -90,8 +93,18 @@ describe('Arena', () => {
     const full = arena.stats;
     assert.ok(full.slabs >= 20);
     for (const address of blocks) arena.free(address);
-    assert.ok(arena.stats.slabs <= 8, `${arena.stats.slabs} slabs are kept`);
-    assert.ok(arena.stats.reservedBytes < full.reservedBytes);
+    assert.ok(arena.reservedBytes < 10 * SLAB_BYTES, `${arena.reservedBytes} bytes are kept`);
+    arena.drainSparse();
+    arena.releaseSpare();
+    assert.equal(arena.reservedBytes, 2 * SLAB_BYTES);
+  });
+
+  it('allocates no memory for the only block of a class that comes and goes', () => {
+    const arena = new Arena();
+    const first = arena.allocate(100);
+    const buffer = arena.buffer(first);
+    arena.free(first);
+    assert.equal(arena.buffer(arena.allocate(100)), buffer);
   });
 
   it('allocates a separate buffer for a large block, and releases it with the block', () => {

@@ -153,6 +153,12 @@ export class Database {
     });
   }
 
+  /** Makes the next cut of changes contain all nodes and sessions. None may be running. */
+  forgetKeptCuts(): void {
+    this.tree.forgetKeptCuts();
+    for (const key of this.sessions.keys()) this.#sessionChanges.beforeChange(key);
+  }
+
   /** Begins a cut of the whole database, for a snapshot. There may be several. */
   beginFullCut(sink: CutSink): FullCut {
     const { tree, sessions } = this;

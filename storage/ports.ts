@@ -199,6 +199,9 @@ export interface CheckpointStore {
   /** The last known reason why checkpoints cannot be used here; null if there is none. */
   readonly unavailable: CheckpointsUnavailableError | null;
 
+  /** Disk space of the store at the last commit of this object, in bytes; 0 before the first. */
+  readonly fileBytes: number;
+
   /**
    * Opens the store. Must be called first, and only once. Resolves with the meta of the current
    * checkpoint, as it was passed to the last successful `commit`; null if there never was one.

@@ -67,6 +67,8 @@ export interface SnapshotterEvents {
   hasCheckpoints(): boolean;
   /** Returns how many bytes can be written before disk space is low. */
   spareBytes(): number;
+  /** Returns whether so many bytes of logs take too much of the disk to wait for a rest to end. */
+  crowdsDisk(logBytes: number): boolean;
   /** Called when later transactions belong in a new log file. */
   onCut(): void;
   /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
@@ -201,13 +203,16 @@ export class Snapshotter {
    * Writes a snapshot to free disk space, if it is smaller than the logs that can be removed
    * afterwards and takes at most half of the free space. Resolves afterwards. Rejects if the free
    * space cannot be determined.
+   *
+   * @param otherBytes size of other files that can be removed afterwards
    */
-  async snapshotToFreeDiskSpace(): Promise<void> {
-    const { database, disk } = this.#ports;
+  async snapshotToFreeDiskSpace(otherBytes = 0): Promise<void> {
+    const { database, disk, events } = this.#ports;
     const { freeBytes } = await disk.space(this.#options.directories.snapDir);
     while (this.#work !== null) await this.#work;
     const bytes = expectedSnapshotBytes(database);
-    if (this.#isStopping || bytes >= this.#logBytes || bytes > freeBytes / 2) return;
+    if (this.#isStopping || events.mustWait()) return;
+    if (bytes >= this.#logBytes + otherBytes || bytes > freeBytes / 2) return;
     this.#beginToWrite();
     await this.#work;
   }
@@ -305,7 +310,8 @@ export class Snapshotter {
     if (this.#hasLoss) return true;
     if (this.#txnCount > this.#txnLimit && !this.#ports.events.hasCheckpoints()) return true;
     const { minLogBytes = MIN_LOG_BYTES } = this.#options;
-    return this.#rest === null && this.#logBytes > Math.max(this.#last.bytes, minLogBytes);
+    if (this.#logBytes <= Math.max(this.#last.bytes, minLogBytes)) return false;
+    return this.#rest === null || this.#ports.events.crowdsDisk(this.#logBytes);
   }
 
   #beginToWrite(next: NextLog = 'new log'): void {

@@ -65,6 +65,13 @@ export interface StorageKeeperEvents {
 const MAX_TIMER_MS = 0x7fff_ffff;
 /** Interval between checks whether the history must yield to a disk that fills up, in ms. */
 const SPACE_CHECK_MS = 1000;
+/**
+ * Parts of the spare disk space that logs may take before a snapshot or a checkpoint allows them to
+ * be purged. With three snapshots, the logs of up to five such intervals exist.
+ */
+const LOG_SHARE = { snapshot: 1 / 16, checkpoint: 1 / 6 } as const;
+/** Smaller logs never crowd a disk, so that a nearly full one does not cause constant work. */
+const MIN_CROWDING_BYTES = 64 << 20;
 
 /**
  * Maintains the files on disk besides the log while the server is running. It makes checkpoints for
@@ -201,6 +208,20 @@ export class StorageKeeper {
     });
   }
 
+  #crowdsDisk(logBytes: number, share: number): boolean {
+    if (logBytes <= MIN_CROWDING_BYTES || this.#options.purgeIntervalMs === null) return false;
+    return logBytes > this.#ports.events.spareBytes() * share;
+  }
+
+  /** An oversized checkpoint is rebuilt after the next snapshot, which a quiet server lacks. */
+  #snapshotIfOversized(): void {
+    const bytes = this.checkpointer?.oversizedBytes ?? 0;
+    if (bytes === 0 || this.#snapshotter.isRunning) return;
+    this.#snapshotter.snapshotToFreeDiskSpace(bytes).catch((error: unknown) => {
+      this.#ports.log.warn({ error: String(error) }, 'cannot free disk space');
+    });
+  }
+
   #checkSpaceLater(): void {
     this.#spaceTimer?.cancel();
     if (this.#purgeTimer === null || !this.#purger.hasHistoryFiles) return;
@@ -228,11 +249,13 @@ export class StorageKeeper {
         store,
         events: {
           mustWait: () => this.#snapshotter.isRunning || events.isUncertain(),
+          crowdsDisk: (bytes) => this.#crowdsDisk(bytes, LOG_SHARE.checkpoint),
           onCut: () => events.onCut(),
           logged: (zxid) => events.logged(zxid),
           onCheckpoint: (checkpoint) => {
             events.onCheckpoint(checkpoint);
             this.#snapshotter.snapshotIfDue();
+            this.#snapshotIfOversized();
             void this.#purge();
           },
           onFailed: (error) => {
@@ -256,12 +279,13 @@ export class StorageKeeper {
         events: {
           mustWait: () => this.checkpointer?.isRunning === true || events.isUncertain(),
           spareBytes: () => events.spareBytes(),
+          crowdsDisk: (bytes) => this.#crowdsDisk(bytes, LOG_SHARE.snapshot),
           hasCheckpoints: () => this.checkpointer?.isAvailable === true,
           onCut: () => events.onCut(),
           logged: (zxid) => events.logged(zxid),
           onSnapshot: (snapshot) => {
             events.onSnapshot(snapshot);
-            this.checkpointer?.cutIfDue();
+            this.checkpointer?.onSnapshot(snapshot.zxid);
             void this.#purge();
           },
           onFailed: (error) => {

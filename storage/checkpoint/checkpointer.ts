@@ -6,9 +6,10 @@ import { CheckpointsUnavailableError } from '../checkpoints-unavailable-error.ts
 import type { Database } from '../database.ts';
 import { drawLimit } from '../draw-limit.ts';
 import type { CheckpointStore, LogClock } from '../ports.ts';
+import { expectedSnapshotBytes } from '../snapshot/snapshot-file.ts';
 import { PAUSE_MS, TimeSlices } from '../time-slices.ts';
 import { NodeRecordWriter } from './checkpoint-codec.ts';
-import { CheckpointWriter, type StoredCheckpoint } from './checkpoint-writer.ts';
+import { CheckpointWriter, NOTHING_STORED, type StoredCheckpoint } from './checkpoint-writer.ts';
 import { StoreAvailability } from './store-availability.ts';
 
 export type CheckpointerOptions = {
@@ -43,6 +44,8 @@ export interface CheckpointerEvents {
    * reports the end of it.
    */
   mustWait(): boolean;
+  /** Returns whether so many bytes of logs take too much of the disk to wait for other limits. */
+  crowdsDisk(logBytes: number): boolean;
   /** Called when later transactions belong in a new log file. */
   onCut(): void;
   /** Resolves after the log has everything up to `zxid` on disk; rejects if it never will. */
@@ -94,11 +97,18 @@ const MAX_QUEUED_BYTES = 8 << 20;
  * that hangs accepts nothing.
  */
 const MAX_BACKLOG_BYTES = 256 << 20;
+/**
+ * The store reuses its space, but never returns it. It is oversized if it exceeds the sum of the
+ * data and `extraBytes` by `ratio`. Overwrites alone take it to about three times the data.
+ */
+const OVERSIZE = { ratio: 5, extraBytes: 12 << 20, ratioToNew: 2.5 } as const;
 
 /** A checkpoint in progress. */
 type Run = {
   readonly writer: CheckpointWriter;
   readonly startMs: number;
+  /** Approximate size of the nodes at the cut. */
+  readonly dataBytes: number;
   readonly slices: TimeSlices;
   readonly done: () => void;
 };
@@ -137,6 +147,10 @@ export class Checkpointer {
   #stopping = false;
   /** Whether no checkpoint is needed: the database is being replaced, or a stop has no time. */
   #isDiscarded = false;
+  #isOversized = false;
+  #oversizeRatio: number = OVERSIZE.ratio;
+  /** The removal of an oversized store, while it is in progress. */
+  #removal: Promise<void> | null = null;
 
   constructor(options: CheckpointerOptions, ports: CheckpointerPorts, start: CheckpointerStart) {
     this.#options = options;
@@ -175,9 +189,32 @@ export class Checkpointer {
   cutIfDue(): void {
     if (this.#run !== null || this.#timer === null || this.#isRetryPending) return;
     if (!this.#mayCut) return;
-    const isFull = this.#txnCount > this.#txnLimit || this.#byteCount > this.#byteLimit;
+    const isFull =
+      this.#txnCount > this.#txnLimit ||
+      this.#byteCount > this.#byteLimit ||
+      this.#ports.events.crowdsDisk(this.#byteCount);
     const isDue = isFull || this.#isOld;
     if (isDue && !this.#ports.events.mustWait()) void this.#cut(isFull ? 'new log' : 'same log');
+  }
+
+  /**
+   * Records a durable snapshot. If it has all that an oversized checkpoint has, a start does not
+   * need that checkpoint, so it is removed and written anew.
+   */
+  onSnapshot(zxid: Int64): void {
+    const isCovered = this.zxid !== null && compareInt64(this.zxid, zxid) <= 0;
+    if (this.#isOversized && isCovered && this.#run === null && !this.#stopping) {
+      this.#removal = this.#remove().then(() => {
+        this.#removal = null;
+        this.cutIfDue();
+      });
+    }
+    this.cutIfDue();
+  }
+
+  /** Size of the store if it is oversized, else 0. See `onSnapshot`. */
+  get oversizedBytes(): number {
+    return this.#isOversized ? this.#ports.store.fileBytes : 0;
   }
 
   /** Whether a checkpoint is in progress. */
@@ -215,6 +252,7 @@ export class Checkpointer {
     this.#timer?.cancel();
     this.#timer = null;
     await this.#availability.stop();
+    if (this.#removal !== null) await this.#removal;
     while (this.#run !== null) await this.#ended;
     if (this.#mayCut && !this.#isDiscarded) await this.#cut();
     await this.#ports.store.close();
@@ -229,7 +267,7 @@ export class Checkpointer {
   }
 
   get #mayCut(): boolean {
-    return this.#hasNews && this.isAvailable;
+    return this.#hasNews && this.isAvailable && this.#removal === null;
   }
 
   get #hasNews(): boolean {
@@ -256,6 +294,26 @@ export class Checkpointer {
     });
   }
 
+  async #remove(): Promise<void> {
+    const { database, store, log } = this.#ports;
+    const { path, fileBytes: bytes } = store;
+    log.info({ path, bytes }, 'rebuilding the checkpoint, which is much larger than the data');
+    database.forgetKeptCuts();
+    this.#stored = NOTHING_STORED;
+    this.#zxid = null;
+    this.#isOversized = false;
+    this.#isOld = true;
+    try {
+      await store.setAside(null);
+    } catch (error) {
+      // The retry removes what is left.
+      const { message: problem, code = null } = error as NodeJS.ErrnoException;
+      this.#availability.onUnavailable(
+        new CheckpointsUnavailableError({ path, problem, code, stored: 'unknown' }),
+      );
+    }
+  }
+
   // --- one checkpoint ---
 
   #ended: Promise<void> = Promise.resolve();
@@ -277,7 +335,7 @@ export class Checkpointer {
     const slices = new TimeSlices(clock, sliceNodes);
     slices.count(clock.monotonicMs() - startMs);
     this.#ended = new Promise((done) => {
-      this.#run = { writer, startMs, slices, done };
+      this.#run = { writer, startMs, dataBytes: expectedSnapshotBytes(database), slices, done };
     });
     this.#slice();
     return this.#ended;
@@ -316,7 +374,9 @@ export class Checkpointer {
       return;
     }
     try {
-      this.#stored = await writer.commit();
+      const stored = await writer.commit();
+      this.#checkSize(run);
+      this.#stored = stored;
       this.#zxid = zxid;
       this.#retryMs = FIRST_RETRY_MS;
       this.#isRetryPending = false;
@@ -338,6 +398,15 @@ export class Checkpointer {
     } catch (error) {
       this.#fail(run, error);
     }
+  }
+
+  #checkSize({ dataBytes }: Run): void {
+    const ratio = this.#ports.store.fileBytes / (dataBytes + OVERSIZE.extraBytes);
+    // ACLs and sessions can make even a new store large. It must not be rebuilt again and again.
+    if (this.#stored.meta === null) {
+      this.#oversizeRatio = Math.max(OVERSIZE.ratio, OVERSIZE.ratioToNew * ratio);
+    }
+    this.#isOversized = ratio > this.#oversizeRatio;
   }
 
   /** Nodes that change must be copied first, whatever the disk does. So the size is limited. */

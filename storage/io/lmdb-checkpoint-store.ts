@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -64,6 +64,7 @@ type Waiting = {
  */
 export class LmdbCheckpointStore implements CheckpointStore {
   readonly path: string;
+  fileBytes = 0;
   readonly #access: LmdbAccess;
   #worker: Worker | null = null;
   #hasWorked = false;
@@ -150,8 +151,10 @@ export class LmdbCheckpointStore implements CheckpointStore {
     const transaction = new LmdbTransaction({
       post: (request) => this.#post(request),
       ask: (request) => this.#ask(request),
-      onCommitted: () => {
+      onCommitted: async () => {
         this.#unavailable = null;
+        // The commit is durable, so it must not fail any more.
+        this.fileBytes = (await stat(join(this.path, 'data.mdb')).catch(() => null))?.size ?? 0;
       },
       onEnd: () => {
         if (this.#transaction === transaction) this.#transaction = null;
@@ -307,7 +310,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
 type TransactionPorts = {
   post(request: LmdbRequest): void;
   ask(request: LmdbRequest): Promise<unknown>;
-  onCommitted(): void;
+  onCommitted(): Promise<void>;
   /** Called when another transaction may begin. */
   onEnd(): void;
 };
@@ -344,7 +347,7 @@ class LmdbTransaction implements CheckpointTransaction {
   async commit(meta: Buffer): Promise<void> {
     this.#send();
     await this.#end({ kind: 'commit', meta });
-    this.#ports.onCommitted();
+    await this.#ports.onCommitted();
   }
 
   async abort(): Promise<void> {

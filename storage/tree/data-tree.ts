@@ -451,6 +451,11 @@ export class DataTree {
     return this.#changes.begin(kind, sink);
   }
 
+  /** Makes the next 'changed' cut emit all nodes. No such cut may be running. */
+  forgetKeptCuts(): void {
+    this.#changes.forgetKeptCuts();
+  }
+
   /** Returns a view that can be kept while the tree changes. */
   moment(): TreeMoment {
     return new TreeMoment(this.#store, this.#acls, this.#changes.earlier);

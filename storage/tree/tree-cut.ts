@@ -124,6 +124,14 @@ export class TreeChanges {
     this.#restart(this.#store.slots, 0);
   }
 
+  /** Makes the next 'changed' cut emit all nodes, because the kept cuts were discarded. */
+  forgetKeptCuts(): void {
+    assert(this.#changed === null, 'kept cuts must not be discarded during a cut of changes');
+    this.#dirty = new SlotSet(this.#store.slots);
+    this.#removed = [];
+    this.#keptNodeId = 0;
+  }
+
   #restart(dirtySlots: number, keptNodeId: number): void {
     assert(
       this.#all.length === 0 && this.#changed === null,

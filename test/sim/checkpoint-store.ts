@@ -48,8 +48,12 @@ export class SimCheckpointStore implements CheckpointStore {
   failure: Error | null = null;
   /** Number of successful commits. */
   commitCount = 0;
+  /** Number of calls of `setAside` without a path. */
+  removalCount = 0;
   /** Number of bytes that a transaction reports as queued for the disk. */
   queuedBytes = 0;
+  /** A test sets it; `setAside` resets it. */
+  fileBytes = 0;
   readonly #random: Random;
   #content: Content;
   #transaction: SimTransaction | null = null;
@@ -199,6 +203,8 @@ export class SimCheckpointStore implements CheckpointStore {
       this.#aside.set(path, this.#content);
     }
     this.#content = NOTHING;
+    this.fileBytes = 0;
+    if (path === null) this.removalCount++;
     this.damage = null;
   }
 

@@ -8,6 +8,8 @@ export class Counts {
   rolls = 0;
   checkpoints = 0;
   checkpointFailures = 0;
+  /** Oversized checkpoints that were removed. */
+  rebuilds = 0;
   snapshots = 0;
   snapshotFailures = 0;
   /** Files removed by a purge. */

@@ -12,6 +12,7 @@ test('after power cuts and kills at any moment, all that was acknowledged is the
     'large value': 3,
     diedInRecovery: 20,
     checkpoints: 300,
+    rebuilds: 20,
     snapshots: 120,
     purged: 100,
     fromSnapshot: 10,

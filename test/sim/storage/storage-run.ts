@@ -124,7 +124,9 @@ export class StorageRun {
       sabotage: this.#sabotage,
     });
     stack.start();
+    const { removalCount } = this.#store;
     await this.#work(stack, recovery);
+    this.counts.rebuilds += this.#store.removalCount - removalCount;
     if (this.#operator !== null && this.#random.chance(60))
       await this.#cleanUp(this.#operator, stack);
     else await this.#end(stack);
@@ -294,6 +296,7 @@ export class StorageRun {
     let mood: Mood = 'busy';
     for (let action = 30 + random.below(250); action > 0 && stack.failure === null; action--) {
       if (action % 25 === 0) mood = this.#nextMood();
+      if (action % 40 === 0 && this.seed % 3 === 0) this.#bloatStore();
       if (action % 15 === 0 && random.chance(this.profile.fullPercent)) this.#fillOrClear();
       const what = random.weighted(ACTIONS[mood]);
       if (what === 'append') {
@@ -318,6 +321,11 @@ export class StorageRun {
       }
       await settle();
     }
+  }
+
+  /** Makes the checkpoint oversized, so that the server rebuilds it. */
+  #bloatStore(): void {
+    if (this.#store.recordCount > 0) this.#store.fileBytes = 2 ** 30;
   }
 
   #nextMood(): Mood {

@@ -47,6 +47,7 @@ class Scene {
         events: {
           mustWait: () => this.mustWait,
           spareBytes: () => this.spareBytes,
+          crowdsDisk: (bytes) => bytes > this.spareBytes,
           hasCheckpoints: () => this.hasCheckpoints,
           logged: () => this.logged,
           onCut: () => notes.push('cut'),
@@ -267,7 +268,7 @@ for (const [tookMs, restMs] of [
   [1000, 9000],
   [60_000, 20_000],
 ] as const) {
-  test(`Snapshotter rests for ${restMs} ms after a large snapshot of ${tookMs} ms, unless a start needs one`, async () => {
+  test(`Snapshotter rests for ${restMs} ms after a large snapshot of ${tookMs} ms, unless the disk or a start needs one`, async () => {
     const scene = new Scene();
     const settle = async (): Promise<void> => {
       do await scene.settle();
@@ -288,6 +289,13 @@ for (const [tookMs, restMs] of [
     scene.clock.advance(2000);
     await settle();
     deepEqual(scene.takeNotes(), ['cut', 'snapshot 2']);
+
+    scene.spareBytes = 15 << 20;
+    scene.write(1, 10 << 20);
+    ok(!scene.snapshotter.isRunning);
+    scene.write(1, 10 << 20);
+    ok(scene.snapshotter.isRunning);
+    await settle();
 
     scene.hasCheckpoints = false;
     scene.write(100, 1);

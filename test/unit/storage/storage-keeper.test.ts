@@ -16,6 +16,8 @@ import * as make from './tree-txns.ts';
 import { DIR, ManualClock, NotedLog } from './txn-log-fixtures.ts';
 
 const HOUR_MS = 3_600_000;
+/** Four znodes, and the ACL of /zookeeper/config. */
+const BUILT_IN_RECORDS = 5;
 
 /** A keeper with a database that applies txns. Records all events of the keeper. */
 class Scene {
@@ -26,6 +28,7 @@ class Scene {
   readonly notes: string[] = [];
   readonly keeper: StorageKeeper;
   isUncertain = false;
+  spareBytes = Infinity;
   #zxid = 0;
 
   constructor(options: Partial<StorageKeeperOptions> = {}) {
@@ -53,7 +56,7 @@ class Scene {
         log: new NotedLog(),
         random: () => 0,
         events: {
-          spareBytes: () => Infinity,
+          spareBytes: () => this.spareBytes,
           isUncertain: () => this.isUncertain,
           logged: async () => {},
           onCut: () => this.#note('cut'),
@@ -264,4 +267,73 @@ test('snapshotNow rejects when the disk fails, and after the stop', async () => 
   await failed;
   await scene.disk.run(scene.keeper.abort());
   await rejects(scene.keeper.snapshotNow(), /the server is stopping/);
+});
+
+test('logs that crowd the disk cause a checkpoint, unless purging is disabled', async () => {
+  for (const [spareMib, logMib, purgeIntervalMs, commitCount] of [
+    [500, 100, HOUR_MS, 1],
+    [700, 100, HOUR_MS, 0],
+    [0, 60, HOUR_MS, 0],
+    [500, 100, null, 0],
+  ] as const) {
+    const scene = new Scene({ purgeIntervalMs });
+    scene.spareBytes = spareMib << 20;
+    scene.keeper.start();
+    scene.write(1, logMib << 20);
+    await scene.settle();
+    equal(scene.store.commitCount, commitCount, `${logMib} MiB of ${spareMib}`);
+  }
+});
+
+/** Returns a scene whose checkpoint of zxid 12 has begun, and will turn out to be oversized. */
+async function oversizedScene(): Promise<Scene> {
+  const scene = new Scene();
+  scene.keeper.start();
+  await scene.settle();
+  scene.write(6);
+  await scene.settle();
+  scene.store.fileBytes = 2 ** 30;
+  scene.write(6);
+  scene.takeNotes();
+  return scene;
+}
+
+test('an oversized checkpoint is rebuilt after a snapshot, without further writes', async () => {
+  const scene = await oversizedScene();
+  await scene.settle();
+  deepEqual(scene.takeNotes(), ['checkpoint 12', 'cut', 'snapshot 12', 'checkpoint 12']);
+  equal(scene.store.removalCount, 1);
+  equal(scene.store.recordCount, BUILT_IN_RECORDS + scene.database.lastTxnZxid.lo);
+});
+
+test('an oversized checkpoint stays until a snapshot has its data', async () => {
+  const scene = await oversizedScene();
+  scene.disk.alienBytes = scene.disk.freeBytes;
+  await scene.settle();
+  scene.keeper.checkpointer?.onSnapshot({ hi: 0, lo: 11 });
+  await scene.settle();
+  deepEqual([scene.takeNotes(), scene.store.removalCount], [['checkpoint 12'], 0]);
+});
+
+test('a checkpoint that is as large after a rebuild is not rebuilt again', async () => {
+  const scene = await oversizedScene();
+  Object.defineProperty(scene.store, 'fileBytes', { get: () => 2 ** 30, set: () => {} });
+  await scene.settle();
+  scene.write(6);
+  await scene.settle();
+  deepEqual([scene.store.commitCount, scene.store.removalCount], [4, 1]);
+});
+
+test('a rebuild is retried if the old checkpoint cannot be removed', async () => {
+  const scene = await oversizedScene();
+  const { setAside } = scene.store;
+  scene.store.setAside = () => Promise.reject(diskError('EIO', 'injected'));
+  await scene.settle();
+  equal(scene.keeper.checkpointer?.isAvailable, false);
+  scene.store.setAside = setAside;
+  scene.write(1);
+  scene.clock.advance(30_000);
+  await scene.settle();
+  deepEqual([scene.keeper.checkpointer?.zxid?.lo, scene.store.removalCount], [13, 1]);
+  equal(scene.store.recordCount, BUILT_IN_RECORDS + scene.database.lastTxnZxid.lo);
 });

@@ -50,6 +50,7 @@ class Scene {
         random: () => random,
         events: {
           mustWait: () => this.mustWait,
+          crowdsDisk: () => false,
           logged: () => this.logged,
           onCut: () => notes.push('cut'),
           onCheckpoint: (checkpoint) => notes.push(`checkpoint ${int64ToNumber(checkpoint.zxid)}`),

@@ -197,6 +197,7 @@ export function simPorts(
 const NO_CHECKPOINT: CheckpointStore = {
   path: '/none',
   unavailable: null,
+  fileBytes: 0,
   prepare: async () => {},
   open: async () => null,
   read: () => assert.fail('there is no checkpoint'),

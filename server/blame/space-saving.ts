@@ -21,6 +21,9 @@ type Entry = { key: string; missed: number; reads: number; writes: number; bytes
 export class SpaceSaving {
   readonly #capacity: number;
   readonly #entries = new Map<string, Entry>();
+  /** The entries that had the lowest count at the last search, the oldest last, and that count. */
+  #least: Entry[] = [];
+  #leastCount = 0;
 
   constructor(capacity: number) {
     this.#capacity = capacity;
@@ -43,21 +46,32 @@ export class SpaceSaving {
   #newEntry(key: string): Entry {
     let missed = 0;
     if (this.#entries.size >= this.#capacity) {
-      let least: Entry | null = null;
-      let leastCount = Number.POSITIVE_INFINITY;
-      for (const entry of this.#entries.values()) {
-        const count = entry.missed + entry.reads + entry.writes;
-        if (count >= leastCount) continue;
-        least = entry;
-        leastCount = count;
-      }
-      if (least !== null) {
-        this.#entries.delete(least.key);
-        missed = leastCount;
-      }
+      this.#entries.delete(this.#takeLeast().key);
+      missed = this.#leastCount;
     }
     const entry = { key, missed, reads: 0, writes: 0, bytes: 0 };
     this.#entries.set(key, entry);
     return entry;
   }
+
+  /** Counts only grow, and scattered keys have equal ones, so one search serves many calls. */
+  #takeLeast(): Entry {
+    while (this.#least.length > 0) {
+      const entry = this.#least.pop()!;
+      if (countOf(entry) === this.#leastCount) return entry;
+    }
+    this.#leastCount = Number.POSITIVE_INFINITY;
+    for (const entry of this.#entries.values()) {
+      const count = countOf(entry);
+      if (count > this.#leastCount) continue;
+      if (count < this.#leastCount) this.#least = [];
+      this.#leastCount = count;
+      this.#least.push(entry);
+    }
+    return this.#least.reverse().pop()!;
+  }
+}
+
+function countOf({ missed, reads, writes }: Entry): number {
+  return missed + reads + writes;
 }

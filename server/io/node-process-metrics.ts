@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Registry } from 'prom-client';
+import type { Timer } from '../../lib/clock.ts';
 import type { SystemFacts } from '../management/status-reporter.ts';
 import { BucketHistogram } from '../metrics/bucket-histogram.ts';
 import {
@@ -35,9 +37,13 @@ export class NodeProcessMetrics implements ProcessMetrics {
   ]);
   readonly #listeners: ((ms: number) => void)[] = [];
   readonly #collections: GarbageCollections = new GarbageCollections();
-  readonly #monitor: EventLoopMonitor = new EventLoopMonitor((ms) => {
-    this.#pauses.add(ms / 1000);
-    for (const listener of this.#listeners) listener(ms);
+  readonly #monitor: EventLoopMonitor = new EventLoopMonitor({
+    clock: { monotonicMs: () => performance.now(), setTimer: setUnrefTimer },
+    idleMs: () => performance.nodeTiming.idleTime,
+    onPause: (ms) => {
+      this.#pauses.add(ms / 1000);
+      for (const listener of this.#listeners) listener(ms);
+    },
   });
   #defaults: Promise<Registry> | null = null;
 
@@ -202,4 +208,9 @@ function threadStates(): readonly string[] | null {
     // Not Linux, or a thread has ended meanwhile.
     return null;
   }
+}
+
+function setUnrefTimer(delayMs: number, fire: () => void): Timer {
+  const timer = setTimeout(fire, delayMs).unref();
+  return { cancel: () => clearTimeout(timer) };
 }

@@ -16,6 +16,7 @@ import {
   machineLevel,
   memoryCgroups,
 } from '../memory/memory-levels.ts';
+import { KernelFiles } from './kernel-files.ts';
 
 /** Size of the heap above which a garbage collection would take too long. */
 const MAX_COLLECTED_BYTES = 64 << 20;
@@ -24,6 +25,7 @@ const MAX_COLLECTED_BYTES = 64 << 20;
  * Reads the memory limits of this process: those of its cgroups, of the machine, and of the heap.
  */
 export class ProcessMemory implements MemorySource {
+  readonly #files: KernelFiles = new KernelFiles();
   readonly #heap: LiveHeap = new LiveHeap();
   readonly #collector: GarbageCollector = new GarbageCollector();
   #cgroups: readonly MemoryCgroup[] | null = null;
@@ -39,8 +41,11 @@ export class ProcessMemory implements MemorySource {
     const { heap_size_limit: heapLimit, used_heap_size: heapUsed } = getHeapStatistics();
     const heap = this.#heap.level(heapLimit, heapUsed);
     this.#cgroups ??= await findCgroups();
-    const cgroups = await Promise.all(this.#cgroups.map(readCgroup));
-    return [heap, await readMachine(), ...cgroups.filter((level) => level !== null)];
+    const [machine, ...cgroups] = await Promise.all([
+      readMachine(this.#files),
+      ...this.#cgroups.map((cgroup) => readCgroup(this.#files, cgroup)),
+    ]);
+    return [heap, machine, ...cgroups.filter((level) => level !== null)];
   }
 
   collectGarbage(when: 'always' | 'if quick'): void {
@@ -52,13 +57,13 @@ export class ProcessMemory implements MemorySource {
 
 async function findCgroups(): Promise<readonly MemoryCgroup[]> {
   const [cgroups, mounts] = await Promise.all(
-    ['/proc/self/cgroup', '/proc/self/mountinfo'].map(readText),
+    ['/proc/self/cgroup', '/proc/self/mountinfo'].map((path) => ifReadable(readFile(path, 'utf8'))),
   );
   return cgroups === undefined || mounts === undefined ? [] : memoryCgroups(cgroups, mounts);
 }
 
-async function readCgroup(cgroup: MemoryCgroup): Promise<MemoryLevel | null> {
-  const read = (names: readonly string[]): Promise<CgroupFiles> => readTexts(cgroup, names);
+async function readCgroup(files: KernelFiles, cgroup: MemoryCgroup): Promise<MemoryLevel | null> {
+  const read = (names: readonly string[]): Promise<CgroupFiles> => readTexts(files, cgroup, names);
   const { limits, usage } = CGROUP_FILES[cgroup.version];
   const limitFiles = await read(limits);
   // For a large group, the kernel needs milliseconds to add up the statistics.
@@ -67,15 +72,18 @@ async function readCgroup(cgroup: MemoryCgroup): Promise<MemoryLevel | null> {
 }
 
 async function readTexts(
+  files: KernelFiles,
   { directory }: MemoryCgroup,
   names: readonly string[],
 ): Promise<CgroupFiles> {
-  const texts = await Promise.all(names.map((name) => readText(`${directory}/${name}`)));
+  const texts = await Promise.all(
+    names.map((name) => ifReadable(files.read(`${directory}/${name}`))),
+  );
   return Object.fromEntries(names.map((name, at) => [name, texts[at]]));
 }
 
-async function readMachine(): Promise<MemoryLevel> {
-  const level = machineLevel((await readText('/proc/meminfo')) ?? '');
+async function readMachine(files: KernelFiles): Promise<MemoryLevel> {
+  const level = machineLevel((await ifReadable(files.read('/proc/meminfo'))) ?? '');
   if (level !== null) return level;
   // Other systems report only unused memory as free, and not memory that they could reclaim.
   const limitBytes = totalmem();
@@ -87,8 +95,8 @@ async function readMachine(): Promise<MemoryLevel> {
  * Returns the content of a file; undefined if it does not exist or may not be read. Rejects if no
  * descriptor is free, because a limit that was not read would count as no limit.
  */
-async function readText(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').catch((error: Error) => {
+async function ifReadable(text: Promise<string>): Promise<string | undefined> {
+  return text.catch((error: Error) => {
     if (isOutOfFiles(error)) throw error;
     return undefined;
   });

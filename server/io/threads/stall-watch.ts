@@ -1,5 +1,5 @@
 /** Interval at which the main thread sends each socket thread a MARK, and looks at its progress. */
-export const CHECK_MS: number = 500;
+export const CHECK_MS: number = 1000;
 /** Time for which a thread may neither take nor send a record, nor begin a handshake. */
 export const STILL_MS: number = 5000;
 /** Time in which a thread that moves records must return a MARK. */

@@ -5,6 +5,7 @@ import {
   type BlockRecords,
   deferredPlace,
   MAX_HELD_BYTES,
+  type Place,
   readChanges,
 } from './checkpoint-block.ts';
 
@@ -28,22 +29,18 @@ export type BlockRange = { readonly first: string; readonly last: string };
 const RECORD_BYTES = 64;
 const BLOCK_BYTES = 256;
 
-/** The key of a block as text, which sorts as the key does. */
+/** The key of a block as four code units, which sort as the key does. */
 export function blockName(hi: number, lo: number): string {
   const first = ((lo >>> BLOCK_SHIFT) << BLOCK_SHIFT) >>> 0;
-  return (hi >>> 0).toString(16).padStart(8, '0') + first.toString(16).padStart(8, '0');
+  return String.fromCharCode(hi >>> 16, hi & 0xffff, first >>> 16, first & 0xffff);
 }
 
 /** What lists say of a table. The records stay in the lists. */
-export function changedBlocks(
-  lists: Iterable<Buffer>,
-  table: CheckpointTable,
-  isWanted: (hi: number, lo: number) => boolean = () => true,
-): ChangedBlocks {
+export function changedBlocks(lists: Iterable<Buffer>, table: CheckpointTable): ChangedBlocks {
   const blocks: ChangedBlocks = new Map();
   for (const list of lists) {
     readChanges(list, (own, hi, lo, start, end) => {
-      if (own !== table || !isWanted(hi, lo)) return;
+      if (own !== table) return;
       const place = start < 0 ? null : { bytes: list, start, end };
       recordsOf(blocks, blockName(hi, lo))[lo & (BLOCK_KEYS - 1)] = place;
     });
@@ -95,9 +92,7 @@ function readWindow(
   let bytes = 0;
   for (const { range, read } of lists) {
     if (range.last < from || (end !== null && range.first >= end)) continue;
-    const found = changedBlocks([read()], table, isBetween(from, end));
-    bytes += sizeOf(found);
-    takeOver(found, blocks, read);
+    bytes += takeOver(read, table, isBetween(from, end), blocks);
     while (bytes > limitBytes && blocks.size > 1) {
       // The second half has to wait for the next window.
       const names = [...blocks.keys()].sort();
@@ -130,30 +125,44 @@ function isBetween(from: string, end: string | null): (hi: number, lo: number) =
 
 /** Returns the first key of the block with this name. */
 export function firstKeyOf(name: string): Key {
-  const half = (start: number): number => Number.parseInt(name.slice(start, start + 8), 16) | 0;
-  return { hi: half(0), lo: half(8) };
+  const half = (start: number): number =>
+    (name.charCodeAt(start) << 16) | name.charCodeAt(start + 1);
+  return { hi: half(0), lo: half(2) };
 }
 
 /**
  * Adds the changes of a list to `blocks`. Small records are copied, because the whole list would
  * stay in memory for them. Large ones are read again with `read`, so that a block fits any window.
+ * Returns about how much memory was added.
  */
-function takeOver(newer: ChangedBlocks, blocks: ChangedBlocks, read: () => Buffer): void {
-  const copy = Buffer.allocUnsafeSlow(recordBytesOf(newer));
-  let at = 0;
-  for (const [name, records] of newer) {
-    const known = recordsOf(blocks, name);
-    records.forEach((place, key) => {
-      if (place === undefined) return;
-      if (place !== null && place.end - place.start > MAX_HELD_BYTES) {
-        known[key] = deferredPlace(read, place.start, place.end);
-        return;
-      }
-      const start = at;
-      if (place !== null) at += place.bytes.copy(copy, at, place.start, place.end);
-      known[key] = place === null ? null : { bytes: copy, start, end: at };
-    });
-  }
+function takeOver(
+  read: () => Buffer,
+  table: CheckpointTable,
+  isWanted: (hi: number, lo: number) => boolean,
+  blocks: ChangedBlocks,
+): number {
+  const list = read();
+  let heldBytes = 0;
+  readChanges(list, (own, hi, lo, start, end) => {
+    if (own !== table || start < 0 || !isWanted(hi, lo)) return;
+    if (end - start <= MAX_HELD_BYTES) heldBytes += end - start;
+  });
+  const copy = Buffer.allocUnsafeSlow(heldBytes);
+  const blockCount = blocks.size;
+  let [at, recordCount] = [0, 0];
+  const placeOf = (start: number, end: number): Place => {
+    if (end - start > MAX_HELD_BYTES) return deferredPlace(read, start, end);
+    const from = at;
+    at += list.copy(copy, at, start, end);
+    return { bytes: copy, start: from, end: at };
+  };
+  readChanges(list, (own, hi, lo, start, end) => {
+    if (own !== table || !isWanted(hi, lo)) return;
+    recordCount++;
+    const records = recordsOf(blocks, blockName(hi, lo));
+    records[lo & (BLOCK_KEYS - 1)] = start < 0 ? null : placeOf(start, end);
+  });
+  return heldBytes + recordCount * RECORD_BYTES + (blocks.size - blockCount) * BLOCK_BYTES;
 }
 
 function recordsOf(blocks: ChangedBlocks, name: string): BlockRecords {

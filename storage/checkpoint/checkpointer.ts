@@ -87,6 +87,11 @@ export type CheckpointerStart = {
  * something has changed.
  */
 const MAX_AGE_MS = 10 * 60_000;
+/**
+ * The tree lists changed and removed nodes until the next checkpoint. Large multis can make these
+ * lists much longer than the tree, within a few transactions.
+ */
+const MAX_EXCESS_CHANGES = 500_000;
 /** Delay after a failure; a full disk needs time. It doubles after each further failure. */
 const FIRST_RETRY_MS = 30_000;
 const MAX_RETRY_MS = MAX_AGE_MS;
@@ -193,7 +198,7 @@ export class Checkpointer {
       this.#txnCount > this.#txnLimit ||
       this.#byteCount > this.#byteLimit ||
       this.#ports.events.crowdsDisk(this.#byteCount);
-    const isDue = isFull || this.#isOld;
+    const isDue = isFull || this.#isOld || this.#hasExcessChanges;
     if (isDue && !this.#ports.events.mustWait()) void this.#cut(isFull ? 'new log' : 'same log');
   }
 
@@ -264,6 +269,11 @@ export class Checkpointer {
    */
   skipFinal(): void {
     this.#isDiscarded = true;
+  }
+
+  get #hasExcessChanges(): boolean {
+    const { tree } = this.#ports.database;
+    return tree.changedCount > tree.nodeCount + MAX_EXCESS_CHANGES;
   }
 
   get #mayCut(): boolean {
@@ -395,6 +405,7 @@ export class Checkpointer {
         'wrote a checkpoint',
       );
       events.onCheckpoint({ zxid, nodeCount, removedCount, byteCount, ms, maxSliceMs });
+      if (this.#hasExcessChanges) this.cutIfDue();
     } catch (error) {
       this.#fail(run, error);
     }

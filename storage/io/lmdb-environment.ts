@@ -16,7 +16,7 @@ const { open } = createRequire(import.meta.url)('lmdb') as typeof import('lmdb')
 const LARGE_MAP_BYTES = 2 ** 38;
 /**
  * Part of the map that stays free beyond the estimate of a transaction. It exceeds all pages of the
- * 2,000 full blocks that one transaction can rewrite.
+ * full blocks that one transaction can rewrite.
  */
 const MARGIN_BYTES = 64 << 20;
 /** Size of a new map in relation to what is needed, so that few transactions need a new one. */

@@ -2,6 +2,7 @@ import { existsSync, statfsSync, statSync } from 'node:fs';
 import type { Transaction } from 'lmdb';
 import {
   blockName,
+  type ChangedBlocks,
   type ChangeList,
   type ChangeWindow,
   changedBlocks,
@@ -33,15 +34,18 @@ import { decodeMetaRecord, encodeMetaRecord } from './lmdb-meta-record.ts';
  * again.
  */
 const PACKED_BYTES = 1024;
-/** Number of blocks written in one LMDB transaction, which keeps the written pages in memory. */
-const FOLD_BLOCKS = 2000;
+/**
+ * Estimated size at which an LMDB transaction ends. Its sync delays the writes of a transaction log
+ * on the same disk.
+ */
+const TRANSACTION_BYTES = 2 << 20;
 /**
  * Minimum size of the lists of changes before they are folded into the blocks. They must also
  * exceed a quarter of the file. Scattered changes then affect nearly every block, so folding writes
  * the file once, and not more often.
  */
 const MIN_FOLD_BYTES = 16 << 20;
-/** Maximum size of the lists that are folded together, because they are in memory meanwhile. */
+/** Maximum size of the changes that are in memory while they are folded. */
 const FOLDED_BYTES = 64 << 20;
 /** Free disk space required in addition to twice the expected size of a transaction. */
 const SPARE_BYTES = 2 << 20;
@@ -183,11 +187,22 @@ export class LmdbRecords {
   }
 
   /**
-   * Moves the lists into the blocks, the oldest first, with one LMDB transaction per step. The
-   * caller may stop after any step.
+   * Moves the lists into the blocks, one LMDB transaction per step. Each block is written once,
+   * however many lists change it. The caller may stop after any step: the lists are removed last.
+   *
+   * @param onWindow called after the changes in memory have become garbage
    */
-  *fold(): Generator<void> {
-    while (this.#listBytes > 0) yield* this.#foldSome();
+  *fold(onWindow: () => void = () => {}): Generator<void> {
+    for (const table of TABLES) {
+      for (const { blocks } of this.#changes(table, Math.min(FOLDED_BYTES, this.#maxListBytes))) {
+        yield* this.#changeBlocks(table, blocks);
+        onWindow();
+      }
+    }
+    const [first] = this.#db.getKeys({ start: Buffer.from([LIST_KEY]), limit: 1 });
+    if (first !== undefined)
+      this.#write(0, () => this.#removeLists(numberOf(first), this.#lastList));
+    this.#listBytes = 0;
   }
 
   /**
@@ -232,7 +247,7 @@ export class LmdbRecords {
   *#merged(table: CheckpointTable): Generator<MergedBlock> {
     const blocks = this.#stored(table);
     let next = blocks.next();
-    for (const { blocks: changes, end } of this.#changes(table)) {
+    for (const { blocks: changes, end } of this.#changes(table, this.#maxListBytes)) {
       const changed = [...changes.keys()].sort();
       const onlyChanged = (name: string): MergedBlock => ({
         ...firstKeyOf(name),
@@ -281,10 +296,10 @@ export class LmdbRecords {
     if (stored !== null) yield stored;
   }
 
-  /** Returns the changes of a table in the committed lists. */
-  #changes(table: CheckpointTable): Iterable<ChangeWindow> {
+  /** Returns the changes of a table in the committed lists, about `limitBytes` at a time. */
+  #changes(table: CheckpointTable, limitBytes: number): Iterable<ChangeWindow> {
     const lists: ChangeList[] = [];
-    const fitsIntoMemory = this.#listBytes <= this.#maxListBytes;
+    const fitsIntoMemory = this.#listBytes <= limitBytes;
     for (const { key, value } of this.#lists()) {
       if (numberOf(key) > this.#lastList) break;
       const range = changedRange(value, table);
@@ -292,7 +307,7 @@ export class LmdbRecords {
       if (range === null) continue;
       lists.push({ range, read: fitsIntoMemory ? always(value) : this.#reader(key) });
     }
-    return changeWindows(lists, table, this.#maxListBytes);
+    return changeWindows(lists, table, limitBytes);
   }
 
   /**
@@ -351,37 +366,27 @@ export class LmdbRecords {
     this.#listBytes = 0;
   }
 
-  *#foldSome(): Generator<void> {
-    const lists: Buffer[] = [];
-    let [bytes, first, last] = [0, 0, 0];
-    for (const { key, value } of this.#lists()) {
-      if (numberOf(key) > this.#lastList) break;
-      if (first === 0) first = numberOf(key);
-      last = numberOf(key);
-      lists.push(value);
-      bytes += value.length;
-      if (bytes > Math.min(FOLDED_BYTES, this.#maxListBytes)) break;
-    }
-    yield* this.#applyDirectly(lists);
-    this.#write(0, () => this.#removeLists(first, last));
-    this.#listBytes = lists.length === 0 ? 0 : this.#listBytes - bytes;
+  *#applyDirectly(lists: readonly Buffer[]): Generator<void> {
+    for (const table of TABLES) yield* this.#changeBlocks(table, changedBlocks(lists, table));
   }
 
-  /** Writes changes into the blocks, in as many transactions as needed. */
-  *#applyDirectly(lists: readonly Buffer[]): Generator<void> {
-    for (const table of TABLES) {
-      const changes = changedBlocks(lists, table);
-      const names = [...changes.keys()].sort();
-      for (let from = 0; from < names.length; from += FOLD_BLOCKS) {
-        const some = names.slice(from, from + FOLD_BLOCKS);
-        const bytes = some.reduce((sum, name) => sum + changedBytes(changes.get(name) ?? []), 0);
-        this.#write(bytes + some.length * BLOCK_BYTES, () => {
-          for (const name of some) {
-            this.#changeBlock(table, name, changes.get(name) ?? []);
-          }
-        });
-        yield;
+  /** Writes changes into the blocks, in as many transactions as needed. Empties `changes`. */
+  *#changeBlocks(table: CheckpointTable, changes: ChangedBlocks): Generator<void> {
+    const names = [...changes.keys()].sort();
+    for (let next = 0; next < names.length; ) {
+      const from = next;
+      let bytes = 0;
+      while (next < names.length && bytes < TRANSACTION_BYTES) {
+        bytes += BLOCK_BYTES + changedBytes(changes.get(names[next++]!)!);
       }
+      this.#write(bytes, () => {
+        for (const name of names.slice(from, next)) {
+          this.#changeBlock(table, name, changes.get(name)!);
+          // Its records now refer to the old block, which would stay in memory.
+          changes.delete(name);
+        }
+      });
+      yield;
     }
   }
 

@@ -28,13 +28,13 @@ import { memoryBytes } from './memory-size.ts';
 
 /**
  * Size of the changes that are written together, in bytes. It is a compromise between the number of
- * waits for the disk and the memory used.
+ * waits for the disk and their length, which also delays a transaction log on that disk.
  */
-const WRITE_BYTES = 4 << 20;
+const WRITE_BYTES = 1 << 20;
 /** Maximum part of the memory for changes that are not in the blocks yet. */
 const LIST_MEMORY_PART = 1 / 32;
 /** Approximate number of bytes that one step of folding reads and writes. */
-const FOLD_STEP_BYTES = 8 << 20;
+const FOLD_STEP_BYTES = 2 << 20;
 /**
  * Error codes of LMDB that mean damage (MDB_PAGE_NOTFOUND, MDB_CORRUPTED, MDB_PANIC,
  * MDB_VERSION_MISMATCH, MDB_INVALID).
@@ -79,7 +79,10 @@ class LmdbWorker {
     onRead: (bytes) => this.#garbage.add(bytes),
   };
   readonly #collector: GarbageCollector = new GarbageCollector();
-  readonly #garbage: GarbageBudget = new GarbageBudget(() => this.#collector.collect());
+  /** While folding, a full collection would visit all changes in memory. */
+  readonly #garbage: GarbageBudget = new GarbageBudget(() =>
+    this.#folding === null ? this.#collector.collect() : this.#collector.collectYoung(),
+  );
   /**
    * Resolves after the last request was handled. Requests are handled one after the other, even if
    * one has to wait.
@@ -301,7 +304,7 @@ class LmdbWorker {
     }
     this.#done(null);
     if (!this.#open.shouldFold) return;
-    this.#folding = this.#open.fold();
+    this.#folding = this.#open.fold(() => this.#collector.collect());
     this.#continueFolding();
   }
 
@@ -327,6 +330,7 @@ class LmdbWorker {
         this.#folding = null;
         // Folding has read the whole file, which stays mapped. Close it until it is needed again.
         await this.#closeRecords();
+        this.#collector.collect();
         return;
       } while (how === 'whole');
     } catch {

@@ -37,7 +37,7 @@ test('with the defaults, disk use levels off under overwrites, and the checkpoin
     statSync(`${disk.path}/version-2/checkpoint/data.mdb`).size / MIB;
 
   for (const path of ['/busy', '/kept', ...PATHS]) await client.create(path, Buffer.from(path));
-  await overwrite(PATHS, 2 * VOLUME_MIB);
+  await Promise.all([1, 2, 3, 4].map(() => overwrite(PATHS, VOLUME_MIB / 3)));
   doesNotMatch(run.output, /the disk is almost full/);
   ok(checkpointMib() > 70, `${checkpointMib()} MiB`);
 

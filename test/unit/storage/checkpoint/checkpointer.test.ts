@@ -308,3 +308,17 @@ function deferred(): {
   });
   return { promise, resolve };
 }
+
+test('far more changes than nodes cause a checkpoint, also if they arrive during another one', async () => {
+  const scene = new Scene();
+  let excess = 500_000;
+  const { tree } = scene.database;
+  Object.defineProperty(tree, 'changedCount', { get: () => tree.nodeCount + excess });
+  scene.write(1);
+  await scene.settle();
+  deepEqual(scene.takeNotes(), []);
+  excess++;
+  scene.write(2);
+  await scene.settle();
+  deepEqual(scene.takeNotes(), ['checkpoint 2', 'checkpoint 3']);
+});

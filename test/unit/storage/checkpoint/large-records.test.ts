@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { putBytes, readPuts, writePut } from '../../../../storage/checkpoint/checkpoint-block.ts';
+import {
+  putBytes,
+  readPuts,
+  writePut,
+  writeRemoval,
+} from '../../../../storage/checkpoint/checkpoint-block.ts';
 import { LIST_BYTES } from '../../../../storage/io/list-memory.ts';
 import { LISTS_AHEAD } from '../../../../storage/io/lmdb-messages.ts';
 import { LmdbRecords } from '../../../../storage/io/lmdb-records.ts';
@@ -48,3 +53,51 @@ for (const maxListBytes of [Infinity, 300_000]) {
     assert(memories.size <= 2 * (LISTS_AHEAD + 1), `${memories.size} buffers`);
   });
 }
+
+test('folding in several windows leaves the same records after each step, and after an interruption', {
+  skip: NEEDS_LMDB,
+}, async (t) => {
+  const temp = await makeTempDir('fold');
+  const options = { maxListBytes: 100_000 };
+  let records = new LmdbRecords(temp.path, options);
+  t.after(() => records.close().then(temp.remove));
+  const random = new Random(2);
+  const expected = new Map<number, Buffer>();
+  const change = (): Buffer => {
+    const key = random.below(400);
+    const record = Buffer.alloc(
+      random.chance(3) ? 140_000 : 1 + random.below(3000),
+      random.below(256),
+    );
+    const list = Buffer.alloc(putBytes(record.length));
+    if (random.chance(20)) {
+      expected.delete(key);
+      return list.subarray(0, writeRemoval(list, 0, CheckpointTable.NODES, 0, key));
+    }
+    expected.set(key, record);
+    writePut(list, 0, CheckpointTable.NODES, 0, key, record, 0, record.length);
+    return list;
+  };
+  const check = (): void => {
+    const found = new Map<number, Buffer>();
+    for (const list of records.read(CheckpointTable.NODES)) {
+      readPuts(list, (_hi, key, bytes, start, end) => {
+        found.set(key, Buffer.from(bytes.subarray(start, end)));
+      });
+    }
+    assert.deepEqual(found, expected);
+  };
+  for (const maxSteps of [1, 2, Infinity, Infinity]) {
+    for (let commit = 0; commit < 3; commit++) {
+      records.begin();
+      const lists = [1, 2, 3].map(() => Buffer.concat(Array.from({ length: 50 }, change)));
+      records.commit(lists, Buffer.from('meta'));
+    }
+    const steps = records.fold();
+    for (let step = 0; step < maxSteps && steps.next().done !== true; step++) check();
+    await records.close();
+    records = new LmdbRecords(temp.path, options);
+    check();
+    assert.equal(records.shouldFold, maxSteps !== Infinity);
+  }
+});

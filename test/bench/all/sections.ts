@@ -71,7 +71,7 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   kill: { command: 'failover --rounds 3', quick: '--rounds 1', seconds: 30 },
   'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 140),
   'growth-okapi': growth(GROWTH_NODES[1], '--servers okapi --rounds 2', 240),
-  'everyday-ensemble': everyday('--members 3 --seconds 25 --warm-up 30', 390),
+  'everyday-ensemble': everyday('--members 3 --rate 3000 --seconds 25 --warm-up 25', 430),
   freeze: { command: 'failover --fault freeze --rounds 2', quick: '--rounds 1', seconds: 45 },
   'slow-disk': {
     command: 'failover --fault slow-disk --rounds 2',

@@ -48,7 +48,7 @@ const CHUNKS: Readonly<Record<Load, (i: number) => readonly Operation[]>> = {
 };
 
 const disk = new DiscardingDisk({ random: new Random(1) }, ['/data']);
-const server = await InProcessServer.start({ disk });
+const server = await InProcessServer.start({ disk, compacts: false });
 const clients = Array.from({ length: CONNECTIONS }, () => server.session());
 const [first] = clients;
 const perChunk = REQUESTS_PER_ROUND / CONNECTIONS;

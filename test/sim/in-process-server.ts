@@ -13,6 +13,7 @@ import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
 import { Random } from '../support/random.ts';
 import type { SimCheckpointStore } from './checkpoint-store.ts';
 import { SimClock } from './clock.ts';
+import { ConstantCompaction } from './constant-compaction.ts';
 import { SimDisk } from './disk.ts';
 import { type SimConnection, type SimConnectionOptions, SimNetwork } from './network.ts';
 import { type HandshakeOptions, NetworkClient } from './network-client.ts';
@@ -33,6 +34,11 @@ export type InProcessServerOptions = {
   readonly readers?: TreeReaders;
   /** Whether the server serves clients immediately. Defaults to true. */
   readonly started?: boolean;
+  /**
+   * Whether ConstantCompaction runs between turns. Defaults to true, unless there are `memory` or
+   * `readers`, which would notice it.
+   */
+  readonly compacts?: boolean;
 };
 
 /** One line of the server's log. */
@@ -79,6 +85,7 @@ export type Fatal = { readonly error: Error; readonly what: string };
 const MAX_TURNS = 100_000;
 /** Number of turns without any activity after which a promise counts as never settled. */
 const MAX_IDLE_TURNS = 1000;
+const TURNS_PER_COMPACTION_STEP = 8;
 
 /**
  * Returns the configuration of a server on the simulated disk: the defaults, but without
@@ -112,6 +119,7 @@ export class InProcessServer {
   /** While true, the disk executes no operations. */
   isDiskHeld = false;
   readonly #seed: number;
+  readonly #compaction: ConstantCompaction | null;
 
   private constructor(parts: {
     readonly config: Config;
@@ -123,6 +131,7 @@ export class InProcessServer {
     readonly memory: MemorySource | null;
     readonly seed: number;
     readonly readers: TreeReaders | undefined;
+    readonly compacts: boolean;
   }) {
     const { config, clock, disk, log, recovery } = parts;
     this.config = config;
@@ -132,6 +141,9 @@ export class InProcessServer {
     this.log = log;
     this.recovery = recovery;
     this.#seed = parts.seed;
+    this.#compaction = parts.compacts
+      ? new ConstantCompaction(parts.seed, TURNS_PER_COMPACTION_STEP)
+      : null;
     const random = new Random(parts.seed);
     const fatals: Fatal[] = [];
     this.fatals = fatals;
@@ -191,7 +203,8 @@ export class InProcessServer {
     );
     const memory = options.memory ?? null;
     const parts = { config, clock, disk, checkpoints, log, recovery, memory, seed };
-    const server = new InProcessServer({ ...parts, readers: options.readers });
+    const { readers, compacts = memory === null && readers === undefined } = options;
+    const server = new InProcessServer({ ...parts, readers, compacts });
     if (started) server.peer.start();
     return server;
   }
@@ -219,6 +232,7 @@ export class InProcessServer {
    * callbacks for the end of the turn. Returns false if there was nothing to do.
    */
   turn(): boolean {
+    this.#compaction?.afterEvent(this.peer.history.database.tree);
     const fired = this.clock.fireTimers();
     const moved = this.network.step();
     let wrote = false;
@@ -294,6 +308,7 @@ export class InProcessServer {
       ...(checkpoints === null ? {} : { checkpoints }),
       clock,
       seed: this.#seed,
+      compacts: this.#compaction !== null,
     });
   }
 }

@@ -11,6 +11,7 @@ import { LeaderSessions } from '../../../server/session/leader-sessions.ts';
 import { LearnerSessions } from '../../../server/session/learner-sessions.ts';
 import { adler32 } from '../../../storage/adler32.ts';
 import { seedsFrom } from '../seeds-from.ts';
+import { keepViewsForReads } from '../stale-views.ts';
 import { QUIET_ENSEMBLE } from './ensemble.ts';
 import { EnsembleRun, EnsembleRunFailure, type Sabotage } from './ensemble-run.ts';
 import type { Profile } from './profile.ts';
@@ -378,6 +379,12 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     },
     seeds: 40,
     firstSeed: 3,
+  },
+  'keep a view of a value that compaction moves': {
+    sabotage: (peer) => onServe(peer, ({ database }) => keepViewsForReads(database.tree)),
+    properties: ['ReadsAreStates'],
+    profile: QUIET,
+    seeds: 20,
   },
   'accept writes from a server that the client has left': {
     sabotage: (peer) => {

@@ -33,6 +33,7 @@ const LEAST: Readonly<Record<string, number>> = {
   reads: 20_000,
   events: 5000,
   'sessions expired': 80,
+  'compaction passes': 5000,
   crash: 100,
   restart: 100,
   'crash all': 100,

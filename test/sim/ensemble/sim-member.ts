@@ -215,6 +215,7 @@ export class SimMember implements Actor {
       },
       {
         onRecovered: (peer, recovery) => this.#observer.onRecovered(this, peer, recovery),
+        onCompacted: () => this.#world.count('compaction passes'),
         onExit: (error, what) => this.#onExit(error, what),
         onThrown: (error) => this.#world.fail(error),
       },

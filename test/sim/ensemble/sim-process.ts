@@ -9,6 +9,7 @@ import type { Recovery } from '../../../storage/recovery/recovery.ts';
 import { Random } from '../../support/random.ts';
 import type { SimCheckpointStore } from '../checkpoint-store.ts';
 import { SimClock } from '../clock.ts';
+import { ConstantCompaction } from '../constant-compaction.ts';
 import type { SimDisk } from '../disk.ts';
 import type { SimPeerHost, SimPeerNetwork } from '../peer-network.ts';
 import { SIM_GZIP } from '../sim-gzip.ts';
@@ -16,6 +17,7 @@ import { LinkTransport } from './client-port.ts';
 import { simAskWord } from './sim-ask-word.ts';
 
 export const CLIENT_PORT = 2181;
+const EVENTS_PER_COMPACTION_STEP = 16;
 
 export type SimProcessOptions = {
   /** Reads the configuration at the start of the process. */
@@ -46,6 +48,8 @@ export type SimProcessPorts = {
 export interface SimProcessEvents {
   /** The server has recovered its data and is about to start. */
   onRecovered(peer: QuorumPeer, recovery: Recovery): void;
+  /** A pass of ConstantCompaction is complete. */
+  onCompacted(): void;
   /** The server has ended itself (`process.exit`). */
   onExit(error: Error, what: string): void;
   /** An error was thrown and not caught. */
@@ -65,9 +69,11 @@ export class SimProcess {
   readonly #events: SimProcessEvents;
   readonly #startedAtMs: number;
   readonly #random: Random;
+  readonly #compaction: ConstantCompaction;
   #inbox: (() => void)[] = [];
   #diskAtMs: number | undefined;
   #peer: QuorumPeer | null = null;
+  #hasWorked = false;
   #isOver = false;
   #isPaused = false;
   #nextPort = 40_000;
@@ -77,6 +83,7 @@ export class SimProcess {
     this.#ports = ports;
     this.#events = events;
     this.#random = new Random(options.seed);
+    this.#compaction = new ConstantCompaction(options.seed, EVENTS_PER_COMPACTION_STEP);
     this.#startedAtMs = ports.nowMs();
     this.clock = new SimClock({ wallMs: options.wallMs });
     this.host = ports.network.startHost(options.name, this.#later);
@@ -129,9 +136,11 @@ export class SimProcess {
     if (this.#isOver || this.#isPaused) return false;
     try {
       this.#syncClock();
+      this.#compact();
       const fired = this.clock.fireTimers();
       const hasHeard = this.#takeInbox();
-      return this.#turnDisk() || fired || hasHeard;
+      this.#hasWorked = this.#turnDisk() || fired || hasHeard;
+      return this.#hasWorked;
     } catch (error) {
       this.#events.onThrown(error);
       return true;
@@ -141,11 +150,19 @@ export class SimProcess {
   endTurn(): boolean {
     if (this.#isOver || this.#isPaused) return false;
     try {
-      return this.clock.endTurn();
+      this.#compact();
+      this.#hasWorked = this.clock.endTurn();
+      return this.#hasWorked;
     } catch (error) {
       this.#events.onThrown(error);
       return true;
     }
+  }
+
+  /** Runs before each half of a turn, when the promise callbacks of the last one have run. */
+  #compact(): void {
+    if (!this.#hasWorked || this.#peer === null) return;
+    if (this.#compaction.afterEvent(this.#peer.history.database.tree)) this.#events.onCompacted();
   }
 
   async #run(): Promise<void> {

@@ -12,6 +12,8 @@ export class Counts {
   rebuilds = 0;
   snapshots = 0;
   snapshotFailures = 0;
+  /** Passes of ConstantCompaction. */
+  compactions = 0;
   /** Files removed by a purge. */
   purged = 0;
   powerCuts = 0;

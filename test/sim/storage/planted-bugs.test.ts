@@ -8,6 +8,7 @@ import type {
   WritableFile,
 } from '../../../storage/ports.ts';
 import { CheckpointTable } from '../../../storage/ports.ts';
+import { keepViewsForCuts } from '../stale-views.ts';
 import type { Faults } from './profile.ts';
 import type { Sabotage } from './sabotage.ts';
 import { StorageRun, StorageRunFailure } from './storage-run.ts';
@@ -138,6 +139,12 @@ const BUGS: readonly PlantedBug[] = [
       })),
     }),
     found: /what is on disk is whole|prefix of history/,
+  },
+  {
+    name: 'a cut keeps views of blocks that compaction moves',
+    faults: 'power',
+    sabotage: () => ({ tree: keepViewsForCuts }),
+    found: /what is on disk is whole|prefix of history|Apache's view/,
   },
   {
     name: 'a txn in a hundred is not applied',

@@ -1,4 +1,5 @@
 import type { CheckpointStore, Disk } from '../../../storage/ports.ts';
+import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { Txn } from '../../../storage/txn/txn-codec.ts';
 
 /**
@@ -10,6 +11,8 @@ export type Sabotage = {
   readonly disk?: (disk: Disk) => Disk;
   /** Wraps the store of its checkpoints. */
   readonly store?: (store: CheckpointStore) => CheckpointStore;
+  /** Changes the tree after each recovery. */
+  readonly tree?: (tree: DataTree) => void;
   /** Acknowledges transactions before the log is durable. */
   readonly acknowledgeAt?: 'append';
   /** Keeps new logs from the component that writes snapshots. */

@@ -15,6 +15,7 @@ import { rareShapesIn } from '../checkers/txn-shapes.ts';
 import { Violation } from '../checkers/violation.ts';
 import { SimCheckpointStore } from '../checkpoint-store.ts';
 import { SimClock } from '../clock.ts';
+import { ConstantCompaction } from '../constant-compaction.ts';
 import { diskError, SimDisk } from '../disk.ts';
 import { Counts } from './counts.ts';
 import { NarratedLog, Narrative, narratedDisk, narratedStore } from './narrative.ts';
@@ -61,6 +62,7 @@ export class StorageRunFailure extends Error {
 
 /** Number of turns without any activity after which a promise counts as never settled. */
 const MAX_IDLE_TURNS = 100;
+const ACTIONS_PER_COMPACTION_STEP = 2;
 const MINUTE_MS = 60_000;
 
 /** Ways to end a life. */
@@ -80,6 +82,7 @@ export class StorageRun {
   readonly #sabotage: Sabotage;
   readonly #stopAnywhere: StopAnywhere | null;
   readonly #operator: Operator | null;
+  readonly #compaction: ConstantCompaction;
   #disk: SimDisk;
   #store: SimCheckpointStore;
   #isRefused = false;
@@ -88,6 +91,7 @@ export class StorageRun {
     this.seed = options.seed;
     this.#random = new Random(options.seed);
     this.profile = drawProfile(this.#random.fork(), options.faults);
+    this.#compaction = new ConstantCompaction(options.seed, ACTIONS_PER_COMPACTION_STEP);
     this.#sabotage = options.sabotage ?? {};
     this.#stopAnywhere =
       options.stopsAnywhere === true ? new StopAnywhere(this.profile, options.seed) : null;
@@ -118,6 +122,7 @@ export class StorageRun {
     this.counts.lives++;
     const recovery = await this.#begin();
     if (recovery === null) return;
+    this.#sabotage.tree?.(recovery.database.tree);
     const stack = new StorageStack(recovery, this.profile, this.#ports(), {
       history: this.history,
       counts: this.counts,
@@ -320,6 +325,7 @@ export class StorageRun {
         stack.txnLog.flush();
       }
       await settle();
+      if (this.#compaction.afterEvent(recovery.database.tree)) this.counts.compactions++;
     }
   }
 

@@ -7,6 +7,7 @@ import { ThreadReaders } from '../../../server/io/threads/thread-readers.ts';
 import type { Transport, TransportHandler } from '../../../server/ports.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import { SimClock } from '../clock.ts';
+import { ConstantCompaction } from '../constant-compaction.ts';
 import { InProcessServer } from '../in-process-server.ts';
 import type { EventLoop } from './event-loop.ts';
 import { count, fingerprint, type History, type NodeState } from './history.ts';
@@ -50,7 +51,20 @@ export async function startMainThread(
     await threads.createAcceptor({ backlog: null, keepAlive: false, tls: null }).open(null, 2181);
     if (profile.withdrawsTree) readers.withdrawAtTimes();
     if (profile.setsDeadlines) readers.renewAtTimes();
+    compactAtTimes(server.recovery.database.tree, loop, profile, history);
   });
+}
+
+function compactAtTimes(tree: DataTree, loop: EventLoop, profile: Profile, history: History): void {
+  const compaction = new ConstantCompaction(profile.hashSeed, 1);
+  const step = (): void => {
+    const { scheduler } = loop;
+    const before = scheduler.stepCount;
+    if (compaction.afterEvent(tree)) count(history.counts, 'compaction passes');
+    // A large tree takes many steps of the scheduler, which must not be most of the run.
+    loop.setTimer(profile.compactionPauseUs + 4 * (scheduler.stepCount - before), step);
+  };
+  loop.setTimer(profile.compactionPauseUs, step);
 }
 
 /** The clock of a server whose timers are those of the simulated event loop. */

@@ -94,6 +94,20 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     edits: [[VIEW, '(this.#sequence & 1) !== 0', 'false']],
     properties: [...TORN, 'NotAfterWithdrawal'],
   },
+  'a step of compaction is outside of the sequence lock': {
+    edits: [
+      [
+        'storage/tree/data-tree',
+        'new TreeSharing(this.#store, options)',
+        '((this.compact = (scope) => this.#store.compaction.step(scope)), $&)',
+      ],
+    ],
+    properties: TORN,
+  },
+  'a thread reads memory that the tree has replaced': {
+    edits: [[VIEW, 'state.memoryVersion !== this.#memoryVersion', 'false']],
+    properties: TORN,
+  },
   'the tree is opened before its zxid is written': {
     edits: [
       ['storage/tree/tree-state', 'Atomics.add(fields, SEQUENCE, 1)', SKIP],
@@ -106,12 +120,12 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: TORN,
   },
   'a thread reads before it has received the records of the main thread': {
-    firstSeed: 10,
+    firstSeed: 29,
     edits: [[THREAD_READS, '!this.#link.isCaughtUp', 'false']],
     ...EARLY_REPLY,
   },
   'a thread looks for records before it reads the sequence number': {
-    firstSeed: 57,
+    firstSeed: 95,
     edits: [
       [
         THREAD_READS,
@@ -122,7 +136,7 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     ...EARLY_REPLY,
   },
   'the tree is opened before the events are sent': {
-    firstSeed: 47,
+    firstSeed: 120,
     edits: [[READERS, 'flush()', SKIP]],
     ...EARLY_REPLY,
   },
@@ -140,7 +154,7 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     properties: GARBLED,
   },
   'a tree that is withdrawn stays open': {
-    firstSeed: 4,
+    firstSeed: 37,
     edits: [[READERS, 'this.#reading.sharing.end()', SKIP]],
     properties: ['NotAfterWithdrawal'],
   },

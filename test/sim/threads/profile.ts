@@ -53,6 +53,8 @@ export type Profile = {
   /** Whether the main thread sets deadlines, as for the leases of sessions. */
   readonly setsDeadlines: boolean;
   readonly requiresAuth: boolean;
+  /** Time between two steps of compaction. Threads cannot read during a step. */
+  readonly compactionPauseUs: number;
 };
 
 export function drawProfile(seed: number): Profile {
@@ -105,6 +107,7 @@ export function drawProfile(seed: number): Profile {
     withdrawsTree: random.chance(30),
     setsDeadlines: random.chance(30),
     requiresAuth: random.chance(15),
+    compactionPauseUs: random.pick([200, 1000, 4000]),
   };
 }
 

@@ -18,6 +18,7 @@ const LEAST: Readonly<Record<string, number>> = {
   'record SENT': 200,
   'record PAUSE': 200,
   'index grows': 3,
+  'compaction passes': 300,
   'reads discarded after a change': 30,
   'reads on a socket thread': 2000,
   'reads on the main thread': 5000,

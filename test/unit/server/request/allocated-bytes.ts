@@ -17,7 +17,7 @@ const TURNS = 40;
 /** Turns before the measurement, in which V8 compiles the code. */
 const WARM_UP_TURNS = 100;
 
-const server = await InProcessServer.start();
+const server = await InProcessServer.start({ compacts: false });
 let sentBytes = 0;
 const transport: Transport = {
   remoteAddress: '127.0.0.1',

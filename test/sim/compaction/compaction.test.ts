@@ -1,0 +1,63 @@
+import { ok, rejects } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { PathBytes } from '../../../protocol/path-bytes.ts';
+import { PendingChanges, type Subtree } from '../../../server/request/write/pending-changes.ts';
+import { DataTree } from '../../../storage/tree/data-tree.ts';
+import type { TreeMoment } from '../../../storage/tree/tree-moment.ts';
+import { usualOrFull } from '../../support/full-run.ts';
+import { wrap } from '../checkers/wrap.ts';
+import { runCompactionSeed } from './compaction-run.ts';
+
+const SEEDS = usualOrFull(2, 20);
+
+test(`clients receive the same bytes with and without compaction (${SEEDS} seeds)`, async (t) => {
+  const total = { passes: 0, packedChunks: 0, freedSegments: 0 };
+  const names = Object.keys(total) as (keyof typeof total)[];
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const counts = await runCompactionSeed(seed);
+    for (const name of names) total[name] += counts[name];
+  }
+  t.diagnostic(JSON.stringify(total));
+  for (const name of names) ok(total[name] > 0, `the seeds have no ${name}`);
+});
+
+/** Each function plants its bug in both runs of a seed, and returns one that removes it. */
+const PLANTED: Readonly<Record<string, () => () => void>> = {
+  'a long list keeps views of values': () =>
+    wrap(DataTree.prototype, 'moment', (_, original, tree) => {
+      const moment = original() as TreeMoment;
+      const views = new Map<number, Buffer | null>();
+      wrap(moment, 'keep', (_, keep) => {
+        const root = tree.find('/');
+        for (let at = root; at >= 0; at = tree.nextInSubtree(at, root))
+          views.set(at, tree.data(at));
+        return keep();
+      });
+      const { digest } = tree;
+      wrap(moment, 'writeData', ([node, writer], writeData) =>
+        views.has(node) && tree.hasDigest(digest)
+          ? writer.writeBuffer(views.get(node)!)
+          : writeData(),
+      );
+      return moment;
+    }),
+  'a recursive remove keeps views of paths': () =>
+    wrap(PendingChanges.prototype, 'subtree', (_, original) => {
+      const subtree = original() as Subtree;
+      return { ...subtree, paths: [...subtree.paths] };
+    }),
+  'the end of a session keeps views of paths': () =>
+    wrap(PendingChanges.prototype, 'ephemerals', (_, original) => [
+      ...(original() as Iterable<PathBytes>),
+    ]),
+};
+
+for (const [name, plant] of Object.entries(PLANTED)) {
+  test(`the same seeds find that ${name}`, async (t) => {
+    t.after(plant());
+    const runSeeds = async (): Promise<void> => {
+      for (let seed = 1; seed <= SEEDS; seed++) await runCompactionSeed(seed);
+    };
+    await rejects(runSeeds, { property: 'CompactionIsInvisible' });
+  });
+}

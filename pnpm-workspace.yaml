@@ -3,7 +3,8 @@ packages: [client, protocol/jute-ts]
 # pnpm 9 reads this from package.json.
 overrides:
   jute-ts: workspace:*
-# Both have prebuilt binaries.
+# All have prebuilt binaries.
 allowBuilds:
+  koffi: false
   lmdb: false
   msgpackr-extract: false

@@ -53,4 +53,12 @@ export class BufferPool {
     this.#freeBytes += buffer.length;
     while (this.#freeBytes > this.#maxFreeBytes) this.#freeBytes -= this.#free.shift()!.length;
   }
+
+  /** Drops the buffers that are not lent, and returns their size. */
+  clear(): number {
+    const bytes = this.#freeBytes;
+    this.#free.length = 0;
+    this.#freeBytes = 0;
+    return bytes;
+  }
 }

@@ -571,7 +571,10 @@ export class QuorumPeer {
     if (source === null) return null;
     const { memoryLowWaterBytes: lowWaterBytes } = this.#options.config;
     const tree = (): TreeMemory => this.history.database.tree;
-    return new MemoryGuard({ lowWaterBytes }, { source, clock, log, metrics: this.metrics, tree });
+    const releaseCaches = (): number =>
+      this.history.live.window.releaseOld() + this.#clientPort.releaseBuffers();
+    const ports = { source, clock, log, metrics: this.metrics, tree, releaseCaches };
+    return new MemoryGuard({ lowWaterBytes }, ports);
   }
 
   #makeMember(): (ReportedMember & { readonly member: Member; readonly epochs: Epochs }) | null {

@@ -23,6 +23,9 @@ export type CommittedLogOptions = {
   readonly limitBytes: number;
 };
 
+/** Size to which `releaseOld` reduces the window. */
+const RESTING_BYTES = 8 << 20;
+
 /**
  * Window of the last committed transactions. From it, a leader synchronizes learners that were
  * disconnected for a short time. Every server keeps a window, because every voter may become
@@ -40,6 +43,8 @@ export class CommittedLog {
   #start = 0;
   #count = 0;
   #bytes = 0;
+  /** Number of transactions that were added since `releaseOld`. */
+  #newCount = 0;
 
   constructor(options: CommittedLogOptions) {
     assert(options.limitCount > 0, 'the limit must be positive');
@@ -107,6 +112,7 @@ export class CommittedLog {
     this.#ring[slot] = txn;
     this.#sizes[slot] = txn.packet.length;
     this.#count++;
+    this.#newCount++;
     this.#bytes += txn.packet.length;
   }
 
@@ -121,6 +127,18 @@ export class CommittedLog {
       this.#ring[last] = undefined;
       this.#count--;
     }
+  }
+
+  /**
+   * Reduces a large window by transactions that were added before the last call, as newer ones
+   * would. Returns their size.
+   */
+  releaseOld(): number {
+    const bytes = this.#bytes;
+    const keptCount = Math.max(1, this.#newCount);
+    while (this.#count > keptCount && this.#bytes > RESTING_BYTES) this.#removeOldest();
+    this.#newCount = 0;
+    return bytes - this.#bytes;
   }
 
   /** Removes all transactions, because TRUNC or SNAP has replaced the history. */

@@ -18,8 +18,8 @@ const NATIVE_LICENSES = [
   'lmdb/libraries/liblmdb/LICENSE',
   'lz4/lib/LICENSE',
 ];
-/** Packages with a binary for each system. The second is optional, and has none for ARM64. */
-const NATIVE_PACKAGES = ['lmdb', 'msgpackr-extract'];
+/** Loads the packages outside of the bundle. */
+const LOAD_NATIVE = "require('lmdb'); require('koffi')";
 /** The binary of a native package that works with every version of Node.js. */
 const BINDING = 'node.napi.glibc.node';
 
@@ -50,35 +50,29 @@ export async function writeArchiveTree(tree: string, options: TreeOptions): Prom
   await writeFile(main, (await readFile(main, 'utf8')).replace(/^#!.*\n/, ''));
   await chmod(main, 0o644);
 
-  const ofLmdb = filesOfLmdb(options);
-  for (const [file, source] of ofLmdb) {
+  const native = nativeFiles(options);
+  for (const [file, source] of native) {
     await copy(source, `lib/${file}`);
     await chmod(`${tree}/lib/${file}`, 0o644);
-  }
-  // A server without LMDB would start, and only lack its checkpoints.
-  if (!ofLmdb.has(`node_modules/@lmdb/lmdb-linux-${architecture}/${BINDING}`)) {
-    throw new ReleaseError(
-      `cannot add LMDB: it has no ${BINDING} for ${architecture}; run npm ci, or use a version of lmdb that has one`,
-    );
   }
 
   await copy(`${nodeFolder}/LICENSE`, 'licenses/node.txt');
   await copy('dist/cli/bundle/LICENSES.txt', 'licenses/server.txt');
   await copy('dist/ui/LICENSES.txt', 'licenses/console.txt');
   let licenses = await readLicenses(
-    [...ofLmdb].map(([file, source]) => (file === source ? file : `${tree}/lib/${file}`)),
+    [...native].map(([file, source]) => (file === source ? file : `${tree}/lib/${file}`)),
   );
   for (const file of NATIVE_LICENSES) {
     licenses += `\n== ${file} ==\n\n${await readFile(`node_modules/lmdb/dependencies/${file}`)}`;
   }
-  await writeFile(`${tree}/licenses/lmdb.txt`, licenses);
+  await writeFile(`${tree}/licenses/native.txt`, licenses);
 
   const script = `${tree}/lib/dist/cli/bundle/server-script.js`;
   // Bytecode is valid only for the Node.js that writes it. Without it, a start takes longer.
   await rm(`${script}.cache`, { force: true });
   if (architecture === process.arch) {
     const node = `${tree}/lib/node`;
-    runTool(node, ['-e', "require('lmdb')"], { cwd: `${tree}/lib` });
+    runTool(node, ['-e', LOAD_NATIVE], { cwd: `${tree}/lib` });
     const cacheModule = JSON.stringify(path.resolve('dist/cli/io/code-cache.js'));
     runTool(node, ['-e', `require(${cacheModule}).writeCodeCache(process.argv[1])`, script]);
   }
@@ -87,27 +81,40 @@ export async function writeArchiveTree(tree: string, options: TreeOptions): Prom
 }
 
 /**
- * Returns the files that Node.js loads for the only package outside of the bundle, with what it
+ * Returns the files that Node.js loads for the packages outside of the bundle, with what it
  * needs to find them, each with the path of its content. The rest of these packages is sources, and
  * binaries for other systems.
  */
-function filesOfLmdb({ architecture, work }: TreeOptions): ReadonlyMap<string, string> {
-  const list = "require('lmdb'); JSON.stringify(Object.keys(require.cache))";
+function nativeFiles({ architecture, work }: TreeOptions): ReadonlyMap<string, string> {
+  const list = `${LOAD_NATIVE}; JSON.stringify(Object.keys(require.cache))`;
   const loaded: readonly string[] = JSON.parse(runTool(process.execPath, ['-p', list]));
   const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
   const files = new Map<string, string>();
-  for (const absolute of loaded.filter((file) => !file.endsWith('.node'))) {
+  for (const absolute of loaded.filter((file) => !/\.node$|@koromix/.test(file))) {
     const file = path.relative('.', absolute);
     const [folder] = /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)!;
     for (const it of [file, `${folder}/package.json`]) files.set(it, it);
   }
-  for (const name of NATIVE_PACKAGES.map((it) => `@${it}/${it}-linux-${architecture}`)) {
+  const binaries = [
+    { prefix: '@lmdb/lmdb', binding: BINDING },
+    { prefix: '@koromix/koffi', binding: `linux_${architecture}/koffi.node` },
+    // It has no binary for ARM64.
+    { prefix: '@msgpackr-extract/msgpackr-extract', binding: BINDING, isOptional: true },
+  ];
+  for (const { prefix, binding, isOptional } of binaries) {
+    const name = `${prefix}-linux-${architecture}`;
     const folder = `node_modules/${name}`;
     const { version, integrity = 'missing' } = packages[folder];
     const wanted = { spec: `${name}@${version}`, integrity };
     const source = architecture === process.arch ? folder : fetchPackage(wanted, work);
-    // A package with a binary is found by its empty entry file.
-    for (const it of ['package.json', 'index.js', BINDING]) {
+    // A server would start without it, but lack its checkpoints, or keep freed memory.
+    if (isOptional !== true && !existsSync(`${source}/${binding}`)) {
+      throw new ReleaseError(
+        `cannot add ${name}: it has no ${binding}; run npm ci, or use a version that has one`,
+      );
+    }
+    // A package with a binary is found by its entry file.
+    for (const it of ['package.json', 'index.js', binding]) {
       if (existsSync(`${source}/${it}`)) files.set(`${folder}/${it}`, `${source}/${it}`);
     }
   }

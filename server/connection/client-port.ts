@@ -130,6 +130,11 @@ export class ClientPort {
     return this.#listener.accept(transport);
   }
 
+  /** Drops the buffers that are kept for long requests, and returns their size. */
+  releaseBuffers(): number {
+    return this.#context.requestBuffers.clear();
+  }
+
   #open(transport: Transport): ClientConnection {
     const { sessionlessCnxnTimeoutMs, clientTls } = this.#config;
     // The HTTP connection of a visitor was counted when it was accepted.

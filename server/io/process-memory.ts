@@ -27,13 +27,17 @@ const MAX_COLLECTED_BYTES = 64 << 20;
 export class ProcessMemory implements MemorySource {
   readonly #files: KernelFiles = new KernelFiles();
   readonly #heap: LiveHeap = new LiveHeap();
-  readonly #collector: GarbageCollector = new GarbageCollector();
+  readonly #trim: (() => Promise<void>) | null;
+  #trimming: Promise<void> | null = null;
   #cgroups: readonly MemoryCgroup[] | null = null;
 
+  readonly threadHeap: GarbageCollector = new GarbageCollector();
   readonly totalBytes: number = memoryBytes();
   readonly socketThreadCount: number;
 
-  constructor(socketThreadCount = 0) {
+  /** @param trim the result of `openCAllocator` */
+  constructor(socketThreadCount = 0, trim: (() => Promise<void>) | null = null) {
+    this.#trim = trim;
     this.socketThreadCount = socketThreadCount;
   }
 
@@ -48,9 +52,16 @@ export class ProcessMemory implements MemorySource {
     return [heap, machine, ...cgroups.filter((level) => level !== null)];
   }
 
+  async trim(): Promise<void> {
+    // It waits in the thread pool, which a hung disk can fill.
+    this.#trimming ??= this.#trim?.() ?? null;
+    await this.#trimming;
+    this.#trimming = null;
+  }
+
   collectGarbage(when: 'always' | 'if quick'): void {
     if (when === 'if quick' && getHeapStatistics().used_heap_size > MAX_COLLECTED_BYTES) return;
-    this.#collector.collect();
+    this.threadHeap.collect();
     this.#heap.onCollected();
   }
 }

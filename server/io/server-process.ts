@@ -25,6 +25,7 @@ import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
 import { openAccessText } from '../startup/open-access.ts';
 import { StartError } from '../startup/start-error.ts';
+import { openCAllocator } from './c-allocator.ts';
 import { declaredSizeReader } from './declared-size.ts';
 import type { MemberLink } from './http/member-link.ts';
 import { startHttp } from './http/start-http.ts';
@@ -218,7 +219,7 @@ export async function startServer(
         log,
       ),
       ...(declared ? { readDeclaredSize: declaredSizeReader(declared.source) } : {}),
-      memory: new ProcessMemory(threadCount),
+      memory: new ProcessMemory(threadCount, openCAllocator(log)),
       system: facts,
       revocations,
       tlsFamilies: () => tls.read(Date.now()),

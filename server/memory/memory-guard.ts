@@ -1,7 +1,7 @@
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
-import { MAX_SLABS } from '../../storage/tree/memory/arena.ts';
+import { MAX_SLABS, SLAB_BYTES } from '../../storage/tree/memory/arena.ts';
 import { LARGEST_CLASS_UNITS, UNIT_BYTES } from '../../storage/tree/memory/size-class.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
@@ -9,6 +9,11 @@ import type { MemoryNeed } from '../request/write/long-multis.ts';
 import type { GrowthLimit } from '../request/write/prepare-context.ts';
 import { bufferLimit } from './buffer-limit.ts';
 import type { MemoryLevel, MemorySource } from './memory-levels.ts';
+import {
+  type CompactedTree,
+  MemoryReclaimer,
+  type MemoryReclaimerPorts,
+} from './memory-reclaimer.ts';
 
 export type MemoryGuardOptions = {
   /**
@@ -18,7 +23,7 @@ export type MemoryGuardOptions = {
   readonly lowWaterBytes: number | null;
 };
 
-export type MemoryGuardPorts = {
+export type MemoryGuardPorts = Pick<MemoryReclaimerPorts, 'releaseCaches'> & {
   readonly source: MemorySource;
   readonly clock: Clock;
   readonly log: Log;
@@ -30,7 +35,7 @@ export type MemoryGuardPorts = {
   readonly tree: () => TreeMemory;
 };
 
-export type TreeMemory = Pick<DataTree, 'reservedBytes' | 'memory'>;
+export type TreeMemory = CompactedTree & Pick<DataTree, 'memory'>;
 
 /** A level with its low-water mark. */
 export type MarkedLevel = MemoryLevel & { readonly lowWaterBytes: number };
@@ -44,6 +49,9 @@ const KEPT_TREE_PART = 1 / 8;
 /** Part of the low-water mark that must remain available while a restore loads a second tree. */
 const SECOND_TREE_PART = 1 / 2;
 
+/** Part of the low-water mark that the tree may use until compaction has freed as much. */
+const GAPS_PART = 1 / 2;
+
 /** Evaluation of the available memory. */
 type Reading = {
   readonly level: MarkedLevel;
@@ -55,7 +63,7 @@ type Reading = {
 const NO_NEED: MemoryNeed = { heapBytes: 0, bufferBytes: 0 };
 
 const READ_MS = 1000;
-/** Minimum interval between garbage collections. One is made before growth is rejected. */
+/** Garbage is collected before growth is rejected: this often, or if the tree has left some. */
 const COLLECT_MS = 10_000;
 /**
  * Part of the low-water mark that must be available above it before the tree may grow again, so
@@ -73,30 +81,30 @@ const FIRST_CHANGES_BYTES = 2 << 20;
  * process, and again after every restart, because the tree is loaded again.
  *
  * Memory is read once a second. Between two readings, the size of the tree shows how much it has
- * grown.
+ * grown. Gaps in the tree count as available, because the MemoryReclaimer frees them.
  */
 export class MemoryGuard implements GrowthLimit {
   readonly #options: MemoryGuardOptions;
   readonly #ports: MemoryGuardPorts;
+  readonly #reclaimer: MemoryReclaimer;
   #tightest: MarkedLevel | null = null;
   /** The limits of the process at the last reading. */
   #levels: readonly MemoryLevel[] = [];
   /** Memory that was promised to work since `reclaim`. Readings show it late, or not at all. */
   #reserved: MemoryNeed = NO_NEED;
   #isLow = false;
-  /** Size that the tree may reach before memory is read again. */
+  /** Value that `#neededBytes` may reach before memory is read again. */
   #treeLimitBytes: number = Infinity;
   /** Size of the tree above which `isExhausted` is true while memory is low. */
   #exhaustedBytes: number = Infinity;
-  /**
-   * Size of the tree, and of the gaps between its nodes, when memory became low; null if it is not
-   * low and was not a moment ago.
-   */
-  #whenLow: { readonly treeBytes: number; readonly gapBytes: number } | null = null;
+  /** Size of the tree when memory became low; null if it is not low and was not a moment ago. */
+  #lowTreeBytes: number | null = null;
   /** Size of the tree at the last reading, and its growth since the reading before. */
   #lastTreeBytes: number = Infinity;
   #grownBytes = 0;
+  /** Time of the last collection, and `freedBytes` of the tree then. */
   #collectedMs: number = -Infinity;
+  #collectedBytes = 0;
   #isReading = false;
   #isUnreadable = false;
   #timer: Timer | null = null;
@@ -104,6 +112,7 @@ export class MemoryGuard implements GrowthLimit {
   constructor(options: MemoryGuardOptions, ports: MemoryGuardPorts) {
     this.#options = options;
     this.#ports = ports;
+    this.#reclaimer = new MemoryReclaimer(ports);
     const { registry } = ports.metrics;
     registry.gauge('memory_limit_bytes', 'integer', () => this.#tightest?.limitBytes ?? -1);
     registry.gauge('memory_available_bytes', 'integer', () => this.#tightest?.availableBytes ?? -1);
@@ -117,7 +126,19 @@ export class MemoryGuard implements GrowthLimit {
 
   /** Whether nothing may be added at present. */
   get isLow(): boolean {
-    return this.#isLow || this.#ports.tree().reservedBytes > this.#treeLimitBytes;
+    if (this.#isLow) return true;
+    // Each write asks, and counting the gaps takes longer.
+    const limitBytes = this.#treeLimitBytes;
+    return this.#ports.tree().reservedBytes > limitBytes && this.#neededBytes > limitBytes;
+  }
+
+  /** Size of the tree without the gaps that count as available. */
+  get #neededBytes(): number {
+    return this.#ports.tree().reservedBytes - this.#gapBytes(this.#tightest?.lowWaterBytes ?? 0);
+  }
+
+  #gapBytes(lowWaterBytes: number): number {
+    return Math.min(this.#ports.tree().reclaimableBytes, lowWaterBytes * GAPS_PART);
   }
 
   /** Whether first changes of nodes have used up their part of the low-water mark. */
@@ -131,8 +152,9 @@ export class MemoryGuard implements GrowthLimit {
    * report takes some time to arrive.
    */
   get isLowSoon(): boolean {
-    const { reservedBytes } = this.#ports.tree();
-    return this.isLow || reservedBytes + this.#grownBytes * REPORT_READINGS > this.#treeLimitBytes;
+    return (
+      this.isLow || this.#neededBytes + this.#grownBytes * REPORT_READINGS > this.#treeLimitBytes
+    );
   }
 
   /**
@@ -168,6 +190,7 @@ export class MemoryGuard implements GrowthLimit {
     };
     if ((await find()) === null) return null;
     this.collectGarbage();
+    await source.trim?.();
     return find();
   }
 
@@ -215,10 +238,13 @@ export class MemoryGuard implements GrowthLimit {
 
   start(): void {
     this.#timer = this.#ports.clock.setTimer(READ_MS, () => this.start());
+    const level = this.#tightest;
+    this.#reclaimer.onTick(level !== null && headroomOf(level) < level.lowWaterBytes);
     void this.#read();
   }
 
   stop(): void {
+    this.#reclaimer.stop();
     this.#timer?.cancel();
     this.#timer = null;
   }
@@ -230,9 +256,13 @@ export class MemoryGuard implements GrowthLimit {
     try {
       let reading = this.#judge(await source.levels());
       const nowMs = clock.monotonicMs();
-      if (reading?.isLow === true && nowMs - this.#collectedMs >= COLLECT_MS) {
+      const { freedBytes } = this.#ports.tree();
+      const hasGarbage = freedBytes - this.#collectedBytes >= SLAB_BYTES;
+      if (reading?.isLow === true && (hasGarbage || nowMs - this.#collectedMs >= COLLECT_MS)) {
         this.#collectedMs = nowMs;
+        this.#collectedBytes = freedBytes;
         source.collectGarbage('if quick');
+        await source.trim?.();
         reading = this.#judge(await source.levels());
       }
       this.#isUnreadable = false;
@@ -275,30 +305,27 @@ export class MemoryGuard implements GrowthLimit {
   #take({ level, growthBytes, isLow }: Reading): void {
     const tree = this.#ports.tree();
     this.#tightest = level;
-    this.#grownBytes = Math.max(0, tree.reservedBytes - this.#lastTreeBytes);
-    this.#lastTreeBytes = tree.reservedBytes;
-    this.#treeLimitBytes = tree.reservedBytes + Math.max(0, growthBytes);
+    const neededBytes = this.#neededBytes;
+    this.#grownBytes = Math.max(0, neededBytes - this.#lastTreeBytes);
+    this.#lastTreeBytes = neededBytes;
+    this.#treeLimitBytes = neededBytes + Math.max(0, growthBytes);
     this.#setLow(isLow);
-    if (headroomOf(level) >= level.lowWaterBytes * RESUME_PART) this.#whenLow = null;
+    if (headroomOf(level) >= level.lowWaterBytes * RESUME_PART) this.#lowTreeBytes = null;
     this.#exhaustedBytes = Math.max(
       tree.reservedBytes + headroomOf(level) + level.lowWaterBytes * FIRST_CHANGES_PART,
-      (this.#whenLow?.treeBytes ?? 0) + FIRST_CHANGES_BYTES,
+      (this.#lowTreeBytes ?? 0) + FIRST_CHANGES_BYTES,
     );
   }
 
   /**
-   * Returns by how much the tree may grow. Memory of nodes that were deleted since memory became
-   * low counts although the system may not have got it back: gaps in slabs, and buffers that the
-   * allocator keeps. New nodes may not fit there, so it counts for a part of the mark only.
+   * Returns by how much the tree may grow. Buffers that it has freed since memory became low count
+   * although the allocator may keep them, but for a part of the mark only.
    */
   #growthBytes(level: MarkedLevel): number {
-    const headroomBytes = headroomOf(level);
-    if (this.#whenLow === null) return headroomBytes;
-    const { reservedBytes, memory } = this.#ports.tree();
-    const gapBytes = Math.max(0, gapBytesOf(memory) - this.#whenLow.gapBytes);
-    const freedBytes = this.#whenLow.treeBytes - reservedBytes;
     const { lowWaterBytes } = level;
-    const withGaps = headroomBytes + Math.min(gapBytes, lowWaterBytes / 2);
+    const headroomBytes = headroomOf(level);
+    const withGaps = headroomBytes + this.#gapBytes(lowWaterBytes);
+    const freedBytes = (this.#lowTreeBytes ?? 0) - this.#ports.tree().reservedBytes;
     if (freedBytes <= 0) return withGaps;
     return Math.max(withGaps, Math.min(freedBytes, headroomBytes + (lowWaterBytes * 3) / 4));
   }
@@ -308,7 +335,7 @@ export class MemoryGuard implements GrowthLimit {
     this.#isLow = isLow;
     const { log, tree } = this.#ports;
     if (isLow) {
-      this.#whenLow ??= { treeBytes: tree().reservedBytes, gapBytes: gapBytesOf(tree().memory) };
+      this.#lowTreeBytes ??= tree().reservedBytes;
       log.error(
         { ...this.#tightest },
         'memory is almost full: clients cannot add data (they get SYSTEMERROR) until there is enough again; reads, deletes and sessions continue; delete znodes, or give the server more memory',
@@ -361,11 +388,6 @@ function arenaLevels({ reservedBytes, memory }: TreeMemory): readonly MemoryLeve
       lowWaterBytes: (MAX_SLABS / 8) * MIN_BUFFER_BYTES,
     },
   ];
-}
-
-/** Returns the size of the gaps between nodes. */
-function gapBytesOf(memory: TreeMemory['memory']): number {
-  return memory.arenaReservedBytes - memory.arenaUsedBytes - memory.arenaSpareBytes;
 }
 
 function sumOf(a: MemoryNeed, b: MemoryNeed): MemoryNeed {

@@ -1,5 +1,6 @@
 import { type Cgroup, cgroupsOf } from '../../lib/cgroups.ts';
 import type { Garbage } from '../../storage/ports.ts';
+import type { ThreadHeap } from './garbage-schedule.ts';
 
 /** A memory limit, and how much memory is available below it. */
 export type MemoryLevel = {
@@ -22,6 +23,10 @@ export interface MemorySource extends Garbage {
    * Returns all limits, because any of them can be reached first. Rejects if they cannot be read.
    */
   levels(): Promise<readonly MemoryLevel[]>;
+  /** Absent in a simulation, like `trim`. */
+  readonly threadHeap?: ThreadHeap;
+  /** Returns the memory of collected buffers to the system. */
+  trim?(): Promise<void>;
 }
 
 /** Contents of the memory files of a cgroup, by name; undefined if there is no such file. */

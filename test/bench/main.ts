@@ -12,6 +12,7 @@ const BENCHMARKS: readonly (readonly [name: string, file: string, measures: stri
   ['start', 'start', 'time from the start of an empty server to the first read'],
   ['idle', 'idle-sessions', 'memory of an idle session'],
   ['growth', 'growth', 'start, memory, catch-up and pauses, by number of znodes'],
+  ['churn', 'churn', 'memory after changes of size and deletes, and after a restart'],
   ['size', 'at-size', 'restarts, checkpoints and open-loop latency of a large tree'],
   ['failover', 'failover', 'time from the failure of a leader to the next write'],
   ['handover', 'handover', 'pauses in a planned leader change and a rolling restart'],

@@ -80,7 +80,7 @@ describe('a release', { skip }, () => {
     const files = await readdir(`${home}/licenses`);
     const texts = (await Promise.all(files.map((it) => read(`${home}/licenses/${it}`)))).join();
     const packages = Object.keys(manifest.dependencies).filter((it) => it !== 'jute-ts');
-    const headings = [...packages, 'diff', 'preact', 'msgpackr', '@aws-sdk/client-s3'].map(
+    const headings = [...packages, 'koffi', 'diff', 'preact', 'msgpackr', '@aws-sdk/client-s3'].map(
       (it) => `== ${it} `,
     );
     for (const part of [...headings, 'Node.js is licensed', 'OpenLDAP Public License']) {

@@ -24,6 +24,8 @@ import type {
 import { ThreadLink } from './thread-link.ts';
 import { ThreadReads } from './thread-reads.ts';
 
+const GARBAGE_TICK_MS = 3000;
+
 class SocketThread {
   readonly #port: MessagePort;
   readonly #link: ThreadLink;
@@ -67,6 +69,7 @@ class SocketThread {
   }
 
   start(): void {
+    setInterval(() => this.#reads.garbage.onTick(performance.now()), GARBAGE_TICK_MS).unref();
     this.#tell({ kind: 'started' });
     this.#link.onWake();
   }

@@ -1,9 +1,8 @@
-import { GarbageBudget } from '../../../storage/garbage-budget.ts';
 import { GarbageCollector } from '../../../storage/io/garbage-collector.ts';
-import { SLAB_BYTES } from '../../../storage/tree/memory/arena.ts';
 import type { MemoryPart } from '../../../storage/tree/memory/tree-memory.ts';
 import type { SharedTree } from '../../../storage/tree/tree-sharing.ts';
 import { TreeView } from '../../../storage/tree/tree-view.ts';
+import { GarbageSchedule } from '../../memory/garbage-schedule.ts';
 import type { AnsweredReads } from '../../ports.ts';
 import { type GrantedClient, ViewRead } from '../../request/read/view-read.ts';
 import type { TcpTransport } from '../sockets/tcp-transport.ts';
@@ -18,8 +17,6 @@ import type { ThreadLink } from './thread-link.ts';
  * statistics are about longer times.
  */
 const REPORT_MS = 25;
-/** Freed memory of the tree after which this thread collects garbage, in bytes. */
-const COLLECT_BYTES = 32 << 20;
 /** Longest time for which a grant is stored, in ms. Idle connections then take no memory. */
 const GRANT_MS = 60_000;
 
@@ -34,7 +31,7 @@ export class ThreadReads {
   readonly grants: ReadGrants = new ReadGrants();
   #grantTimer: NodeJS.Timeout | null = null;
   readonly #collector = new GarbageCollector();
-  readonly #garbage = new GarbageBudget(() => this.#collector.collect(), COLLECT_BYTES);
+  readonly garbage: GarbageSchedule = new GarbageSchedule(this.#collector);
   /** Null if the main thread does not share its tree. */
   #read: ViewRead | null = null;
   /** Time of `performance.now` until which the sessions of all clients have leases. */
@@ -63,8 +60,8 @@ export class ThreadReads {
 
   showPart(part: MemoryPart): void {
     this.#read?.tree.show(part);
-    // Only blocks are freed, most of them a slab.
-    if (part.memory === null) this.#garbage.add(SLAB_BYTES);
+    // Shared memory stays allocated until each thread has collected it.
+    this.garbage.onFreed(part.freedBytes);
   }
 
   /** Whether this thread may answer the requests that it has received until now. */

@@ -15,6 +15,7 @@ export type SectionName =
   | 'ensemble'
   | 'everyday'
   | 'everyday-ensemble'
+  | 'churn'
   | 'start'
   | 'kill'
   | 'growth-small'
@@ -67,6 +68,7 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
   ),
   ensemble: throughput('--members 3 --warm-up 2', '--case get-64x1,set-64x1,set-16x32', 60),
   everyday: everyday('--seconds 35 --warm-up 15', 440),
+  churn: { command: 'churn', quick: '--scale 0.01 --settle-seconds 1', seconds: 480 },
   start: { command: 'start --rounds 5', quick: '--rounds 1', seconds: 10 },
   kill: { command: 'failover --rounds 3', quick: '--rounds 1', seconds: 30 },
   'growth-small': growth(GROWTH_NODES[0], '--rounds 3', 140),

@@ -1,6 +1,7 @@
 import { median } from '../../../cli/bench/figures.ts';
 import { apacheHeapMb } from '../at-size/servers.ts';
 import { BURST_CASES } from '../burst/cases.ts';
+import { APACHE_HISTORIES, HISTORIES } from '../churn/histories.ts';
 import { EVERYDAY_FIGURES, type Figure, okapiWith } from '../everyday/figures.ts';
 import { PUBLISHED_STEPS } from '../long-steps/published.ts';
 import { spread } from './markdown.ts';
@@ -189,6 +190,19 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
     [okapiWith('0')],
     ['empty restart', 'restart'],
   ),
+  churn: {
+    sections: ['churn'],
+    rows: (of) => [
+      ['History', 'Okapi', 'After a restart', 'Longest read in that minute', 'Apache'],
+      ...Object.keys(HISTORIES).map((name) => [
+        name,
+        cell(of('churn', OKAPI, name, 'settled'), 'MB'),
+        cell(of('churn', OKAPI, name, 'restarted'), 'MB'),
+        cell(of('churn', OKAPI, name, 'longest read'), 'ms'),
+        APACHE_HISTORIES.includes(name) ? cell(of('churn', APACHE, name, 'settled'), 'MB') : '–',
+      ]),
+    ],
+  },
   'long-data': throughput('long-data', ['get-64x1', 'set-64x1']),
   tls: throughput('tls', ['get-64x1', 'get-16x32', 'set-64x1']),
   ensemble: throughput('ensemble', ['get-64x1', 'set-64x1', 'set-16x32']),
@@ -419,6 +433,10 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
       ['Start without data', ...both(of, 'start', [], 's', 1e-3)],
       ['Start with 1,000,000 znodes', ...both(of, 'growth-small', ['start'], 's')],
       ['Memory with 1,000,000 znodes', ...both(of, 'growth-small', ['memory'], 'MB')],
+      [
+        'Memory with 90 MB of data, a minute after it was overwritten with mixed sizes',
+        ...both(of, 'churn', ['mixed', 'settled'], 'MB'),
+      ],
       ['Killed leader to next acknowledged write', ...both(of, 'kill', ['first write'], 'ms')],
       [
         'Idle clients of the other servers when the leader is killed',

@@ -45,6 +45,8 @@ function simulateTime(loop: EventLoop): void {
   Object.assign(globalThis, {
     setImmediate: (run: Callback, ...args: unknown[]) => loop.setImmediate(() => run(...args)),
     setTimeout: (run: Callback, ms: number) => loop.setTimer(1000 * Math.max(ms, 1), run),
+    // It only schedules garbage collections, and would keep a run from ending.
+    setInterval: () => ({ unref: () => {} }),
     clearTimeout: (timer: SimTimer) => loop.clearTimer(timer),
   });
 }

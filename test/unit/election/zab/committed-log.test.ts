@@ -108,3 +108,17 @@ test('CommittedLog equals a plain list of the last txns after random operations'
     }
   }
 });
+
+test('CommittedLog releases old txns of a large window, but never the newest', () => {
+  const mib = 1 << 20;
+  const log = window(500, 64 * mib);
+  for (const lo of [1, 2, 3, 4]) add(log, lo, 3 * mib);
+  assert.equal(log.releaseOld(), 0);
+  assert.equal(log.releaseOld(), 6 * mib);
+  assert.deepEqual(counters(log), [3, 4]);
+  for (const lo of [5, 6]) add(log, lo, 9 * mib);
+  log.releaseOld();
+  assert.deepEqual(counters(log), [5, 6]);
+  log.releaseOld();
+  assert.deepEqual(counters(log), [6]);
+});

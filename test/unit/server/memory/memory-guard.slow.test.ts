@@ -121,7 +121,7 @@ test('a restore gets no room for its tree from memory that cannot be read', asyn
   const source = new Memory(200 * MIB);
   const { clock, log, peer } = await source.start(null);
   const tree = () => peer.history.database.tree;
-  const ports = { source, clock, log, metrics: new ServerMetrics(), tree };
+  const ports = { source, clock, log, metrics: new ServerMetrics(), tree, releaseCaches: () => 0 };
   const guard = new MemoryGuard({ lowWaterBytes: 8 * MIB }, ports);
   equal(await guard.limitOfSecondTree(), null);
   source.isUnreadable = true;
@@ -263,5 +263,34 @@ test('a guard refuses growth before the tree has used all of its buffers', async
     });
     await pass(server, 1000);
     equal(client.request(create(`/n${arenaSlabCount}`)).err, err);
+  }
+});
+
+/** Creates znodes of one size, and deletes all but one in 20. */
+function churn(client: ReturnType<InProcessServer['session']>, mib: number, bytes: number): void {
+  const paths = Array.from({ length: (mib * MIB) / bytes }, (_, i) => `/${bytes}-${i}`);
+  const data = 'x'.repeat(bytes);
+  for (const path of paths) equal(client.request(create(path, { data })).err, 0, path);
+  for (const [i, path] of paths.entries()) if (i % 20 > 0) client.request(remove(path));
+}
+
+test('a server compacts its tree, also without a low-water mark', async () => {
+  const server = await new Memory(1000 * MIB).start(0);
+  const { tree } = server.peer.history.database;
+  churn(server.session({ timeOutMs: 40_000 }), 20, 20_000);
+  ok(tree.reservedBytes > 20 * MIB);
+  await pass(server, 2000);
+  ok(tree.reservedBytes < 6 * MIB, `${tree.reservedBytes} bytes`);
+});
+
+test('no write is rejected for gaps that compaction has yet to free', async () => {
+  const server = await new Memory(48 * MIB).start(24 * MIB);
+  await pass(server, 1000);
+  const client = server.session({ timeOutMs: 40_000 });
+  for (const bytes of [10_000, 13_000, 17_000]) {
+    // No time passes between these two, which together exceed the mark.
+    churn(client, 13, bytes);
+    churn(client, 13, 2.5 * bytes);
+    await pass(server, 3000);
   }
 });

@@ -1,0 +1,21 @@
+import { equal } from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import { moduleUrl } from '../../support/repository.ts';
+
+test('collectInSteps makes V8 free shared memory, each time', () => {
+  const program = `
+    import { GarbageCollector } from '${moduleUrl('storage/io/garbage-collector')}';
+    globalThis.registry = new FinalizationRegistry((resolve) => resolve());
+    for (let round = 0; round < 3; round++) {
+      const freed = new Promise((resolve) => registry.register(new SharedArrayBuffer(1), resolve));
+      await new Promise(setImmediate);
+      const repeated = setInterval(() => new GarbageCollector().collectInSteps(), 50);
+      await freed;
+      clearInterval(repeated);
+    }
+    process.stdout.write('freed');`;
+  // With the memory reducer, an idle process would collect by itself.
+  const args = ['--no-memory-reducer', '--input-type=module', '-e', program];
+  equal(execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }), 'freed');
+});

@@ -16,7 +16,6 @@
 import { setMaxListeners } from 'node:events';
 import { renameSync } from 'node:fs';
 import { type OkapiClient, openClient } from '../../client/index.ts';
-import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
@@ -27,12 +26,13 @@ import { type Check, Violation, violationAt } from './checks/violation.ts';
 import { INCIDENTS, type IncidentName } from './incidents/table.ts';
 import type { Member, OpenFiles, Wrap } from './member.ts';
 import { Members } from './members.ts';
+import { type ProgramOptions, programOf } from './programs.ts';
 import { type ClientTls, HOST } from './raw-connection.ts';
 import { pause, type Stage, type Tally } from './stage.ts';
 import { WORKLOADS } from './workloads/table.ts';
 import { createCatalog } from './workloads/writers.ts';
 
-export type BusyOptions = {
+export type BusyOptions = ProgramOptions & {
   /** Decides the tree, the requests and the incidents, but not their timing. Default: random. */
   readonly seed?: number;
   /** Of each member. Default: 4, or 1 where Node.js cannot have several. */
@@ -45,7 +45,7 @@ export type BusyOptions = {
   readonly incidents?: readonly IncidentName[];
   /** Length of an incident, and of the calm before it. Default 8000. */
   readonly incidentMs?: number;
-  /** Arguments of Node.js, up to the main file of the servers. Default: this build. */
+  /** Arguments of Node.js, up to the main file of the servers. Default: see `programOf`. */
   readonly program?: readonly string[];
   /** Returns the command that starts a member, for instance in a cgroup. */
   readonly wrap?: Wrap;
@@ -65,6 +65,8 @@ export type SoakCounts = {
 export type SoakResult = SoakCounts & {
   /** Reads that socket threads of the last processes have answered. */
   readonly threadReads: number;
+  /** Passes of constant compaction under the load, by member; null without it. */
+  readonly passes: readonly number[] | null;
   /** By member; null if its last process has not run long enough. */
   readonly memory: readonly (MemoryVerdict | null)[];
 };
@@ -104,6 +106,7 @@ export class BusyEnsemble {
   #hasCrashed = false;
   #members!: Members;
   #filesAtStart: readonly OpenFiles[] = [];
+  #passesAtStart: readonly number[] = [];
   #incidents: Promise<void> = Promise.resolve();
 
   private constructor(options: BusyOptions, temp: TempDir) {
@@ -121,7 +124,7 @@ export class BusyEnsemble {
     busy.#members = await Members.make({
       folder: busy.#temp.path,
       config: { socketThreads: String(busy.#socketThreads), ...options.config },
-      program: options.program ?? [OKAPI_MAIN],
+      program: options.program ?? programOf(options),
       wrap: options.wrap,
       expectedErrors: options.expectedErrors ?? [],
       signal: busy.#failure.signal,
@@ -212,6 +215,7 @@ export class BusyEnsemble {
       await this.#incidents;
       await members.startAll();
       if (!this.#hasCrashed) await this.#untilProgress();
+      const passes = this.#options.compactsConstantly ? await this.#untilCompacted() : null;
       this.#stopping.abort();
       await members.until('Progress', () =>
         this.#working.size === 0 ? null : `${[...this.#working].join(', ')} cannot finish`,
@@ -229,7 +233,7 @@ export class BusyEnsemble {
       await Promise.all(members.all.map((member) => member.stop()));
       this.#failure.signal.throwIfAborted();
       await this.#temp.remove();
-      return { ...this.counts, threadReads, memory };
+      return { ...this.counts, threadReads, passes, memory };
     });
   }
 
@@ -245,6 +249,7 @@ export class BusyEnsemble {
     await first.close();
     // Now every member has the catalog.
     await untilAtRest(members);
+    this.#passesAtStart = members.all.map(({ passCount }) => passCount);
     for (const [name, workload] of Object.entries(WORKLOADS)) {
       if (name === 'keeper' && this.#options.config?.['clickhouse.enabled'] === 'false') continue;
       const stage: Stage = {
@@ -301,6 +306,18 @@ export class BusyEnsemble {
       );
       return stuck.length === 0 ? null : `${stuck.join(', ')} made no progress`;
     });
+  }
+
+  /** Resolves with the passes under the load, when each member has completed one. */
+  async #untilCompacted(): Promise<number[]> {
+    const passes = (): number[] =>
+      this.members.map(({ passCount }, at) => passCount - this.#passesAtStart[at]!);
+    await this.#members.until('Progress', () =>
+      passes().includes(0)
+        ? `the servers have made ${passes().join(', ')} compaction passes`
+        : null,
+    );
+    return passes();
   }
 
   #judgeMemoryOf({ sid, memoryByMinute }: Member): MemoryVerdict | null {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { SoakFailure } from './busy-ensemble.ts';
 import { INCIDENTS, type IncidentName } from './incidents/table.ts';
-import { PLANTED, programWith } from './planted-faults.ts';
+import { PLANTED } from './planted-faults.ts';
 import { type SoakOptions, soak } from './soak.ts';
 
 const USAGE = `usage: npm run soak -- [options]
@@ -13,6 +13,7 @@ const USAGE = `usage: npm run soak -- [options]
   --socket-threads N        of each server; default: 4
   --load N                  strength of the load, from 0.01 to 1; default: 1
   --incidents LIST          some of ${Object.keys(INCIDENTS).join()}, or none; default: all
+  --normal-compaction       servers compact as in production; default: constantly, unless --main
   --plant NAME              plants ${Object.keys(PLANTED).join(', ')}; the run must fail
   --main FILE               dist/cli/main.js of another build`;
 
@@ -30,6 +31,7 @@ function readOptions(): SoakOptions {
       incidents: text,
       main: text,
       plant: text,
+      'normal-compaction': { type: 'boolean' },
       help: { type: 'boolean' },
     },
   });
@@ -38,7 +40,7 @@ function readOptions(): SoakOptions {
     process.exit(0);
   }
   const numberOf = (
-    name: Exclude<keyof typeof values, 'help'>,
+    name: Exclude<keyof typeof values, 'help' | 'normal-compaction'>,
     min: number,
     max: number,
   ): number | undefined => {
@@ -63,13 +65,14 @@ function readOptions(): SoakOptions {
     throw new Error(`there is no planted fault '${plant}'`);
   if (plant !== undefined && main !== undefined)
     throw new Error('--plant and --main exclude each other');
-  const program = plant === undefined ? main && [main] : programWith(plant);
   const given = {
     seed: numberOf('seed', 0, 2 ** 31 - 1),
     socketThreads: numberOf('socket-threads', 0, 64),
     load: numberOf('load', 0.01, 1),
     incidents: incidents as IncidentName[] | undefined,
-    program,
+    program: main && [main],
+    plant,
+    compactsConstantly: main === undefined && values['normal-compaction'] !== true,
     // An earlier build lacks these requests.
     config: main === undefined ? undefined : { 'clickhouse.enabled': 'false' },
   };

@@ -1,11 +1,20 @@
 import { spawn } from 'node:child_process';
-import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChildHandle } from '../support/child-handle.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { Violation } from './checks/violation.ts';
+import { PASSES_FILE } from './programs.ts';
 
 export type MemberPorts = {
   readonly client: number;
@@ -80,6 +89,12 @@ export class Member {
   get peakBytes(): number {
     const status = readFileSync(`/proc/${this.pid}/status`, 'latin1');
     return Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) * 1024;
+  }
+
+  /** Passes of constant compaction, in all its processes. */
+  get passCount(): number {
+    const file = path.join(this.#options.folder, PASSES_FILE);
+    return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
   }
 
   /** Starts the process, unless it runs. */

@@ -3,7 +3,6 @@
  * source text, which this file applies as a module hook of Node.js.
  */
 import type { InitializeHook, LoadHook } from 'node:module';
-import { fileURLToPath } from 'node:url';
 import type { Edit } from '../sim/threads/planted-bugs.ts';
 
 const EXECUTOR = 'server/io/threads/read-executor';
@@ -24,6 +23,18 @@ export const PLANTED: Readonly<Record<string, readonly Edit[]>> = {
        $&`,
     ],
   ],
+  // The main thread keeps a view of a value until its znode changes, but compaction moves it.
+  'stale-view': [
+    [
+      'storage/tree/data-tree',
+      'this.#store.blocks.writeDataAndStat(node, writer)',
+      `const state = JSON.stringify(this.statPersisted(node));
+       const views = (this.views ??= []);
+       if (views[node]?.state !== state) views[node] = { state, data: this.data(node) };
+       writer.writeBuffer(views[node].data);
+       this.writeStat(node, writer)`,
+    ],
+  ],
   // A socket is reset while it shuts down, and nobody sees the error.
   'leaked-sockets': [
     [
@@ -39,14 +50,6 @@ export const PLANTED: Readonly<Record<string, readonly Edit[]>> = {
     ['server/io/sockets/socket-listener', 'socket.remoteAddress === undefined', 'false'],
   ],
 };
-
-/** Returns the arguments of Node.js for a server with a fault. Its threads inherit the hook. */
-export function programWith(name: string): string[] {
-  const hook = `import { register } from 'node:module';
-    register(${JSON.stringify(import.meta.url)}, { data: ${JSON.stringify(name)} });`;
-  const main = fileURLToPath(new URL('./planted-main.js', import.meta.url));
-  return ['--no-warnings', `--import=data:text/javascript,${encodeURIComponent(hook)}`, main];
-}
 
 const planted: Edit[] = [];
 

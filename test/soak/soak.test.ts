@@ -13,7 +13,7 @@ const LOG_LINES = 40;
 test(`every reply is right during ${seconds} s of load and incidents`, { skip }, async () => {
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
   try {
-    const { incidents } = await soak({ seconds, print });
+    const { incidents } = await soak({ seconds, print, compactsConstantly: true });
     deepEqual(Object.keys(incidents), Object.keys(INCIDENTS));
   } catch (error) {
     if (!(error instanceof SoakFailure)) throw error;

@@ -38,7 +38,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
   return result;
 }
 
-function summaryOf({ workloads, incidents, threadReads, memory }: SoakResult): string[] {
+function summaryOf({ workloads, incidents, threadReads, passes, memory }: SoakResult): string[] {
   const row = (name: string, ...cells: readonly string[]): string =>
     name.padEnd(12) + cells.map((cell) => cell.padStart(16)).join('');
   const happened = Object.entries(incidents).map(([name, count]) => `${count} × ${name}`);
@@ -49,6 +49,7 @@ function summaryOf({ workloads, incidents, threadReads, memory }: SoakResult): s
     ),
     `incidents: ${happened.join(', ') || 'none'}`,
     `reads that socket threads answered since their last start: ${countText(threadReads)}`,
+    `passes of constant compaction: ${passes?.map(countText).join('; ') ?? 'off'}`,
     ...memory.map((verdict, index) => {
       const text =
         verdict === null

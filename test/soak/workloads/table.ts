@@ -1,5 +1,6 @@
 import type { Workload } from '../stage.ts';
 import { treeCaches, watchers } from './caches.ts';
+import { drifts } from './drifts.ts';
 import { ids } from './ids.ts';
 import { keeper } from './keeper.ts';
 import { locks } from './locks.ts';
@@ -18,6 +19,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   heartbeats,
   settings,
   blobs,
+  drifts,
   tasks,
   multis,
   registries,

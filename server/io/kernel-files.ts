@@ -1,7 +1,7 @@
 import { close, open, read } from 'node:fs';
 import { promisify } from 'node:util';
 
-/** Several times the size of `/proc/meminfo` and `memory.stat`. */
+/** Several times the size of `memory.stat`. */
 const BUFFER_BYTES = 16 << 10;
 
 const openFile = promisify(open);
@@ -10,7 +10,7 @@ const readAt = promisify(read);
 type OpenFile = { readonly fd: number; buffer: Buffer };
 
 /**
- * Polls files of `/proc` and `/sys` whose text the kernel generates in one piece, anew for each
+ * Polls files of cgroups, whose text the kernel generates in one piece, anew for each
  * read at offset 0. They stay open, so that a reading takes one task of the thread pool, not five.
  */
 export class KernelFiles {

@@ -3,7 +3,6 @@ import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import type { Registry } from 'prom-client';
 import type { Timer } from '../../lib/clock.ts';
-import { withoutBallast } from '../../storage/io/garbage-collector.ts';
 import type { SystemFacts } from '../management/status-reporter.ts';
 import { BucketHistogram } from '../metrics/bucket-histogram.ts';
 import {
@@ -119,9 +118,8 @@ export class NodeProcessMetrics implements ProcessMetrics {
 function memoryFamilies(): readonly MetricFamily[] {
   const heap = getHeapStatistics();
   const usage = memoryUsage();
-  // Only the second one has the shared memory of the tree.
-  const outsideBytes =
-    usage === null ? null : Math.max(withoutBallast(usage.external), usage.arrayBuffers);
+  // `external` lacks the shared memory of the tree, and counts the ballast of GarbageCollector.
+  const outsideBytes = usage?.arrayBuffers ?? null;
   const spaces = getHeapSpaceStatistics();
   const pools = (read: (space: (typeof spaces)[number]) => number): Values =>
     spaces.map((space) => [{ pool: space.space_name }, read(space)]);

@@ -46,7 +46,7 @@ export class ProcessMemory implements MemorySource {
     const heap = this.#heap.level(heapLimit, heapUsed);
     this.#cgroups ??= await findCgroups();
     const [machine, ...cgroups] = await Promise.all([
-      readMachine(this.#files),
+      readMachine(),
       ...this.#cgroups.map((cgroup) => readCgroup(this.#files, cgroup)),
     ]);
     return [heap, machine, ...cgroups.filter((level) => level !== null)];
@@ -93,8 +93,9 @@ async function readTexts(
   return Object.fromEntries(names.map((name, at) => [name, texts[at]]));
 }
 
-async function readMachine(files: KernelFiles): Promise<MemoryLevel> {
-  const level = machineLevel((await ifReadable(files.read('/proc/meminfo'))) ?? '');
+async function readMachine(): Promise<MemoryLevel> {
+  // Opened each time, because a substitute such as that of LXCFS can be mounted over it.
+  const level = machineLevel((await ifReadable(readFile('/proc/meminfo', 'utf8'))) ?? '');
   if (level !== null) return level;
   // Other systems report only unused memory as free, and not memory that they could reclaim.
   const limitBytes = totalmem();

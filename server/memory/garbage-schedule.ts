@@ -2,8 +2,8 @@
 export interface ThreadHeap {
   /** Memory of the heap and its buffers, beyond twice the size of its objects. */
   readonly slackBytes: number;
-  /** Starts an incremental collection. */
-  collectInSteps(): void;
+  /** Starts an incremental collection. Returns false if it is too early for another one. */
+  collectInSteps(): boolean;
 }
 
 /** Freed memory that is collected at once, and at the next tick. */
@@ -45,7 +45,8 @@ export class GarbageSchedule {
     } else if (nowMs >= this.#surveyMs) {
       const { slackBytes } = this.#heap;
       const isNew = Math.abs(slackBytes - this.#surveyedBytes) >= SAME_BYTES;
-      if (this.#isRepeatDue || (isNew && slackBytes > MAX_SLACK_BYTES)) this.#heap.collectInSteps();
+      const isDue = this.#isRepeatDue || (isNew && slackBytes > MAX_SLACK_BYTES);
+      if (isDue && !this.#heap.collectInSteps()) return;
       this.#isRepeatDue = false;
       this.#surveyedBytes = slackBytes;
       this.#surveyMs = nowMs + SURVEY_MS;
@@ -53,9 +54,9 @@ export class GarbageSchedule {
   }
 
   #collectFreed(): void {
+    if (!this.#heap.collectInSteps()) return;
     this.#freedBytes = 0;
     this.#isRepeatDue = true;
     this.#surveyMs = null;
-    this.#heap.collectInSteps();
   }
 }

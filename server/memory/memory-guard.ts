@@ -1,7 +1,7 @@
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
-import { MAX_SLABS, SLAB_BYTES } from '../../storage/tree/memory/arena.ts';
+import { MAX_SLABS } from '../../storage/tree/memory/arena.ts';
 import { LARGEST_CLASS_UNITS, UNIT_BYTES } from '../../storage/tree/memory/size-class.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
@@ -63,7 +63,7 @@ type Reading = {
 const NO_NEED: MemoryNeed = { heapBytes: 0, bufferBytes: 0 };
 
 const READ_MS = 1000;
-/** Garbage is collected before growth is rejected: this often, or if the tree has left some. */
+/** Minimum interval between garbage collections. One is made before growth is rejected. */
 const COLLECT_MS = 10_000;
 /**
  * Part of the low-water mark that must be available above it before the tree may grow again, so
@@ -102,9 +102,7 @@ export class MemoryGuard implements GrowthLimit {
   /** Size of the tree at the last reading, and its growth since the reading before. */
   #lastTreeBytes: number = Infinity;
   #grownBytes = 0;
-  /** Time of the last collection, and `freedBytes` of the tree then. */
   #collectedMs: number = -Infinity;
-  #collectedBytes = 0;
   #isReading = false;
   #isUnreadable = false;
   #timer: Timer | null = null;
@@ -134,11 +132,9 @@ export class MemoryGuard implements GrowthLimit {
 
   /** Size of the tree without the gaps that count as available. */
   get #neededBytes(): number {
-    return this.#ports.tree().reservedBytes - this.#gapBytes(this.#tightest?.lowWaterBytes ?? 0);
-  }
-
-  #gapBytes(lowWaterBytes: number): number {
-    return Math.min(this.#ports.tree().reclaimableBytes, lowWaterBytes * GAPS_PART);
+    const { reservedBytes, reclaimableBytes } = this.#ports.tree();
+    const maxBytes = (this.#tightest?.lowWaterBytes ?? 0) * GAPS_PART;
+    return reservedBytes - Math.min(reclaimableBytes, maxBytes);
   }
 
   /** Whether first changes of nodes have used up their part of the low-water mark. */
@@ -256,11 +252,8 @@ export class MemoryGuard implements GrowthLimit {
     try {
       let reading = this.#judge(await source.levels());
       const nowMs = clock.monotonicMs();
-      const { freedBytes } = this.#ports.tree();
-      const hasGarbage = freedBytes - this.#collectedBytes >= SLAB_BYTES;
-      if (reading?.isLow === true && (hasGarbage || nowMs - this.#collectedMs >= COLLECT_MS)) {
+      if (reading?.isLow === true && nowMs - this.#collectedMs >= COLLECT_MS) {
         this.#collectedMs = nowMs;
-        this.#collectedBytes = freedBytes;
         source.collectGarbage('if quick');
         await source.trim?.();
         reading = this.#judge(await source.levels());
@@ -324,7 +317,8 @@ export class MemoryGuard implements GrowthLimit {
   #growthBytes(level: MarkedLevel): number {
     const { lowWaterBytes } = level;
     const headroomBytes = headroomOf(level);
-    const withGaps = headroomBytes + this.#gapBytes(lowWaterBytes);
+    const gapBytes = this.#ports.tree().reclaimableBytes + this.#reclaimer.returningBytes;
+    const withGaps = headroomBytes + Math.min(gapBytes, lowWaterBytes * GAPS_PART);
     const freedBytes = (this.#lowTreeBytes ?? 0) - this.#ports.tree().reservedBytes;
     if (freedBytes <= 0) return withGaps;
     return Math.max(withGaps, Math.min(freedBytes, headroomBytes + (lowWaterBytes * 3) / 4));

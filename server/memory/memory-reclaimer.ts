@@ -25,6 +25,10 @@ const TIGHT_GAIN = { bytes: 1 << 20, part: 1 / 256 };
 const PAUSE_MS = 1;
 const TRIM_MS = 5000;
 const CACHES_MS = 15_000;
+/** Ticks within which all threads have collected what a pass has freed. */
+const RETURN_TICKS = 5;
+/** Pause after a step has got no memory, in ms. */
+const RETRY_MS = 30_000;
 
 /**
  * Returns unused memory to the system, in three stages: compaction empties buffers of the tree, the
@@ -39,6 +43,8 @@ export class MemoryReclaimer {
   /** The `freedBytes` that were reported. A tree that was replaced must not be kept alive. */
   readonly #reported = new WeakMap<CompactedTree, number>();
   #treeBytes = 0;
+  /** What passes have freed after each of the last ticks, the newest first. */
+  readonly #gains: number[] = [0];
   #trimMs: number;
   #cachesMs: number;
 
@@ -51,6 +57,14 @@ export class MemoryReclaimer {
     this.#cachesMs = clock.monotonicMs() + CACHES_MS;
   }
 
+  /** Memory that compaction has freed, and that the system may not have yet. */
+  get returningBytes(): number {
+    return Math.max(
+      0,
+      this.#gains.reduce((sum, bytes) => sum + bytes),
+    );
+  }
+
   /**
    * Called about once a second.
    *
@@ -59,6 +73,7 @@ export class MemoryReclaimer {
   onTick(isTight: boolean): void {
     const { source, clock, releaseCaches } = this.#ports;
     const nowMs = clock.monotonicMs();
+    if (this.#gains.unshift(0) > RETURN_TICKS) this.#gains.pop();
     const { reservedBytes, reclaimableBytes } = this.#ports.tree();
     const { bytes, part } = isTight ? TIGHT_GAIN : USUAL_GAIN;
     if (reclaimableBytes >= Math.max(bytes, reservedBytes * part)) this.compact();
@@ -77,17 +92,27 @@ export class MemoryReclaimer {
 
   /** Begins a pass, unless one runs. Its steps have turns of their own. */
   compact(): void {
-    this.#timer ??= this.#ports.clock.setTimer(PAUSE_MS, () => {
-      this.#timer = null;
-      const tree = this.#ports.tree();
-      if (!this.#slices.run(() => tree.compact('gaps'))) this.compact();
-      this.#reportFreed();
-    });
+    this.#timer ??= this.#ports.clock.setTimer(PAUSE_MS, () => this.#slice());
   }
 
   stop(): void {
     this.#timer?.cancel();
     this.#timer = null;
+  }
+
+  #slice(): void {
+    this.#timer = null;
+    const tree = this.#ports.tree();
+    const { reservedBytes } = tree;
+    try {
+      if (!this.#slices.run(() => tree.compact('gaps'))) this.compact();
+    } catch (error) {
+      // As under `ulimit -v`. A move allocates before it changes anything.
+      if (!(error instanceof RangeError && /allocation failed/.test(error.message))) throw error;
+      this.#timer = this.#ports.clock.setTimer(RETRY_MS, () => this.#slice());
+    }
+    this.#gains[0]! += reservedBytes - tree.reservedBytes;
+    this.#reportFreed();
   }
 
   #reportFreed(): void {

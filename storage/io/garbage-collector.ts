@@ -1,20 +1,17 @@
 /// <reference lib="es2024.arraybuffer" />
 
-import { getHeapStatistics } from 'node:v8';
+import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 type Gc = (options?: { readonly type: 'minor' }) => void;
 
 /** V8 starts a collection after 64 MiB of new buffers; garbage-collector.test.ts checks that. */
 const BALLAST_BYTES = 65 << 20;
-
-/**
- * Returns a lower bound of the memory of buffers, from V8's count. That can include ballasts, which
- * have survived the collection that they started.
- */
-export function withoutBallast(externalBytes: number): number {
-  return externalBytes % BALLAST_BYTES;
-}
+/** The most that the limit of the heap includes for the young generation. */
+const MAX_YOUNG_BYTES = 192 << 20;
+/** Shortest time between two collections of `collectInSteps`, and its ratio to the last pause. */
+const INTERVAL_MS = 900;
+const INTERVAL_PER_PAUSE = 30;
 
 /**
  * Runs a garbage collection on request. V8 hardly counts the memory of buffers, so tens of
@@ -22,13 +19,16 @@ export function withoutBallast(externalBytes: number): number {
  */
 export class GarbageCollector {
   #gc: Gc | null = null;
+  #nextMs = 0;
+  #hasAddressSpace = true;
+  /** Ballasts that V8 still counts. One can survive the collection that it starts. */
+  #ballastCount = 0;
+  readonly #ballasts = new FinalizationRegistry<null>(() => this.#ballastCount--);
 
   /** Memory of this thread's heap and its buffers, beyond twice the size of its objects. */
   get slackBytes(): number {
     const heap = getHeapStatistics();
-    return (
-      heap.total_physical_size + withoutBallast(heap.external_memory) - 2 * heap.used_heap_size
-    );
+    return heap.total_physical_size + this.#bufferBytes(heap) - 2 * heap.used_heap_size;
   }
 
   /**
@@ -40,15 +40,35 @@ export class GarbageCollector {
   }
 
   /**
-   * Starts an incremental collection, whose pauses are those of V8's own. There is no function for
-   * that, so it allocates a ballast. A resizable buffer has pages of its own, which stay untouched.
+   * Starts an incremental collection, whose pauses are those of V8's own. With a small limit of the
+   * heap, runs `collect` instead. Returns false if the last one was too recent.
    */
-  collectInSteps(): void {
+  collectInSteps(): boolean {
+    const startMs = performance.now();
+    if (startMs < this.#nextMs) return false;
+    if (!this.#addBallast()) this.collect();
+    const pauseMs = performance.now() - startMs;
+    this.#nextMs = startMs + Math.max(INTERVAL_MS, INTERVAL_PER_PAUSE * pauseMs);
+    return true;
+  }
+
+  /** V8 has no function that starts an incremental collection, but a large buffer does it. */
+  #addBallast(): boolean {
+    const heap = getHeapStatistics();
+    // New buffers of half the old generation's limit cause V8's slowest collection.
+    const bytes = this.#bufferBytes(heap) + BALLAST_BYTES;
+    if (!this.#hasAddressSpace || 2 * bytes > heap.heap_size_limit - MAX_YOUNG_BYTES) return false;
     try {
-      new ArrayBuffer(BALLAST_BYTES, { maxByteLength: BALLAST_BYTES });
+      // A resizable buffer has pages of its own, which stay untouched.
+      this.#ballasts.register(
+        new ArrayBuffer(BALLAST_BYTES, { maxByteLength: BALLAST_BYTES }),
+        null,
+      );
+      this.#ballastCount++;
     } catch {
-      // The address space is limited. V8 has collected before it gave up.
+      this.#hasAddressSpace = false;
     }
+    return this.#hasAddressSpace;
   }
 
   /**
@@ -57,6 +77,10 @@ export class GarbageCollector {
    */
   collectYoung(): void {
     this.#load()({ type: 'minor' });
+  }
+
+  #bufferBytes(heap: HeapInfo): number {
+    return Math.max(0, heap.external_memory - this.#ballastCount * BALLAST_BYTES);
   }
 
   #load(): Gc {

@@ -16,6 +16,12 @@ test('collectInSteps makes V8 free shared memory, each time', () => {
     }
     process.stdout.write('freed');`;
   // With the memory reducer, an idle process would collect by itself.
-  const args = ['--no-memory-reducer', '--input-type=module', '-e', program];
+  const args = [
+    '--no-memory-reducer',
+    '--max-old-space-size=2048',
+    '--input-type=module',
+    '-e',
+    program,
+  ];
   equal(execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }), 'freed');
 });

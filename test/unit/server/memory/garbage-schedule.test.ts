@@ -8,7 +8,7 @@ const MIB = 1 << 20;
 function collections(freedBytes: number, slackAt: (second: number) => number): number[] {
   const seconds: number[] = [];
   let second = 0;
-  const heap = { slackBytes: 0, collectInSteps: () => seconds.push(second) };
+  const heap = { slackBytes: 0, collectInSteps: () => seconds.push(second) > 0 };
   const schedule = new GarbageSchedule(heap);
   schedule.onFreed(freedBytes);
   for (second = 1; second <= 120; second++) {

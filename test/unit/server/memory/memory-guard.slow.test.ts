@@ -294,3 +294,39 @@ test('no write is rejected for gaps that compaction has yet to free', async () =
     await pass(server, 3000);
   }
 });
+
+test('memory that compaction has freed counts as available until threads have collected it', async () => {
+  const memory = new Memory(48 * MIB);
+  const server = await memory.start(24 * MIB);
+  const client = server.session({ timeOutMs: 40_000 });
+  churn(client, 16, 10_000);
+  await pass(server, 1500);
+  memory.othersBytes = 28 * MIB;
+  await pass(server, 2000);
+  equal(client.request(create('/a')).err, 0);
+  await pass(server, 6000);
+  equal(client.request(create('/b')).err, REFUSED);
+});
+
+test('a compaction that gets no memory is repeated later', async (t) => {
+  const server = await new Memory(1000 * MIB).start(0);
+  const { tree } = server.peer.history.database;
+  const client = server.session({ timeOutMs: 40_000 });
+  churn(client, 20, 20_000);
+  const failing = t.mock.method(
+    globalThis,
+    'SharedArrayBuffer',
+    class {
+      constructor() {
+        throw new RangeError('Array buffer allocation failed');
+      }
+    },
+  );
+  await pass(server, 2000);
+  equal(failing.mock.callCount(), 1);
+  failing.mock.restore();
+  churn(client, 10, 30_000);
+  await pass(server, 33_000);
+  ok(tree.reservedBytes < 7 * MIB, `${tree.reservedBytes} bytes`);
+  equal(String(tree.data(tree.find('/20000-1000'))), 'x'.repeat(20_000));
+});

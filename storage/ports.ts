@@ -199,7 +199,7 @@ export interface CheckpointStore {
   /** The last known reason why checkpoints cannot be used here; null if there is none. */
   readonly unavailable: CheckpointsUnavailableError | null;
 
-  /** Disk space of the store at the last commit of this object, in bytes; 0 before the first. */
+  /** Disk space that a removal frees, as of the last commit of this object; 0 before the first. */
   readonly fileBytes: number;
 
   /**

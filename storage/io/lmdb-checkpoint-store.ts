@@ -1,4 +1,4 @@
-import { rm, stat } from 'node:fs/promises';
+import { lstat, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -154,7 +154,9 @@ export class LmdbCheckpointStore implements CheckpointStore {
       onCommitted: async () => {
         this.#unavailable = null;
         // The commit is durable, so it must not fail any more.
-        this.fileBytes = (await stat(join(this.path, 'data.mdb')).catch(() => null))?.size ?? 0;
+        this.fileBytes = await this.#removableBytes().catch(() => 0);
+        // A crash during `setAside` leaves it.
+        if (base === null) await rm(this.#removedPath, { recursive: true }).catch(() => {});
       },
       onEnd: () => {
         if (this.#transaction === transaction) this.#transaction = null;
@@ -170,7 +172,7 @@ export class LmdbCheckpointStore implements CheckpointStore {
       throw new Error(`cannot write ${this.path}: it is open for reading only`);
     await this.#release();
     // A partly removed checkpoint could not be opened, so rename it before removing it.
-    const target = path ?? `${this.path}.removed`;
+    const target = path ?? this.#removedPath;
     if (path === null) await rm(target, { recursive: true, force: true });
     await renameFile(this.path, target).catch((error: NodeJS.ErrnoException) => {
       // The directory does not exist before the first checkpoint.
@@ -184,6 +186,18 @@ export class LmdbCheckpointStore implements CheckpointStore {
 
   async close(): Promise<void> {
     await this.#release();
+  }
+
+  get #removedPath(): string {
+    return `${this.path}.removed`;
+  }
+
+  /** Returns 0 for a link or a mount point, with which an operator has chosen another disk. */
+  async #removableBytes(): Promise<number> {
+    const file = await lstat(join(this.path, 'data.mdb'));
+    const isLinked = (await lstat(this.path)).isSymbolicLink() || file.isSymbolicLink();
+    const isMounted = (await stat(this.path)).dev !== (await stat(dirname(this.path))).dev;
+    return isLinked || isMounted ? 0 : file.size;
   }
 
   async #release(): Promise<void> {

@@ -47,6 +47,8 @@ const TRANSACTION_BYTES = 2 << 20;
 const MIN_FOLD_BYTES = 16 << 20;
 /** Maximum size of the changes that are in memory while they are folded. */
 const FOLDED_BYTES = 64 << 20;
+/** Lists that one transaction removes. LMDB can crash on the free pages of a very large one. */
+const REMOVED_LISTS = 48;
 /** Free disk space required in addition to twice the expected size of a transaction. */
 const SPARE_BYTES = 2 << 20;
 /** Estimated size of the unchanged records of a block, with its share of the pages above it. */
@@ -200,8 +202,11 @@ export class LmdbRecords {
       }
     }
     const [first] = this.#db.getKeys({ start: Buffer.from([LIST_KEY]), limit: 1 });
-    if (first !== undefined)
-      this.#write(0, () => this.#removeLists(numberOf(first), this.#lastList));
+    // The oldest first: applying the newer ones again changes nothing.
+    const last = this.#lastList;
+    for (let from = first ? numberOf(first) : Infinity; from <= last; from += REMOVED_LISTS) {
+      this.#write(0, () => this.#removeLists(from, Math.min(from + REMOVED_LISTS - 1, last)));
+    }
     this.#listBytes = 0;
   }
 

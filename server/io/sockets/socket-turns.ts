@@ -31,6 +31,7 @@ export function createInputGarbage(): InputGarbage {
   const collector = new GarbageCollector();
   return new InputGarbage({
     monotonicMs: () => performance.now(),
+    youngBytes: () => collector.youngBytes,
     collectYoung: () => collector.collectYoung(),
   });
 }

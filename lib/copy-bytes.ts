@@ -90,3 +90,13 @@ export function copyShort(
 ): void {
   for (let i = 0; i < bytes; i++) to[at + i] = from[start + i]!;
 }
+
+/**
+ * Returns a copy with memory of its own, for bytes that outlive a request. A short result of
+ * `Buffer.from` keeps a whole slab of Node.js's pool alive, which has up to 64 KiB.
+ */
+export function unpooledCopy(bytes: Uint8Array): Buffer {
+  const copy = Buffer.allocUnsafeSlow(bytes.length);
+  setBytes(copy, bytes, 0);
+  return copy;
+}

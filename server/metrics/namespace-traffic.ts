@@ -1,3 +1,4 @@
+import { unpooledCopy } from '../../lib/copy-bytes.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { isCreate } from '../../protocol/write-request.ts';
 import type { EncodedOp } from '../../storage/txn/encoded-txn.ts';
@@ -97,7 +98,7 @@ class Namespaces {
 
   /** Looks a namespace up by its name. The last one at an index is found without that. */
   #find(bytes: Buffer, index: number): Entry {
-    const entry = { name: Buffer.from(bytes), summary: this.#summaries.get(bytes.toString()) };
+    const entry = { name: unpooledCopy(bytes), summary: this.#summaries.get(bytes.toString()) };
     if (bytes.length <= MAX_KEY_LENGTH) this.#table[index] = entry;
     return entry;
   }

@@ -28,8 +28,8 @@ export type InputGarbagePorts = {
  *
  * - Buffers have their bytes outside the heap, so long requests do not fill it. After about 9 MB of
  *   them, V8 collects the whole heap instead, which costs more than the requests.
- * - As objects survive, V8 enlarges the young generation, up to 128 MB on Node.js 24. Any load would
- *   make all of it resident in time, even the pings of idle sessions.
+ * - As objects survive, V8 enlarges the young generation, up to 128 MB on Node.js 24. Any load
+ *   would make all of it resident in time, even the pings of idle sessions.
  */
 export class InputGarbage {
   readonly #ports: InputGarbagePorts;

@@ -1,3 +1,4 @@
+import { unpooledCopy } from '../../../lib/copy-bytes.ts';
 import type { Transport } from '../../ports.ts';
 
 /** The other side of a connection. */
@@ -24,7 +25,8 @@ export function decodePeer(bytes: Buffer): Peer {
       ? {}
       : {
           tls: {
-            certificate: certificate === undefined ? null : Buffer.from(certificate, 'base64'),
+            certificate:
+              certificate === undefined ? null : unpooledCopy(Buffer.from(certificate, 'base64')),
           },
         }),
   };

@@ -2,13 +2,12 @@
 
 import { getHeapSpaceStatistics, getHeapStatistics, type HeapInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { memoryBytes } from './memory-size.ts';
 
 type Gc = (options?: { readonly type: 'minor' }) => void;
 
 /** V8 starts a collection after 64 MiB of new buffers; garbage-collector.test.ts checks that. */
 const BALLAST_BYTES = 65 << 20;
-/** The most that the limit of the heap includes for the young generation. */
-const MAX_YOUNG_BYTES = 192 << 20;
 /** Shortest time between two collections of `collectInSteps`, and its ratio to the last pause. */
 const INTERVAL_MS = 900;
 const INTERVAL_PER_PAUSE = 30;
@@ -18,6 +17,7 @@ const INTERVAL_PER_PAUSE = 30;
  * megabytes of unused buffers can remain without causing a collection.
  */
 export class GarbageCollector {
+  readonly #maxYoungBytes: number = maxYoungBytes(memoryBytes());
   #gc: Gc | null = null;
   #nextMs = 0;
   #hasAddressSpace = true;
@@ -66,7 +66,8 @@ export class GarbageCollector {
     const heap = getHeapStatistics();
     // New buffers of half the old generation's limit cause V8's slowest collection.
     const bytes = this.#bufferBytes(heap) + BALLAST_BYTES;
-    if (!this.#hasAddressSpace || 2 * bytes > heap.heap_size_limit - MAX_YOUNG_BYTES) return false;
+    if (!this.#hasAddressSpace || 2 * bytes > heap.heap_size_limit - this.#maxYoungBytes)
+      return false;
     try {
       // A resizable buffer has pages of its own, which stay untouched.
       this.#ballasts.register(
@@ -97,4 +98,12 @@ export class GarbageCollector {
     this.#gc ??= runInNewContext('globalThis.gc ?? (() => {})') as Gc;
     return this.#gc;
   }
+}
+
+/**
+ * Returns the most that the limit of the heap includes for the young generation. V8 derives that
+ * from the memory of the machine or container, and does not report it.
+ */
+function maxYoungBytes(totalBytes: number): number {
+  return totalBytes <= 512 << 20 ? 12 << 20 : Math.min(totalBytes / 10, 192 << 20);
 }

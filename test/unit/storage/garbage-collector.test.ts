@@ -25,3 +25,19 @@ test('collectInSteps makes V8 free shared memory, each time', () => {
   ];
   equal(execFileSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 }), 'freed');
 });
+
+test('collectInSteps blocks only if the heap is too small for the ballast', () => {
+  const program = `
+    import { GarbageCollector } from '${moduleUrl('storage/io/garbage-collector')}';
+    process.constrainedMemory = () => 512 << 20;
+    const collector = new GarbageCollector();
+    collector.collect = () => process.stdout.write('blocked');
+    collector.collectInSteps();`;
+  const outputWith = (mib: number): string => {
+    const heap = [`--max-old-space-size=${mib}`, '--max-semi-space-size=1'];
+    const args = [...heap, '--input-type=module', '-e', program];
+    return execFileSync(process.execPath, args, { encoding: 'utf8' });
+  };
+  equal(outputWith(256), '');
+  equal(outputWith(128), 'blocked');
+});

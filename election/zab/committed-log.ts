@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import { unpooledCopy } from '../../lib/copy-bytes.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 
@@ -25,6 +26,10 @@ export type CommittedLogOptions = {
 
 /** Size to which `releaseOld` reduces the window. */
 const RESTING_BYTES = 8 << 20;
+/** Packets that `releaseOld` copies at most. More frequent ones fill their buffers anyway. */
+const MAX_COPIES = 1000;
+/** Longer packets stay where they are, so that the copies take only a few milliseconds. */
+const MAX_COPIED_BYTES = 8 << 10;
 
 /**
  * Window of the last committed transactions. From it, a leader synchronizes learners that were
@@ -131,12 +136,13 @@ export class CommittedLog {
 
   /**
    * Reduces a large window by transactions that were added before the last call, as newer ones
-   * would. Returns their size.
+   * would. Returns their size. Also separates the new packets from the buffers around them.
    */
   releaseOld(): number {
     const bytes = this.#bytes;
     const keptCount = Math.max(1, this.#newCount);
     while (this.#count > keptCount && this.#bytes > RESTING_BYTES) this.#removeOldest();
+    this.#separateNewest(Math.min(this.#newCount, this.#count, MAX_COPIES));
     this.#newCount = 0;
     return bytes - this.#bytes;
   }
@@ -148,6 +154,15 @@ export class CommittedLog {
     this.#start = 0;
     this.#count = 0;
     this.#bytes = 0;
+  }
+
+  /** If writes are rare, each packet would keep its own slab of Node.js's buffer pool alive. */
+  #separateNewest(count: number): void {
+    for (let index = this.#count - count; index < this.#count; index++) {
+      const { zxid, packet } = this.at(index);
+      if (packet.length > MAX_COPIED_BYTES) continue;
+      this.#ring[this.#slot(index)] = { zxid, packet: unpooledCopy(packet) };
+    }
   }
 
   #removeOldest(): void {

@@ -19,7 +19,8 @@ export function encodePeer({ remoteAddress, remotePort, tls }: Peer): Buffer {
 export function decodePeer(bytes: Buffer): Peer {
   const [port, remoteAddress = '', tls, certificate] = bytes.toString('latin1').split(' ');
   return {
-    remoteAddress,
+    // A copy, because a slice would keep the whole text alive, even after the connection.
+    remoteAddress: Buffer.from(remoteAddress).toString(),
     remotePort: Number(port),
     ...(tls === undefined
       ? {}

@@ -122,3 +122,17 @@ test('CommittedLog releases old txns of a large window, but never the newest', (
   log.releaseOld();
   assert.deepEqual(counters(log), [6]);
 });
+
+test('CommittedLog does not keep the buffers around the packets of rare writes', () => {
+  const log = window(3);
+  for (const added of [[1], [2, 3], [], [4], [5, 6, 7, 8]]) {
+    for (const lo of added) {
+      log.add({ zxid: { hi: 1, lo }, packet: Buffer.alloc(65_536, lo).subarray(8, 108) });
+    }
+    log.releaseOld();
+    for (const [index, lo] of counters(log).entries()) {
+      assert.deepEqual(Buffer.from(log.at(index).packet.buffer), Buffer.alloc(100, lo));
+    }
+  }
+  assert.deepEqual(counters(log), [6, 7, 8]);
+});

@@ -178,6 +178,9 @@ export class ObserverMasterPort {
       if (isValid && others.length === 0) this.#owners.set(key, null);
       return false;
     }
+    // The session may have been closed before the question, or never have existed.
+    const isGone = !isValid && this.#parts.history.database.sessions.get(key) === undefined;
+    if (isGone && others.length === 0) this.#owners.delete(key);
     observer.revalidated(sessionId, isValid);
     return true;
   }

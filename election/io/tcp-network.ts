@@ -46,21 +46,17 @@ export type TcpNetworkOptions = {
   readonly resolve?: Resolve;
   /** Null, the default: the servers use plain text. */
   readonly tls?: TlsPeers | null;
-  /** Called with the length of each buffer that a link has received and handled. */
-  readonly onInput?: (bytes: number) => void;
 };
 
 /** TCP connections between servers, with or without TLS. */
 export class TcpNetwork implements Network {
   readonly #names: NameLookup;
   readonly #tls: TlsPeers | null;
-  readonly #onData: (chunk: Buffer) => void;
 
-  constructor({ resolve = resolveBySystem, tls = null, onInput }: TcpNetworkOptions = {}) {
+  constructor({ resolve = resolveBySystem, tls = null }: TcpNetworkOptions = {}) {
     this.#names = new NameLookup(resolve);
     tls?.resolveBy((host) => this.#names.addressesOf(host));
     this.#tls = tls;
-    this.#onData = (chunk) => onInput?.(chunk.length);
   }
 
   setMemberHosts(hosts: readonly string[]): void {
@@ -83,7 +79,6 @@ export class TcpNetwork implements Network {
     };
     const socket = tls === null ? connect(options, onOpen) : tls.connect(options, onOpen);
     const link = new TcpLink(socket, events);
-    socket.on('data', this.#onData);
     // The timeouts of Node.js start only after name resolution.
     const timer = setTimeout(
       () => socket.destroy(new Error(`no connection within ${timeoutMs} ms`)),
@@ -98,17 +93,13 @@ export class TcpNetwork implements Network {
   }
 
   listen(endpoints: readonly ListenEndpoint[], events: ListenerEvents): Listener {
-    const onSocket = (socket: Socket): void => {
-      acceptLink(socket, events);
-      socket.on('data', this.#onData);
-    };
     const set = new ListeningSet(
       endpoints,
       {
         resolve: (host) => this.#names.addressesOf(host),
         open: (address, port) =>
           openServer(
-            createPeerServer(onSocket, this.#tls),
+            createPeerServer(events, this.#tls),
             address === null ? { port } : { port, host: address },
           ),
         setTimer: setBackgroundTimer,
@@ -123,10 +114,10 @@ export class TcpNetwork implements Network {
   }
 }
 
-function createPeerServer(onSocket: (socket: Socket) => void, tls: TlsPeers | null): Server {
+function createPeerServer(events: ListenerEvents, tls: TlsPeers | null): Server {
   const accept = (socket: Socket): void => {
     // A connection can be ready after the listener is closed, which then reports no connection.
-    if (server.listening) onSocket(socket);
+    if (server.listening) acceptLink(socket, events);
     else socket.destroy();
   };
   const server = createServer({ noDelay: true }, withinQuota(tls?.acceptor(accept) ?? accept));

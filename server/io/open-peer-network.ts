@@ -7,7 +7,6 @@ import type { EnsembleConfig } from '../config/config-type.ts';
 import type { TlsFamilies } from '../metrics/tls-families.ts';
 import { StartError } from '../startup/start-error.ts';
 import type { OwnServer } from './open-peer-kerberos.ts';
-import { createInputGarbage } from './sockets/socket-turns.ts';
 
 /**
  * Creates the network of a member of an ensemble, and reads the files of TLS for it. Null for a
@@ -22,9 +21,7 @@ export async function openPeerNetwork(
 ): Promise<TcpNetwork | null> {
   if (ensemble === null) return null;
   const { tls } = ensemble;
-  const garbage = createInputGarbage();
-  const onInput = (bytes: number): void => garbage.onInput(bytes);
-  if (tls === null) return new TcpNetwork({ onInput });
+  if (tls === null) return new TcpNetwork();
   let peers: TlsPeers | null = null;
   // The watch of the files ends with the process.
   const { context } = await openTls(tls, {
@@ -39,7 +36,7 @@ export async function openPeerNetwork(
   });
   families?.set('quorum', context);
   peers = new TlsPeers({ ...tls, context }, log);
-  return new TcpNetwork({ tls: peers, onInput });
+  return new TcpNetwork({ tls: peers });
 }
 
 /**

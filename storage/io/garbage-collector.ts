@@ -1,6 +1,6 @@
 /// <reference lib="es2024.arraybuffer" />
 
-import { getHeapSpaceStatistics, getHeapStatistics, type HeapInfo } from 'node:v8';
+import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { memoryBytes } from './memory-size.ts';
 
@@ -29,15 +29,6 @@ export class GarbageCollector {
   get slackBytes(): number {
     const heap = getHeapStatistics();
     return heap.total_physical_size + this.#bufferBytes(heap) - 2 * heap.used_heap_size;
-  }
-
-  /** Size of all objects in the young generation, with the garbage. */
-  get youngBytes(): number {
-    let bytes = 0;
-    for (const space of getHeapSpaceStatistics()) {
-      if (space.space_name.startsWith('new_')) bytes += space.space_used_size;
-    }
-    return bytes;
   }
 
   /**

@@ -31,7 +31,6 @@ export function createInputGarbage(): InputGarbage {
   const collector = new GarbageCollector();
   return new InputGarbage({
     monotonicMs: () => performance.now(),
-    youngBytes: () => collector.youngBytes,
     collectYoung: () => collector.collectYoung(),
   });
 }

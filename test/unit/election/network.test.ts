@@ -372,23 +372,3 @@ test('TcpNetwork returns all addresses of a name, and does not look up an IP add
   await assert.rejects(network.addressesOf('other'), /no such host/);
   deepEqual(asked, ['known', 'other']);
 });
-
-test('TcpNetwork reports the input of dialled and accepted links', async (t) => {
-  let inputBytes = 0;
-  const network = new TcpNetwork({ onInput: (bytes) => (inputBytes += bytes) });
-  const endpoint = { host: '127.0.0.1', port: await freePort() };
-  await new Promise((onListening, onFailed) => {
-    const listener = network.listen([endpoint], {
-      onListening,
-      onFailed,
-      onLink: (link) => ({ onData: () => link.write(Buffer.alloc(20)), onClosed: () => {} }),
-    });
-    t.after(() => listener.close());
-  });
-  await new Promise((onData, onClosed) => {
-    const onOpen = (): void => link.write(Buffer.alloc(1));
-    const link = network.dial(endpoint, 30_000, { onOpen, onData, onClosed });
-    t.after(() => link.destroy());
-  });
-  equal(inputBytes, 21);
-});

@@ -1,12 +1,12 @@
-/** A process is judged only if it has run so long, because it warms up for some minutes. */
-export const JUDGED_MINUTES = 20;
-/** Garbage and fragmentation move the level of a correct server by less than half of this. */
-const ALLOWED_GROWTH = 1.25;
+/** A process is judged only if it has run so long, because it warms up for up to 20 minutes. */
+export const JUDGED_MINUTES = 40;
+/** Includes the data, which the workloads increase by a few MB, and the caches of sessions. */
+const ALLOWED_GROWTH = 1.1;
 
 export type MemoryVerdict = {
-  /** Median of the second quarter of the run. */
+  /** Highest value of the first half. Lower ones occur when V8 shrinks its young generation. */
   readonly earlyBytes: number;
-  /** Lowest value of the last quarter. */
+  /** Median of the last quarter. */
   readonly lateBytes: number;
   readonly isGrowing: boolean;
 };
@@ -19,7 +19,7 @@ export type MemoryVerdict = {
 export function judgeMemory(minutes: readonly number[]): MemoryVerdict | null {
   if (minutes.length < JUDGED_MINUTES) return null;
   const quarter = Math.floor(minutes.length / 4);
-  const earlyBytes = minutes.slice(quarter, 2 * quarter).sort((a, b) => a - b)[quarter >> 1]!;
-  const lateBytes = Math.min(...minutes.slice(-quarter));
+  const earlyBytes = Math.max(...minutes.slice(0, 2 * quarter));
+  const lateBytes = minutes.slice(-quarter).sort((a, b) => a - b)[quarter >> 1]!;
   return { earlyBytes, lateBytes, isGrowing: lateBytes > earlyBytes * ALLOWED_GROWTH };
 }

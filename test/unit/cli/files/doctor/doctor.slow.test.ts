@@ -44,7 +44,7 @@ test('okapi doctor prints the state and the needs of a server when the data is i
       'state   zxid 0x45: 31 znodes (4 ephemerals, 1 container, 3 with a TTL), 6 sessions, 4 ACL lists, 401 B',
       'digest  0xb1c0051fb; no difference from the logged digests',
       'epochs  accepted 2, current 1',
-      'memory  about 91 MB',
+      'memory  about 86 MB',
       'disk    9.7 kB in use; about 201 MB with checkpoint, snapshots and their logs',
       'reach   history back to 2026-11-22T11:02:19.201Z',
       '',
@@ -448,7 +448,7 @@ test('okapi doctor reports a machine with too little memory', async () => {
   const examination = await examine(data, data, { machine });
   assert.match(
     findings(examination)[0]!,
-    /^warning {2}memory: a server needs about 91 MB, but this machine has 100 MB/,
+    /^warning {2}memory: a server needs about 86 MB, but this machine has 100 MB/,
   );
 });
 

@@ -112,7 +112,8 @@ export class MemoryReclaimer {
       this.#timer = this.#ports.clock.setTimer(RETRY_MS, () => this.#slice());
     }
     this.#gains[0]! += reservedBytes - tree.reservedBytes;
-    this.#reportFreed();
+    // A step that allocates would have to complete a collection. A long pass reports at each tick.
+    if (this.#timer === null) this.#reportFreed();
   }
 
   #reportFreed(): void {

@@ -45,6 +45,8 @@ export class Compaction {
 
   *#steps(scope: CompactionScope): Generator<void> {
     const [arena, table] = [this.#arena, this.#table];
+    // The longest steps come first, before freed slabs start a garbage collection that slows them.
+    for (let chunk = 0; chunk < table.chunkCount; chunk++) if (table.packIfSparse(chunk)) yield;
     if (scope === 'everything') arena.drainAll();
     else arena.drainSparse();
     // Blocks do not know their slots. One sweep finds all, as a draining slab gets no new ones.
@@ -52,7 +54,6 @@ export class Compaction {
       assert(slot < table.slots, 'each block must belong to a znode');
       yield;
     }
-    for (let chunk = 0; chunk < table.chunkCount; chunk++) if (table.packIfSparse(chunk)) yield;
     while (this.#index.shrink(STEP_BUCKETS)) yield;
     arena.releaseSpare();
   }

@@ -234,6 +234,8 @@ test('memory may warm up and swing, but not keep growing', () => {
     judge(60, (minute) => Math.min(100 + 20 * minute, 300) + 90 * (minute % 2))?.isGrowing,
     false,
   );
+  ok(judge(20, (minute) => 200 + 20 * minute)?.isGrowing);
+  ok(judge(60, (minute) => (minute === 2 ? 900 : 200 + 4 * minute))?.isGrowing);
   ok(judge(60, (minute) => 200 + 1.5 * minute)?.isGrowing);
   ok(judge(60, (minute) => (minute === 50 ? 150 : 200 + 1.5 * minute))?.isGrowing);
 });

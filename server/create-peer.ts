@@ -1,13 +1,13 @@
 import { normalize } from 'node:path';
 import { pendingRestore } from '../backup/restore/restore-record.ts';
+import { ConfigFiles } from '../config/config-files.ts';
+import type { Config } from '../config/config-type.ts';
+import { isWitness } from '../config/read-witnesses.ts';
 import { pathFrom, withSlashes } from '../lib/file-path.ts';
 import { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { Disk, Progress } from '../storage/ports.ts';
 import { type Recovery, recover } from '../storage/recovery/recovery.ts';
-import { ConfigFiles } from './config/config-files.ts';
-import type { Config } from './config/config-type.ts';
-import { isWitness } from './config/read-witnesses.ts';
 import { openEpochs } from './history/open-epochs.ts';
 import { openWitness } from './history/open-witness.ts';
 import { ProgressWatch, progressOptionsOf } from './history/progress-watch.ts';

@@ -1,10 +1,10 @@
+import type { Config } from '../config/config-type.ts';
 import type { Log } from '../lib/log.ts';
 import type { Progress } from '../storage/ports.ts';
 import type { DatabaseTransfers } from './admin/command-host.ts';
 import { fourLetterWord } from './admin/four-letter-word.ts';
 import type { Environment, ServerStatus } from './admin/server-status.ts';
 import { AccessControl } from './auth/access-control.ts';
-import type { Config } from './config/config-type.ts';
 import { ClientPort } from './connection/client-port.ts';
 import type { ProgressWatch } from './history/progress-watch.ts';
 import type { HttpBackend } from './http/http-backend.ts';

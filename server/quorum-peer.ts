@@ -7,6 +7,8 @@ import {
   tokenWarningOf,
   writeNewEpochs,
 } from '../backup/restore/new-history.ts';
+import type { ConfigFiles } from '../config/config-files.ts';
+import type { Config } from '../config/config-type.ts';
 import { newEpochId, RECOVERY_EPOCH_STEP } from '../election/history-origin.ts';
 import type { Network } from '../election/ports.ts';
 import { hostsOfMembers } from '../election/sasl/peer-admission.ts';
@@ -20,9 +22,9 @@ import type { WatchedDisk } from '../storage/disk/watched-disk.ts';
 import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { DataTreeOptions } from '../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../storage/tree/memory/znode-store.ts';
+import { listeningPort } from '../survey/member-report.ts';
 import { LimitedLog } from './admin/limited-log.ts';
 import { LongNodeLog } from './admin/long-node-log.ts';
-import { listeningPort } from './admin/member-report.ts';
 import type { Environment } from './admin/server-status.ts';
 import type { AuditOutput } from './audit/audit-event.ts';
 import { AuditLog } from './audit/audit-log.ts';
@@ -31,8 +33,6 @@ import { ConnectionTickets } from './auth/connection-tickets.ts';
 import { authenticationProviders } from './auth/providers.ts';
 import type { SaslCredentials } from './auth/sasl-exchanges.ts';
 import { Blame } from './blame/blame.ts';
-import type { ConfigFiles } from './config/config-files.ts';
-import type { Config } from './config/config-type.ts';
 import { ClientPort } from './connection/client-port.ts';
 import type { ClientService } from './connection/client-service.ts';
 import type { ServiceParts } from './connection/service.ts';

@@ -5,7 +5,7 @@ import {
 } from '../../client/connect-string.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
-import { addressText } from '../../server/ensemble/address.ts';
+import { addressText } from '../../survey/address.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { InvocationError } from '../command/exit.ts';
 import { parseAcl } from '../data/node/acl-operand.ts';

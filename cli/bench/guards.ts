@@ -1,4 +1,4 @@
-import type { MemberAnswer } from '../../server/ensemble/member-answer.ts';
+import type { MemberAnswer } from '../../survey/member-answer.ts';
 import { toPlural } from '../output/text-table.ts';
 import { pathText } from '../output/value-text.ts';
 import type { RootChildren } from './bench-tree.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Int64 } from 'jute-ts';
+import type { SystemProperties } from '../../config/config.ts';
 import { int64FromHex } from '../../protocol/int64.ts';
-import type { SystemProperties } from '../../server/config/config.ts';
 import { InvocationError } from './exit.ts';
 
 /** The validated operands and options of a command, whose text declares each name that is read. */

@@ -1,4 +1,5 @@
 import type { Bucket } from '../../backup/ports.ts';
+import type { ClientKerberos, EnsembleConfig } from '../../config/config-type.ts';
 import type { Network } from '../../election/ports.ts';
 import type { DecodedText } from '../../lib/decode-text.ts';
 import type { LoginError } from '../../lib/kerberos/login-error.ts';
@@ -6,12 +7,11 @@ import type { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
 import type { ScratchFile } from '../../lib/spool.ts';
 import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
-import type { SrvrAnswer } from '../../server/admin/srvr-answer.ts';
-import type { ClientKerberos, EnsembleConfig } from '../../server/config/config-type.ts';
 import type { StartMachine } from '../../server/startup/start-machine.ts';
 import type { CheckpointsUnavailableError } from '../../storage/checkpoints-unavailable-error.ts';
 import type { CheckpointStore, Disk, LogClock } from '../../storage/ports.ts';
 import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
+import type { SrvrAnswer } from '../../survey/srvr-answer.ts';
 import type { Environment } from './environment.ts';
 
 /** What commands on the files of a server use; `Context.openDisk` returns it. */

@@ -1,9 +1,9 @@
 import { BackupError } from '../../backup/backup-error.ts';
 import { ConnectStringError } from '../../client/connect-string.ts';
 import { isZkError, ZkError } from '../../client/zk-error.ts';
+import { ConfigError } from '../../config/config-error.ts';
 import { ACL_COMMAND_REMEDY } from '../../lib/text/acl-remedy.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { ConfigError } from '../../server/config/config-error.ts';
 import { RecoveryError } from '../../storage/recovery-error.ts';
 import { SnapshotError } from '../../storage/snapshot/snapshot-error.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';

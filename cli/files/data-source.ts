@@ -1,14 +1,14 @@
 import { basename, dirname } from 'node:path';
-import type { DecodedText } from '../../lib/decode-text.ts';
-import { withoutSlash } from '../../lib/file-path.ts';
 import {
   type Config,
   type ConfigProblem,
   type ConfigWarning,
   parseConfigOfData,
   type SystemProperties,
-} from '../../server/config/config.ts';
-import { type ConfigPorts, loadConfig } from '../../server/config/load-config.ts';
+} from '../../config/config.ts';
+import { type ConfigPorts, loadConfig } from '../../config/load-config.ts';
+import type { DecodedText } from '../../lib/decode-text.ts';
+import { withoutSlash } from '../../lib/file-path.ts';
 import type { DiskPorts } from '../command/disk-ports.ts';
 import { CommandError, InvocationError } from '../command/exit.ts';
 import { readReplacedFacts } from './replaced-facts.ts';

@@ -1,9 +1,9 @@
 import path from 'node:path';
 import { endpointToString } from '../../client/connect-string.ts';
+import { isAboutMembers } from '../../config/dynamic-config.ts';
+import { asAscii, parseProperties } from '../../config/properties.ts';
 import { withSlashes } from '../../lib/file-path.ts';
-import { isAboutMembers } from '../../server/config/dynamic-config.ts';
-import { asAscii, parseProperties } from '../../server/config/properties.ts';
-import { isLoopback } from '../../server/ensemble/same-ensemble.ts';
+import { isLoopback } from '../../survey/same-ensemble.ts';
 import { ADMIN, type Client, clientFolder, type Member, memberFolder } from './authority.ts';
 import type { Roster } from './changes.ts';
 

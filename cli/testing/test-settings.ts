@@ -1,6 +1,6 @@
 import { expecting, isRecord, optional, optionsOf } from '../../client/argument-checks.ts';
+import { findKey, KEY_NAMES } from '../../config/keys/keys.ts';
 import { nearestName } from '../../lib/nearest-name.ts';
-import { findKey, KEY_NAMES } from '../../server/config/keys/keys.ts';
 import { MAX_MEMBERS } from '../run/temporary/temporary-layout.ts';
 import type { StartServerOptions } from './test-server.ts';
 

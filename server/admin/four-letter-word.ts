@@ -1,5 +1,6 @@
+import { FOUR_LETTER_WORDS, type FourLetterWord } from '../../config/four-letter-words.ts';
+import { LOADING, MEMBERS, NOT_SERVING, POSITION } from '../../protocol/admin-words.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
-import { FOUR_LETTER_WORDS, type FourLetterWord } from '../config/four-letter-words.ts';
 import { ALL_NAMES, type ShownNames } from '../metrics/shown-names.ts';
 import { confWord, dirsWord } from './conf-word.ts';
 import { dumpWord } from './dump-word.ts';
@@ -15,31 +16,11 @@ import { wchcWord, wchpWord, wchsWord } from './watch-word.ts';
  */
 export const TELNET_CLOSE = 'telnet close';
 
-/**
- * Okapi's own command, for `okapi status`: what a server is loading that does not serve yet. The
- * replies to all other commands are those of Apache ZooKeeper, which do not contain this.
- */
-export const LOADING = 'load';
-
-/**
- * Okapi's own command, for `okapi recover`: how far the history of a server without a leader
- * reaches. Empty if the server serves, because `srvr` then tells it.
- */
-export const POSITION = 'zxid';
-
-/**
- * Okapi's own command, for the commands that find members: a `MemberReport`. Empty on a standalone
- * server, and while the data is loaded.
- */
-export const MEMBERS = 'memb';
-
 /** ClickHouse Keeper's command that lists the feature flags. Only with `clickhouse.enabled`. */
 export const FEATURE_FLAGS_WORD = 'ftfl';
 
 /** Commands that Apache ZooKeeper does not have. `whitelistEntryOf` says what allows them. */
 export type OwnWord = typeof LOADING | typeof POSITION | typeof MEMBERS;
-
-export const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
 type Command = FourLetterWord | OwnWord | typeof FEATURE_FLAGS_WORD | typeof TELNET_CLOSE;
 
@@ -59,11 +40,6 @@ const BY_CODE: ReadonlyMap<number, Command> = new Map<number, Command>([
  */
 export function fourLetterWordOfCode(code: number): Command | undefined {
   return BY_CODE.get(code);
-}
-
-/** Returns the reply to a command that is not in `4lw.commands.whitelist`. */
-export function notWhitelisted(name: string): string {
-  return `${name} is not executed because it is not in the whitelist.\n`;
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { Config } from '../config/config-type.ts';
+import type { Config } from '../../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { AuthenticationProvider } from './authentication-provider.ts';
 import { DigestProvider, type DigestProviderOptions } from './digest-provider.ts';

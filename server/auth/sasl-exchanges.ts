@@ -1,9 +1,9 @@
+import type { SaslConfig } from '../../config/config-type.ts';
+import type { Passwords } from '../../config/sasl/reload-passwords.ts';
 import { DigestMd5Server } from '../../lib/sasl/digest-md5/digest-md5-server.ts';
 import type { SaslServer } from '../../lib/sasl/mechanism.ts';
 import { CLIENT_SASL } from '../../protocol/client-sasl.ts';
 import type { Id } from '../../protocol/generated/data.ts';
-import type { SaslConfig } from '../config/config-type.ts';
-import type { Passwords } from '../config/sasl/reload-passwords.ts';
 
 /** The credentials of a running server, which follow their files. */
 export type SaslCredentials = {

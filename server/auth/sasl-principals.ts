@@ -1,9 +1,9 @@
+import type { KerberosNames } from '../../config/config-type.ts';
 import { formatPrincipal, type Principal, showPrincipal } from '../../lib/kerberos/principal.ts';
 import { NameRules } from '../../lib/kerberos/rules/name-rules.ts';
 import { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
 import { RepeatLimit } from '../../lib/repeat-limit.ts';
-import type { KerberosNames } from '../config/config-type.ts';
 
 /** A principal without a rule is logged once an hour. */
 const WARNING_INTERVAL_MS = 3_600_000;

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import type { EnforceAuthConfig } from '../../config/config-type.ts';
 import { visitInTurns } from '../../lib/turn-queue.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import type { AccessReport } from '../../protocol/access-report.ts';
@@ -13,9 +14,18 @@ import type { AuthorWriter } from '../../storage/timeline/author-writer.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
+import type {
+  BlameReport,
+  ClientReport,
+  CountersReport,
+  LastWriteReport,
+  SessionDetailReport,
+  SessionReport,
+  SessionsReport,
+  TopReport,
+} from '../../survey/activity/blame-report.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import { explainAccess, unauthenticatedReport } from '../auth/explain-access.ts';
-import type { EnforceAuthConfig } from '../config/config-type.ts';
 import { meetsRequirement } from '../connection/authenticator.ts';
 import type { ClientConnection } from '../connection/client-connection.ts';
 import type { Clock } from '../ports.ts';
@@ -26,16 +36,6 @@ import type { Sessions } from '../session/sessions.ts';
 import { TurnBudget } from '../turn-budgets.ts';
 import type { WatchManager } from '../watch/watch-manager.ts';
 import { AuthorRecorder } from './author-recorder.ts';
-import type {
-  BlameReport,
-  ClientReport,
-  CountersReport,
-  LastWriteReport,
-  SessionDetailReport,
-  SessionReport,
-  SessionsReport,
-  TopReport,
-} from './blame-report.ts';
 import { type KnownClient, KnownClients } from './known-clients.ts';
 import { LastWriters } from './last-writers.ts';
 import { TrafficSample, trafficOf } from './traffic-sample.ts';

@@ -1,8 +1,8 @@
 import { OpCode } from '../../protocol/op-code.ts';
+import type { TrafficSlice } from '../../survey/activity/blame-report.ts';
 import type { ReplySampler } from '../request/reply-sampler.ts';
 import type { Requester } from '../request/request.ts';
 import { KEEPER_OPERATIONS } from '../request/table.ts';
-import type { TrafficSlice } from './blame-report.ts';
 import { type BusiestEntry, SpaceSaving, type Traffic } from './space-saving.ts';
 
 /** Length of a slice, and number of slices that a report covers: the last minute. */

@@ -1,7 +1,7 @@
+import type { Config } from '../../config/config-type.ts';
 import { FairQueue } from '../../lib/fair-queue.ts';
 import type { FrameReader } from '../../protocol/framing.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { RequestPipeline } from '../request/pipeline.ts';

@@ -1,4 +1,5 @@
 import { JuteReader } from 'jute-ts';
+import type { EnforceAuthConfig, SaslConfig } from '../../config/config-type.ts';
 import { TicketError } from '../../lib/kerberos/ticket-error.ts';
 import type { Log } from '../../lib/log.ts';
 import { SaslError } from '../../lib/sasl-error.ts';
@@ -14,7 +15,6 @@ import { isMalformed, MalformedRequestError } from '../../protocol/malformed-req
 import { MAX_IDS, MAX_IDS_BYTES } from '../../protocol/quorum-packet-reader.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import { type SaslCredentials, SaslExchanges } from '../auth/sasl-exchanges.ts';
-import type { EnforceAuthConfig, SaslConfig } from '../config/config-type.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { ClientConnection } from './client-connection.ts';
 

@@ -1,9 +1,9 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import { BufferPool } from '../../lib/reused-buffers.ts';
 import { MAX_FRAME_BYTES } from '../../protocol/framing.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { SaslCredentials } from '../auth/sasl-exchanges.ts';
-import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock, Transport, TransportHandler, TreeReaders } from '../ports.ts';

@@ -1,9 +1,12 @@
 import assert from 'node:assert';
 import type { Int64 } from 'jute-ts';
+import type { Config } from '../../config/config-type.ts';
+import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
 import type { DeadlineTimer } from '../../lib/deadline-timer.ts';
 import { readInt32 } from '../../lib/int32.ts';
 import type { Log } from '../../lib/log.ts';
 import { TurnQueue, visitInTurns } from '../../lib/turn-queue.ts';
+import { notWhitelisted } from '../../protocol/admin-words.ts';
 import type { ConnectRequest } from '../../protocol/client-codec.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
 import type { FrameReader } from '../../protocol/framing.ts';
@@ -14,12 +17,9 @@ import type { Database } from '../../storage/database.ts';
 import {
   FEATURE_FLAGS_WORD,
   fourLetterWordOfCode,
-  notWhitelisted,
   type OwnWord,
   TELNET_CLOSE,
 } from '../admin/four-letter-word.ts';
-import type { Config } from '../config/config-type.ts';
-import { allowsWord, type FourLetterWord } from '../config/four-letter-words.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { MemorySource } from '../memory/memory-levels.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';

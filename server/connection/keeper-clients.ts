@@ -1,4 +1,5 @@
 import { JuteReader } from 'jute-ts';
+import type { Config } from '../../config/config-type.ts';
 import { shortened } from '../../lib/client-text.ts';
 import type { Log } from '../../lib/log.ts';
 import { RepeatLimit } from '../../lib/repeat-limit.ts';
@@ -15,7 +16,6 @@ import { hasKeeperOp } from '../../protocol/multi-codec.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { RecentAcl } from '../../protocol/recent-acl.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
-import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import { featureFlagsOf, keeperTreeOf, maxRequestBytesOf } from '../request/read/keeper-tree.ts';

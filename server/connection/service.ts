@@ -1,9 +1,9 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import { EventType } from '../../protocol/watch-event.ts';
 import type { Database } from '../../storage/database.ts';
 import type { AccessControl } from '../auth/access-control.ts';
 import type { ConnectionTickets } from '../auth/connection-tickets.ts';
-import type { Config } from '../config/config-type.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';

@@ -1,10 +1,10 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
 import { isOutOfFiles, temporaryCause } from '../../storage/disk/disk-full.ts';
 import { DiskSpaceMonitor } from '../../storage/disk/disk-space.ts';
 import type { AbandonedTxns } from '../../storage/log/txn-log.ts';
 import type { Disk } from '../../storage/ports.ts';
-import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 

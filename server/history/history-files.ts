@@ -1,3 +1,4 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64, equalInt64 } from '../../protocol/int64.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
@@ -26,7 +27,6 @@ import { replaceHistory } from '../../storage/recovery/replace-history.ts';
 import { truncateHistory, truncateUncommitted } from '../../storage/recovery/truncate-history.ts';
 import { ReplacedFolders } from '../../storage/retention/replaced-folders.ts';
 import type { GzipCodec } from '../../storage/snapshot/snapshot-stream.ts';
-import type { Config } from '../config/config-type.ts';
 import type { Clock } from '../ports.ts';
 
 export type HistoryFilesPorts = {

@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import type { Config } from '../../config/config-type.ts';
 import type { LoggedRange } from '../../election/zab/learner-queue.ts';
 import type { Log } from '../../lib/log.ts';
 import { compareInt64 } from '../../protocol/int64.ts';
@@ -11,7 +12,6 @@ import {
 import { findLogged, type LoggedNeighbours, readLogged } from '../../storage/log/log-search.ts';
 import { TxnLog } from '../../storage/log/txn-log.ts';
 import type { Disk } from '../../storage/ports.ts';
-import type { Config } from '../config/config-type.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';

@@ -1,4 +1,6 @@
 import assert from 'node:assert';
+import type { Config } from '../../config/config-type.ts';
+import { isWitness } from '../../config/read-witnesses.ts';
 import { toServerId } from '../../election/server-id.ts';
 import { CommittedLog } from '../../election/zab/committed-log.ts';
 import type { LoggedRange } from '../../election/zab/learner-queue.ts';
@@ -23,8 +25,6 @@ import { expectedSnapshotBytes, type SnapshotFile } from '../../storage/snapshot
 import type { StorageKeeper } from '../../storage/storage-keeper.ts';
 import { AuthorWriter } from '../../storage/timeline/author-writer.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
-import type { Config } from '../config/config-type.ts';
-import { isWitness } from '../config/read-witnesses.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { DiskSpaceGuard } from './disk-space-guard.ts';
 import { HistoryFiles, type ReplacementReport } from './history-files.ts';

@@ -1,8 +1,8 @@
+import type { Config } from '../../config/config-type.ts';
 import { NOTHING_STORED } from '../../storage/checkpoint/checkpoint-writer.ts';
 import type { DataDirectories } from '../../storage/files/data-directories.ts';
 import type { RetentionRule } from '../../storage/retention/retention.ts';
 import { StorageKeeper, type StorageKeeperEvents } from '../../storage/storage-keeper.ts';
-import type { Config } from '../config/config-type.ts';
 import { bufferLimit } from '../memory/buffer-limit.ts';
 import type { HistoryPorts, HistoryStart } from './history-ports.ts';
 

@@ -5,6 +5,7 @@ import {
   writeNewEpochs,
 } from '../../backup/restore/new-history.ts';
 import { COMPLETE_RESTORE, readRestoreRecord } from '../../backup/restore/restore-record.ts';
+import type { Config } from '../../config/config-type.ts';
 import {
   epochIdsUpTo,
   formatEpochIds,
@@ -39,7 +40,6 @@ import type { Recovery } from '../../storage/recovery/recovery.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { PersistedOffset } from '../../storage/tree/node-record.ts';
 import { longAt } from '../../storage/txn/long-view.ts';
-import type { Config } from '../config/config-type.ts';
 import type { Clock } from '../ports.ts';
 import type { OpenedEpochs } from './epochs.ts';
 

@@ -1,3 +1,4 @@
+import type { Config } from '../../config/config-type.ts';
 import { compareInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { Database } from '../../storage/database.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
@@ -9,7 +10,6 @@ import {
   replaceHistory,
 } from '../../storage/recovery/replace-history.ts';
 import type { DataTreeOptions } from '../../storage/tree/data-tree.ts';
-import type { Config } from '../config/config-type.ts';
 import type { EpochsPorts } from './epochs.ts';
 import { readWitnessPosition, WitnessPosition } from './witness-position.ts';
 

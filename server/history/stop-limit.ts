@@ -1,5 +1,5 @@
+import type { Config } from '../../config/config-type.ts';
 import type { MonotonicClock } from '../../lib/clock.ts';
-import type { Config } from '../config/config-type.ts';
 
 /** Returns the time from the signal until a stop has exceeded its limit, in ms. */
 export function stopLimitMsOf({ stopDelayMs, stopTimeoutMs }: Config): number {

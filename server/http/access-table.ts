@@ -1,6 +1,6 @@
 import { BACKUP_ACTIONS, BACKUP_PATH } from '../../backup/network/messages.ts';
-import type { Config, HttpConfig } from '../config/config-type.ts';
-import { allowsWord, type FourLetterWord } from '../config/four-letter-words.ts';
+import type { Config, HttpConfig } from '../../config/config-type.ts';
+import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
 
 /**
  * Kind of the port on which a request arrives. A TLS connection to a client port with

@@ -1,12 +1,12 @@
 import assert from 'node:assert';
+import type { Config } from '../../config/config-type.ts';
+import { whitelistEntryOf } from '../../config/four-letter-words.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Id } from '../../protocol/generated/data.ts';
 import { Permission } from '../../protocol/permission.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { TICKET_HEADER } from '../../znodes/api/api-query.ts';
 import { isSameSecret } from '../auth/connection-tickets.ts';
-import type { Config } from '../config/config-type.ts';
-import { whitelistEntryOf } from '../config/four-letter-words.ts';
 import { meetsRequirement } from '../connection/authenticator.ts';
 import { ALL_NAMES, type ShownNames } from '../metrics/shown-names.ts';
 import {

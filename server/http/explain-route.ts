@@ -1,7 +1,7 @@
+import type { EnforceAuthConfig } from '../../config/config-type.ts';
 import { int64FromHex } from '../../protocol/int64.ts';
 import { validatePath } from '../../protocol/path.ts';
 import type { Blame } from '../blame/blame.ts';
-import type { EnforceAuthConfig } from '../config/config-type.ts';
 import { type HttpReply, type HttpRequest, textReply } from './http-message.ts';
 
 /** Status of the reply if the session has no connection to this server. */

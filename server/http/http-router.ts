@@ -1,8 +1,8 @@
 import { BACKUP_ACTIONS, BACKUP_PATH, type BackupAction } from '../../backup/network/messages.ts';
 import type { Log } from '../../lib/log.ts';
+import { NOT_SERVING } from '../../protocol/admin-words.ts';
 import { ApiError } from '../../znodes/api/api-error.ts';
 import { API_PREFIX } from '../../znodes/api/api-query.ts';
-import { NOT_SERVING } from '../admin/four-letter-word.ts';
 import type { LogLevelControl } from '../admin/log-level.ts';
 import type { Blame } from '../blame/blame.ts';
 import type { Clock } from '../ports.ts';

@@ -1,4 +1,4 @@
-import type { Config, HttpConfig } from '../config/config-type.ts';
+import type { Config, HttpConfig } from '../../config/config-type.ts';
 import {
   API_ROUTES,
   type ApiRoute,

@@ -1,5 +1,5 @@
+import type { Config } from '../../config/config-type.ts';
 import { Permission } from '../../protocol/permission.ts';
-import type { Config } from '../config/config-type.ts';
 import { ALL_NAMES, type ShownNames } from '../metrics/shown-names.ts';
 import type { HttpListenerKind } from './access-table.ts';
 import type { Users } from './users.ts';

@@ -1,6 +1,6 @@
+import type { Config } from '../../config/config-type.ts';
+import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
 import type { OwnWord } from '../admin/four-letter-word.ts';
-import type { Config } from '../config/config-type.ts';
-import { allowsWord, type FourLetterWord } from '../config/four-letter-words.ts';
 import {
   type RecentTraffic,
   TRAFFIC_SECONDS,

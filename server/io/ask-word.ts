@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import type { NoReply } from '../admin/srvr-answer.ts';
+import type { NoReply } from '../../survey/srvr-answer.ts';
 
 export type WordOptions = {
   /** Resolves with a connection that ends when `signal` aborts; see {@link opened}. */

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
+import type { SizeSource } from '../../config/declared-config.ts';
 import { decodeText } from '../../lib/decode-text.ts';
-import type { SizeSource } from '../config/declared-config.ts';
 
 /**
  * Returns the function that reads the declared size of an ensemble. It never guesses: it resolves

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { ClientKerberos, KerberosNames } from '../../config/config-type.ts';
 import { KerberosAcceptor } from '../../lib/kerberos/acceptor.ts';
 import { followKeytab } from '../../lib/kerberos/io/follow-keytab.ts';
 import { showPrincipal } from '../../lib/kerberos/principal.ts';
@@ -7,7 +8,6 @@ import type { Log } from '../../lib/log.ts';
 import { GssapiServer } from '../../lib/sasl/gssapi/gssapi-server.ts';
 import type { SaslServer } from '../../lib/sasl/mechanism.ts';
 import { SaslPrincipals } from '../auth/sasl-principals.ts';
-import type { ClientKerberos, KerberosNames } from '../config/config-type.ts';
 
 /** Returns the source of GSSAPI exchanges with clients. `stop` ends the polling of the keytab. */
 export function acceptKerberosClients(

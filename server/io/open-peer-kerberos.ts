@@ -1,3 +1,4 @@
+import type { PeerKerberosConfig } from '../../config/config-type.ts';
 import type { QuorumConfig } from '../../election/quorum-config.ts';
 import {
   type AdmissionRules,
@@ -25,7 +26,6 @@ import { RepeatLimit } from '../../lib/repeat-limit.ts';
 import { gssapiLogin } from '../../lib/sasl/gssapi/gssapi-login.ts';
 import { GssapiServer } from '../../lib/sasl/gssapi/gssapi-server.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
-import type { PeerKerberosConfig } from '../config/config-type.ts';
 
 export type OwnServer = {
   /** The member for which no ticket is needed. */

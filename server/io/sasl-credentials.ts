@@ -1,10 +1,14 @@
+import type { Config } from '../../config/config-type.ts';
+import {
+  type Passwords,
+  passwordsOf,
+  reloadPasswords,
+} from '../../config/sasl/reload-passwords.ts';
 import { decodeText } from '../../lib/decode-text.ts';
 import { FollowedFile } from '../../lib/io/followed-file.ts';
 import type { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
 import type { SaslCredentials } from '../auth/sasl-exchanges.ts';
-import type { Config } from '../config/config-type.ts';
-import { type Passwords, passwordsOf, reloadPasswords } from '../config/sasl/reload-passwords.ts';
 
 type Users = ReadonlyMap<string, string>;
 

@@ -1,5 +1,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Config } from '../../config/config-type.ts';
 import { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
@@ -11,7 +12,6 @@ import { type FirstRun, recordFirstRun } from '../../storage/timeline/first-run.
 import { LimitedLog } from '../admin/limited-log.ts';
 import type { Environment } from '../admin/server-status.ts';
 import type { AuditEvent } from '../audit/audit-event.ts';
-import type { Config } from '../config/config-type.ts';
 import { createPeer } from '../create-peer.ts';
 import type { StopLimit } from '../history/stop-limit.ts';
 import { LoadingServer } from '../loading-server.ts';
@@ -21,10 +21,10 @@ import { TlsFamilies } from '../metrics/tls-families.ts';
 import type { Clock, Transport, TransportHandler } from '../ports.ts';
 import { Revocations } from '../role/revocations.ts';
 import type { StateListener } from '../server-state.ts';
+import { StartError } from '../start-error.ts';
 import { beyondApache } from '../startup/beyond-apache.ts';
 import { consoleAddress } from '../startup/console-address.ts';
 import { openAccessText } from '../startup/open-access.ts';
-import { StartError } from '../startup/start-error.ts';
 import { openCAllocator } from './c-allocator.ts';
 import { declaredSizeReader } from './declared-size.ts';
 import type { MemberLink } from './http/member-link.ts';

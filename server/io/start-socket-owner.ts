@@ -1,6 +1,6 @@
-import type { Config } from '../config/config-type.ts';
+import type { Config } from '../../config/config-type.ts';
+import { StartError } from '../start-error.ts';
 import type { ProcessResources } from '../startup/process-resources.ts';
-import { StartError } from '../startup/start-error.ts';
 import { planThreads } from '../startup/thread-plan.ts';
 import type { ClientListenerParts, SocketOwner } from './sockets/client-listener.ts';
 import { serveSocket } from './sockets/serve-socket.ts';

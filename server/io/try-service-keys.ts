@@ -1,3 +1,4 @@
+import type { ClientKerberos } from '../../config/config-type.ts';
 import { KdcNetwork } from '../../lib/kerberos/io/kdc-network.ts';
 import { SYSTEM_INITIATOR } from '../../lib/kerberos/io/open-tickets.ts';
 import { KdcClient } from '../../lib/kerberos/kdc-client.ts';
@@ -6,7 +7,6 @@ import { LoginError } from '../../lib/kerberos/login-error.ts';
 import { decryptTicket } from '../../lib/kerberos/service-keys.ts';
 import { decodeTicket } from '../../lib/kerberos/ticket.ts';
 import { TicketError } from '../../lib/kerberos/ticket-error.ts';
-import type { ClientKerberos } from '../config/config-type.ts';
 
 /**
  * Logs in at the KDC as the server's principal, gets a ticket for that principal as a client would,

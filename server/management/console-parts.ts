@@ -1,5 +1,5 @@
+import type { Config } from '../../config/config-type.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
-import type { Config } from '../config/config-type.ts';
 import type { HttpBackend } from '../http/http-backend.ts';
 import type { Transport, TransportHandler } from '../ports.ts';
 import type { ServerPastParts } from './server-past.ts';

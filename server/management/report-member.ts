@@ -1,8 +1,8 @@
+import type { Config } from '../../config/config-type.ts';
+import { expectedServers } from '../../config/expected-servers.ts';
+import { HIDDEN } from '../../config/given-settings.ts';
 import { formatEpochIds } from '../../election/history-origin.ts';
-import type { LearnerReport, MemberReport } from '../admin/member-report.ts';
-import type { Config } from '../config/config-type.ts';
-import { expectedServers } from '../config/expected-servers.ts';
-import { HIDDEN } from '../config/given-settings.ts';
+import type { LearnerReport, MemberReport } from '../../survey/member-report.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Epochs } from '../history/epochs.ts';
 import type { ProgressWatch } from '../history/progress-watch.ts';

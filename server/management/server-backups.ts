@@ -8,6 +8,7 @@ import {
   SIZE_BYTES,
   type SurveyMessage,
 } from '../../backup/network/messages.ts';
+import type { Config } from '../../config/config-type.ts';
 import { formatEpochIds, NO_EPOCH_IDS } from '../../election/history-origin.ts';
 import { RepeatLimit } from '../../lib/repeat-limit.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
@@ -21,7 +22,6 @@ import {
 import type { Disk } from '../../storage/ports.ts';
 import type { Operator } from '../admin/command-host.ts';
 import type { AuditEvent, AuditOutput } from '../audit/audit-event.ts';
-import type { Config } from '../config/config-type.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';
 import type { Epochs } from '../history/epochs.ts';

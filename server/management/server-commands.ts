@@ -1,7 +1,11 @@
 import type { Int64 } from 'jute-ts';
+import type { Config } from '../../config/config-type.ts';
+import type { FourLetterWord } from '../../config/four-letter-words.ts';
 import type { Log } from '../../lib/log.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
+import { MEMBERS } from '../../protocol/admin-words.ts';
 import { int64ToHex } from '../../protocol/int64.ts';
+import type { MemberReport } from '../../survey/member-report.ts';
 import type {
   CommandHost,
   DatabaseTransfers,
@@ -9,12 +13,9 @@ import type {
   Operator,
   SessionEnd,
 } from '../admin/command-host.ts';
-import { fourLetterWord, MEMBERS, type OwnWord } from '../admin/four-letter-word.ts';
-import type { MemberReport } from '../admin/member-report.ts';
+import { fourLetterWord, type OwnWord } from '../admin/four-letter-word.ts';
 import type { ServerStatus } from '../admin/server-status.ts';
 import type { AuditOutput } from '../audit/audit-event.ts';
-import type { Config } from '../config/config-type.ts';
-import type { FourLetterWord } from '../config/four-letter-words.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import { publicNames } from '../http/public-names.ts';
 import type { Users } from '../http/users.ts';

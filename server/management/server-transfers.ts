@@ -1,3 +1,4 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Database } from '../../storage/database.ts';
@@ -9,7 +10,6 @@ import type {
   SnapshotDownload,
   TransferRefusal,
 } from '../admin/command-host.ts';
-import type { Config } from '../config/config-type.ts';
 import type { History } from '../history/history.ts';
 import type { MemoryGuard } from '../memory/memory-guard.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';

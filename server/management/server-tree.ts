@@ -1,4 +1,5 @@
 import { JuteReader, JuteWriter } from 'jute-ts';
+import type { Config } from '../../config/config-type.ts';
 import { settledInTime } from '../../lib/settled-in-time.ts';
 import { MAX_FRAME_BYTES } from '../../protocol/framing.ts';
 import { readStat, type Stat } from '../../protocol/generated/data.ts';
@@ -15,7 +16,6 @@ import { delay, Pace } from '../../znodes/tree/pace.ts';
 import type * as Port from '../../znodes/tree/tree-port.ts';
 import { aclBytes } from '../../znodes/tree/tree-walk.ts';
 import type { AccessControl } from '../auth/access-control.ts';
-import type { Config } from '../config/config-type.ts';
 import { canForward } from '../connection/authenticator.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';

@@ -1,5 +1,6 @@
 import { isAbsolute } from 'node:path';
 import type { Int64 } from 'jute-ts';
+import type { Config } from '../../config/config-type.ts';
 import { toServerId } from '../../election/server-id.ts';
 import { pathFrom } from '../../lib/file-path.ts';
 import { INT64_ZERO } from '../../protocol/int64.ts';
@@ -14,7 +15,6 @@ import type {
   ServerStatus,
   WatchStatus,
 } from '../admin/server-status.ts';
-import type { Config } from '../config/config-type.ts';
 import { ClientConnection } from '../connection/client-connection.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service } from '../connection/service.ts';

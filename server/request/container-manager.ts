@@ -1,4 +1,5 @@
 import { JuteWriter } from 'jute-ts';
+import type { ContainerConfig } from '../../config/config-type.ts';
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
 import {
@@ -7,7 +8,6 @@ import {
 } from '../../protocol/generated/proto.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
-import type { ContainerConfig } from '../config/config-type.ts';
 import type { Clock } from '../ports.ts';
 import type { RequestPipeline } from './pipeline.ts';
 import { ownOrigin } from './request.ts';

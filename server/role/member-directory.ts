@@ -1,5 +1,14 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
+import type { Config } from '../../config/config-type.ts';
+import {
+  compareSettings,
+  REVOCATION_KEYS,
+  type SettingDifference,
+  type SettingValues,
+  SHARED_SETTINGS,
+  sharedSettingsOf,
+} from '../../config/shared-settings.ts';
 import type { LearnerHandler } from '../../election/zab/learner-handler.ts';
 import { listOf, nullable, objectOf, parseShaped, recordOf, TEXT } from '../../lib/json-shape.ts';
 import type { Log } from '../../lib/log.ts';
@@ -13,16 +22,7 @@ import {
   MEMBER_ADDRESS,
   type MemberAddress,
   SETTING_DIFFERENCE,
-} from '../admin/member-report.ts';
-import type { Config } from '../config/config-type.ts';
-import {
-  compareSettings,
-  REVOCATION_KEYS,
-  type SettingDifference,
-  type SettingValues,
-  SHARED_SETTINGS,
-  sharedSettingsOf,
-} from '../config/shared-settings.ts';
+} from '../../survey/member-report.ts';
 
 export type MemberDirectoryParts = {
   readonly serverId: number;

@@ -1,5 +1,6 @@
 import assert from 'node:assert';
 import { isDeepStrictEqual } from 'node:util';
+import type { ConfigFiles } from '../../config/config-files.ts';
 import type { Network } from '../../election/ports.ts';
 import type { ServerId } from '../../election/server-id.ts';
 import { listeningPlacesOfLine } from '../../election/server-line.ts';
@@ -19,11 +20,10 @@ import {
 import type { PeerState } from '../../protocol/notification.ts';
 import { epochOf, type Zxid, zxidToString } from '../../protocol/zxid.ts';
 import type { HistoryPosition, MemberStatus, QuorumStatus } from '../admin/server-status.ts';
-import type { ConfigFiles } from '../config/config-files.ts';
 import type { Service } from '../connection/service.ts';
 import type { Epochs } from '../history/epochs.ts';
 import { RoleGauges } from '../metrics/role-gauges.ts';
-import { StartError } from '../startup/start-error.ts';
+import { StartError } from '../start-error.ts';
 import type { BalanceResult } from './client-balance.ts';
 import { DeclaredMembers } from './declared/declared-members.ts';
 import { ForeignData } from './foreign-data.ts';

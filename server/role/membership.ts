@@ -1,4 +1,6 @@
 import type { Int64 } from 'jute-ts';
+import type { ConfigFiles } from '../../config/config-files.ts';
+import type { EnsembleConfig } from '../../config/config-type.ts';
 import { QuorumConfig, QuorumConfigError } from '../../election/quorum-config.ts';
 import type { QuorumVerifier } from '../../election/quorum-verifier.ts';
 import { QuorumView } from '../../election/quorum-view.ts';
@@ -10,8 +12,6 @@ import { compareInt64, equalInt64, INT64_ZERO } from '../../protocol/int64.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
-import type { ConfigFiles } from '../config/config-files.ts';
-import type { EnsembleConfig } from '../config/config-type.ts';
 import { votersInDoubt } from './declared/voters-in-doubt.ts';
 
 export type MembershipParts = {

@@ -1,6 +1,6 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Timer } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
-import type { Config } from '../config/config-type.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service, ServiceParts } from '../connection/service.ts';
 import type { History } from '../history/history.ts';

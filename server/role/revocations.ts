@@ -1,6 +1,6 @@
+import { REVOCATION_KEYS, type SettingValues } from '../../config/shared-settings.ts';
 import { summarizeLists } from '../../lib/tls/revocation-list.ts';
 import type { TlsContext } from '../../lib/tls/tls-settings.ts';
-import { REVOCATION_KEYS, type SettingValues } from '../config/shared-settings.ts';
 import type { TlsUse } from '../metrics/tls-families.ts';
 
 /** What the files with revocation lists of this server revoke, as the members compare it. */

@@ -1,3 +1,4 @@
+import type { Config, EnsembleConfig } from '../../config/config-type.ts';
 import type { Oracle } from '../../election/oracle.ts';
 import type { Network } from '../../election/ports.ts';
 import type { ServerId } from '../../election/server-id.ts';
@@ -6,7 +7,6 @@ import type { Log } from '../../lib/log.ts';
 import type { Zxid } from '../../protocol/zxid.ts';
 import type { Disk } from '../../storage/ports.ts';
 import type { ObserverStatus } from '../admin/server-status.ts';
-import type { Config, EnsembleConfig } from '../config/config-type.ts';
 import type { ClientService } from '../connection/client-service.ts';
 import type { Service, ServiceParts } from '../connection/service.ts';
 import type { Epochs } from '../history/epochs.ts';

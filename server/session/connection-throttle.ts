@@ -1,4 +1,4 @@
-import type { ConnectionThrottleConfig } from '../config/config-type.ts';
+import type { ConnectionThrottleConfig } from '../../config/config-type.ts';
 
 /**
  * Limits the rate of new sessions with a token bucket (BlueThrottle), so that many clients that

@@ -1,6 +1,6 @@
-import { LOADING, MEMBERS, POSITION } from '../admin/four-letter-word.ts';
-import type { Config, HttpConfig } from '../config/config-type.ts';
-import { allowsWord, FOUR_LETTER_WORDS } from '../config/four-letter-words.ts';
+import type { Config, HttpConfig } from '../../config/config-type.ts';
+import { allowsWord, FOUR_LETTER_WORDS } from '../../config/four-letter-words.ts';
+import { LOADING, MEMBERS, POSITION } from '../../protocol/admin-words.ts';
 import { type ApiRoute, isOffered } from '../http/access-table.ts';
 import { apiOfferOf, type OpenRoutes, openRoutes } from '../http/open-routes.ts';
 import { listeningPlacesOf } from './listening-place.ts';

@@ -1,5 +1,5 @@
-import type { Config } from '../config/config-type.ts';
-import { expectedServers } from '../config/expected-servers.ts';
+import type { Config } from '../../config/config-type.ts';
+import { expectedServers } from '../../config/expected-servers.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import { ownLineOf } from './listening-place.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { UNWRITABLE_CONFIG_EFFECT } from '../config/config-files.ts';
+import { UNWRITABLE_CONFIG_EFFECT } from '../../config/config-files.ts';
 import { type Finding, finding } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';
 import type { StartMachine } from './start-machine.ts';

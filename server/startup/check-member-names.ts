@@ -1,3 +1,5 @@
+import type { Config, PeerTls } from '../../config/config-type.ts';
+import { expectedServers } from '../../config/expected-servers.ts';
 import { hostsOfMembers } from '../../election/sasl/peer-admission.ts';
 import { toServerId } from '../../election/server-id.ts';
 import {
@@ -8,9 +10,7 @@ import {
   whyOtherServer,
 } from '../../lib/tls/certificate-names.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
-import type { Config, PeerTls } from '../config/config-type.ts';
-import { expectedServers } from '../config/expected-servers.ts';
-import { isLoopback } from '../ensemble/same-ensemble.ts';
+import { isLoopback } from '../../survey/same-ensemble.ts';
 import { type Finding, finding } from './finding.ts';
 import type { OwnCertificate, StartMachine } from './start-machine.ts';
 

@@ -1,8 +1,8 @@
+import type { Config } from '../../config/config-type.ts';
 import { whyOtherUse, whyOutOfTime } from '../../lib/tls/certificate-rules.ts';
 import { MS_PER_DAY } from '../../lib/tls/deadlines.ts';
 import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
-import type { Config } from '../config/config-type.ts';
 import { checkMemberNames } from './check-member-names.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';

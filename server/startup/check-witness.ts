@@ -1,6 +1,6 @@
+import { isWitness } from '../../config/read-witnesses.ts';
 import { dataDirectories } from '../../storage/files/data-directories.ts';
 import { namesIn } from '../../storage/files/newest-data.ts';
-import { isWitness } from '../config/read-witnesses.ts';
 import { isWitnessFile } from '../history/witness-position.ts';
 import { type Finding, finding, prevents } from './finding.ts';
 import type { StartCheckPorts, StartSubject } from './start-check.ts';

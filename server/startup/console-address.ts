@@ -1,4 +1,4 @@
-import type { Config } from '../config/config-type.ts';
+import type { Config } from '../../config/config-type.ts';
 import { CONSOLE_PATH } from '../http/static.ts';
 import { ownLineOf } from './listening-place.ts';
 

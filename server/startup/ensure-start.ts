@@ -1,10 +1,10 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
-import type { Config } from '../config/config-type.ts';
 import type { Clock } from '../ports.ts';
+import { StartError } from '../start-error.ts';
 import type { Finding } from './finding.ts';
 import type { StartCheckPorts } from './start-check.ts';
 import { checkStart } from './start-checks.ts';
-import { StartError } from './start-error.ts';
 
 const RETRY_DELAY_MS = 1000;
 

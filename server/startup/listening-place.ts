@@ -1,9 +1,9 @@
+import type { Config } from '../../config/config-type.ts';
 import {
   listeningPlacesOfLine,
   type ServerAddress,
   type ServerLine,
 } from '../../election/server-line.ts';
-import type { Config } from '../config/config-type.ts';
 
 /** A port that a server listens on. */
 export type ListeningPlace = {

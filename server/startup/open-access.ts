@@ -1,11 +1,11 @@
+import type { Config } from '../../config/config-type.ts';
+import { FOUR_LETTER_WORDS } from '../../config/four-letter-words.ts';
 import { toServerId } from '../../election/server-id.ts';
 import { CONFIG_PATH, ROOT_PATH } from '../../protocol/path.ts';
 import { Permission } from '../../protocol/permission.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import { AccessControl } from '../auth/access-control.ts';
 import { IpProvider } from '../auth/ip-provider.ts';
-import type { Config } from '../config/config-type.ts';
-import { FOUR_LETTER_WORDS } from '../config/four-letter-words.ts';
 import type { HttpListenerKind } from '../http/access-table.ts';
 import { apiOfferOf, openRoutes } from '../http/open-routes.ts';
 import { listeningPlacesOf, ownLineOf } from './listening-place.ts';

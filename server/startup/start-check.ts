@@ -1,5 +1,5 @@
+import type { Config } from '../../config/config-type.ts';
 import type { Disk } from '../../storage/ports.ts';
-import type { Config } from '../config/config-type.ts';
 import type { Finding } from './finding.ts';
 import type { StartMachine } from './start-machine.ts';
 

@@ -1,5 +1,5 @@
-import type { Config } from '../config/config-type.ts';
-import { isWitness } from '../config/read-witnesses.ts';
+import type { Config } from '../../config/config-type.ts';
+import { isWitness } from '../../config/read-witnesses.ts';
 import type { ProcessResources } from './process-resources.ts';
 
 /** How many socket threads a server starts, for all its client ports together. */

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { type TestContext, test } from 'node:test';
 import { startServer } from '../../cli/testing/index.ts';
 import { connect } from '../../client/io/connect.ts';
-import { asAscii } from '../../server/config/properties.ts';
+import { asAscii } from '../../config/properties.ts';
 import { DirectoryLock } from '../../storage/io/directory-lock.ts';
 import { freePort } from '../support/free-port.ts';
 import { LocalConsole } from '../support/local-console.ts';

@@ -5,12 +5,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { JuteReader } from 'jute-ts';
+import { FOUR_LETTER_WORDS } from '../../config/four-letter-words.ts';
+import { NOT_SERVING } from '../../protocol/admin-words.ts';
 import { readGetDataResponse, writeReconfigRequest } from '../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { CONFIG_PATH } from '../../protocol/path.ts';
-import { NOT_SERVING } from '../../server/admin/four-letter-word.ts';
-import { FOUR_LETTER_WORDS } from '../../server/config/four-letter-words.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
 import { UNMEASURED } from '../../server/metrics/unmeasured.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';

@@ -5,8 +5,8 @@ import { readFile } from 'node:fs/promises';
 import { type AddressInfo, Server } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { createServer } from 'node:tls';
+import { parseConfig } from '../../config/config.ts';
 import type { TcpNetwork } from '../../election/io/tcp-network.ts';
-import { parseConfig } from '../../server/config/config.ts';
 import { openPeerNetwork } from '../../server/io/open-peer-network.ts';
 import {
   AUTHORITY,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { parseProperties } from '../../server/config/properties.ts';
+import { parseProperties } from '../../config/properties.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { runProgram } from '../support/program.ts';
 import { Random } from '../support/random.ts';

@@ -1,8 +1,8 @@
+import { parseConfig } from '../../config/config.ts';
+import type { Config } from '../../config/config-type.ts';
 import type { Log } from '../../lib/log.ts';
 import { fullVersion } from '../../server/admin/version.ts';
 import type { AuditEvent } from '../../server/audit/audit-event.ts';
-import { parseConfig } from '../../server/config/config.ts';
-import type { Config } from '../../server/config/config-type.ts';
 import type { SystemFacts } from '../../server/management/status-reporter.ts';
 import type { MemorySource } from '../../server/memory/memory-levels.ts';
 import type { TreeReaders } from '../../server/ports.ts';

@@ -17,13 +17,20 @@ const ALLOWED_IMPORTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['election', ['storage', 'protocol', 'lib', 'jute-ts']],
   ['znodes', ['storage', 'protocol', 'lib', 'jute-ts']],
   ['backup', ['election', 'storage', 'protocol', 'lib', 'jute-ts']],
-  ['server', ['backup', 'znodes', 'election', 'storage', 'protocol', 'lib', 'jute-ts']],
+  ['config', ['election', 'storage', 'protocol', 'lib', 'jute-ts']],
+  ['survey', ['config', 'znodes', 'election', 'protocol', 'lib', 'jute-ts']],
+  [
+    'server',
+    ['survey', 'config', 'backup', 'znodes', 'election', 'storage', 'protocol', 'lib', 'jute-ts'],
+  ],
   ['client', ['protocol', 'lib', 'jute-ts']],
   ['failover', ['client', 'lib']],
   [
     'cli',
     [
       'server',
+      'survey',
+      'config',
       'backup',
       'znodes',
       'failover',
@@ -37,7 +44,7 @@ const ALLOWED_IMPORTS: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   // `console-rules.ts` has the rules of this layer.
   ['console', []],
-  ['scripts', ['cli', 'server', 'lib']],
+  ['scripts', ['cli', 'server', 'config', 'lib']],
   [
     'test',
     [
@@ -45,6 +52,8 @@ const ALLOWED_IMPORTS: ReadonlyMap<string, readonly string[]> = new Map([
       'console',
       'cli',
       'server',
+      'survey',
+      'config',
       'backup',
       'znodes',
       'failover',

@@ -3,7 +3,7 @@ import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import type { TestContext } from 'node:test';
 import { QuorumConfig } from '../../election/quorum-config.ts';
 import { withSlashes } from '../../lib/file-path.ts';
-import { type MemberReport, parseMemberReport } from '../../server/admin/member-report.ts';
+import { type MemberReport, parseMemberReport } from '../../survey/member-report.ts';
 import { ChildHandle } from './child-handle.ts';
 import { fourLetterWord } from './four-letter-word.ts';
 import { freePort } from './free-port.ts';

@@ -7,7 +7,18 @@ import { REPOSITORY } from '../support/repository.ts';
 
 const read = (file: string): string => readFileSync(path.join(REPOSITORY, file), 'utf8');
 
-const SOURCES = ['lib', 'protocol', 'storage', 'election', 'znodes', 'backup', 'server', 'cli']
+const SOURCES = [
+  'lib',
+  'protocol',
+  'storage',
+  'election',
+  'znodes',
+  'backup',
+  'config',
+  'survey',
+  'server',
+  'cli',
+]
   .flatMap((top) =>
     readdirSync(path.join(REPOSITORY, top), { recursive: true }).map((it) => `${top}/${it}`),
   )

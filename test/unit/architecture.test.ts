@@ -21,6 +21,8 @@ const PARTS = [
   'election',
   'znodes',
   'backup',
+  'config',
+  'survey',
   'server',
   'client',
   'failover',

@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { findKey, KEY_NAMES } from '../../config/keys/keys.ts';
 import { withSlashes } from '../../lib/file-path.ts';
 import { GENERATED_PAGES } from '../../scripts/docs/pages.ts';
-import { findKey, KEY_NAMES } from '../../server/config/keys/keys.ts';
 import { REPOSITORY } from '../support/repository.ts';
 
 /** Text outside of tables, code and links wraps here. */
@@ -110,7 +110,9 @@ async function readCode() {
 }
 
 const SOURCE_FOLDERS =
-  'cli client deploy election failover lib protocol scripts server storage test znodes'.split(' ');
+  'backup cli client config deploy election failover lib protocol scripts server storage survey test znodes'.split(
+    ' ',
+  );
 
 /** Returns the paths of the files and folders below `SOURCE_FOLDERS`. */
 async function listSources(): Promise<readonly string[]> {

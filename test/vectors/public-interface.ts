@@ -9,7 +9,7 @@ import {
   entriesOf,
   operandRange,
 } from '../../cli/command/command.ts';
-import type { ConfigKey } from '../../server/config/keys/key.ts';
+import type { ConfigKey } from '../../config/keys/key.ts';
 import type { Route } from '../../server/http/access-table.ts';
 
 /**
@@ -98,7 +98,7 @@ function optionWords(option: CommandOption): string[] {
 }
 
 async function readKeys(dist: string): Promise<Fact[]> {
-  const { KEYS } = await loadFrom<{ KEYS: ConfigKey[] }>(dist, 'server/config/keys/keys');
+  const { KEYS } = await loadFrom<{ KEYS: ConfigKey[] }>(dist, 'config/keys/keys');
   return KEYS.map(({ name, aliases = [], status, type }) => {
     const words = aliases.map((it) => `alias:${it}`);
     // A key without an effect can get one.
@@ -119,7 +119,7 @@ async function readRoutes(dist: string): Promise<Fact[]> {
   );
   const { FOUR_LETTER_WORDS } = await loadFrom<{ FOUR_LETTER_WORDS: string[] }>(
     dist,
-    'server/config/four-letter-words',
+    'config/four-letter-words',
   );
   const routes = Object.entries({ PATH_ROUTES: '', API_ROUTES: '', COMMAND_ROUTES: '/commands/' });
   return [

@@ -10,7 +10,7 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { FEATURE_FLAGS_PATH } from '../../../protocol/keeper.ts';
 import { OPEN_ACL_UNSAFE } from '../../../protocol/permission.ts';
-import { examineMember, type MemberAnswer } from '../../../server/ensemble/member-answer.ts';
+import { examineMember, type MemberAnswer } from '../../../survey/member-answer.ts';
 import { CommandError } from '../../command/exit.ts';
 import { openSession } from '../../connect/io/open-session.ts';
 import type { Login } from '../../connect/login/login.ts';

@@ -1,4 +1,4 @@
-import type { SystemProperties } from '../../../server/config/config.ts';
+import type { SystemProperties } from '../../../config/config.ts';
 import { Arguments } from '../arguments.ts';
 import {
   type Command,

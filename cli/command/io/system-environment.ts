@@ -69,7 +69,7 @@ async function readText(file: string): Promise<string | null> {
 async function writeNewFile(file: string, text: string): Promise<void> {
   const { mkdir, writeFile } = await import('node:fs/promises');
   const { dirname } = await import('node:path');
-  const { hasSecret } = await import('../../../server/config/given-settings.ts');
+  const { hasSecret } = await import('../../../config/given-settings.ts');
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, text, { flag: 'wx', mode: hasSecret(text) ? 0o600 : 0o644 });
 }

@@ -1,18 +1,18 @@
-import { QuorumConfig, QuorumConfigError } from '../../../election/quorum-config.ts';
-import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import { listenHost } from '../../../election/server-line.ts';
-import type { DecodedText } from '../../../lib/decode-text.ts';
-import type { ListeningPort } from '../../../server/admin/member-report.ts';
 import {
   type Config,
   ConfigError,
   parseConfigOfData,
   type SystemProperties,
   withMyid,
-} from '../../../server/config/config.ts';
-import { type ConfigPorts, loadConfig } from '../../../server/config/load-config.ts';
-import type { Address } from '../../../server/ensemble/address.ts';
-import type { EnsembleHints } from '../../../server/ensemble/learned-ensemble.ts';
+} from '../../../config/config.ts';
+import { type ConfigPorts, loadConfig } from '../../../config/load-config.ts';
+import { QuorumConfig, QuorumConfigError } from '../../../election/quorum-config.ts';
+import { type ServerId, toServerId } from '../../../election/server-id.ts';
+import { listenHost } from '../../../election/server-line.ts';
+import type { DecodedText } from '../../../lib/decode-text.ts';
+import type { Address } from '../../../survey/address.ts';
+import type { EnsembleHints } from '../../../survey/learned-ensemble.ts';
+import type { ListeningPort } from '../../../survey/member-report.ts';
 import { CommandError } from '../../command/exit.ts';
 
 const LOCAL_HOST = 'localhost';

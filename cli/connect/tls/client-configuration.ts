@@ -1,13 +1,13 @@
 import path from 'node:path';
 import { ConnectStringError, parseConnectString } from '../../../client/connect-string.ts';
+import { type ConfigWarning, Findings } from '../../../config/config-error.ts';
+import type { Property } from '../../../config/properties.ts';
+import { parseFile } from '../../../config/properties-file.ts';
+import { readTlsSettings } from '../../../config/sections/build-tls.ts';
+import { Settings } from '../../../config/settings.ts';
 import { pathFrom } from '../../../lib/file-path.ts';
 import { nearestName } from '../../../lib/nearest-name.ts';
 import type { TlsSettings } from '../../../lib/tls/tls-settings.ts';
-import { type ConfigWarning, Findings } from '../../../server/config/config-error.ts';
-import type { Property } from '../../../server/config/properties.ts';
-import { parseFile } from '../../../server/config/properties-file.ts';
-import { readTlsSettings } from '../../../server/config/sections/build-tls.ts';
-import { Settings } from '../../../server/config/settings.ts';
 import { KERBEROS_KEYS, type LoginDefaults } from '../login-defaults.ts';
 
 /** What a file for `-client-configuration` of Apache's zkCli.sh says about connections. */

@@ -1,8 +1,8 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import type { MonotonicClock } from '../../../lib/clock.ts';
-import { type Address, addressText } from '../../../server/ensemble/address.ts';
-import { examineMember } from '../../../server/ensemble/member-answer.ts';
 import { TimelineCache } from '../../../storage/timeline/timeline.ts';
+import { type Address, addressText } from '../../../survey/address.ts';
+import { examineMember } from '../../../survey/member-answer.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { PastApi } from '../../../znodes/api/api-types.ts';
 import type { Past } from '../../../znodes/past/past.ts';

@@ -1,10 +1,10 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import type { MonotonicClock } from '../../../lib/clock.ts';
-import { type Address, addressText } from '../../../server/ensemble/address.ts';
-import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
-import { sightServer } from '../../../server/ensemble/sighting.ts';
 import type { ApiRequest } from '../../../server/http/api/api-handler.ts';
+import { type Address, addressText } from '../../../survey/address.ts';
+import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
+import { sightServer } from '../../../survey/sighting.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import { API_PREFIX } from '../../../znodes/api/api-query.ts';
 import type { ApiErrorCode, ApiProblem } from '../../../znodes/api/api-types.ts';

@@ -1,10 +1,10 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
-import { addressText } from '../../../server/ensemble/address.ts';
-import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
-import { nameOf } from '../../../server/ensemble/learned-ensemble.ts';
 import type { TimelineCache } from '../../../storage/timeline/timeline.ts';
+import { addressText } from '../../../survey/address.ts';
+import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
+import { nameOf } from '../../../survey/learned-ensemble.ts';
 import {
   NO_OTHERS,
   type OtherMembers,

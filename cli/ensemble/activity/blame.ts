@@ -5,9 +5,9 @@ import {
   type Blamed,
   type Client,
   joinBlame,
-} from '../../../server/ensemble/activity/blame-facts.ts';
-import { absentLine, shortNameOf } from '../../../server/ensemble/activity/member-survey.ts';
-import { type Owner, readOwners } from '../../../server/ensemble/activity/read-owners.ts';
+} from '../../../survey/activity/blame-facts.ts';
+import { absentLine, shortNameOf } from '../../../survey/activity/member-survey.ts';
+import { type Owner, readOwners } from '../../../survey/activity/read-owners.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, DEFAULT_SERVER, openTargetPorts } from '../../command/context.ts';

@@ -4,12 +4,8 @@ import {
   requestRates,
   sessionsOf,
   withCounts,
-} from '../../../server/ensemble/activity/member-sessions.ts';
-import {
-  absentLine,
-  type Member,
-  shortNameOf,
-} from '../../../server/ensemble/activity/member-survey.ts';
+} from '../../../survey/activity/member-sessions.ts';
+import { absentLine, type Member, shortNameOf } from '../../../survey/activity/member-survey.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';

@@ -1,12 +1,12 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
+import { readRefusal } from '../../../server/http/refusal-header.ts';
 import {
   type Member,
   MemberSurvey,
   type Members,
   type NoReport,
-} from '../../../server/ensemble/activity/member-survey.ts';
-import type { EnsembleHints } from '../../../server/ensemble/learned-ensemble.ts';
-import { readRefusal } from '../../../server/http/refusal-header.ts';
+} from '../../../survey/activity/member-survey.ts';
+import type { EnsembleHints } from '../../../survey/learned-ensemble.ts';
 import type { HttpAnswer } from '../../command/context.ts';
 import { DEFAULT_SERVER, type Target } from '../../command/context.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';

@@ -1,16 +1,12 @@
-import type {
-  AbsentMember,
-  Member,
-  Members,
-} from '../../../server/ensemble/activity/member-survey.ts';
-import { COUNTERS } from '../../../server/ensemble/activity/report-shapes.ts';
+import type { AbsentMember, Member, Members } from '../../../survey/activity/member-survey.ts';
+import { COUNTERS } from '../../../survey/activity/report-shapes.ts';
 import {
   type Reading,
   type Sample,
   type TopView,
   topView,
-} from '../../../server/ensemble/activity/top-report.ts';
-import { parseCons } from '../../../server/ensemble/activity/word-replies.ts';
+} from '../../../survey/activity/top-report.ts';
+import { parseCons } from '../../../survey/activity/word-replies.ts';
 import type { WallClock } from '../../output/output.ts';
 import type { TargetSurvey } from './target-survey.ts';
 

@@ -1,5 +1,5 @@
-import { absentLine, shortNameOf } from '../../../server/ensemble/activity/member-survey.ts';
-import { type Rates, sumOf, type TopView } from '../../../server/ensemble/activity/top-report.ts';
+import { absentLine, shortNameOf } from '../../../survey/activity/member-survey.ts';
+import { type Rates, sumOf, type TopView } from '../../../survey/activity/top-report.ts';
 import { fittedTable, shortened, type TableLayout } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { toBytesText, toCountText, toPlural } from '../../output/text-table.ts';

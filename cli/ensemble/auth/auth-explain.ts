@@ -8,9 +8,9 @@ import { ErrorCode } from '../../../protocol/error-code.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
 import { validatePath } from '../../../protocol/path.ts';
 import { unauthenticatedReport } from '../../../server/auth/explain-access.ts';
-import { type Address, addressText } from '../../../server/ensemble/address.ts';
-import { namedServers } from '../../../server/ensemble/named-servers.ts';
 import { NOT_CONNECTED_STATUS } from '../../../server/http/explain-route.ts';
+import { type Address, addressText } from '../../../survey/address.ts';
+import { namedServers } from '../../../survey/named-servers.ts';
 import { type Arguments, parseId } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import {

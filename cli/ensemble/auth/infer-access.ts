@@ -1,5 +1,6 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
+import { DIGEST_ALGORITHMS } from '../../../config/keys/keys-security.ts';
 import type { AccessReport } from '../../../protocol/access-report.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL, Id } from '../../../protocol/generated/data.ts';
@@ -21,7 +22,6 @@ import {
 import { IpProvider } from '../../../server/auth/ip-provider.ts';
 import { SaslProvider } from '../../../server/auth/sasl-provider.ts';
 import { X509Provider } from '../../../server/auth/x509-provider.ts';
-import { DIGEST_ALGORITHMS } from '../../../server/config/keys/keys-security.ts';
 
 /** What reads tell about a znode. `outside`: it is the parent of the client's chroot. */
 type Observed =

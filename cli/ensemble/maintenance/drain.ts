@@ -1,7 +1,7 @@
-import { type Address, addressText } from '../../../server/ensemble/address.ts';
-import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
-import { examineMember, type MemberFacts } from '../../../server/ensemble/member-answer.ts';
-import { isLastForClients } from '../../../server/ensemble/status-rows.ts';
+import { type Address, addressText } from '../../../survey/address.ts';
+import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
+import { examineMember, type MemberFacts } from '../../../survey/member-answer.ts';
+import { isLastForClients } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts, type TargetPorts } from '../../command/context.ts';

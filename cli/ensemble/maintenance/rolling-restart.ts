@@ -1,19 +1,19 @@
 import type { ServerId } from '../../../election/server-id.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import { NOT_SERVING } from '../../../server/admin/four-letter-word.ts';
-import { type Address, addressText } from '../../../server/ensemble/address.ts';
-import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
-import { keepsQuorumWithout } from '../../../server/ensemble/fault-tolerance.ts';
-import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
+import { NOT_SERVING } from '../../../protocol/admin-words.ts';
+import { type Address, addressText } from '../../../survey/address.ts';
+import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
+import { keepsQuorumWithout } from '../../../survey/fault-tolerance.ts';
+import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
 import {
   type EnsembleHints,
   type KnownServer,
   type LearnedEnsemble,
   nameOf,
   serverOf,
-} from '../../../server/ensemble/learned-ensemble.ts';
-import type { Sighting } from '../../../server/ensemble/sighting.ts';
-import { factsOf } from '../../../server/ensemble/status-rows.ts';
+} from '../../../survey/learned-ensemble.ts';
+import type { Sighting } from '../../../survey/sighting.ts';
+import { factsOf } from '../../../survey/status-rows.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { oneServer } from '../../connect/one-server.ts';
 import type { Output } from '../../output/output.ts';

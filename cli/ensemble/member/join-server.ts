@@ -1,18 +1,18 @@
 import type { Int64 } from 'jute-ts';
+import { isCriticalSetting } from '../../../config/shared-settings.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
-import { isCriticalSetting } from '../../../server/config/shared-settings.ts';
-import { differenceText } from '../../../server/ensemble/difference-text.ts';
+import { differenceText } from '../../../survey/difference-text.ts';
 import {
   type KnownServer,
   type LearnedEnsemble,
   nameOf,
   serverOf,
-} from '../../../server/ensemble/learned-ensemble.ts';
-import { roleOf } from '../../../server/ensemble/sighting.ts';
-import { factsOf, lagOf } from '../../../server/ensemble/status-rows.ts';
+} from '../../../survey/learned-ensemble.ts';
+import { roleOf } from '../../../survey/sighting.ts';
+import { factsOf, lagOf } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { CommandOption } from '../../command/command.ts';
 import type { TargetPorts } from '../../command/context.ts';

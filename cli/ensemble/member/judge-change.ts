@@ -1,7 +1,7 @@
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
-import { toleratedFailureCount } from '../../../server/ensemble/fault-tolerance.ts';
-import { type LearnedEnsemble, servingIdsOf } from '../../../server/ensemble/learned-ensemble.ts';
+import { toleratedFailureCount } from '../../../survey/fault-tolerance.ts';
+import { type LearnedEnsemble, servingIdsOf } from '../../../survey/learned-ensemble.ts';
 import { toPlural } from '../../output/text-table.ts';
 
 /** What a change of the voters means for an ensemble. */

@@ -1,8 +1,8 @@
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
-import { addressText } from '../../../server/ensemble/address.ts';
-import { judgeEnsemble } from '../../../server/ensemble/ensemble-verdict.ts';
-import type { KnownServer, LearnedEnsemble } from '../../../server/ensemble/learned-ensemble.ts';
-import { rowOfServer } from '../../../server/ensemble/status-rows.ts';
+import { addressText } from '../../../survey/address.ts';
+import { judgeEnsemble } from '../../../survey/ensemble-verdict.ts';
+import type { KnownServer, LearnedEnsemble } from '../../../survey/learned-ensemble.ts';
+import { rowOfServer } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';

@@ -1,11 +1,11 @@
+import { HIDDEN } from '../../../config/given-settings.ts';
+import { asAscii } from '../../../config/properties.ts';
+import { type SettingValues, SHARED_SETTINGS } from '../../../config/shared-settings.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
 import { folderOf } from '../../../lib/file-path.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import { HIDDEN } from '../../../server/config/given-settings.ts';
-import { asAscii } from '../../../server/config/properties.ts';
-import { type SettingValues, SHARED_SETTINGS } from '../../../server/config/shared-settings.ts';
 import { isOnSameHost } from './new-member.ts';
 
 /** Files that a new server needs before its first start. */

@@ -1,11 +1,11 @@
 import { digestId } from '../../../client/digest-id.ts';
+import { HIDDEN } from '../../../config/given-settings.ts';
+import { type SettingValues, SUPER_DIGEST } from '../../../config/shared-settings.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import { HIDDEN } from '../../../server/config/given-settings.ts';
-import { type SettingValues, SUPER_DIGEST } from '../../../server/config/shared-settings.ts';
-import { referenceOf } from '../../../server/ensemble/conclude.ts';
-import type { LearnedEnsemble } from '../../../server/ensemble/learned-ensemble.ts';
+import { referenceOf } from '../../../survey/conclude.ts';
+import type { LearnedEnsemble } from '../../../survey/learned-ensemble.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';

@@ -7,11 +7,11 @@ import type { ServerId } from '../../../election/server-id.ts';
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { CONFIG_PATH } from '../../../protocol/path.ts';
-import { type Address, addressText } from '../../../server/ensemble/address.ts';
-import { declaredSizeOf } from '../../../server/ensemble/declared-state.ts';
-import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
-import type { KnownServer, LearnedEnsemble } from '../../../server/ensemble/learned-ensemble.ts';
-import { roleOf } from '../../../server/ensemble/sighting.ts';
+import { type Address, addressText } from '../../../survey/address.ts';
+import { declaredSizeOf } from '../../../survey/declared-state.ts';
+import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
+import type { KnownServer, LearnedEnsemble } from '../../../survey/learned-ensemble.ts';
+import { roleOf } from '../../../survey/sighting.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 

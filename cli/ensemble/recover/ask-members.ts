@@ -1,16 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Int64 } from 'jute-ts';
+import type { EnsembleConfig } from '../../../config/config-type.ts';
 import { type HistoryOrigin, parseOrigin } from '../../../election/history-origin.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, serverIdFromInt64, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { type ProbeResult, probeElectionPort } from '../../../election/vote/election-probe.ts';
 import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
+import { POSITION } from '../../../protocol/admin-words.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import { int64FromHex } from '../../../protocol/int64.ts';
 import type { Notification } from '../../../protocol/notification.ts';
-import { POSITION } from '../../../server/admin/four-letter-word.ts';
-import type { EnsembleConfig } from '../../../server/config/config-type.ts';
 import { parseReport } from '../../../server/role/declared/peer-report.ts';
 import type { ClientPlace, DiskPorts, ElectionNetworks } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';

@@ -4,19 +4,19 @@ import {
   tokenWarningOf,
   writeNewEpochs,
 } from '../../../backup/restore/new-history.ts';
+import { writeDynamicConfig } from '../../../config/config-files.ts';
+import { nextFileOf } from '../../../config/dynamic-config.ts';
+import { withoutProperties } from '../../../config/properties.ts';
+import {
+  electionAddressesOf,
+  formatStoredMembers,
+  membersFileOf,
+} from '../../../config/stored-members.ts';
 import { newEpochId, parseEpochIds } from '../../../election/history-origin.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
 import { BOOLEAN, objectOf, parseShaped, TEXT } from '../../../lib/json-shape.ts';
 import { compactUtcTime } from '../../../lib/utc-time.ts';
-import { writeDynamicConfig } from '../../../server/config/config-files.ts';
-import { nextFileOf } from '../../../server/config/dynamic-config.ts';
-import { withoutProperties } from '../../../server/config/properties.ts';
-import {
-  electionAddressesOf,
-  formatStoredMembers,
-  membersFileOf,
-} from '../../../server/config/stored-members.ts';
 import { PENDING_RECOVERY } from '../../../server/startup/check-recovery.ts';
 import { removeIfThere } from '../../../storage/disk/disk-promises.ts';
 import { readSmallFile } from '../../../storage/disk/read-small-file.ts';

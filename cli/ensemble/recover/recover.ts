@@ -1,12 +1,12 @@
+import { ConfigError, withMyid } from '../../../config/config.ts';
+import { isWitness } from '../../../config/read-witnesses.ts';
+import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { formatServerLine } from '../../../election/server-line.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
-import { ConfigError, withMyid } from '../../../server/config/config.ts';
-import { isWitness } from '../../../server/config/read-witnesses.ts';
-import { withSaslUsers } from '../../../server/config/sasl/sasl-users.ts';
-import { lagOf } from '../../../server/ensemble/status-rows.ts';
+import { lagOf } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';

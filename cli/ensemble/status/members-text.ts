@@ -1,6 +1,6 @@
 import { int64ToHex } from '../../../protocol/int64.ts';
-import { NO_FACTS } from '../../../server/ensemble/member-answer.ts';
-import type { StatusRow } from '../../../server/ensemble/status-rows.ts';
+import { NO_FACTS } from '../../../survey/member-answer.ts';
+import type { StatusRow } from '../../../survey/status-rows.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { textTable, toCountText } from '../../output/text-table.ts';

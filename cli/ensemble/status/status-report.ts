@@ -1,28 +1,28 @@
-import { NOT_RUNNING } from '../../../server/admin/srvr-answer.ts';
-import { addressText } from '../../../server/ensemble/address.ts';
-import { conclude } from '../../../server/ensemble/conclude.ts';
-import { differenceText, WITHHELD_FLAGS } from '../../../server/ensemble/difference-text.ts';
-import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
+import { addressText } from '../../../survey/address.ts';
+import { conclude } from '../../../survey/conclude.ts';
+import { differenceText, WITHHELD_FLAGS } from '../../../survey/difference-text.ts';
+import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
 import {
   judgeEnsemble,
   type Verdict,
   withNonMember,
   withSuccessor,
-} from '../../../server/ensemble/ensemble-verdict.ts';
-import { Evidence } from '../../../server/ensemble/evidence.ts';
-import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
+} from '../../../survey/ensemble-verdict.ts';
+import { Evidence } from '../../../survey/evidence.ts';
+import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
 import {
   type EnsembleHints,
   type KnownServer,
   type LearnedEnsemble,
   serverOf,
   withholdsKeeperFlags,
-} from '../../../server/ensemble/learned-ensemble.ts';
-import { type Ask, askObstacle, examineMember } from '../../../server/ensemble/member-answer.ts';
-import { namedServers } from '../../../server/ensemble/named-servers.ts';
-import { areDifferentLines } from '../../../server/ensemble/same-ensemble.ts';
-import { anonymousSighting, roleOf } from '../../../server/ensemble/sighting.ts';
-import { rowsOf, type StatusRow } from '../../../server/ensemble/status-rows.ts';
+} from '../../../survey/learned-ensemble.ts';
+import { type Ask, askObstacle, examineMember } from '../../../survey/member-answer.ts';
+import { namedServers } from '../../../survey/named-servers.ts';
+import { areDifferentLines } from '../../../survey/same-ensemble.ts';
+import { anonymousSighting, roleOf } from '../../../survey/sighting.ts';
+import { NOT_RUNNING } from '../../../survey/srvr-answer.ts';
+import { rowsOf, type StatusRow } from '../../../survey/status-rows.ts';
 import type { TextStyle } from '../../output/output.ts';
 import { membersTable, rowJson } from './members-text.ts';
 

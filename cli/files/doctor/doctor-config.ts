@@ -1,10 +1,5 @@
-import {
-  type Config,
-  ConfigError,
-  warningsOfMember,
-  withMyid,
-} from '../../../server/config/config.ts';
-import { withSaslUsers } from '../../../server/config/sasl/sasl-users.ts';
+import { type Config, ConfigError, warningsOfMember, withMyid } from '../../../config/config.ts';
+import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { type DataSource, findDataSource } from '../data-source.ts';

@@ -1,4 +1,4 @@
-import type { Config } from '../../../server/config/config.ts';
+import type { Config } from '../../../config/config.ts';
 import { MAX_CVERSION, NEAR_MAX_CVERSION } from '../../../server/request/write/sequence-numbers.ts';
 import type { Database } from '../../../storage/database.ts';
 import {

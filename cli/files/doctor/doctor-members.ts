@@ -1,17 +1,17 @@
+import type { Config } from '../../../config/config.ts';
+import { compareSettings, sharedSettingsOf } from '../../../config/shared-settings.ts';
 import { toServerId } from '../../../election/server-id.ts';
-import type { Config } from '../../../server/config/config.ts';
-import { compareSettings, sharedSettingsOf } from '../../../server/config/shared-settings.ts';
-import { referenceOf } from '../../../server/ensemble/conclude.ts';
-import { waitsOf } from '../../../server/ensemble/declared-state.ts';
+import { referenceOf } from '../../../survey/conclude.ts';
+import { waitsOf } from '../../../survey/declared-state.ts';
 import {
   differenceText,
   SAME_VALUE_REMEDY,
   valueText,
   WITHHELD_FLAGS,
-} from '../../../server/ensemble/difference-text.ts';
-import type { EnsemblePorts } from '../../../server/ensemble/ensemble-ports.ts';
-import { learnEnsemble } from '../../../server/ensemble/learn-ensemble.ts';
-import { withholdsKeeperFlags } from '../../../server/ensemble/learned-ensemble.ts';
+} from '../../../survey/difference-text.ts';
+import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
+import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
+import { withholdsKeeperFlags } from '../../../survey/learned-ensemble.ts';
 import type { ToolMachine } from '../../command/disk-ports.ts';
 import { hintsOfConfig } from '../../connect/members/read-hints.ts';
 import { clientPlaceOf } from '../../connect/tls/client-place.ts';

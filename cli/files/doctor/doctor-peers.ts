@@ -1,7 +1,7 @@
+import type { Config } from '../../../config/config.ts';
+import { expectedServers } from '../../../config/expected-servers.ts';
 import { OTHER_REMEDY, remedyFor } from '../../../election/tls-remedy.ts';
 import { isWildcard } from '../../../protocol/election-handshake.ts';
-import type { Config } from '../../../server/config/config.ts';
-import { expectedServers } from '../../../server/config/expected-servers.ts';
 import type { ToolMachine } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
 import type { Diagnosis } from './diagnosis.ts';

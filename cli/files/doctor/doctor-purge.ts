@@ -1,4 +1,4 @@
-import type { Config } from '../../../server/config/config-type.ts';
+import type { Config } from '../../../config/config-type.ts';
 import { retentionOf } from '../../../server/history/keep-storage.ts';
 import { bytesOf, type FileSurvey, surveyFiles } from '../../../storage/retention/file-survey.ts';
 import {

@@ -1,4 +1,4 @@
-import type { EnsembleConfig } from '../../../server/config/config-type.ts';
+import type { EnsembleConfig } from '../../../config/config-type.ts';
 import type { ToolMachine } from '../../command/disk-ports.ts';
 import type { Diagnosis } from './diagnosis.ts';
 

@@ -4,7 +4,7 @@ import {
   parseConfig,
   type SystemProperties,
   withMyid,
-} from '../../../server/config/config.ts';
+} from '../../../config/config.ts';
 import { VariableError } from './image-variables.ts';
 import type { ZooCfg } from './zoo-cfg.ts';
 

@@ -1,7 +1,7 @@
+import type { SystemProperties } from '../../../config/config.ts';
+import { flagsOfVariable, flagVariablesOf } from '../../../config/flags/jvm-flags.ts';
+import { parseProperties } from '../../../config/properties.ts';
 import { LOG_LEVELS } from '../../../server/admin/log-level.ts';
-import type { SystemProperties } from '../../../server/config/config.ts';
-import { flagsOfVariable, flagVariablesOf } from '../../../server/config/flags/jvm-flags.ts';
-import { parseProperties } from '../../../server/config/properties.ts';
 import { checkZooCfg, type ServerId } from './check-zoo-cfg.ts';
 import {
   checkLayout,

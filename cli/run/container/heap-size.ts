@@ -1,4 +1,4 @@
-import { JVM_FLAG_VARIABLES } from '../../../server/config/flags/jvm-flags.ts';
+import { JVM_FLAG_VARIABLES } from '../../../config/flags/jvm-flags.ts';
 import type { Variables } from './image-variables.ts';
 
 const MIB = 1 << 20;

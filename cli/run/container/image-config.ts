@@ -1,4 +1,4 @@
-import { findKey, KEY_NAMES } from '../../../server/config/keys/keys.ts';
+import { findKey, KEY_NAMES } from '../../../config/keys/keys.ts';
 import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
 import {
   EXTRA_LINES,

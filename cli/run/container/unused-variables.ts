@@ -1,7 +1,7 @@
+import { JVM_FLAG_VARIABLES } from '../../../config/flags/jvm-flags.ts';
+import { findKey, KEY_NAMES } from '../../../config/keys/keys.ts';
+import { isInUse, isProtection } from '../../../config/protection.ts';
 import { nearestName } from '../../../lib/nearest-name.ts';
-import { JVM_FLAG_VARIABLES } from '../../../server/config/flags/jvm-flags.ts';
-import { findKey, KEY_NAMES } from '../../../server/config/keys/keys.ts';
-import { isInUse, isProtection } from '../../../server/config/protection.ts';
 import { freeLinesOf, tableLinesOf } from './image-config.ts';
 import { isYes, VariableError, type Variables, wordsOf } from './image-variables.ts';
 import {

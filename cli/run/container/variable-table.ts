@@ -1,4 +1,4 @@
-import { JVM_FLAG_VARIABLES } from '../../../server/config/flags/jvm-flags.ts';
+import { JVM_FLAG_VARIABLES } from '../../../config/flags/jvm-flags.ts';
 
 /** The images whose containers can change to Okapi's image. */
 export const IMAGES = ['official', 'bitnami', 'confluent'] as const;

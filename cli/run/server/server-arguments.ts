@@ -1,4 +1,4 @@
-import type { ConfigArguments, SystemProperties } from '../../../server/config/config.ts';
+import type { ConfigArguments, SystemProperties } from '../../../config/config.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { InvocationError } from '../../command/exit.ts';
 

@@ -1,9 +1,9 @@
-import { Findings } from '../../../server/config/config-error.ts';
-import type { EnvironmentPorts } from '../../../server/config/flags/environment-files.ts';
-import { findJvmFlags } from '../../../server/config/flags/jvm-flags.ts';
-import type { GivenSetting } from '../../../server/config/given-settings.ts';
-import { findKey } from '../../../server/config/keys/keys.ts';
-import { isInUse, isProtection } from '../../../server/config/protection.ts';
+import { Findings } from '../../../config/config-error.ts';
+import type { EnvironmentPorts } from '../../../config/flags/environment-files.ts';
+import { findJvmFlags } from '../../../config/flags/jvm-flags.ts';
+import type { GivenSetting } from '../../../config/given-settings.ts';
+import { findKey } from '../../../config/keys/keys.ts';
+import { isInUse, isProtection } from '../../../config/protection.ts';
 import { CommandError } from '../../command/exit.ts';
 
 /**

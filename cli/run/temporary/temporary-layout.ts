@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { digestId } from '../../../client/digest-id.ts';
-import { asAscii } from '../../../server/config/properties.ts';
+import { asAscii } from '../../../config/properties.ts';
 
 /** Temporary servers listen on this address only. */
 export const LOOPBACK = '127.0.0.1';

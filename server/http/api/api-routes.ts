@@ -1,9 +1,9 @@
+import type { Config } from '../../../config/config-type.ts';
+import { allowsWord } from '../../../config/four-letter-words.ts';
 import type { Log } from '../../../lib/log.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import { type PastCall, parseCall } from '../../../znodes/api/api-query.ts';
 import type { ApiConsoleMode, ApiLogin, ApiMe } from '../../../znodes/api/api-types.ts';
-import type { Config } from '../../config/config-type.ts';
-import { allowsWord } from '../../config/four-letter-words.ts';
 import type { Clock } from '../../ports.ts';
 import type { ApiRoute } from '../access-table.ts';
 import { type Authorizer, LOADING_DATA } from '../authorization.ts';

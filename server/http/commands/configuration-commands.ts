@@ -1,7 +1,7 @@
 import type { Int64 } from 'jute-ts';
+import type { GivenSetting } from '../../../config/given-settings.ts';
 import type { CommandHost } from '../../admin/command-host.ts';
 import type { ConfStatus } from '../../admin/server-status.ts';
-import type { GivenSetting } from '../../config/given-settings.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { type CommandFields, commandReply } from './command-reply.ts';
 import { exportedProperties } from './exported-properties.ts';

@@ -1,7 +1,7 @@
 import type { ServerLine } from '../../../election/server-line.ts';
 import { epochOf, zxidToString } from '../../../protocol/zxid.ts';
+import { addressText } from '../../../survey/address.ts';
 import type { ConfStatus, QuorumStatus, ServingStatus } from '../../admin/server-status.ts';
-import { addressText } from '../../ensemble/address.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';
 import { JsonNumber, type JsonObject } from './json-text.ts';

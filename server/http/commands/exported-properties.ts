@@ -1,5 +1,5 @@
+import type { GivenSetting } from '../../../config/given-settings.ts';
 import type { Environment } from '../../admin/server-status.ts';
-import type { GivenSetting } from '../../config/given-settings.ts';
 
 /**
  * Keys of zoo.cfg that Apache's server uses itself. It exports every other one as a system property

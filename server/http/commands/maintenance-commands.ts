@@ -1,6 +1,6 @@
+import { addressText } from '../../../survey/address.ts';
 import type { CommandHost, Maintenance } from '../../admin/command-host.ts';
 import type { ServerStatus } from '../../admin/server-status.ts';
-import { addressText } from '../../ensemble/address.ts';
 import type { HttpReply, HttpRequest } from '../http-message.ts';
 import type { AdminCommand } from './admin-command.ts';
 import { commandReply } from './command-reply.ts';

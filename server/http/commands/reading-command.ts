@@ -1,5 +1,5 @@
+import { NOT_SERVING } from '../../../protocol/admin-words.ts';
 import type { CommandHost } from '../../admin/command-host.ts';
-import { NOT_SERVING } from '../../admin/four-letter-word.ts';
 import type { ServingStatus } from '../../admin/server-status.ts';
 import type { ShownNames } from '../../metrics/shown-names.ts';
 import type { AdminCommand } from './admin-command.ts';

@@ -1,6 +1,6 @@
+import type { Config } from '../../../config/config-type.ts';
 import { FileDisk } from '../../../storage/io/file-disk.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
-import type { Config } from '../../config/config-type.ts';
 import { SharedAnswers } from '../../http/api/ensemble/shared-answers.ts';
 import type { ApiAdvice, ApiFinding } from '../../http/api/ensemble-types.ts';
 import type { Finding } from '../../startup/finding.ts';

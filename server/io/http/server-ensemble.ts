@@ -1,23 +1,23 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Config } from '../../../config/config-type.ts';
+import { allowsWord, type FourLetterWord } from '../../../config/four-letter-words.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { toServerId } from '../../../election/server-id.ts';
 import { listenHost } from '../../../election/server-line.ts';
 import { parseShaped } from '../../../lib/json-shape.ts';
+import { MEMBERS } from '../../../protocol/admin-words.ts';
 import { int64FromHex } from '../../../protocol/int64.ts';
-import { ApiError } from '../../../znodes/api/api-error.ts';
-import { MEMBERS } from '../../admin/four-letter-word.ts';
+import { type Address, addressText, type MemberPorts } from '../../../survey/address.ts';
+import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
+import type { EnsembleHints } from '../../../survey/learned-ensemble.ts';
 import {
   type ListeningPort,
   type MemberAddress,
   parseMemberReport,
-} from '../../admin/member-report.ts';
+} from '../../../survey/member-report.ts';
+import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { AuditEvent, AuditOperation } from '../../audit/audit-event.ts';
-import type { Config } from '../../config/config-type.ts';
-import { allowsWord, type FourLetterWord } from '../../config/four-letter-words.ts';
-import { type Address, addressText, type MemberPorts } from '../../ensemble/address.ts';
-import type { EnsemblePorts } from '../../ensemble/ensemble-ports.ts';
-import type { EnsembleHints } from '../../ensemble/learned-ensemble.ts';
 import type { Visitor } from '../../http/api/api-handler.ts';
 import type {
   EnsembleSource,

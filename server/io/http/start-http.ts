@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
+import type { Config, HttpConfig } from '../../../config/config-type.ts';
 import { siblingModule } from '../../../lib/io/sibling-module.ts';
 import type { Log } from '../../../lib/log.ts';
 import { dataDirectories } from '../../../storage/files/data-directories.ts';
@@ -10,7 +11,6 @@ import type { Horizon } from '../../../znodes/past/recent-timeline.ts';
 import { LimitedLog } from '../../admin/limited-log.ts';
 import type { LogLevelControl } from '../../admin/log-level.ts';
 import { schemesOf } from '../../auth/providers.ts';
-import type { Config, HttpConfig } from '../../config/config-type.ts';
 import type { ApiHandlers } from '../../http/api/api-handler.ts';
 import type { EnsembleApi } from '../../http/api/ensemble/ensemble-api.ts';
 import { parseCredentials } from '../../http/credentials.ts';

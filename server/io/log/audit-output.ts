@@ -1,13 +1,13 @@
 import path from 'node:path';
 import { getHeapStatistics } from 'node:v8';
+import type { AuditConfig } from '../../../config/config-type.ts';
 import {
   AUDIT_FILE_NAME,
   type AuditEvent,
   type AuditOutput,
   auditText,
 } from '../../audit/audit-event.ts';
-import type { AuditConfig } from '../../config/config-type.ts';
-import { StartError } from '../../startup/start-error.ts';
+import { StartError } from '../../start-error.ts';
 import { currentUser } from '../system-facts.ts';
 import type { ServerLog } from './log.ts';
 import { LogOutput } from './log-output.ts';

@@ -1,12 +1,12 @@
+import type { ClientTls, Config } from '../../../config/config-type.ts';
+import { UNKNOWN_PORT } from '../../../config/myid.ts';
 import { openTls } from '../../../lib/io/open-tls.ts';
 import { HANDSHAKE_QUOTA } from '../../../lib/io/tls-acceptor.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
-import type { ClientTls, Config } from '../../config/config-type.ts';
-import { UNKNOWN_PORT } from '../../config/myid.ts';
 import type { TlsFamilies } from '../../metrics/tls-families.ts';
 import type { ClientAddress } from '../../role/member-host.ts';
-import { StartError } from '../../startup/start-error.ts';
+import { StartError } from '../../start-error.ts';
 import type { ClientListener, SocketOwner } from './client-listener.ts';
 import { MovableListener } from './movable-listener.ts';
 import { openClientListener } from './open-client-listener.ts';

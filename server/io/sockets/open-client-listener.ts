@@ -1,6 +1,6 @@
+import type { Config } from '../../../config/config-type.ts';
 import { addressesOf, setBackgroundTimer } from '../../../lib/io/listening-sockets.ts';
 import { type ListeningPlace, ListeningSet } from '../../../lib/listening-set.ts';
-import type { Config } from '../../config/config-type.ts';
 import type { ClientListener, SocketOwner } from './client-listener.ts';
 import type { SocketListenerOptions } from './socket-listener.ts';
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import type { Config } from '../../../config/config-type.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
@@ -17,7 +18,6 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { READ_ACL_UNSAFE } from '../../../protocol/permission.ts';
 import { DataTree } from '../../../storage/tree/data-tree.ts';
 import { EncodedOp, encodedTxn, NO_OPS } from '../../../storage/txn/encoded-txn.ts';
-import type { Config } from '../../config/config-type.ts';
 
 /** The last version, from before the feature flags: filteredList, multiRead and checkNotExists. */
 const API_VERSION = 3;

@@ -1,8 +1,8 @@
+import type { MultiReadLimits } from '../../../config/config-type.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
 import type { DataTree } from '../../../storage/tree/data-tree.ts';
 import type { AccessControl } from '../../auth/access-control.ts';
 import type { ConnectionTickets } from '../../auth/connection-tickets.ts';
-import type { MultiReadLimits } from '../../config/config-type.ts';
 import type { NamespaceTraffic } from '../../metrics/namespace-traffic.ts';
 import type { Watcher, WatchManager } from '../../watch/watch-manager.ts';
 import { WatchMode } from '../../watch/watch-table.ts';

@@ -1,3 +1,4 @@
+import { parseProperties } from '../../../config/properties.ts';
 import {
   parseGroupMembers,
   parseWeight,
@@ -8,7 +9,6 @@ import {
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { parseServerLine, type ServerLine } from '../../../election/server-line.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import { parseProperties } from '../../config/properties.ts';
 
 /** Members without a version, or the error code of an invalid request. */
 type NewMembers = Omit<QuorumConfigFacts, 'version'> | ErrorCode;

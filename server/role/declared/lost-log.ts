@@ -1,3 +1,5 @@
+import type { Config } from '../../../config/config-type.ts';
+import { formatStoredMembers, membersFileOf } from '../../../config/stored-members.ts';
 import { RECOVERY_EPOCH_STEP } from '../../../election/history-origin.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { replaceFile } from '../../../storage/disk/replace-file.ts';
@@ -5,8 +7,6 @@ import { dataDirectories } from '../../../storage/files/data-directories.ts';
 import { newestZxidIn } from '../../../storage/files/newest-data.ts';
 import type { Disk } from '../../../storage/ports.ts';
 import { readEpochs, writeEpoch } from '../../../storage/recovery/epoch-files.ts';
-import type { Config } from '../../config/config-type.ts';
-import { formatStoredMembers, membersFileOf } from '../../config/stored-members.ts';
 
 /**
  * Makes a server forget its members if the volume of its log is empty. Stored members say that a

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
-import { toleratedFailureCount } from '../../ensemble/fault-tolerance.ts';
+import { toleratedFailureCount } from '../../../survey/fault-tolerance.ts';
 import { OTHER_DATA_REMEDY } from './admission.ts';
 import { areUnrelated, namesOf, type PeerReport } from './peer-report.ts';
 import { type RollCall, silentOf, startRemedy } from './roll-call.ts';

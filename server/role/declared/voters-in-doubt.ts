@@ -1,7 +1,7 @@
+import type { DeclaredConfig } from '../../../config/declared-config.ts';
+import type { StoredMembers } from '../../../config/stored-members.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import type { ServerId } from '../../../election/server-id.ts';
-import type { DeclaredConfig } from '../../config/declared-config.ts';
-import type { StoredMembers } from '../../config/stored-members.ts';
 
 /**
  * Returns null if a server can rely on its stored members. Otherwise returns the servers that its

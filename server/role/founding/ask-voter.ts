@@ -1,7 +1,7 @@
 import { type HistoryOrigin, parseOrigin } from '../../../election/history-origin.ts';
+import { LOADING, NOT_SERVING, POSITION } from '../../../protocol/admin-words.ts';
 import type { Notification } from '../../../protocol/notification.ts';
 import { BUILT_IN_COUNT } from '../../../storage/database.ts';
-import { LOADING, NOT_SERVING, POSITION } from '../../admin/four-letter-word.ts';
 
 /** What a voter reports of its data. */
 export type VoterReport =

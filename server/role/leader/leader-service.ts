@@ -1,6 +1,7 @@
 import assert from 'node:assert';
 import { type Int64, JuteWriter } from 'jute-ts';
 import { isFirstState } from '../../../backup/restore/new-history.ts';
+import type { Config } from '../../../config/config-type.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { RepeatLimit } from '../../../lib/repeat-limit.ts';
 import type { Id } from '../../../protocol/generated/data.ts';
@@ -8,7 +9,6 @@ import { sizeReconfigRequest, writeReconfigRequest } from '../../../protocol/gen
 import { OpCode } from '../../../protocol/op-code.ts';
 import type { LearnerRequest } from '../../../protocol/quorum-bodies.ts';
 import { TxnWriter } from '../../../storage/txn/txn-writer.ts';
-import type { Config } from '../../config/config-type.ts';
 import {
   handshakeParts,
   newLocalSessions,

@@ -1,6 +1,6 @@
+import type { EnsembleConfig } from '../../../config/config-type.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { ServerAddress } from '../../../election/server-line.ts';
-import type { EnsembleConfig } from '../../config/config-type.ts';
 import type { Membership } from '../membership.ts';
 import type { LearnerMasterAddress } from './leader-connection.ts';
 

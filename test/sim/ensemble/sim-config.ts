@@ -1,7 +1,7 @@
+import { parseConfig } from '../../../config/config.ts';
+import type { Config } from '../../../config/config-type.ts';
+import { loadConfig } from '../../../config/load-config.ts';
 import { decodeText } from '../../../lib/decode-text.ts';
-import { parseConfig } from '../../../server/config/config.ts';
-import type { Config } from '../../../server/config/config-type.ts';
-import { loadConfig } from '../../../server/config/load-config.ts';
 import type { SimDisk } from '../disk.ts';
 
 export const CONFIG_FILE = '/zoo.cfg';

@@ -1,8 +1,8 @@
+import { ConfigError } from '../../../config/config.ts';
+import type { Config } from '../../../config/config-type.ts';
+import { isWitness } from '../../../config/read-witnesses.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { Log } from '../../../lib/log.ts';
-import { ConfigError } from '../../../server/config/config.ts';
-import type { Config } from '../../../server/config/config-type.ts';
-import { isWitness } from '../../../server/config/read-witnesses.ts';
 import type { MemorySource } from '../../../server/memory/memory-levels.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import type { Recovery } from '../../../storage/recovery/recovery.ts';

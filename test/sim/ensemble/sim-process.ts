@@ -1,6 +1,6 @@
+import type { Config } from '../../../config/config-type.ts';
 import type { Log } from '../../../lib/log.ts';
 import { fullVersion } from '../../../server/admin/version.ts';
-import type { Config } from '../../../server/config/config-type.ts';
 import { createPeer } from '../../../server/create-peer.ts';
 import type { SystemFacts } from '../../../server/management/status-reporter.ts';
 import type { MemorySource } from '../../../server/memory/memory-levels.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Config } from '../../../config/config-type.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Config } from '../../../server/config/config-type.ts';
 import { InProcessServer } from '../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../sim/network-client.ts';
 import {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestId } from '../../../client/digest-id.ts';
+import type { Config } from '../../../config/config-type.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
@@ -10,7 +11,6 @@ import { OpCode } from '../../../protocol/op-code.ts';
 import { auditText } from '../../../server/audit/audit-event.ts';
 import { SaslProvider } from '../../../server/auth/sasl-provider.ts';
 import { X509Provider } from '../../../server/auth/x509-provider.ts';
-import type { Config } from '../../../server/config/config-type.ts';
 import { HttpRouter } from '../../../server/http/http-router.ts';
 import { changedMembers, replacedMembers } from '../../../server/request/write/new-members.ts';
 import { WatchMode, WatchTable } from '../../../server/watch/watch-table.ts';

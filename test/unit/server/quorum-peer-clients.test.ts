@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../config/config-type.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
-import type { Config } from '../../../server/config/config-type.ts';
 import { InProcessServer, simConfig } from '../../sim/in-process-server.ts';
 import type { HandshakeOptions, NetworkClient } from '../../sim/network-client.ts';
 import { Random } from '../../support/random.ts';

@@ -1,11 +1,11 @@
 import { hostname } from 'node:os';
-import { withoutSlash } from '../../../../lib/file-path.ts';
 import {
   inheritedVariables,
   readEnvironmentFiles,
-} from '../../../../server/config/flags/environment-files.ts';
-import { JVM_FLAG_VARIABLES } from '../../../../server/config/flags/jvm-flags.ts';
-import { certainValueOf, ShellVariables } from '../../../../server/config/flags/shell-variables.ts';
+} from '../../../../config/flags/environment-files.ts';
+import { JVM_FLAG_VARIABLES } from '../../../../config/flags/jvm-flags.ts';
+import { certainValueOf, ShellVariables } from '../../../../config/flags/shell-variables.ts';
+import { withoutSlash } from '../../../../lib/file-path.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 
 /** Variables of zookeeper-env.sh and java.env that have an effect. */

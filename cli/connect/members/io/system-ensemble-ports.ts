@@ -1,7 +1,7 @@
 import { connect } from '../../../../client/io/connect.ts';
 import { resolveServers } from '../../../../client/io/resolve.ts';
-import { type Address, addressText } from '../../../../server/ensemble/address.ts';
-import type { EnsemblePorts, SessionFacts } from '../../../../server/ensemble/ensemble-ports.ts';
+import { type Address, addressText } from '../../../../survey/address.ts';
+import type { EnsemblePorts, SessionFacts } from '../../../../survey/ensemble-ports.ts';
 import type { ServerAccess } from '../../tls/io/server-access.ts';
 import { ask, whyRefused } from '../../words/io/status-client.ts';
 

@@ -1,4 +1,4 @@
-import type { SrvrAnswer } from '../../../../server/admin/srvr-answer.ts';
+import type { SrvrAnswer } from '../../../../survey/srvr-answer.ts';
 import type { ClientPlace } from '../../../command/disk-ports.ts';
 import { PLAIN_ACCESS, type ServerAccess } from '../../tls/io/server-access.ts';
 import { ask, askServer } from './status-client.ts';

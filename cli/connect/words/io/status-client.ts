@@ -1,16 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { resolveServers } from '../../../../client/io/resolve.ts';
 import { PLAIN_SOCKETS, type Sockets } from '../../../../client/io/sockets.ts';
-import { LOADING, MEMBERS, NOT_SERVING } from '../../../../server/admin/four-letter-word.ts';
+import { LOADING, MEMBERS, NOT_SERVING } from '../../../../protocol/admin-words.ts';
+import { askWord, opened } from '../../../../server/io/ask-word.ts';
+import { type Address, addressText } from '../../../../survey/address.ts';
+import { askObstacle } from '../../../../survey/member-answer.ts';
 import {
   type NoReply,
   parseSrvrAnswer,
   type SrvrAnswer,
   statusReport,
-} from '../../../../server/admin/srvr-answer.ts';
-import { type Address, addressText } from '../../../../server/ensemble/address.ts';
-import { askObstacle } from '../../../../server/ensemble/member-answer.ts';
-import { askWord, opened } from '../../../../server/io/ask-word.ts';
+} from '../../../../survey/srvr-answer.ts';
 
 export type AskOptions = {
   readonly timeoutMs: number;

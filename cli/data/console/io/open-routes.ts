@@ -1,12 +1,12 @@
 import { parseConnectString } from '../../../../client/connect-string.ts';
 import type { OkapiClient } from '../../../../client/okapi-client.ts';
-import { addressText } from '../../../../server/ensemble/address.ts';
 import { EnsembleApi } from '../../../../server/http/api/ensemble/ensemble-api.ts';
 import type {
   EnsembleVisitor,
   MemberProof,
 } from '../../../../server/http/api/ensemble/ensemble-port.ts';
 import type { Clock } from '../../../../server/ports.ts';
+import { addressText } from '../../../../survey/address.ts';
 import { toHex } from '../../../../znodes/api/api-json.ts';
 import { REQUEST_HEADER, TICKET_HEADER } from '../../../../znodes/api/api-query.ts';
 import type { ApiMe } from '../../../../znodes/api/api-types.ts';

@@ -1,7 +1,8 @@
 /** The commands of zkCli for the configuration of an ensemble. */
+
+import { parseProperties } from '../../../../config/properties.ts';
 import { parseServerLine } from '../../../../election/server-line.ts';
 import { INT64_MINUS_ONE, int64FromHex } from '../../../../protocol/int64.ts';
-import { parseProperties } from '../../../../server/config/properties.ts';
 import {
   dataOrNull,
   printStat,

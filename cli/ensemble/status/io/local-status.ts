@@ -1,9 +1,5 @@
-import {
-  NOT_RUNNING,
-  type SrvrAnswer,
-  statusReport,
-} from '../../../../server/admin/srvr-answer.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
+import type { Config } from '../../../../config/config-type.ts';
+import { NOT_RUNNING, type SrvrAnswer, statusReport } from '../../../../survey/srvr-answer.ts';
 import { CommandError, Exit } from '../../../command/exit.ts';
 import { clientPlaceOf } from '../../../connect/tls/client-place.ts';
 import { askServerAt } from '../../../connect/words/io/ask-place.ts';

@@ -1,9 +1,9 @@
 import { mkdir, rm, symlink } from 'node:fs/promises';
+import { ConfigError } from '../../../../config/config-error.ts';
+import { JVM_FLAG_VARIABLES } from '../../../../config/flags/jvm-flags.ts';
+import { hasSecret } from '../../../../config/given-settings.ts';
+import { JAAS_FILE } from '../../../../config/sasl/build-sasl.ts';
 import { exists } from '../../../../lib/io/exists.ts';
-import { ConfigError } from '../../../../server/config/config-error.ts';
-import { JVM_FLAG_VARIABLES } from '../../../../server/config/flags/jvm-flags.ts';
-import { hasSecret } from '../../../../server/config/given-settings.ts';
-import { JAAS_FILE } from '../../../../server/config/sasl/build-sasl.ts';
 import { ProcessMemory } from '../../../../server/io/process-memory.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import type { Arguments } from '../../../command/arguments.ts';

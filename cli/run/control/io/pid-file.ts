@@ -1,6 +1,6 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { parseProperties } from '../../../../server/config/properties.ts';
+import { parseProperties } from '../../../../config/properties.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { dataDirectories } from '../../../../storage/files/data-directories.ts';
 import { DirectoryLock } from '../../../../storage/io/directory-lock.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type FileHandle, mkdir, open } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import path from 'node:path';
-import type { SystemProperties } from '../../../../server/config/config.ts';
+import type { SystemProperties } from '../../../../config/config.ts';
 import { explainSystemError } from '../../../command/system-error.ts';
 import { archiveFolder } from '../../../connect/config/io/archive-folders.ts';
 import type { StateMessage } from '../../server/io/state-listener.ts';

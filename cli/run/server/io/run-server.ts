@@ -1,12 +1,12 @@
 import { basename, relative, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { ConfigError } from '../../../../config/config.ts';
+import type { Config } from '../../../../config/config-type.ts';
 import { onceSignal } from '../../../../lib/io/once-signal.ts';
 import { setV8Flags } from '../../../../lib/io/v8-flags.ts';
 import { settledInTime } from '../../../../lib/settled-in-time.ts';
 import { type LogLevel, toggleDebug, toLogLevel } from '../../../../server/admin/log-level.ts';
-import { ConfigError } from '../../../../server/config/config.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { StopLimit, stopLimitMsOf } from '../../../../server/history/stop-limit.ts';
 import { limitExit } from '../../../../server/io/limit-exit.ts';
 import { openLog } from '../../../../server/io/log/log.ts';

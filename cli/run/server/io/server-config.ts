@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import { type DecodedText, decodeText } from '../../../../lib/decode-text.ts';
 import {
   configFromArguments,
   type ParsedConfig,
@@ -8,10 +7,11 @@ import {
   type SystemProperties,
   warningsOfMember,
   withMyid,
-} from '../../../../server/config/config.ts';
-import { unreadableConfig } from '../../../../server/config/config-error.ts';
-import { loadConfig, protectionsOfEnvironment } from '../../../../server/config/load-config.ts';
-import { withSaslUsers } from '../../../../server/config/sasl/sasl-users.ts';
+} from '../../../../config/config.ts';
+import { unreadableConfig } from '../../../../config/config-error.ts';
+import { loadConfig, protectionsOfEnvironment } from '../../../../config/load-config.ts';
+import { withSaslUsers } from '../../../../config/sasl/sasl-users.ts';
+import { type DecodedText, decodeText } from '../../../../lib/decode-text.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import type { ConfigSource } from '../server-arguments.ts';

@@ -1,23 +1,23 @@
 import { ACL_REMEDY } from '../../../../lib/text/acl-remedy.ts';
-import { ApiError } from '../../../../znodes/api/api-error.ts';
 import {
   askBlameFacts,
   type BlameFacts,
   joinBlame,
-} from '../../../ensemble/activity/blame-facts.ts';
+} from '../../../../survey/activity/blame-facts.ts';
 import {
   type MemberSession,
   perSecond,
   plainAddress,
   sessionsOf,
   withCounts,
-} from '../../../ensemble/activity/member-sessions.ts';
-import { type Member, membersOf } from '../../../ensemble/activity/member-survey.ts';
-import { readOwners } from '../../../ensemble/activity/read-owners.ts';
-import { COUNTERS, SESSION_DETAIL } from '../../../ensemble/activity/report-shapes.ts';
-import { type Reading, type Sample, topView } from '../../../ensemble/activity/top-report.ts';
-import { parseCons, parseGroups } from '../../../ensemble/activity/word-replies.ts';
-import { NO_FACTS } from '../../../ensemble/member-answer.ts';
+} from '../../../../survey/activity/member-sessions.ts';
+import { type Member, membersOf } from '../../../../survey/activity/member-survey.ts';
+import { readOwners } from '../../../../survey/activity/read-owners.ts';
+import { COUNTERS, SESSION_DETAIL } from '../../../../survey/activity/report-shapes.ts';
+import { type Reading, type Sample, topView } from '../../../../survey/activity/top-report.ts';
+import { parseCons, parseGroups } from '../../../../survey/activity/word-replies.ts';
+import { NO_FACTS } from '../../../../survey/member-answer.ts';
+import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type {
   ApiBlame,
   ApiPartial,

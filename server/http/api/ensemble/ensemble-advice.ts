@@ -1,4 +1,4 @@
-import { differenceText, SAME_VALUE_REMEDY } from '../../../ensemble/difference-text.ts';
+import { differenceText, SAME_VALUE_REMEDY } from '../../../../survey/difference-text.ts';
 import type { ApiAdvice, ApiFinding } from '../ensemble-types.ts';
 import type { EnsembleVisitor } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';

@@ -1,9 +1,9 @@
+import { MEMBERS } from '../../../../protocol/admin-words.ts';
+import { addressText } from '../../../../survey/address.ts';
+import { nameOf } from '../../../../survey/learned-ensemble.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import { parseQuery } from '../../../../znodes/api/api-query.ts';
 import type { NodeQuery } from '../../../../znodes/api/api-types.ts';
-import { MEMBERS } from '../../../admin/four-letter-word.ts';
-import { addressText } from '../../../ensemble/address.ts';
-import { nameOf } from '../../../ensemble/learned-ensemble.ts';
 import type { ApiHandler, ApiHandlers, ApiRequest } from '../api-handler.ts';
 import type { ApiEnsembleEvent } from '../ensemble-types.ts';
 import { ClientReports } from './client-reports.ts';

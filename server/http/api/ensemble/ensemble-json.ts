@@ -1,11 +1,11 @@
 import { toServerId } from '../../../../election/server-id.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
-import { addressText } from '../../../ensemble/address.ts';
-import { blockedByStalls, judgeEnsemble, StatusExit } from '../../../ensemble/ensemble-verdict.ts';
-import { keepsQuorumWithout } from '../../../ensemble/fault-tolerance.ts';
-import type { LearnedEnsemble } from '../../../ensemble/learned-ensemble.ts';
-import { NO_FACTS } from '../../../ensemble/member-answer.ts';
-import { logsDespiteStall } from '../../../ensemble/sighting.ts';
+import { addressText } from '../../../../survey/address.ts';
+import { blockedByStalls, judgeEnsemble, StatusExit } from '../../../../survey/ensemble-verdict.ts';
+import { keepsQuorumWithout } from '../../../../survey/fault-tolerance.ts';
+import type { LearnedEnsemble } from '../../../../survey/learned-ensemble.ts';
+import { NO_FACTS } from '../../../../survey/member-answer.ts';
+import { logsDespiteStall } from '../../../../survey/sighting.ts';
 import type { ApiEnsemble, ApiMember, ApiVerdict } from '../ensemble-types.ts';
 import type { EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';

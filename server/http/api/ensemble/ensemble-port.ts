@@ -1,7 +1,7 @@
+import type { Address } from '../../../../survey/address.ts';
+import type { EnsemblePorts } from '../../../../survey/ensemble-ports.ts';
+import type { EnsembleHints } from '../../../../survey/learned-ensemble.ts';
 import type { TreeReader } from '../../../../znodes/tree/tree-port.ts';
-import type { Address } from '../../../ensemble/address.ts';
-import type { EnsemblePorts } from '../../../ensemble/ensemble-ports.ts';
-import type { EnsembleHints } from '../../../ensemble/learned-ensemble.ts';
 import type { ApiAdvice } from '../ensemble-types.ts';
 
 /**

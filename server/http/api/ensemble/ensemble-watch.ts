@@ -1,7 +1,7 @@
-import { type Address, addressText } from '../../../ensemble/address.ts';
-import { learnEnsemble } from '../../../ensemble/learn-ensemble.ts';
-import type { LearnedEnsemble } from '../../../ensemble/learned-ensemble.ts';
-import { rowsOf, type StatusRow } from '../../../ensemble/status-rows.ts';
+import { type Address, addressText } from '../../../../survey/address.ts';
+import { learnEnsemble } from '../../../../survey/learn-ensemble.ts';
+import type { LearnedEnsemble } from '../../../../survey/learned-ensemble.ts';
+import { rowsOf, type StatusRow } from '../../../../survey/status-rows.ts';
 import { TRAFFIC_SECONDS } from '../../../metrics/recent-traffic.ts';
 import type { ApiSeries } from '../ensemble-types.ts';
 import type { EnsembleSource } from './ensemble-port.ts';

@@ -7,10 +7,10 @@ import {
   type Shape,
   TEXT,
 } from '../../../../lib/json-shape.ts';
+import { type Member, membersOf } from '../../../../survey/activity/member-survey.ts';
+import { addressText } from '../../../../survey/address.ts';
+import { isLastForClients } from '../../../../survey/status-rows.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
-import { type Member, membersOf } from '../../../ensemble/activity/member-survey.ts';
-import { addressText } from '../../../ensemble/address.ts';
-import { isLastForClients } from '../../../ensemble/status-rows.ts';
 import type { ApiDone } from '../ensemble-types.ts';
 import type { MemberProof } from './ensemble-port.ts';
 import { fieldsOf, SECONDS, sessionIdOf } from './ensemble-query.ts';

@@ -8,10 +8,10 @@ import {
   type Shape,
   TEXT,
 } from '../../../../lib/json-shape.ts';
-import { LOADING, MEMBERS, notWhitelisted } from '../../../admin/four-letter-word.ts';
-import type { NoReply } from '../../../admin/srvr-answer.ts';
-import type { Address } from '../../../ensemble/address.ts';
-import type { SessionFacts } from '../../../ensemble/ensemble-ports.ts';
+import { LOADING, MEMBERS, notWhitelisted } from '../../../../protocol/admin-words.ts';
+import type { Address } from '../../../../survey/address.ts';
+import type { SessionFacts } from '../../../../survey/ensemble-ports.ts';
+import type { NoReply } from '../../../../survey/srvr-answer.ts';
 import {
   RecentTraffic,
   TRAFFIC_SECONDS,

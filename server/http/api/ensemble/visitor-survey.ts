@@ -1,10 +1,10 @@
 import type { Shape } from '../../../../lib/json-shape.ts';
-import { notWhitelisted } from '../../../admin/four-letter-word.ts';
+import { notWhitelisted } from '../../../../protocol/admin-words.ts';
 import {
   type Member,
   MemberSurvey,
   type NoReport,
-} from '../../../ensemble/activity/member-survey.ts';
+} from '../../../../survey/activity/member-survey.ts';
 import type { EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
 import { SHARED_MS, SharedAnswers } from './shared-answers.ts';
 

@@ -1,7 +1,7 @@
+import type { Config } from '../../../../config/config-type.ts';
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
 import { ApiError } from '../../../../znodes/api/api-error.ts';
 import type { PastCall } from '../../../../znodes/api/api-query.ts';
-import type { Config } from '../../../config/config-type.ts';
 import type { ApiBackend, PastRunner } from '../api-backend.ts';
 import type { ApiRequest } from '../api-handler.ts';
 

@@ -14,7 +14,7 @@ import { Arguments } from '../../../../cli/command/arguments.ts';
 import * as changes from '../../../../cli/secure/changes.ts';
 import { readAuthority, updateFolder } from '../../../../cli/secure/io/secure-folder.ts';
 import { blockedFiles } from '../../../../cli/secure/secure-report.ts';
-import { withDynamicFile } from '../../../../server/config/dynamic-config.ts';
+import { withDynamicFile } from '../../../../config/dynamic-config.ts';
 import { IS_WINDOWS } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 

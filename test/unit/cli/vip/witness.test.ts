@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYSTEM_TIME } from '../../../../cli/output/io/system-time.ts';
-import { parseConfig } from '../../../../server/config/config.ts';
+import { parseConfig } from '../../../../config/config.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { memoryFiles } from '../../../support/config-files.ts';
 import { KeptOutput, parseOkapi, runVipTool } from '../../../support/tool-run.ts';

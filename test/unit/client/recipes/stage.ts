@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ClientOptions } from '../../../../client/client-options.ts';
 import { OkapiClient } from '../../../../client/okapi-client.ts';
 import type { Connection, ConnectionEvents } from '../../../../client/ports.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
+import type { Config } from '../../../../config/config-type.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { SimConnection } from '../../../sim/network.ts';

@@ -2,23 +2,17 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
+import { FOUR_LETTER_WORDS, type FourLetterWord } from '../../../../config/four-letter-words.ts';
+import { notWhitelisted } from '../../../../protocol/admin-words.ts';
 import { int64FromNumber, int64ToHex } from '../../../../protocol/int64.ts';
 import { environmentOf } from '../../../../server/admin/environment.ts';
-import {
-  fourLetterWord,
-  fourLetterWordOfCode,
-  notWhitelisted,
-} from '../../../../server/admin/four-letter-word.ts';
+import { fourLetterWord, fourLetterWordOfCode } from '../../../../server/admin/four-letter-word.ts';
 import type {
   MemberStatus,
   NotServingStatus,
   ServingStatus,
 } from '../../../../server/admin/server-status.ts';
 import { fullVersion } from '../../../../server/admin/version.ts';
-import {
-  FOUR_LETTER_WORDS,
-  type FourLetterWord,
-} from '../../../../server/config/four-letter-words.ts';
 import { BufferStats } from '../../../../server/metrics/buffer-stats.ts';
 import { registerServerGauges } from '../../../../server/metrics/server-gauges.ts';
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';

@@ -3,11 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { askServer } from '../../../../cli/connect/words/io/status-client.ts';
-import {
-  parseSrvrAnswer,
-  type SrvrAnswer,
-  statusReport,
-} from '../../../../server/admin/srvr-answer.ts';
+import { parseSrvrAnswer, type SrvrAnswer, statusReport } from '../../../../survey/srvr-answer.ts';
 
 const SRVR = `Zookeeper version: 3.9.5-okapi.0.1.0, built on 2026-02-11 20:18 UTC
 Latency min/avg/max: 0/0.0/0

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
 import { authenticationProviders } from '../../../../server/auth/providers.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { simConfig } from '../../../sim/in-process-server.ts';
 

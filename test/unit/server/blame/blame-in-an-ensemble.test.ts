@@ -2,7 +2,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
-import type { BlameReport } from '../../../../server/blame/blame-report.ts';
+import type { BlameReport } from '../../../../survey/activity/blame-report.ts';
 import { auth, create } from '../../../vectors/requests.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 

@@ -1,8 +1,8 @@
 /** Limits on the bytes of requests, on a whole server. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseConfig } from '../../../../config/config.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import { parseConfig } from '../../../../server/config/config.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
 import { Random } from '../../../support/random.ts';

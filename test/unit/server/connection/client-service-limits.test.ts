@@ -1,8 +1,8 @@
 /** Limits of pending requests, and what happens at each limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config, RequestThrottleConfig } from '../../../../config/config-type.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Config, RequestThrottleConfig } from '../../../../server/config/config-type.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../sim/network-client.ts';
 import { create, read, setData } from '../../../vectors/requests.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JuteWriter } from 'jute-ts';
+import { parseConfig } from '../../../../config/config.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import { parseConfig } from '../../../../server/config/config.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import { frame, type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
 import {

@@ -1,8 +1,8 @@
 /** Warnings about clients that lose their connection for a cause that only the server knows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { InProcessServer, type LogLine } from '../../../sim/in-process-server.ts';
 import { frame, type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
 import { auth, check, create, multi, read, setData } from '../../../vectors/requests.ts';

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseConfig, withMyid } from '../../../../config/config.ts';
+import type { Config } from '../../../../config/config-type.ts';
 import { CANNOT_TRUNCATE } from '../../../../election/zab/sync-plan.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
-import { parseConfig, withMyid } from '../../../../server/config/config.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { History } from '../../../../server/history/history.ts';
 import { ServerMetrics } from '../../../../server/metrics/server-metrics.ts';
 import { ServerStats } from '../../../../server/metrics/server-stats.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FOUR_LETTER_WORDS } from '../../../../config/four-letter-words.ts';
 import { MAX_FRAME_BYTES } from '../../../../protocol/framing.ts';
-import { FOUR_LETTER_WORDS } from '../../../../server/config/four-letter-words.ts';
 import { speaksHttp } from '../../../../server/http/first-bytes.ts';
 
 const METHODS = ['GET /', 'HEAD /', 'POST /', 'PUT /', 'DELETE /', 'OPTIONS /', 'PATCH /'];

@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import type { GivenSetting } from '../../../../config/given-settings.ts';
 import type {
   CommandHost,
   DatabaseTransfers,
@@ -7,7 +8,6 @@ import type {
   TransferRefusal,
 } from '../../../../server/admin/command-host.ts';
 import type { NotServingStatus, ServerStatus } from '../../../../server/admin/server-status.ts';
-import type { GivenSetting } from '../../../../server/config/given-settings.ts';
 import { serving } from '../admin/serving-status.ts';
 
 export const NOT_SERVING_STATUS: NotServingStatus = {

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
+import { parseConfig } from '../../../../config/config.ts';
+import type { Config } from '../../../../config/config-type.ts';
 import type { ACL } from '../../../../protocol/generated/data.ts';
 import { INT64_ZERO } from '../../../../protocol/int64.ts';
 import { OPEN_ACL_UNSAFE } from '../../../../protocol/permission.ts';
 import { type LogLevel, toLogLevel } from '../../../../server/admin/log-level.ts';
 import { AccessControl } from '../../../../server/auth/access-control.ts';
 import { authenticationProviders } from '../../../../server/auth/providers.ts';
-import { parseConfig } from '../../../../server/config/config.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import type { ApiBackend, PastRunner } from '../../../../server/http/api/api-backend.ts';
 import type { ApiHandlers } from '../../../../server/http/api/api-handler.ts';
 import type { HttpBackend } from '../../../../server/http/http-backend.ts';

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
+import { parseConfig } from '../../../../config/config.ts';
+import { withSaslUsers } from '../../../../config/sasl/sasl-users.ts';
 import { FollowedFile } from '../../../../lib/io/followed-file.ts';
 import { DIGEST_MODULE } from '../../../../lib/jaas-file.ts';
 import { KERBEROS_MODULE } from '../../../../lib/kerberos/login-options.ts';
 import { DigestMd5Client } from '../../../../lib/sasl/digest-md5/digest-md5-client.ts';
 import { CLIENT_SASL } from '../../../../protocol/client-sasl.ts';
 import { SaslExchanges } from '../../../../server/auth/sasl-exchanges.ts';
-import { parseConfig } from '../../../../server/config/config.ts';
-import { withSaslUsers } from '../../../../server/config/sasl/sasl-users.ts';
 import { followSaslCredentials } from '../../../../server/io/sasl-credentials.ts';
 import { readTextFile } from '../../../../server/io/text-file.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';

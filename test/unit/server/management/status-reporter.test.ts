@@ -1,10 +1,10 @@
 /** Status of a server in the answers to its four-letter words. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
+import { FOUR_LETTER_WORDS } from '../../../../config/four-letter-words.ts';
 import { int64ToHex } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
-import { FOUR_LETTER_WORDS } from '../../../../server/config/four-letter-words.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../sim/network-client.ts';
 import { addWatch, create, read, setData } from '../../../vectors/requests.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { InProcessServer } from '../../../sim/in-process-server.ts';
 import type { NetworkClient } from '../../../sim/network-client.ts';
 import { create, createTtl, onPath, remove, setData } from '../../../vectors/requests.ts';

@@ -1,11 +1,11 @@
 /** Multis of ClickHouse above `jute.maxbuffer`, on a standalone server. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
 import { RepeatLimit } from '../../../../lib/repeat-limit.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { writeMultiEnd, writeMultiResultHeader } from '../../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import type { MemoryLevel } from '../../../../server/memory/memory-levels.ts';
 import type { Request } from '../../../../server/request/request.ts';
 import { LongMultis } from '../../../../server/request/write/long-multis.ts';

@@ -1,10 +1,10 @@
 /** The address for clients in the own server line, which reconfig can change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseConfig, withMyid } from '../../../../config/config.ts';
 import { writeReconfigRequest } from '../../../../protocol/generated/proto.ts';
 import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import { parseConfig, withMyid } from '../../../../server/config/config.ts';
 import { createPeer } from '../../../../server/create-peer.ts';
 import type { SystemFacts } from '../../../../server/management/status-reporter.ts';
 import type { ClientAddress } from '../../../../server/role/member-host.ts';

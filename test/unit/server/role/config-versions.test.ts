@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
 import { QuorumConfig } from '../../../../election/quorum-config.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 
 /**

@@ -1,9 +1,9 @@
 /** Members with different values of `jute.maxbuffer`, in whole ensembles. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { auth, create, multi, onPath, read } from '../../../vectors/requests.ts';
 import { EnsembleScript } from '../ensemble-script.ts';
 

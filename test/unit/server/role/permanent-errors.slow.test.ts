@@ -3,10 +3,10 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Config } from '../../../../config/config-type.ts';
 import type { Listener } from '../../../../election/ports.ts';
 import { QuorumConfig } from '../../../../election/quorum-config.ts';
 import { ErrorCode } from '../../../../protocol/error-code.ts';
-import type { Config } from '../../../../server/config/config-type.ts';
 import { LeadingRole } from '../../../../server/role/leader/leading-role.ts';
 import type { SimPeerHost } from '../../../sim/peer-network.ts';
 import { create } from '../../../vectors/requests.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ConnectionThrottleConfig } from '../../../../server/config/config-type.ts';
+import type { ConnectionThrottleConfig } from '../../../../config/config-type.ts';
 import { ConnectionThrottle } from '../../../../server/session/connection-throttle.ts';
 
 const CONFIG: ConnectionThrottleConfig = {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseConfig } from '../../../../server/config/config.ts';
-import { withSaslUsers } from '../../../../server/config/sasl/sasl-users.ts';
+import { parseConfig } from '../../../../config/config.ts';
+import { withSaslUsers } from '../../../../config/sasl/sasl-users.ts';
 import { additionText, beyondApache } from '../../../../server/startup/beyond-apache.ts';
-import { filesOf } from '../config/sasl-files.ts';
+import { filesOf } from '../../config/sasl-files.ts';
 
 const MEMBER = 'initLimit=5 syncLimit=2 server.1=a:1:2 server.2=b:1:2 quorum.auth.enableSasl=true';
 

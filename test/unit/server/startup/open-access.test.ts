@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parseConfig, withMyid } from '../../../../config/config.ts';
 import type { ACL } from '../../../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../../../protocol/permission.ts';
-import { parseConfig, withMyid } from '../../../../server/config/config.ts';
 import { openAccessText } from '../../../../server/startup/open-access.ts';
 
 const PLAIN = ['clientPort=2181'];

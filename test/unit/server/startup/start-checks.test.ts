@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path/posix';
 import { after, test } from 'node:test';
+import { type Config, parseConfig, withMyid } from '../../../../config/config.ts';
 import { MS_PER_DAY } from '../../../../lib/tls/deadlines.ts';
-import { type Config, parseConfig, withMyid } from '../../../../server/config/config.ts';
 import type { Finding } from '../../../../server/startup/finding.ts';
 import { checkStart } from '../../../../server/startup/start-checks.ts';
 import type {

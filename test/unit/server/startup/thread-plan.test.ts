@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseConfig } from '../../../../server/config/config.ts';
-import { withMyid } from '../../../../server/config/myid.ts';
+import { parseConfig } from '../../../../config/config.ts';
+import { withMyid } from '../../../../config/myid.ts';
 import {
   type ResourceSources,
   readResources,

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
-import { membersFileOf, parseStoredMembers } from '../../../../server/config/stored-members.ts';
+import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';

@@ -1,16 +1,13 @@
 /** A model of ensembles that answers the questions of commands, in virtual time. */
 
+import { compareSettings, type SettingValues } from '../../../../../config/shared-settings.ts';
 import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
-import { NOT_SERVING, notWhitelisted } from '../../../../../server/admin/four-letter-word.ts';
-import type { MemberReport } from '../../../../../server/admin/member-report.ts';
-import type { NoReply } from '../../../../../server/admin/srvr-answer.ts';
-import {
-  compareSettings,
-  type SettingValues,
-} from '../../../../../server/config/shared-settings.ts';
-import { type Address, addressText } from '../../../../../server/ensemble/address.ts';
-import type { EnsemblePorts, SessionFacts } from '../../../../../server/ensemble/ensemble-ports.ts';
+import { NOT_SERVING, notWhitelisted } from '../../../../../protocol/admin-words.ts';
+import { type Address, addressText } from '../../../../../survey/address.ts';
+import type { EnsemblePorts, SessionFacts } from '../../../../../survey/ensemble-ports.ts';
+import type { MemberReport } from '../../../../../survey/member-report.ts';
+import type { NoReply } from '../../../../../survey/srvr-answer.ts';
 
 /** `apache` permits all words; `apache, srvr` has the default whitelist. */
 export type ModelKind = 'okapi' | 'apache' | 'apache, srvr';

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { readHints } from '../../../../../cli/connect/members/read-hints.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
 import { decodeText } from '../../../../../lib/decode-text.ts';
-import { addressText } from '../../../../../server/ensemble/address.ts';
-import { Evidence } from '../../../../../server/ensemble/evidence.ts';
+import { addressText } from '../../../../../survey/address.ts';
+import { Evidence } from '../../../../../survey/evidence.ts';
 
 /** Reads `file` among these files. Addresses that are only guessed have a question mark. */
 async function find(files: Readonly<Record<string, string>>, file = 'zoo.cfg', usesTls = false) {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NO_DEFAULTS } from '../../../../../cli/connect/login-defaults.ts';
 import { parseClientConfiguration } from '../../../../../cli/connect/tls/client-configuration.ts';
-import { Findings } from '../../../../../server/config/config-error.ts';
-import { parseFile } from '../../../../../server/config/properties-file.ts';
+import { Findings } from '../../../../../config/config-error.ts';
+import { parseFile } from '../../../../../config/properties-file.ts';
 
 function parse(text: string) {
   const { warnings, ...configuration } = parseClientConfiguration(text, 'client.cfg');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { clientPlaceOf } from '../../../../../cli/connect/tls/client-place.ts';
-import { parseConfig } from '../../../../../server/config/config.ts';
+import { parseConfig } from '../../../../../config/config.ts';
 
 const SECURE =
   'secureClientPort=2281\nssl.keyStore.location=server.p12\nssl.trustStore.location=ca.pem\n';

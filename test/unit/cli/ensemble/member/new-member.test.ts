@@ -11,16 +11,16 @@ import {
   newServerFiles,
   scriptOf,
 } from '../../../../../cli/ensemble/member/new-server-files.ts';
-import { QuorumConfig } from '../../../../../election/quorum-config.ts';
-import { toServerId } from '../../../../../election/server-id.ts';
-import { formatServerLine } from '../../../../../election/server-line.ts';
-import { parseConfig } from '../../../../../server/config/config.ts';
+import { parseConfig } from '../../../../../config/config.ts';
 import {
   type SettingValues,
   SHARED_SETTINGS,
   SUPER_DIGEST,
   sharedSettingsOf,
-} from '../../../../../server/config/shared-settings.ts';
+} from '../../../../../config/shared-settings.ts';
+import { QuorumConfig } from '../../../../../election/quorum-config.ts';
+import { toServerId } from '../../../../../election/server-id.ts';
+import { formatServerLine } from '../../../../../election/server-line.ts';
 import { fingerprintOf } from '../../../../support/fingerprint.ts';
 import { needsPosix } from '../../../../support/platform.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';

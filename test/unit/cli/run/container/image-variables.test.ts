@@ -4,7 +4,7 @@ import { heapMib } from '../../../../../cli/run/container/heap-size.ts';
 import { imageOf, readVariables } from '../../../../../cli/run/container/image-variables.ts';
 import type { ImageKind } from '../../../../../cli/run/container/variable-table.ts';
 import { ZooCfg } from '../../../../../cli/run/container/zoo-cfg.ts';
-import { parseProperties } from '../../../../../server/config/properties.ts';
+import { parseProperties } from '../../../../../config/properties.ts';
 import { needsPosix } from '../../../../support/platform.ts';
 import { planOf, type Texts } from './planned-container.ts';
 

@@ -9,7 +9,7 @@ import {
   type ImageVariable,
   VARIABLES,
 } from '../../../../../cli/run/container/variable-table.ts';
-import { findKey, KEY_NAMES } from '../../../../../server/config/keys/keys.ts';
+import { findKey, KEY_NAMES } from '../../../../../config/keys/keys.ts';
 import { inRepository } from '../../../../support/repository.ts';
 import { planOf, type Texts } from './planned-container.ts';
 

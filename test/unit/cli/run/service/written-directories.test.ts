@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { writtenDirectories } from '../../../../../cli/run/service/written-directories.ts';
-import { parseConfig } from '../../../../../server/config/config.ts';
+import { parseConfig } from '../../../../../config/config.ts';
 
 const MEMBER = 'initLimit=5\nsyncLimit=2\nserver.1=a:2888:3888\nserver.2=b:2888:3888\n';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { GivenSetting } from '../../../../../config/given-settings.ts';
 import type { ServerStatus } from '../../../../../server/admin/server-status.ts';
-import type { GivenSetting } from '../../../../../server/config/given-settings.ts';
 import { ADMIN_COMMANDS, commandList } from '../../../../../server/http/commands/admin-commands.ts';
 import type { HttpReply, HttpRequest } from '../../../../../server/http/http-message.ts';
 import { BufferStats } from '../../../../../server/metrics/buffer-stats.ts';

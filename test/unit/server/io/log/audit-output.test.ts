@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { after, test } from 'node:test';
 import { openAudit } from '../../../../../server/io/log/audit-output.ts';
 import type { ServerLog } from '../../../../../server/io/log/log.ts';
-import { StartError } from '../../../../../server/startup/start-error.ts';
+import { StartError } from '../../../../../server/start-error.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 
 const dir = await makeTempDir('audit-output');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Config } from '../../../../../server/config/config-type.ts';
-import { UNKNOWN_PORT } from '../../../../../server/config/myid.ts';
+import type { Config } from '../../../../../config/config-type.ts';
+import { UNKNOWN_PORT } from '../../../../../config/myid.ts';
 import type { SocketOwner } from '../../../../../server/io/sockets/client-listener.ts';
 import { ClientPorts } from '../../../../../server/io/sockets/client-ports.ts';
 import { TlsFamilies } from '../../../../../server/metrics/tls-families.ts';

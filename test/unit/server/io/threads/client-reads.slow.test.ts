@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { digestId } from '../../../../../client/digest-id.ts';
+import type { Config } from '../../../../../config/config-type.ts';
 import { ErrorCode } from '../../../../../protocol/error-code.ts';
 import type { ACL, Id } from '../../../../../protocol/generated/data.ts';
 import { OpCode } from '../../../../../protocol/op-code.ts';
 import { OPEN_ACL_UNSAFE, Permission } from '../../../../../protocol/permission.ts';
-import type { Config } from '../../../../../server/config/config-type.ts';
 import type { TcpTransport } from '../../../../../server/io/sockets/tcp-transport.ts';
 import { ClientReads } from '../../../../../server/io/threads/client-reads.ts';
 import { aclIdOfQuery } from '../../../../../server/io/threads/read-grants.ts';

@@ -5,6 +5,7 @@ import { Chroot } from '../../../../../client/chroot.ts';
 import { MultiError, type MultiOp, multi } from '../../../../../client/multi.ts';
 import * as operations from '../../../../../client/operations.ts';
 import type { Request } from '../../../../../client/request.ts';
+import type { Config } from '../../../../../config/config-type.ts';
 import { CreateMode } from '../../../../../protocol/create-mode.ts';
 import { errorCodeName } from '../../../../../protocol/error-code.ts';
 import type { ACL } from '../../../../../protocol/generated/data.ts';
@@ -14,7 +15,6 @@ import { OPEN_ACL_UNSAFE, Permission } from '../../../../../protocol/permission.
 import { COUNTER_CHILD } from '../../../../../protocol/raising.ts';
 import { AddWatchMode } from '../../../../../protocol/watch-event.ts';
 import { auditText } from '../../../../../server/audit/audit-event.ts';
-import type { Config } from '../../../../../server/config/config-type.ts';
 import { VisitorSession } from '../../../../../server/management/visitor-session.ts';
 import { InProcessServer } from '../../../../sim/in-process-server.ts';
 import { encoded } from '../../../../support/encode-txn.ts';

@@ -1,7 +1,7 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
+import { NOT_SERVING } from '../../../../../protocol/admin-words.ts';
 import type { Notification } from '../../../../../protocol/notification.ts';
-import { NOT_SERVING } from '../../../../../server/admin/four-letter-word.ts';
 import { askVoter } from '../../../../../server/role/founding/ask-voter.ts';
 
 const NEVER = new Promise<never>(() => {});

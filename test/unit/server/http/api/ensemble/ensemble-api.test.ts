@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Address, addressText } from '../../../../../../server/ensemble/address.ts';
-import type { EnsembleHints } from '../../../../../../server/ensemble/learned-ensemble.ts';
 import type { ApiRequest } from '../../../../../../server/http/api/api-handler.ts';
 import { EnsembleApi } from '../../../../../../server/http/api/ensemble/ensemble-api.ts';
 import type {
@@ -14,6 +12,8 @@ import type {
   ApiSessions,
 } from '../../../../../../server/http/api/ensemble-types.ts';
 import { RecentTraffic } from '../../../../../../server/metrics/recent-traffic.ts';
+import { type Address, addressText } from '../../../../../../survey/address.ts';
+import type { EnsembleHints } from '../../../../../../survey/learned-ensemble.ts';
 import { ApiError } from '../../../../../../znodes/api/api-error.ts';
 import {
   addressesOf,

@@ -1,0 +1,587 @@
+import type { QuorumConfig } from '../election/quorum-config.ts';
+import type { AdmissionRules } from '../election/sasl/peer-admission.ts';
+import type { ServerId } from '../election/server-id.ts';
+import type { ServerLine } from '../election/server-line.ts';
+import type { KeytabEntry } from '../lib/kerberos/keytab.ts';
+import type { Krb5Conf } from '../lib/kerberos/krb5-conf.ts';
+import type { LoginOptions } from '../lib/kerberos/login-options.ts';
+import type { Principal } from '../lib/kerberos/principal.ts';
+import type { TlsSettings } from '../lib/tls/tls-settings.ts';
+import type { SnapshotCompression } from '../storage/snapshot/snapshot-format.ts';
+import type { Place } from './config-error.ts';
+import type { DeclaredConfig } from './declared-config.ts';
+import type { GivenSetting } from './given-settings.ts';
+import type { StoredMembers } from './stored-members.ts';
+
+/**
+ * What a server is told: one flat, read-only value, made from zoo.cfg, `-D` properties and
+ * arguments.
+ *
+ * Names carry their unit; ticks are converted to ms and KiB to bytes when the text is read, so that
+ * nothing behind this type knows how zoo.cfg spells a value. `null` says "switched off" or "not
+ * given". The keys, their defaults and ranges are in `keys.ts`.
+ */
+export type Config = {
+  /**
+   * The configuration file as it was named on the command line; null for arguments or no
+   * configuration.
+   */
+  readonly file: string | null;
+  /** What the file and `-D` say, for people; the server uses the fields below. */
+  readonly given: readonly GivenSetting[];
+
+  // -- where ------------------------------------------------------------------------------------
+  /** Snapshots and `myid`, as written (may be relative to the working directory). */
+  readonly dataDir: string;
+  /** Transaction logs; equal to `dataDir` unless `dataLogDir` is given. */
+  readonly dataLogDir: string;
+  /** Whether missing data directories are created. If not, a missing directory is an error. */
+  readonly datadirAutocreate: boolean;
+  /** Whether a server without data may start with an empty database. */
+  readonly dbAutocreate: boolean;
+  /** Whether the server may start from logs without a snapshot. */
+  readonly trustEmptySnapshot: boolean;
+  /**
+   * TCP port for clients; 0 lets the operating system choose; -1 if there is none beside
+   * `secureClient`, or only `withMyid` can tell it from the server lines.
+   */
+  readonly clientPort: number;
+  /** Host name or address to listen on for clients; null means every interface. */
+  readonly clientPortAddress: string | null;
+  /** Port for clients that use TLS; null if there is none. */
+  readonly secureClient: { readonly port: number; readonly address: string | null } | null;
+  /** TLS on the ports for clients; null if they accept plain text only. */
+  readonly clientTls: ClientTls | null;
+  /** Accept backlog of the client listener; null for the default of 4096. */
+  readonly listenBacklog: number | null;
+  /** SO_KEEPALIVE on client connections (`clientTcpKeepAlive`). */
+  readonly tcpKeepAlive: boolean;
+  /** Okapi's own `socketThreads`: threads for client connections; 0: the main thread has them. */
+  readonly socketThreads: number | 'auto';
+
+  // -- who --------------------------------------------------------------------------------------
+  /** This server's id from `myid`; null when there is none, as a standalone server may be. */
+  readonly serverId: number | null;
+  /**
+   * The `server.N` lines in ascending id, from zoo.cfg or `dynamicConfigFile`. Standalone: none or
+   * one.
+   */
+  readonly servers: readonly ServerLine[];
+  /** `peerType`, if it is given. What counts is the role in the server line. */
+  readonly peerType: ServerLine['role'] | null;
+  /** What a member of an ensemble needs to know of it; null for a standalone server. */
+  readonly ensemble: EnsembleConfig | null;
+
+  // -- time and sessions ------------------------------------------------------------------------
+  /** The base of session timeouts and of session expiry's buckets. */
+  readonly tickTimeMs: number;
+  readonly minSessionTimeoutMs: number;
+  readonly maxSessionTimeoutMs: number;
+  /** Sessions known to one server only. Without effect on a standalone server. */
+  readonly localSessionsEnabled: boolean;
+  readonly localSessionsUpgradingEnabled: boolean;
+  /**
+   * Serve read-only clients while there is no quorum. On a standalone server it only lets `isro`
+   * through.
+   */
+  readonly readOnlyModeEnabled: boolean;
+  /** How long a connection may stay without a session before it is closed. */
+  readonly sessionlessCnxnTimeoutMs: number;
+  /** Write the paths to be removed into the close-session transaction. */
+  readonly closeSessionTxnEnabled: boolean;
+
+  // -- limits -----------------------------------------------------------------------------------
+  /** Connections from one address; 0 is unlimited. */
+  readonly maxClientCnxns: number;
+  /** Connections altogether; 0 is unlimited. */
+  readonly maxCnxns: number;
+  /** Requests in the pipeline above which connections with requests outstanding are not read. */
+  readonly globalOutstandingLimit: number;
+  /** `jute.maxbuffer`: largest frame and largest field accepted. */
+  readonly juteMaxBufferBytes: number;
+  /**
+   * `jute.maxbuffer.extrasize`: bytes by which a transaction, or a request that a learner passes
+   * on, may exceed the above. Apache's servers read no longer ones from their logs and from their
+   * leader.
+   */
+  readonly juteMaxBufferExtraBytes: number;
+  /** Bytes of large requests in the pipeline at one time. */
+  readonly largeRequestMaxBytes: number;
+  /** A request above this is large; null: no request is. */
+  readonly largeRequestThresholdBytes: number | null;
+  readonly requestThrottle: RequestThrottleConfig;
+  /** A request that waited longer in the throttle's queue is answered THROTTLEDOP; null: never. */
+  readonly throttledOpWaitMs: number | null;
+  /**
+   * Okapi's own `maxChildrenReplyBytes`: longest reply to getChildren2. A create that would make a
+   * longer one is rejected. Null: there is no limit.
+   */
+  readonly maxChildrenReplyBytes: number | null;
+  readonly multiRead: MultiReadLimits;
+  readonly connectionThrottle: ConnectionThrottleConfig;
+
+  // -- transaction log --------------------------------------------------------------------------
+  /** How far a log file is extended at a time; 0 switches preallocation off. */
+  readonly preAllocBytes: number;
+  /** A log file longer than this is followed by a new one; null: size does not matter. */
+  readonly txnLogSizeLimitBytes: number | null;
+  /** Whether a write is synced to disk before it is acknowledged. Off, a power cut loses writes. */
+  readonly forceSync: boolean;
+  /** A sync that takes longer is logged. */
+  readonly fsyncWarningMs: number;
+  /** Longest time a batch may wait for more transactions before it is flushed; 0: none. */
+  readonly flushDelayMs: number;
+  /** Longest time to wait for one more transaction while a batch is delayed. */
+  readonly maxWriteQueuePollMs: number;
+  /** Transactions in a batch above which it is flushed without delay; null: no limit. */
+  readonly maxBatchCount: number | null;
+  /**
+   * Okapi's own `diskLowWaterInKb`: with fewer free bytes on a disk of data or logs, clients can't
+   * add data; 0: never; null: 128 MiB, and no more than 5% of the disk.
+   */
+  readonly diskLowWaterBytes: number | null;
+  /**
+   * Okapi's own `memoryLowWaterInKb`: with fewer available bytes of memory clients can't add data;
+   * 0: never; null: see `defaultLowWaterBytes` of MemoryGuard.
+   */
+  readonly memoryLowWaterBytes: number | null;
+  /** Transactions between snapshots. */
+  readonly snapCount: number;
+  /** Bytes of log between snapshots; null: size does not matter. */
+  readonly snapSizeLimitBytes: number | null;
+  /** How snapshot files are compressed. */
+  readonly snapshotCompression: SnapshotCompression;
+  /** Snapshot files name their last zxid once more at their end. */
+  readonly serializeLastProcessedZxid: boolean;
+  /** Snapshot files that purging keeps. */
+  readonly snapRetainCount: number;
+  /**
+   * Bytes of logs and snapshot files above which it keeps fewer; null: their size does not matter.
+   */
+  readonly retainBytes: number | null;
+  /** Hours between purges; null: never. */
+  readonly purgeIntervalHours: number | null;
+  /** Hours for which purging keeps logs and snapshots for the history; null: not by time. */
+  readonly historyHours: number | null;
+  /** Limit of the files that only the history needs, in bytes; null: a share of the disk. */
+  readonly historyBytes: number | null;
+  /** Whether the addresses and users of clients that write are stored. */
+  readonly recordsAuthors: boolean;
+  /** Days for which files are kept that others have replaced; null: until somebody removes them. */
+  readonly replacedRetainDays: number | null;
+
+  // -- the znode tree ---------------------------------------------------------------------------
+  /** Keep and check the digest of the tree. */
+  readonly digestEnabled: boolean;
+  /** TTL nodes. */
+  readonly extendedTypesEnabled: boolean;
+  /** Null unless the server has the requests of ClickHouse Keeper (`clickhouse.enabled`). */
+  readonly keeper: KeeperConfig | null;
+  /** Read ephemeral owners of TTL nodes as ZooKeeper 3.5.3 wrote them. */
+  readonly emulate353TtlNodes: boolean;
+  /** Refuse writes that exceed a hard quota. */
+  readonly enforceQuota: boolean;
+  /** Whether the ensemble may be changed by a request. */
+  readonly reconfigEnabled: boolean;
+  readonly container: ContainerConfig;
+
+  // -- access -----------------------------------------------------------------------------------
+  /** No ACL is checked at all. */
+  readonly skipAcl: boolean;
+  /** The digest scheme. */
+  readonly digestAuthEnabled: boolean;
+  /** `super:base64(hash)`: who presents it passes every ACL; null: nobody. */
+  readonly superDigest: string | null;
+  /** Hash of the digest scheme, as Node names it (`sha1`, `sha256`). */
+  readonly digestAlg: string;
+  /** Subject of the client certificate that passes every ACL; null: there is none. */
+  readonly superCertificate: string | null;
+  /** Names of this ensemble, which clients can present; empty: every name is accepted. */
+  readonly ensembleNames: readonly string[];
+  /** `authProvider.N` lines, in the order of their keys. */
+  readonly authProviders: readonly AuthProviderConfig[];
+  readonly enforceAuth: EnforceAuthConfig;
+  readonly sasl: SaslConfig;
+
+  // -- operations -------------------------------------------------------------------------------
+  /** Four-letter words that are answered; the others get a line that says why not. */
+  readonly fourLetterWords: ReadonlySet<string>;
+  /** Whether `4lw.commands.whitelist` is given, so that the operator has chosen these words. */
+  readonly hasWordWhitelist: boolean;
+  /** Time after the start in which a learner is not ready, for caches of DNS to expire. */
+  readonly readyDelayMs: number;
+  /** Time between the signal to stop and the stop, for load balancers to notice. */
+  readonly stopDelayMs: number;
+  /** Time after `stopDelayMs` at which the process ends, whatever the stop waits for. */
+  readonly stopTimeoutMs: number;
+  /** Okapi's own `slowRequestThresholdMs`: requests that take as long are logged; null: none. */
+  readonly slowRequestMs: number | null;
+  /** The audit log; null if it is disabled. */
+  readonly audit: AuditConfig | null;
+  /** HTTP on the client port and others; null if it is disabled. */
+  readonly http: HttpConfig | null;
+};
+
+/** Keys of TLS that exist for clients and for peers. */
+export type TlsConfig = {
+  readonly settings: TlsSettings;
+  /** Whether those who connect must show a certificate, are asked for one, or are not asked. */
+  readonly clientAuth: 'need' | 'want' | 'none';
+  /** Whether their certificate must contain their address. */
+  readonly checksAddresses: boolean;
+  /** Whether it may contain a name of that address instead. */
+  readonly looksUpNames: boolean;
+  /** Whether the files are read again when they change. */
+  readonly reloadsFiles: boolean;
+  /** Time in which those who connect must complete the handshake. */
+  readonly handshakeTimeoutMs: number;
+};
+
+export type ClientTls = TlsConfig & {
+  /** Whether `clientPort` accepts TLS, too. */
+  readonly isOnClientPort: boolean;
+  /** Handshakes at one time, above which new clients are disconnected; null: no limit. */
+  readonly maxHandshakes: number | null;
+};
+
+export type PeerTls = TlsConfig & {
+  /** Whether this server uses TLS when it connects to a peer. */
+  readonly dialsTls: boolean;
+  readonly acceptsPlainText: boolean;
+  /** Whether the certificate of a peer must contain the name that this server connects to. */
+  readonly checksNames: boolean;
+  /** Whether names are compared as Java does for HTTPS, without a reverse look-up. */
+  readonly followsHttps: boolean;
+  /** Whether the certificate of a member passes `checksAddresses` from any address. */
+  readonly acceptsAnyMember: boolean;
+  /** Whether each certificate that `okapi secure` has made for a member passes it. */
+  readonly acceptsOwnIssuer: boolean;
+};
+
+export type AuditConfig = {
+  /** Directory of `zookeeper_audit.log`; null for standard output. */
+  readonly directory: string | null;
+  /** Paths at and below which a successful setData is not audited; absent for none. */
+  readonly excludedSetData?: readonly string[];
+};
+
+/** Keys of HTTP: `http.*`, `admin.*` and `metricsProvider.*`. */
+export type HttpConfig = {
+  /** Names under which browsers may address the server, besides its own. */
+  readonly allowedHosts: readonly string[];
+  /** File with the token that authorizes requests; null if there is none. */
+  readonly tokenFile: string | null;
+  /** Whether the API answers questions about the past. */
+  readonly hasHistory: boolean;
+  /** How far back it answers them without a proof (`history.retainHours`). */
+  readonly pastHours: number;
+  /** Whether the address of a request to the API is an identity of the scheme `ip`. */
+  readonly hasIpAcls: boolean;
+  /** Whether Apache's server would open the port of the metrics, too. */
+  readonly hasPrometheusProvider: boolean;
+  /** Whether the client ports have the console, and whether it can change anything. */
+  readonly console: 'on' | 'readOnly' | 'off';
+  /** Where the AdminServer would listen; null unless the configuration asks for it. */
+  readonly admin: HttpAddress | null;
+  /** TLS on that port; null if it accepts plain text only. */
+  readonly adminTls: AdminTls | null;
+  /** What keeps the commands of the AdminServer from the client ports; null if nothing does. */
+  readonly adminRestriction: AdminRestriction | null;
+  /** Whether the scheme `ip` on the port of the AdminServer believes `X-Forwarded-For`. */
+  readonly trustsForwardedFor: boolean;
+  /** Where the Prometheus endpoint would listen; null unless the configuration asks for it. */
+  readonly metrics: HttpAddress | null;
+  /** Path of the commands, without a slash at its end. */
+  readonly commandUrl: string;
+  /** Time after which an idle connection is closed. */
+  readonly idleTimeoutMs: number;
+  /** Time between two snapshots, and between two restores. */
+  readonly rateLimitMs: number;
+  readonly snapshotEnabled: boolean;
+  readonly restoreEnabled: boolean;
+};
+
+/** A setting that disables the AdminServer, or limits who reaches it. */
+export type AdminRestriction = {
+  /** Key and value, such as `admin.enableServer=false`. */
+  readonly setting: string;
+  /** Whether it asks for TLS only, so that TLS on a client port meets it. */
+  readonly isMetByTls: boolean;
+};
+
+/** TLS on the port of the AdminServer, with the files of `ssl.quorum`. */
+export type AdminTls = Pick<TlsConfig, 'settings' | 'clientAuth' | 'reloadsFiles'> & {
+  /** `ssl.trustStore`, which must confirm the identities of `x509`; null if there is none. */
+  readonly clientTrustStore: TlsSettings['trustStore'];
+  readonly acceptsPlainText: boolean;
+};
+
+export type HttpAddress = {
+  /** Null for every address. */
+  readonly host: string | null;
+  /** 0 lets the operating system choose. */
+  readonly port: number;
+};
+
+/** The ensemble that a server is a member of. Ticks are of `tickTimeMs`. */
+export type EnsembleConfig = {
+  /** Who is in it, and what is a quorum: `server.N`, `group.N`, `weight.N`. */
+  readonly quorum: QuorumConfig;
+  /** A change of `quorum` that was proposed and may not be committed; null if there is none. */
+  readonly proposed: QuorumConfig | null;
+  /** Whether zoo.cfg has no `dynamicConfigFile`, so that its server lines are in it. */
+  readonly hasServerLinesInFile: boolean;
+  /** The members that are stored with the data; null if there are none. */
+  readonly stored: StoredMembers | null;
+  /**
+   * Null unless `quorum` is from `stored` because zoo.cfg is older. Then the members of zoo.cfg,
+   * which are null if they form no ensemble.
+   */
+  readonly overridden: { readonly quorum: QuorumConfig | null } | null;
+  /** Okapi's own `declaredSize`; null if the ensemble does not change its own members. */
+  readonly declared: DeclaredConfig | null;
+  /** Okapi's own `witness`: the servers that vote without data. */
+  readonly witnesses: ReadonlySet<ServerId>;
+  /** Whether a server without others is standalone, and reconfig needs two voters. */
+  readonly standaloneEnabled: boolean;
+  /** File of the oracle that decides between two voters; null if there is none. */
+  readonly oraclePath: string | null;
+  /** Whether reconfig accepts several addresses for one server (`multiAddress.enabled`). */
+  readonly multiAddressEnabled: boolean;
+  /** Ticks a learner may take to connect and to get its history. */
+  readonly initLimitTicks: number;
+  /** Ticks a learner may lag behind. */
+  readonly syncLimitTicks: number;
+  /** Ticks in which a learner must reach its leader (`connectToLearnerMasterLimit`). */
+  readonly connectLimitTicks: number;
+  /** Time between attempts to reach it (`leaderConnectDelayDuringRetryMs`). */
+  readonly connectRetryDelayMs: number;
+  /** Listen for peers on every address, not on that of the own server line alone. */
+  readonly listensOnAllIps: boolean;
+
+  /** TLS between the members; null if they use plain text only. */
+  readonly tls: PeerTls | null;
+  /** SASL between the members; null if they do not authenticate by it. */
+  readonly sasl: PeerSaslConfig | null;
+
+  // -- elections --
+  /** How long connecting to a peer may take (`cnxTimeout`). */
+  readonly electionConnectTimeoutMs: number;
+  /** How often listening on the election port is tried again; null: for ever. */
+  readonly electionPortBindRetryCount: number | null;
+  readonly minNotificationIntervalMs: number;
+  readonly maxNotificationIntervalMs: number;
+
+  // -- as leader --
+  /** Whether a leader distributes the clients after a member has joined (`rebalanceClients`). */
+  readonly rebalancesClients: boolean;
+  /** Whether clients are served while this server leads (`leaderServes`). */
+  readonly leaderServes: boolean;
+  /**
+   * How long a leader waits for its epoch after a voter has gone on looking; null: as long as
+   * initLimit.
+   */
+  readonly maxTimeToWaitForEpochMs: number | null;
+  readonly maxConcurrentSnapSyncs: number;
+  readonly maxConcurrentDiffSyncs: number;
+  readonly forceSnapshotSync: boolean;
+  /** Committed txns kept in memory for learners that were away for a moment. */
+  readonly commitLogCount: number;
+  /**
+   * Size of the log over that of a snapshot up to which a learner gets the log; null: it never
+   * does.
+   */
+  readonly snapshotSizeFactor: number | null;
+  /**
+   * Okapi's own `learnerQueueLimitInKb`: with more waiting for a learner, its connection is closed.
+   * Null if it is not set.
+   */
+  readonly learnerQueueLimitBytes: number | null;
+
+  // -- observers --
+  /** Whether an observer writes logs and snapshots. */
+  readonly observerLogs: boolean;
+  /** Before an observer connects again. */
+  readonly observerReconnectDelayMs: number;
+  /** Before an observer looks for a leader, at most. */
+  readonly observerElectionDelayMs: number;
+  /** Where followers serve observers; null: only the leader does. */
+  readonly observerMasterPort: number | null;
+  /** Bytes of committed txns that a follower keeps for its observers. */
+  readonly observerMasterLimitBytes: number;
+};
+
+/** `request_throttle_*`: a queue in front of the pipeline. */
+export type RequestThrottleConfig = {
+  /** Requests in the pipeline above which others wait; null: the throttle is off. */
+  readonly maxRequests: number | null;
+  /** Drop a stale request, and with it its connection, rather than let it wait. */
+  readonly dropStale: boolean;
+  /** A request is stale when it waited longer than its session's timeout. */
+  readonly staleLatencyCheck: boolean;
+};
+
+/** What a server offers to ClickHouse. */
+export type KeeperConfig = {
+  readonly availabilityZone: string | null;
+  /**
+   * Whether `extendedTypesEnabled` is true only by default. Other members may then lack it until
+   * the feature flags are announced.
+   */
+  readonly impliesTtl: boolean;
+};
+
+/** Limits of one multiRead; null: there is no limit. */
+export type MultiReadLimits = {
+  readonly maxOps: number | null;
+  /** Counts data and the names of children, without Stats and headers. */
+  readonly maxResponseBytes: number | null;
+};
+
+/**
+ * `connection_throttle_*`: a token bucket that connections draw from.
+ *
+ * `tokens` and `fillCount` are already multiplied by `globalSessionWeight` when weights are
+ * enabled.
+ */
+export type ConnectionThrottleConfig = {
+  /** Size of the bucket; null: the throttle is off. */
+  readonly tokens: number | null;
+  readonly fillTimeMs: number;
+  readonly fillCount: number;
+  /** Time between adjustments of the probability to drop; null: it is not adjusted. */
+  readonly freezeTimeMs: number | null;
+  readonly dropIncrease: number;
+  readonly dropDecrease: number;
+  readonly decreaseRatio: number;
+  /** Whether kinds of sessions cost differently; off, each connection costs one token. */
+  readonly weightEnabled: boolean;
+  readonly globalSessionWeight: number;
+  readonly renewSessionWeight: number;
+};
+
+/** `znode.container.*`: the reaper of containers and TTL nodes. */
+export type ContainerConfig = {
+  readonly checkIntervalMs: number;
+  readonly maxPerMinute: number;
+  /** A container that never had a child is reaped after this long; null: never. */
+  readonly maxNeverUsedMs: number | null;
+};
+
+/** `enforce.auth.*`: requests before authentication are refused. */
+export type EnforceAuthConfig = {
+  readonly enabled: boolean;
+  /** One of these schemes must have been presented. */
+  readonly schemes: readonly string[];
+};
+
+/** Authentication of clients by SASL with DIGEST-MD5. */
+export type SaslConfig = {
+  /** Null if no JAAS file is named. */
+  readonly jaas: JaasSource | null;
+  /** Passwords by user; null if clients have none, or before the JAAS file is read. */
+  readonly users: ReadonlyMap<string, string> | null;
+  /** Null if clients do not use Kerberos, or before the JAAS file is read. */
+  readonly kerberos: ClientKerberos | null;
+  readonly krb5: Krb5Source;
+  readonly names: KerberosNames;
+  /** Replaces the password of the user `super`; null if the JAAS file has the valid one. */
+  readonly superPassword: string | null;
+  /** Users that pass every ACL. */
+  readonly superUsers: ReadonlySet<string>;
+  /** `fips-mode`, with which Apache ZooKeeper refuses DIGEST-MD5. */
+  readonly isFipsMode: boolean;
+  /** Id in ACLs that stands for every user (`letAnySaslUserDoX`); null if there is none. */
+  readonly anyUserId: string | null;
+  /** Whether a client stays connected after its authentication has failed. */
+  readonly keepsFailedClients: boolean;
+};
+
+/** Authentication of the members of an ensemble by SASL, with DIGEST-MD5 or Kerberos. */
+export type PeerSaslConfig = {
+  /** Sections of the JAAS file: who may connect, and as whom this server connects. */
+  readonly serverSection: string;
+  readonly learnerSection: string;
+  /** Whether all who connect must authenticate. */
+  readonly isRequired: boolean;
+  /** Whether this server authenticates when it connects. */
+  readonly dialsSasl: boolean;
+  /** Passwords of those who connect, by user; empty before the JAAS file is read. */
+  readonly users: ReadonlyMap<string, string>;
+  /** Null before the JAAS file is read, if `dialsSasl` is false, and with Kerberos. */
+  readonly own: { readonly user: string; readonly password: string } | null;
+  /** The keys `quorum.auth.kerberos.*` and `kerberos.canonicalizeHostNames`. */
+  readonly kerberosSettings: {
+    readonly servicePrincipal: string;
+    readonly canonicalizesHosts: boolean;
+    readonly trustedRealms: readonly string[];
+    readonly trustedPrincipals: readonly string[];
+  };
+  /** Null before the JAAS file is read, and if neither section uses Kerberos. */
+  readonly kerberos: PeerKerberosConfig | null;
+};
+
+/** Kerberos between the members of an ensemble. */
+export type PeerKerberosConfig = {
+  readonly conf: Krb5Conf;
+  /** Keys for the tickets of those who connect; null if they use passwords. */
+  readonly server: KeytabLogin | null;
+  readonly admission: AdmissionRules;
+  /** As whom this server connects; null if it uses a password, or does not authenticate. */
+  readonly learner: LoginOptions | null;
+  /** Principal of the other members, in which `_HOST` stands for the host of each. */
+  readonly servicePrincipal: string;
+  readonly canonicalizesHosts: boolean;
+};
+
+/** Where the users of SASL are, and the setting that says so. */
+export type JaasSource = Place & {
+  readonly path: string;
+  readonly section: string;
+  /** Whether all clients must authenticate by SASL. */
+  readonly isRequired: boolean;
+  /** Whether the server starts without SASL for clients if it cannot use the file. */
+  readonly mayBeUnusable: boolean;
+};
+
+/** Where the configuration of Kerberos is, and what overrides it. */
+export type Krb5Source = {
+  /** Null for the default krb5.conf, which need not exist. */
+  readonly file: (Place & { readonly path: string }) | null;
+  /** The default realm, and its KDCs as `host[:port]`; null and empty if krb5.conf decides. */
+  readonly realm: string | null;
+  readonly kdcs: readonly string[];
+  readonly needsDefaultRealm: boolean;
+};
+
+/** How the principal of a client becomes its id. */
+export type KerberosNames = {
+  /** `security.auth_to_local`. */
+  readonly rules: Place & { readonly text: string };
+  readonly removesHost: boolean;
+  readonly removesRealm: boolean;
+};
+
+/** A principal of this server, and its keytab with the entries that it had at the start. */
+export type KeytabLogin = {
+  /** Null for every principal of the keytab. */
+  readonly principal: Principal | null;
+  readonly path: string;
+  readonly entries: readonly KeytabEntry[];
+};
+
+/** The keys with which the server accepts the tickets of clients, and the values of krb5.conf. */
+export type ClientKerberos = KeytabLogin & { readonly conf: Krb5Conf };
+
+/** One `authProvider.N` line. */
+export type AuthProviderConfig = {
+  /** What follows `authProvider.`. */
+  readonly name: string;
+  readonly className: string;
+  /** The scheme that the class stands for, where it is one of Apache ZooKeeper's own; else null. */
+  readonly scheme: string | null;
+};
+
+/** Line that enables ACLs with the scheme `sasl`. */
+export const SASL_LINE =
+  'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider';

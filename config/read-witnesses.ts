@@ -1,0 +1,45 @@
+import type { QuorumConfig } from '../election/quorum-config.ts';
+import { type ServerId, toServerId } from '../election/server-id.ts';
+import type { Findings } from './config-error.ts';
+import type { Config } from './config-type.ts';
+import type { Settings } from './settings.ts';
+
+/**
+ * Reads `witness`: the ids of the servers that vote without data, separated by commas.
+ *
+ * @param quorum null for a standalone server, for which only the form of the value is checked
+ */
+export function readWitnesses(
+  quorum: QuorumConfig | null,
+  settings: Settings,
+  findings: Findings,
+): ReadonlySet<ServerId> {
+  const setting = settings.get('witness');
+  const witnesses = new Set<ServerId>();
+  if (setting === undefined) return witnesses;
+  const { text } = setting;
+  for (const part of text.split(',').map((it) => it.trim())) {
+    if (!/^\d{1,15}$/.test(part)) {
+      const message = `witness=${text} is not accepted; write the id of a server, as in witness=3`;
+      findings.error('BAD_VALUE', setting, 'witness', message);
+      return witnesses;
+    }
+    witnesses.add(toServerId(Number(part)));
+  }
+  if (quorum === null) return witnesses;
+  const unknown = [...witnesses].find((id) => !quorum.voters.has(id));
+  if (unknown !== undefined) {
+    const message = `witness=${text}: server.${unknown} has no vote here; it has one when reconfig makes it a participant`;
+    findings.warn('UNSAFE', setting, 'witness', message);
+  }
+  if ([...quorum.voters].every((id) => witnesses.has(id))) {
+    const message = `witness=${text} leaves no participant with data, so none could lead; remove an id`;
+    findings.error('CONFLICT', setting, 'witness', message);
+  }
+  return witnesses;
+}
+
+/** Returns whether a server votes without data. */
+export function isWitness({ ensemble, serverId }: Pick<Config, 'ensemble' | 'serverId'>): boolean {
+  return serverId !== null && ensemble?.witnesses.has(toServerId(serverId)) === true;
+}

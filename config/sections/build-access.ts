@@ -1,0 +1,158 @@
+import { nearestName } from '../../lib/nearest-name.ts';
+import type { Findings } from '../config-error.ts';
+import type { AuthProviderConfig, Config, EnforceAuthConfig } from '../config-type.ts';
+import { SASL_LINE } from '../config-type.ts';
+import { DIGEST_ALGORITHMS } from '../keys/keys-security.ts';
+import { JAAS_FILE, readSasl } from '../sasl/build-sasl.ts';
+import type { Settings } from '../settings.ts';
+import { namesIn } from './names-in.ts';
+
+/** Schemes of Apache ZooKeeper's own classes, and whether this release supports them. */
+const SCHEMES_BY_CLASS: ReadonlyMap<string, { scheme: string; here: boolean }> = new Map([
+  ['DigestAuthenticationProvider', { scheme: 'digest', here: true }],
+  ['IPAuthenticationProvider', { scheme: 'ip', here: true }],
+  ['SASLAuthenticationProvider', { scheme: 'sasl', here: true }],
+  ['X509AuthenticationProvider', { scheme: 'x509', here: true }],
+  ['znode.groupacl.X509ZNodeGroupAclProvider', { scheme: 'x509', here: false }],
+  ['EnsembleAuthenticationProvider', { scheme: 'ensemble', here: true }],
+  ['KeyAuthenticationProvider', { scheme: 'key', here: false }],
+]);
+const CLASSES_HERE = [...SCHEMES_BY_CLASS].flatMap(([name, { here }]) => (here ? name : []));
+const CLASS_PREFIX = 'org.apache.zookeeper.server.auth.';
+type Access = Pick<
+  Config,
+  | 'skipAcl'
+  | 'digestAuthEnabled'
+  | 'superDigest'
+  | 'digestAlg'
+  | 'superCertificate'
+  | 'ensembleNames'
+  | 'authProviders'
+  | 'enforceAuth'
+  | 'sasl'
+>;
+
+/**
+ * Reads the keys of authentication and access control.
+ *
+ * @param isMember whether the server belongs to an ensemble
+ */
+export function readAccess(settings: Settings, findings: Findings, isMember: boolean): Access {
+  const skipAcl = settings.boolean('skipACL');
+  const unsafe = settings.get('skipACL');
+  if (skipAcl && unsafe !== undefined) {
+    const text = 'skipACL=yes: every client can read and change everything; remove the line';
+    findings.warn('UNSAFE', unsafe, 'skipACL', text);
+  }
+  const digestAuthEnabled = settings.boolean('DigestAuthenticationProvider.enabled');
+  const authProviders = readAuthProviders(settings, findings);
+  const enforceAuth = readEnforceAuth(settings, findings, [
+    ...(digestAuthEnabled ? ['digest'] : []),
+    'ip',
+    ...(authProviders.some(({ scheme }) => scheme === 'sasl') ? ['sasl'] : []),
+    ...(settings.get('secureClientPort') !== undefined || settings.boolean('client.portUnification')
+      ? ['x509']
+      : []),
+  ]);
+  warnOfIdleSettings(settings, findings, enforceAuth);
+  const javaName = settings.text('DigestAuthenticationProvider.digestAlg') ?? 'SHA1';
+  return {
+    skipAcl,
+    digestAuthEnabled,
+    superDigest: readSuperDigest(settings, findings),
+    digestAlg: DIGEST_ALGORITHMS.get(javaName) ?? 'sha1',
+    superCertificate: settings.text('X509AuthenticationProvider.superUser'),
+    ensembleNames: namesIn(settings.text('ensembleAuthName') ?? ''),
+    authProviders,
+    enforceAuth,
+    sasl: readSasl(settings, findings, { enforced: enforceAuth, isMember }),
+  };
+}
+
+/** Warns of settings that seem to protect the server, but need a further one for that. */
+function warnOfIdleSettings(
+  settings: Settings,
+  findings: Findings,
+  { enabled, schemes }: EnforceAuthConfig,
+): void {
+  const named = settings.get('enforce.auth.schemes');
+  if (named !== undefined && !enabled && settings.get('enforce.auth.enabled') === undefined) {
+    const text = `${named.name} has no effect: clients need not authenticate; add enforce.auth.enabled=true`;
+    if (schemes.length > 0) findings.warn('AS_APACHE', named, named.name, text);
+  }
+  const provider = settings
+    .family('authProvider.N')
+    .find(({ text }) => text === `${CLASS_PREFIX}SASLAuthenticationProvider`);
+  // `readSasl` reports a missing file if SASL is required.
+  const isRequired = enabled && schemes.every((scheme) => scheme === 'sasl');
+  if (provider !== undefined && !isRequired && settings.text(JAAS_FILE) === null) {
+    const text = `${provider.name}: no client can authenticate by SASL, because ${JAAS_FILE} is missing; add ${JAAS_FILE}=<file with the section Server>`;
+    findings.warn('DISABLED', provider, provider.name, text);
+  }
+}
+
+/** Reads the superuser, and warns if the value has a password in place of its hash. */
+function readSuperDigest(settings: Settings, findings: Findings): string | null {
+  const key = 'DigestAuthenticationProvider.superDigest';
+  const setting = settings.get(key);
+  const value = settings.text(key);
+  // Base64 pads the hashes of all algorithms, except those of 384 bits.
+  if (setting !== undefined && value && !/:(.*=|[A-Za-z0-9+/]{64})/.test(value)) {
+    const text = `${key} matches no password: it is not user:hash; write super: and the output of printf super:PASSWORD | openssl dgst -binary -sha1 | base64`;
+    findings.warn('AS_APACHE', setting, key, text);
+  }
+  return value;
+}
+
+function readAuthProviders(settings: Settings, findings: Findings): AuthProviderConfig[] {
+  return settings.family('authProvider.N').map((setting) => {
+    const { name, text: className } = setting;
+    const known = className.startsWith(CLASS_PREFIX)
+      ? SCHEMES_BY_CLASS.get(className.slice(CLASS_PREFIX.length))
+      : undefined;
+    if (known?.here !== true && className !== '') {
+      // deviates: Apache ZooKeeper starts without a class that it cannot load.
+      const what = known === undefined ? 'an unknown class' : `the ${known.scheme} scheme`;
+      const meant = nearestName(className.split('.').at(-1)!, CLASSES_HERE);
+      const remedy =
+        known === undefined && meant !== undefined
+          ? `write ${name}=${CLASS_PREFIX}${meant}, or remove the line`
+          : 'remove the line if no client or ACL needs it';
+      const text = `${name}=${className} would protect nothing: it is ${what}, which is not in this release; ${remedy}`;
+      findings.error('NOT_IN_THIS_RELEASE', setting, name, text);
+    }
+    return { name: name.slice('authProvider.'.length), className, scheme: known?.scheme ?? null };
+  });
+}
+
+/** Reports an error if no client could pass the check. Apache ZooKeeper does not start either. */
+function readEnforceAuth(
+  settings: Settings,
+  findings: Findings,
+  available: readonly string[],
+): EnforceAuthConfig {
+  const required = settings.get('sessionRequireClientSASLAuth');
+  if (required !== undefined && settings.boolean('sessionRequireClientSASLAuth')) {
+    if (!available.includes('sasl')) {
+      const text = `sessionRequireClientSASLAuth=true needs the scheme sasl; add ${SASL_LINE}`;
+      findings.error('MISSING_KEY', required, 'authProvider.N', text);
+    }
+    return { enabled: true, schemes: ['sasl'] };
+  }
+  const enabled = settings.boolean('enforce.auth.enabled');
+  const schemes = namesIn(settings.text('enforce.auth.schemes') ?? '');
+  const place = settings.get('enforce.auth.schemes') ?? settings.get('enforce.auth.enabled');
+  if (!enabled || place === undefined) return { enabled, schemes };
+  if (schemes.length === 0) {
+    const text =
+      'enforce.auth.schemes is missing; add enforce.auth.schemes=digest, or disable enforce.auth.enabled';
+    findings.error('MISSING_KEY', place, 'enforce.auth.schemes', text);
+  }
+  for (const scheme of schemes) {
+    if (available.includes(scheme)) continue;
+    const remedy = scheme === 'sasl' ? `add ${SASL_LINE}` : `choose from ${available.join(', ')}`;
+    const text = `enforce.auth.schemes names ${scheme}, which is not available; ${remedy}`;
+    findings.error('CONFLICT', place, 'enforce.auth.schemes', text);
+  }
+  return { enabled, schemes };
+}

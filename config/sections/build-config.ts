@@ -1,0 +1,213 @@
+import { listenHost, type ServerLine } from '../../election/server-line.ts';
+import { nearestName } from '../../lib/nearest-name.ts';
+import { chooseMembers, type MemberSources } from '../choose-members.ts';
+import type { Findings, Place } from '../config-error.ts';
+import type { Config } from '../config-type.ts';
+import { FOUR_LETTER_WORDS } from '../four-letter-words.ts';
+import type { GivenSetting } from '../given-settings.ts';
+import { UNKNOWN_PORT } from '../myid.ts';
+import type { Members } from '../read-members.ts';
+import { readWitnesses } from '../read-witnesses.ts';
+import type { Settings } from '../settings.ts';
+import { readAccess } from './build-access.ts';
+import { readAudit } from './build-audit.ts';
+import { readEnsemble } from './build-ensemble.ts';
+import { readHttp } from './build-http.ts';
+import { readKeeper } from './build-keeper.ts';
+import { readLimits } from './build-limits.ts';
+import { readStorage } from './build-storage.ts';
+import { readClientTls } from './build-tls.ts';
+import { namesIn } from './names-in.ts';
+
+/**
+ * Default of `4lw.commands.whitelist`: the read-only commands whose cost does not grow with the
+ * data.
+ *
+ * deviates: the default of Apache ZooKeeper is `srvr` alone, with which the usual probes fail.
+ */
+export const DEFAULT_FOUR_LETTER_WORDS: readonly string[] = [
+  'ruok',
+  'srvr',
+  'stat',
+  'mntr',
+  'conf',
+  'isro',
+  'cons',
+  'wchs',
+  'dirs',
+];
+
+/** Sources of a Config. */
+export type ConfigSources = MemberSources & {
+  readonly settings: Settings;
+  readonly given: readonly GivenSetting[];
+};
+
+/** Builds a Config from the settings. If `findings` then has errors, the result is invalid. */
+export function buildConfig(sources: ConfigSources, findings: Findings): Config {
+  const { file, settings, given } = sources;
+  const members = chooseMembers(sources, settings, findings);
+  const { servers, quorum } = members;
+  const times = readTimes(file, settings, findings);
+  if (quorum === null) readWitnesses(null, settings, findings);
+  return {
+    file,
+    given,
+    ...readStorage(file, settings, findings),
+    ...readListener(file, settings, members, findings),
+    ...readLimits(settings),
+    ...readAccess(settings, findings, quorum !== null),
+    ...times,
+    serverId: null,
+    servers,
+    peerType: readPeerType(settings),
+    ensemble:
+      quorum === null ? null : readEnsemble(file, { ...members, quorum }, settings, findings),
+    fourLetterWords: readFourLetterWords(settings, findings),
+    hasWordWhitelist: settings.get('4lw.commands.whitelist') !== undefined,
+    readyDelayMs: settings.number('readyDelayMs'),
+    stopDelayMs: settings.number('stopDelayMs'),
+    stopTimeoutMs: settings.number('stopTimeoutMs'),
+    slowRequestMs: settings.limit('slowRequestThresholdMs'),
+    keeper: readKeeper(settings, findings),
+    audit: readAudit(settings, findings),
+    http: readHttp(settings, findings),
+  };
+}
+
+function readPeerType(settings: Settings): ServerLine['role'] | null {
+  if (settings.get('peerType') === undefined) return null;
+  return settings.text('peerType') === 'observer' ? 'observer' : 'participant';
+}
+
+type Times = Pick<
+  Config,
+  | 'tickTimeMs'
+  | 'minSessionTimeoutMs'
+  | 'maxSessionTimeoutMs'
+  | 'localSessionsEnabled'
+  | 'localSessionsUpgradingEnabled'
+  | 'readOnlyModeEnabled'
+  | 'sessionlessCnxnTimeoutMs'
+  | 'closeSessionTxnEnabled'
+>;
+
+function readTimes(file: string | null, settings: Settings, findings: Findings): Times {
+  const tickTimeMs = settings.number('tickTime');
+  const min = settings.number('minSessionTimeout');
+  const max = settings.number('maxSessionTimeout');
+  const minSessionTimeoutMs = min === -1 ? 2 * tickTimeMs : min;
+  const maxSessionTimeoutMs = max === -1 ? 20 * tickTimeMs : max;
+  if (minSessionTimeoutMs > maxSessionTimeoutMs) {
+    const place = settings.get(min === -1 ? 'maxSessionTimeout' : 'minSessionTimeout');
+    const given = (value: number, ticks: number): string =>
+      value === -1 ? ` (${ticks} ticks)` : '';
+    findings.error(
+      'CONFLICT',
+      place ?? { source: file, line: null },
+      'minSessionTimeout',
+      `minSessionTimeout=${minSessionTimeoutMs}${given(min, 2)} is above ` +
+        `maxSessionTimeout=${maxSessionTimeoutMs}${given(max, 20)}; lower the one or raise the other`,
+    );
+  }
+  return {
+    tickTimeMs,
+    minSessionTimeoutMs,
+    maxSessionTimeoutMs,
+    localSessionsEnabled: settings.boolean('localSessionsEnabled'),
+    localSessionsUpgradingEnabled: settings.boolean('localSessionsUpgradingEnabled'),
+    readOnlyModeEnabled: settings.boolean('readonlymode.enabled'),
+    sessionlessCnxnTimeoutMs: settings.number('nio.sessionlessCnxnTimeout'),
+    closeSessionTxnEnabled: settings.boolean('closeSessionTxn.enabled'),
+  };
+}
+
+type Listener = Pick<
+  Config,
+  | 'clientPort'
+  | 'clientPortAddress'
+  | 'secureClient'
+  | 'clientTls'
+  | 'listenBacklog'
+  | 'tcpKeepAlive'
+  | 'socketThreads'
+>;
+
+function readListener(
+  file: string | null,
+  settings: Settings,
+  { servers, quorum }: Members,
+  findings: Findings,
+): Listener {
+  const port = settings.numberOrNull('clientPort');
+  const securePort = settings.numberOrNull('secureClientPort');
+  const secureAddress = settings.text('secureClientPortAddress');
+  const address = settings.text('clientPortAddress');
+  const fromLine = servers.length === 1 ? servers[0]!.client : null;
+  // With several lines, only `myid` selects the one of this server.
+  const isInLines = quorum !== null && servers.some(({ client }) => client !== null);
+  const isMissing = fromLine === null && !isInLines && securePort === null;
+  if (settings.get('clientPort') === undefined && (isMissing || address !== null)) {
+    const place: Place = settings.get('clientPortAddress') ?? { source: file, line: null };
+    const because = address === null ? '' : ' although clientPortAddress is given';
+    settings.missing('clientPort', place, `clientPort is missing${because}`, 'add clientPort=2181');
+  }
+  const secure = settings.get('secureClientPortAddress');
+  if (
+    secure !== undefined &&
+    secureAddress !== null &&
+    settings.get('secureClientPort') === undefined
+  ) {
+    // Apache ZooKeeper does not start either.
+    const text = 'secureClientPort is missing although secureClientPortAddress is given';
+    settings.missing('secureClientPort', secure, text, 'add secureClientPort=2281');
+  }
+  const backlog = settings.number('clientPortListenBacklog');
+  return {
+    clientPort: port ?? fromLine?.port ?? (isInLines || securePort !== null ? UNKNOWN_PORT : 0),
+    clientPortAddress:
+      address === null ? (port === null ? (fromLine?.host ?? null) : null) : listenHost(address),
+    secureClient:
+      securePort === null
+        ? null
+        : {
+            port: securePort,
+            address: secureAddress === null ? null : listenHost(secureAddress),
+          },
+    clientTls: readClientTls(settings, findings),
+    listenBacklog: backlog < 1 ? null : backlog,
+    tcpKeepAlive: settings.boolean('clientTcpKeepAlive'),
+    socketThreads: settings.numberOrNull('socketThreads') ?? 'auto',
+  };
+}
+
+/** A server that requires authentication does not list its clients unless it is told to. */
+function defaultWords(settings: Settings): ReadonlySet<string> {
+  const isRequired =
+    settings.boolean('sessionRequireClientSASLAuth') || settings.boolean('enforce.auth.enabled');
+  const omitted = isRequired ? ['cons', 'stat'] : [];
+  return new Set(DEFAULT_FOUR_LETTER_WORDS.filter((word) => !omitted.includes(word)));
+}
+
+/**
+ * Reads the allowed commands. `srvr` is always allowed, because zkServer.sh needs it, and `isro` if
+ * clients can look for a writable server.
+ */
+function readFourLetterWords(settings: Settings, findings: Findings): ReadonlySet<string> {
+  const setting = settings.get('4lw.commands.whitelist');
+  if (setting === undefined) return defaultWords(settings);
+  const words = new Set(['srvr']);
+  if (settings.boolean('readonlymode.enabled')) words.add('isro');
+  for (const word of namesIn(setting.text)) {
+    if (word === '*') return new Set(FOUR_LETTER_WORDS);
+    words.add(word);
+    if ((FOUR_LETTER_WORDS as readonly string[]).includes(word)) continue;
+    if (word === 'ftfl' && settings.boolean('clickhouse.enabled')) continue;
+    const meant = nearestName(word, FOUR_LETTER_WORDS);
+    const otherwise = /\s/.test(word) ? 'separate words by commas' : 'it has no effect';
+    const hint = meant === undefined ? otherwise : `did you mean ${meant}?`;
+    const text = `${word} is not a four-letter word; ${hint}`;
+    findings.warn('UNKNOWN_KEY', setting, setting.name, text);
+  }
+  return words;
+}

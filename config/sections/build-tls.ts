@@ -1,0 +1,200 @@
+import type { RevocationSettings, StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
+import type { Findings, Place } from '../config-error.ts';
+import type { ClientTls, PeerTls, TlsConfig } from '../config-type.ts';
+import { DEFAULT_HANDSHAKE_MS } from '../keys/keys-tls.ts';
+import type { Settings } from '../settings.ts';
+import { readAlgorithms, type TlsPrefix } from './tls-algorithms.ts';
+
+/** Reads how the ports for clients use TLS; null if they do not. */
+export function readClientTls(settings: Settings, findings: Findings): ClientTls | null {
+  const isOnClientPort = settings.boolean('client.portUnification');
+  const cause = settings.get('secureClientPort') ?? settings.get('client.portUnification');
+  if (cause === undefined || (cause.name !== 'secureClientPort' && !isOnClientPort)) return null;
+  requireX509(settings, findings);
+  const tls = readTls('ssl.', cause, settings, findings);
+  const key = 'ssl.trustStore.location';
+  // Without this key, Apache's server accepts no certificate, whatever the trust store of the JVM
+  // confirms. That store often has the public authorities.
+  const hasTrustStore = settings.text(key) !== null;
+  const isAnonymous = tls.clientAuth === 'want' && !hasTrustStore;
+  if (isAnonymous) {
+    const text = `ssl.clientAuth=want: no client is asked for a certificate, because ${key} is missing; add it, or set ssl.clientAuth=none`;
+    findings.warn('AS_APACHE', settings.get('ssl.clientAuth')!, 'ssl.clientAuth', text);
+  } else if (tls.clientAuth !== 'none' && !hasTrustStore) {
+    const text = `${key} is missing, so that no client could connect`;
+    const remedy = `add ${key}=<file with the certificate that has signed those of clients>, or ssl.clientAuth=none`;
+    settings.missing(key, cause, text, remedy);
+  }
+  return {
+    ...tls,
+    ...(isAnonymous && { clientAuth: 'none' }),
+    reloadsFiles: settings.boolean('client.certReload'),
+    handshakeTimeoutMs: settings.number('nio.sessionlessCnxnTimeout'),
+    isOnClientPort,
+    maxHandshakes: settings.limit('netty.server.outstandingHandshake.limit'),
+  };
+}
+
+/**
+ * Reports an error if another scheme than x509 must decide about certificates: it could reject some
+ * that the trust store confirms. Apache ZooKeeper does not start with an unknown scheme either.
+ */
+function requireX509(settings: Settings, findings: Findings): void {
+  const key = 'ssl.authProvider';
+  const scheme = settings.text(key);
+  if (scheme === null || scheme.toLowerCase() === 'x509') return;
+  const text = `${key}=${scheme}: Okapi cannot load this scheme, and would accept all certificates that the trust store confirms; remove it`;
+  findings.error('NOT_IN_THIS_RELEASE', settings.get(key)!, key, text);
+}
+
+/** Reads how the members of an ensemble use TLS; null if they do not. */
+export function readPeerTls(settings: Settings, findings: Findings): PeerTls | null {
+  const dialsTls = settings.boolean('sslQuorum');
+  const acceptsPlainText = settings.boolean('portUnification');
+  const cause = settings.get(dialsTls ? 'sslQuorum' : 'portUnification');
+  if (cause === undefined || (!dialsTls && !acceptsPlainText)) return null;
+  const keyStore = 'ssl.quorum.keyStore.location';
+  if (!dialsTls && (settings.text(keyStore) ?? settings.text('javax.net.ssl.keyStore')) === null) {
+    const text = `${cause.name}=true accepts only plain text, because ${keyStore} is missing`;
+    const remedy = `add ${keyStore}=<file with key and certificate>`;
+    findings.warn('DISABLED', cause, cause.name, `${text}; ${remedy}`);
+    return null;
+  }
+  const tls = readTls('ssl.quorum.', cause, settings, findings);
+  if (tls.settings.trustStore === null && (dialsTls || tls.clientAuth !== 'none')) {
+    // deviates: Apache ZooKeeper then trusts the public authorities that Java knows.
+    const key = 'ssl.quorum.trustStore.location';
+    const text = `${key} is missing, and ${cause.name} needs it to tell members from others`;
+    const remedy = `add ${key}=<file with the certificate that has signed those of the members>`;
+    settings.missing(key, cause, text, remedy);
+  }
+  return {
+    ...tls,
+    checksNames: settings.boolean('ssl.quorum.hostnameVerification'),
+    followsHttps: settings.boolean('fips-mode'),
+    acceptsAnyMember: settings.boolean('ssl.quorum.allowAnyMemberAddress'),
+    acceptsOwnIssuer: settings.get('ssl.quorum.clientHostnameVerification') === undefined,
+    reloadsFiles: settings.boolean('sslQuorumReloadCertFiles'),
+    handshakeTimeoutMs: readHandshakeTimeout(settings, findings),
+    dialsTls,
+    acceptsPlainText,
+  };
+}
+
+function readHandshakeTimeout(settings: Settings, findings: Findings): number {
+  const key = 'ssl.quorum.handshakeDetectionTimeoutMillis';
+  const ms = settings.number(key);
+  if (ms >= 1) return ms;
+  const text = `${key}=${ms} stands for ${DEFAULT_HANDSHAKE_MS}, as in Apache ZooKeeper`;
+  findings.warn('AS_APACHE', settings.get(key)!, key, text);
+  return DEFAULT_HANDSHAKE_MS;
+}
+
+/**
+ * Reads the keys that exist for clients and for peers.
+ *
+ * @param cause the key that enables TLS
+ */
+function readTls(
+  prefix: TlsPrefix,
+  cause: Place & { readonly name: string },
+  settings: Settings,
+  findings: Findings,
+): Pick<TlsConfig, 'settings' | 'clientAuth' | 'checksAddresses' | 'looksUpNames'> {
+  const files = readTlsSettings(prefix, settings, findings);
+  if (files.keyStore === null) {
+    const key = `${prefix}keyStore.location`;
+    const text = `${key} is missing, and ${cause.name} needs it`;
+    settings.missing(key, cause, text, `add ${key}=<file with key and certificate>`);
+  }
+  const supplier = `${prefix}context.supplier.class`;
+  if (settings.text(supplier) !== null) {
+    const text = `${supplier}: Okapi cannot load a Java class, and would not apply its checks; remove it`;
+    findings.error('NOT_IN_THIS_RELEASE', settings.get(supplier)!, supplier, text);
+  }
+  return {
+    settings: files,
+    clientAuth: settings.text(`${prefix}clientAuth`) as TlsConfig['clientAuth'],
+    checksAddresses:
+      settings.boolean(`${prefix}hostnameVerification`) &&
+      settings.boolean(`${prefix}clientHostnameVerification`),
+    looksUpNames: settings.boolean(`${prefix}allowReverseDnsLookup`),
+  };
+}
+
+/** Reads the files, versions and ciphers of TLS, for a port that uses them. */
+export function readTlsSettings(
+  prefix: TlsPrefix,
+  settings: Settings,
+  findings: Findings,
+): TlsSettings {
+  const ocsp = `${prefix}ocsp`;
+  if (settings.boolean(ocsp)) {
+    const text = `${ocsp}=true: Okapi does not ask OCSP responders, and would accept revoked certificates; remove it, and set ${prefix}crl=true or ${prefix}crl.location`;
+    findings.error('NOT_IN_THIS_RELEASE', settings.get(ocsp)!, ocsp, text);
+  }
+  const [keyStore = null, trustStore = null] = (['keyStore', 'trustStore'] as const).map(
+    (store) =>
+      readStore(prefix + store, settings, findings) ?? readJvmStore(store, settings, findings),
+  );
+  const revocation = readRevocation(prefix, trustStore, settings);
+  // With a second `=`, the file replaces that of the JDK.
+  const securityFile = settings.text('java.security.properties')?.replace(/^=?(file:)?/, '');
+  return {
+    keyStore,
+    trustStore,
+    ...(securityFile && { securityFile }),
+    ...readAlgorithms(prefix, settings, findings),
+    ...(revocation && { revocation }),
+  };
+}
+
+function readRevocation(
+  prefix: TlsPrefix,
+  trustStore: StoreFile | null,
+  settings: Settings,
+): RevocationSettings | null {
+  const path = settings.text(`${prefix}crl.location`);
+  const fetches =
+    settings.boolean(`${prefix}crl`) ||
+    (trustStore?.flag !== undefined && settings.boolean('com.sun.net.ssl.checkRevocation'));
+  if (path === null && !fetches) return null;
+  if (trustStore === null) {
+    const cause = settings.get(fetches ? `${prefix}crl` : `${prefix}crl.location`)!;
+    const key = `${prefix}trustStore.location`;
+    const text = `${key} is missing, and ${cause.name} needs it`;
+    settings.missing(key, cause, text, `add ${key}=<file with the certificate of the authority>`);
+  }
+  return { path, fetches };
+}
+
+/** Reads the store that `-Djavax.net.ssl.keyStore` or `trustStore` names; null if there is none. */
+function readJvmStore(store: string, settings: Settings, findings: Findings): StoreFile | null {
+  const flag = `javax.net.ssl.${store}`;
+  const path = settings.text(flag);
+  if (path === null) return null;
+  const type = settings.text(`${flag}Type`);
+  if (type !== null && !/^(JKS|PKCS12|PEM)$/i.test(type)) {
+    const text = `${flag}Type=${type} is not supported; use a file in PKCS12, JKS or PEM`;
+    findings.error('BAD_VALUE', settings.get(`${flag}Type`)!, `${flag}Type`, text);
+  }
+  return { path, type: null, password: settings.text(`${flag}Password`) ?? '', flag };
+}
+
+function readStore(name: string, settings: Settings, findings: Findings): StoreFile | null {
+  const path = settings.text(`${name}.location`);
+  if (path === null) return null;
+  const type = settings.text(`${name}.type`);
+  const passwordPath = settings.text(`${name}.passwordPath`);
+  if (type === 'BCFKS') {
+    const remedy = 'convert the file with keytool -importkeystore -deststoretype PKCS12';
+    const text = `${name}.type=BCFKS is not supported; ${remedy}`;
+    findings.error('BAD_VALUE', settings.get(`${name}.type`)!, `${name}.type`, text);
+  }
+  return {
+    path,
+    type: type as StoreFile['type'],
+    password: settings.text(`${name}.password`) ?? '',
+    ...(passwordPath === null ? {} : { passwordPath }),
+  };
+}

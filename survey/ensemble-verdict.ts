@@ -1,0 +1,265 @@
+import type { ServerId } from '../election/server-id.ts';
+import { addressText } from './address.ts';
+import { declaredSizeOf, waitsOf } from './declared-state.ts';
+import { toleratedFailureCount } from './fault-tolerance.ts';
+import {
+  type KnownServer,
+  type LearnedEnsemble,
+  nameOf,
+  servingIdsOf,
+} from './learned-ensemble.ts';
+import { logsDespiteStall, roleOf, type Sighting, stallOf } from './sighting.ts';
+
+/** Exit codes of `okapi status`. */
+export const StatusExit = {
+  ALL_SERVE: 0,
+  /** The only server that was asked does not serve. */
+  DOES_NOT_SERVE: 1,
+  SOME_DO_NOT_SERVE: 3,
+  NO_QUORUM: 4,
+} as const;
+
+export type Verdict = {
+  readonly exitCode: number;
+  /** Number of further failures that the ensemble survives, whichever; null if it is unknown. */
+  readonly toleratedFailureCount: number | null;
+  /** Names of the servers that are not known to serve. */
+  readonly missing: readonly string[];
+  /** Those of them about which nothing is proven. */
+  readonly unknown: readonly string[];
+  /** The result as a sentence. */
+  readonly text: string;
+  /** Null if it cannot be read; absent without that key. */
+  readonly declaredSize?: number | null;
+  /** What the servers wait for; absent if nothing. */
+  readonly waitsFor?: readonly string[];
+};
+
+/** Judges a whole ensemble, whichever of its members were named. */
+export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
+  let verdict = judgeMembers(ensemble);
+  const declaredSize = declaredSizeOf(ensemble);
+  if (declaredSize !== undefined) {
+    const text = `${verdict.text} The declared size is ${declaredSize ?? 'unknown'}.`;
+    verdict = { ...verdict, text, declaredSize };
+  }
+  const waitsFor = waitsOf(ensemble);
+  return waitsFor.length === 0
+    ? verdict
+    : withFailure({ ...verdict, waitsFor }, `${waitsFor.join('. ')}.`);
+}
+
+function judgeMembers(ensemble: LearnedEnsemble): Verdict {
+  const { config, members, guests, others, witnesses } = ensemble;
+  if (config === null) return judgeServers(others.map(({ sighting }) => sighting));
+  const serving = servingIdsOf(ensemble);
+  const unlocated = unlocatedMembers(ensemble);
+  const dead = others
+    .filter(({ kind }) => kind === 'unavailable')
+    .map(({ sighting }) => nameAt(sighting));
+  const listed = members.filter((it) => !unlocated.includes(it));
+  const named = (state: KnownServer['state']): string[] =>
+    listed.filter((it) => it.state === state).map(nameOf);
+  const absent = [...named('missing'), ...(unlocated.length > 0 ? dead : [])];
+  const unknown = named('unknown');
+  const least = toleratedFailureCount(config, serving, witnesses);
+  const possible = listed.filter(({ state }) => state !== 'missing').map(({ id }) => id);
+  const isCertain =
+    least >= 0 && least === toleratedFailureCount(config, new Set(possible), witnesses);
+  const strangers = others.filter(({ kind }) => kind === 'foreign' || kind === 'unproven');
+  const outside = [
+    ...(unlocated.length > 0 ? [] : dead),
+    ...guests.filter(({ state }) => state !== 'serves').map(nameOf),
+    ...strangers.map(({ sighting }) => nameAt(sighting)),
+  ];
+  const copies = [...serving].filter((id) => config.voters.has(id) && !witnesses.has(id)).length;
+  const mayHaveQuorum = config.verifier.containsQuorum(new Set(possible));
+  const blocked = blockedByStalls(ensemble);
+  const servingCount = blocked ? 0 : serving.size;
+  const withoutService = blocked ? BLOCKED[blocked] : mayHaveQuorum ? UNKNOWN_QUORUM : NO_QUORUM;
+  const parts = [
+    servingCount > 0 ? toleranceText(least, isCertain) : withoutService,
+    ...(witnesses.size > 0 && servingCount > 0
+      ? [`the data is on ${counted(copies, 'serving voter')}`]
+      : []),
+    ...(absent.length + unknown.length === 0 ? ['no member is missing'] : []),
+    ...(absent.length > 0
+      ? [
+          `${absent.length} of ${counted(members.length, 'member')} ${isOrAre(absent)} missing: ${absent.join(', ')}`,
+        ]
+      : []),
+    ...(unknown.length > 0 ? [`the state of ${unknown.join(', ')} is unknown`] : []),
+    ...(outside.length > 0
+      ? [`${outside.join(', ')} ${isOrAre(outside)} not known to be in this ensemble`]
+      : []),
+  ];
+  const missing = [...absent, ...unknown, ...outside];
+  return {
+    exitCode: exitCodeOf(servingCount, serving.size + missing.length, {
+      mayCommit: blocked === 'elections',
+    }),
+    toleratedFailureCount: isCertain ? least : null,
+    missing,
+    unknown,
+    text: `${parts.join('; ')}.`,
+  };
+}
+
+/**
+ * Returns what is impossible because the quorum needs a stalled member; null if it needs none. The
+ * others can still seem to serve then. An election writes to `dataDir`, and a commit does not.
+ */
+export function blockedByStalls(ensemble: LearnedEnsemble): 'writes' | 'elections' | null {
+  const { config, members, witnesses } = ensemble;
+  if (config === null) return null;
+  if (!members.some(({ id, isStalled }) => isStalled && config.voters.has(id))) return null;
+  const isQuorum = (servers: readonly KnownServer[]): boolean =>
+    toleratedFailureCount(config, new Set(servers.map(({ id }) => id)), witnesses) >= 0;
+  const working = members.filter(
+    (it) => !it.isStalled && (it.state !== 'missing' || it.isAttested),
+  );
+  if (isQuorum(working)) return null;
+  return isQuorum([...working, ...members.filter((it) => it.mayStillLog)]) ? 'elections' : 'writes';
+}
+
+/** Adds to a verdict that the server whose zoo.cfg was named is not a member. */
+export function withNonMember(
+  verdict: Verdict,
+  id: ServerId,
+  { isDeclared }: { readonly isDeclared: boolean },
+): Verdict {
+  const remedy = isDeclared
+    ? 'it joins by itself if it runs and the declared size includes it'
+    : 'stop it if it runs, or add it with okapi member add';
+  return withFailure(
+    verdict,
+    `Server ${id}, whose configuration this is, is not a member; ${remedy}.`,
+  );
+}
+
+/** Adds to a verdict that `successor` has the id of the server whose zoo.cfg was named. */
+export function withSuccessor(verdict: Verdict, successor: KnownServer): Verdict {
+  const { id } = successor;
+  return withFailure(
+    verdict,
+    `Server ${id} is ${nameOf(successor)} now, and not the server whose configuration this is; if that was replaced, keep it stopped.`,
+  );
+}
+
+function withFailure(verdict: Verdict, sentence: string): Verdict {
+  const { exitCode, text } = verdict;
+  return {
+    ...verdict,
+    exitCode: exitCode === StatusExit.ALL_SERVE ? StatusExit.SOME_DO_NOT_SERVE : exitCode,
+    text: `${text} ${sentence}`,
+  };
+}
+
+/**
+ * Returns the members without an address, if as many named addresses do not answer. Those addresses
+ * are then shown instead; which of them is which member remains unknown.
+ */
+export function unlocatedMembers({ members, others }: LearnedEnsemble): readonly KnownServer[] {
+  const unlocated = members.filter(({ state, address }) => state !== 'serves' && address === null);
+  const deadCount = others.filter(({ kind }) => kind === 'unavailable').length;
+  return unlocated.length === deadCount ? unlocated : [];
+}
+
+/** Returns whether a server says that it serves clients that write, or votes for those that do. */
+export function saysItServes(seen: Sighting): boolean {
+  return seen.answer.kind === 'serves' && roleOf(seen) !== 'read-only' && stallOf(seen) === null;
+}
+
+/** Judges servers of which no ensemble is known. */
+function judgeServers(servers: readonly Sighting[]): Verdict {
+  if (servers.length === 0) {
+    const text = `${NO_QUORUM}; no server tells its members.`;
+    return {
+      exitCode: StatusExit.NO_QUORUM,
+      toleratedFailureCount: null,
+      missing: [],
+      unknown: [],
+      text,
+    };
+  }
+  const missing = servers.filter((it) => !saysItServes(it)).map(nameAt);
+  const standalone = servers.filter((it) => roleOf(it) === 'standalone').map(nameAt);
+  const mayCommit = servers.some(logsDespiteStall);
+  return {
+    exitCode: exitCodeOf(servers.length - missing.length, servers.length, { mayCommit }),
+    toleratedFailureCount: standalone.length > 0 ? 0 : null,
+    missing,
+    unknown: [],
+    text:
+      servers.length === 1
+        ? singleText(servers[0]!)
+        : severalText(servers.length, { missing, standalone, mayCommit }),
+  };
+}
+
+function severalText(
+  count: number,
+  {
+    missing,
+    standalone,
+    mayCommit,
+  }: {
+    readonly missing: readonly string[];
+    readonly standalone: readonly string[];
+    readonly mayCommit: boolean;
+  },
+): string {
+  if (standalone.length > 0) {
+    return `These servers are not one ensemble: ${standalone.join(', ')} ${isOrAre(standalone)} standalone.`;
+  }
+  const absent = `${missing.length} of ${counted(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
+  if (missing.length === count && !mayCommit) return `${NO_QUORUM}; ${absent}.`;
+  const unknown =
+    'It is unknown how many failures the ensemble tolerates, because no server tells its members';
+  return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
+}
+
+function singleText(seen: Sighting): string {
+  if (stallOf(seen) !== null) return `The server ${stallOf(seen)}.`;
+  if (roleOf(seen) === 'standalone') return 'The server is standalone: it tolerates no failure.';
+  if (roleOf(seen) === 'witness') return 'The server is a witness: it votes, and has no clients.';
+  return saysItServes(seen) ? 'The server serves clients.' : 'The server does not serve clients.';
+}
+
+function exitCodeOf(
+  servingCount: number,
+  count: number,
+  { mayCommit }: { readonly mayCommit: boolean },
+): number {
+  if (servingCount === count) return StatusExit.ALL_SERVE;
+  if (count === 1) return StatusExit.DOES_NOT_SERVE;
+  return servingCount === 0 && !mayCommit ? StatusExit.NO_QUORUM : StatusExit.SOME_DO_NOT_SERVE;
+}
+
+const NO_QUORUM = 'The ensemble has no quorum, as far as this machine can reach it';
+const BLOCKED = {
+  writes: 'The ensemble cannot commit writes: it has no quorum without its stalled members',
+  elections: 'The ensemble has a leader, but cannot elect another one without its stalled members',
+} as const;
+const UNKNOWN_QUORUM = 'It is unknown whether the ensemble has a quorum';
+
+/** A server that serves proves that there is a quorum, even if few members can be reached. */
+function toleranceText(least: number, isCertain: boolean): string {
+  if (least < 0 || (least === 0 && !isCertain)) {
+    return 'The ensemble serves clients, but too few of its voters answer here to tell how many failures it tolerates';
+  }
+  const count = least === 0 ? 'no' : `${isCertain ? '' : 'at least '}${least}`;
+  return `The ensemble tolerates ${count} more ${least === 1 ? 'failure' : 'failures'}`;
+}
+
+function nameAt({ address }: Sighting): string {
+  return addressText(address);
+}
+
+function isOrAre({ length }: readonly string[]): string {
+  return length === 1 ? 'is' : 'are';
+}
+
+function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}

@@ -1,0 +1,144 @@
+import type { Int64 } from 'jute-ts';
+import { compareInt64 } from '../protocol/int64.ts';
+import { type Address, addressText } from './address.ts';
+import { saysItServes, unlocatedMembers } from './ensemble-verdict.ts';
+import {
+  type KnownServer,
+  type LearnedEnsemble,
+  nameOf,
+  type OtherAddress,
+} from './learned-ensemble.ts';
+import { type MemberFacts, NO_FACTS } from './member-answer.ts';
+import { roleOf, type Sighting, stallOf } from './sighting.ts';
+
+/** A server as `okapi status` and the console show it. */
+export type StatusRow = {
+  readonly name: string;
+  /** Null unless it is proven, or the row stands for a server line. */
+  readonly id: number | null;
+  readonly state: KnownServer['state'];
+  /** Null if nothing is known, or if it is not a server of the ensemble. */
+  readonly facts: MemberFacts | null;
+  /** Number of transactions behind the leader; null if it is unknown. */
+  readonly lag: number | null;
+  readonly problem: string | null;
+  /** Present if it runs, but its disk or its quorum makes no progress. */
+  readonly isStalled?: true;
+  /** What the server waits for, if it runs and does not serve yet. */
+  readonly waitsFor?: 'data' | 'leader';
+};
+
+/** Returns a row for each server: first the named ones in their order, then the others by id. */
+export function rowsOf(ensemble: LearnedEnsemble, named: readonly Address[]): readonly StatusRow[] {
+  const hidden = unlocatedMembers(ensemble);
+  const rows = [
+    ...ensemble.members.filter((it) => !hidden.includes(it)).map((it) => rowOfServer(it, ensemble)),
+    ...ensemble.guests.map((it) => {
+      if (ensemble.config === null) return rowOfServer(it, ensemble);
+      const problem = `is not a member${it.problem === null ? ', and follows without a vote' : `: ${it.problem}`}`;
+      return rowOfServer({ ...it, problem }, ensemble);
+    }),
+    ...ensemble.others.map((it) => rowOfOther(it, ensemble)),
+  ];
+  const names = named.map(addressText);
+  const placeOf = ({ name }: StatusRow): number =>
+    names.includes(name) ? names.indexOf(name) : names.length;
+  return rows.sort((a, b) => placeOf(a) - placeOf(b));
+}
+
+/** Returns the row of a member or a guest. */
+export function rowOfServer(server: KnownServer, { leader }: LearnedEnsemble): StatusRow {
+  const { id, state, role, sighting, instead, problem } = server;
+  const isReadOnly = instead !== null && instead.config === null && roleOf(instead) === 'read-only';
+  const facts =
+    factsOf(isReadOnly ? instead : sighting) ?? (role === null ? null : { ...NO_FACTS, role });
+  const lag = state === 'serves' ? lagBehind(facts, leader) : null;
+  return {
+    name: nameOf(server),
+    id,
+    state,
+    facts,
+    lag,
+    problem,
+    ...(server.isStalled && { isStalled: true }),
+    ...waitingOf(sighting ?? instead, problem),
+  };
+}
+
+function rowOfOther(
+  { sighting, kind, problem }: OtherAddress,
+  ensemble: LearnedEnsemble,
+): StatusRow {
+  const facts = factsOf(sighting);
+  const name = addressText(sighting.address);
+  if (ensemble.config !== null) {
+    const state = (
+      {
+        duplicate: 'serves',
+        unproven: 'unknown',
+        foreign: 'missing',
+        unavailable: 'missing',
+      } as const
+    )[kind];
+    const shown = kind === 'foreign' ? null : facts;
+    return {
+      name,
+      id: null,
+      state,
+      facts: shown,
+      lag: null,
+      problem,
+      ...waitingOf(sighting, problem),
+    };
+  }
+  const serves = saysItServes(sighting);
+  const isExplained = !serves || (kind === 'unproven' && ensemble.others.length > 1);
+  const lag = facts?.role === 'leader' ? 0 : null;
+  return {
+    name,
+    id: null,
+    state: serves ? 'serves' : 'missing',
+    facts,
+    lag,
+    problem: isExplained ? problem : null,
+    ...(stallOf(sighting) !== null && { isStalled: true }),
+    ...waitingOf(sighting, problem),
+  };
+}
+
+/** An answer counts if it is the problem of the row, and not that of another server. */
+function waitingOf(seen: Sighting | null, problem: string | null): Pick<StatusRow, 'waitsFor'> {
+  const answer = seen?.answer;
+  if (answer?.kind !== 'unavailable' || !answer.isStarting || answer.why !== problem) return {};
+  return { waitsFor: answer.isLoading ? 'data' : 'leader' };
+}
+
+/** Returns what a server has said of itself; null if it does not serve. */
+export function factsOf(seen: Sighting | null): MemberFacts | null {
+  return seen?.answer.kind === 'serves' ? seen.answer.facts : null;
+}
+
+/** Returns whether no member besides the one at an address is known to accept clients. */
+export function isLastForClients({ members }: LearnedEnsemble, address: Address): boolean {
+  const accepts = (it: KnownServer): boolean =>
+    it.state === 'serves' && it.role !== 'witness' && factsOf(it.sighting)?.isDraining !== true;
+  const others = members.filter((it) => it.sighting?.address !== address);
+  return members.length > 0 && !others.some(accepts);
+}
+
+function lagBehind(facts: MemberFacts | null, leader: Sighting | null): number | null {
+  const [zxid, leaderZxid] = [facts?.zxid ?? null, factsOf(leader)?.zxid ?? null];
+  return zxid === null || leaderZxid === null || facts?.role === 'witness'
+    ? null
+    : lagOf(zxid, leaderZxid);
+}
+
+/**
+ * Returns the number of transactions behind the leader. A member that serves has all transactions
+ * of earlier epochs.
+ */
+export function lagOf(zxid: Int64, leaderZxid: Int64): number {
+  // The leader can have been asked a moment earlier.
+  if (compareInt64(zxid, leaderZxid) >= 0) return 0;
+  return (leaderZxid.lo >>> 0) - (zxid.hi === leaderZxid.hi ? zxid.lo >>> 0 : 0);
+}

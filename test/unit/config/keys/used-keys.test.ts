@@ -1,0 +1,75 @@
+/** A `used` key reaches a field of `Config`, and the server reads that field. */
+import assert from 'node:assert/strict';
+import { readdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { test } from 'node:test';
+import { parseConfig } from '../../../../config/config.ts';
+import { KEYS } from '../../../../config/keys/keys.ts';
+import { Settings } from '../../../../config/settings.ts';
+import { REPOSITORY } from '../../../support/repository.ts';
+import { scanSource } from '../../../support/source-scanner.ts';
+
+/** Enables every feature, because the details of a disabled feature are not read. */
+const ALL_FEATURES = `
+dataDir=/data
+clientPort=2181
+secureClientPort=2281
+initLimit=10
+syncLimit=5
+server.1=a:2888:3888
+server.2=b:2888:3888
+server.3=c:2888:3888
+admin.serverPort=8080
+metricsProvider.httpPort=7000
+audit.enable=true
+authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+java.security.auth.login.config=/jaas.conf
+quorum.auth.enableSasl=true
+quorum.auth.learnerRequireSasl=true
+sslQuorum=true
+ssl.trustStore.location=/ca.pem
+`;
+
+const STORES = ['ssl.keyStore', 'ssl.quorum.keyStore', 'ssl.quorum.trustStore'];
+
+/** Ways to name the other stores of TLS. */
+const VARIANTS: readonly string[] = [
+  STORES.map((store) => `${store}.location=/store.pem`).join('\n'),
+  'javax.net.ssl.keyStore=/key.jks\njavax.net.ssl.trustStore=/ca.jks',
+];
+
+test('the configuration is built from every key that is marked as used', (t) => {
+  const readers = (['get', 'family', 'boolean', 'number', 'numberOrNull', 'text'] as const).map(
+    (name) => t.mock.method(Settings.prototype, name),
+  );
+  for (const variant of VARIANTS) {
+    parseConfig(ALL_FEATURES + variant, { file: 'zoo.cfg', systemProperties: new Map() });
+  }
+  const read = new Set(readers.flatMap(({ mock }) => mock.calls.map((call) => call.arguments[0])));
+  const unread = KEYS.filter(({ name, status }) => status.kind === 'used' && !read.has(name));
+  // Its only effect is that another value than 3 prevents the start.
+  assert.deepEqual(
+    unread.map(({ name }) => name),
+    ['electionAlg'],
+  );
+});
+
+test('the server reads every field of the configuration', async () => {
+  const codeOf = async (file: string): Promise<string> =>
+    scanSource(await readFile(path.join(REPOSITORY, file), 'utf8')).code;
+  const readers: string[] = [];
+  for (const folder of ['server', 'config', 'survey', 'election', 'lib']) {
+    for (const file of await readdir(path.join(REPOSITORY, folder), { recursive: true })) {
+      const isBuilder = /^config\/(config-type\.ts|.*\/build-)/.test(`${folder}/${file}`);
+      if (file.endsWith('.ts') && !isBuilder) readers.push(`${folder}/${file}`);
+    }
+  }
+  const names = new Set((await Promise.all(readers.map(codeOf))).join(' ').match(/\w+/g));
+  const fields: readonly string[] =
+    (await codeOf('config/config-type.ts')).match(/(?<=readonly )\w+(?=\??:)/g) ?? [];
+  assert(fields.includes('tickTimeMs'));
+  assert.deepEqual(
+    fields.filter((field) => !names.has(field)),
+    [],
+  );
+});

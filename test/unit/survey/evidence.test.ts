@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Evidence } from '../../../survey/evidence.ts';
+import type { MemberReport } from '../../../survey/member-report.ts';
+import { type Sighting, sightServer } from '../../../survey/sighting.ts';
+import { addressesOf, linesOf, ModelNetwork } from '../cli/connect/members/model-network.ts';
+
+const NAMED = addressesOf('zk1,zk2,zk3,zk4');
+
+/** Returns the answers of a leader, two followers and an observer. */
+function sightAll(): Promise<Sighting[]> {
+  const network = new ModelNetwork();
+  network.add('okapi', [...linesOf(1, 2, 3), 'server.4=zk4:2888:3888:observer;2181']);
+  return Promise.all(NAMED.map((address) => sightServer(address, network)));
+}
+
+const reporting = (seen: Sighting, fields: Partial<MemberReport>): Sighting => ({
+  ...seen,
+  report: { ...seen.report!, ...fields },
+});
+
+function quorumOf(sightings: readonly Sighting[]): unknown[] {
+  const evidence = new Evidence({ named: NAMED }, sightings, { usesTls: false });
+  return sightings.filter((it) => evidence.isInQuorum(it)).map(({ id }) => id);
+}
+
+test('of the servers that the leader does not list, only an observer can follow', async () => {
+  const [leader, ...others] = await sightAll();
+  const unlisting = reporting(leader!, {
+    learners: leader!.report!.learners.filter(({ id }) => id === 2),
+  });
+  const quorumWith = (observerMasterPort: string) =>
+    quorumOf([{ ...unlisting, settings: { observerMasterPort } }, ...others]);
+  assert.deepEqual(
+    [quorumWith('0'), quorumWith('2191')],
+    [
+      [1, 2],
+      [1, 2, 4],
+    ],
+  );
+});
+
+test('a follower of another leader, or with a later epoch, is not in the quorum', async () => {
+  const all = await sightAll();
+  const follower = all[2]!;
+  assert.deepEqual(quorumOf(all), [1, 2, 3, 4]);
+  assert.deepEqual(
+    quorumOf(all.with(2, reporting(follower, { epochIds: '1:0000000a' }))),
+    [1, 2, 4],
+  );
+  assert(follower.answer.kind === 'serves');
+  const facts = { ...follower.answer.facts, zxid: { hi: 3, lo: 0 } };
+  assert.deepEqual(
+    quorumOf(all.with(2, { ...follower, answer: { kind: 'serves', facts } })),
+    [1, 2, 4],
+  );
+});
+
+test('the port for TLS that a member has told is used with TLS', async () => {
+  const [leader] = await sightAll();
+  const addresses = [{ id: 2, plain: null, secure: { host: null, port: 2281 } }];
+  const evidence = new Evidence({ named: NAMED }, [reporting(leader!, { addresses })], {
+    usesTls: true,
+  });
+  assert.deepEqual(evidence.placesOf(evidence.lines[1]!), {
+    stated: addressesOf('zk2:2281'),
+    guessed: addressesOf('zk2:2181'),
+  });
+});

@@ -11,9 +11,9 @@ import { isCreate } from '../../protocol/write-request.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
 import type { AccessControl } from '../auth/access-control.ts';
+import { matchKeeperOps } from '../request/keeper/write/keeper-results.ts';
 import type { Request } from '../request/request.ts';
 import type { RequestObserver } from '../request/request-observer.ts';
-import { matchKeeperOps } from '../request/write/keeper-results.ts';
 import { type Matched, matchOps } from '../request/write/raising-results.ts';
 import type { AuditEvent, AuditOutput } from './audit-event.ts';
 import {

@@ -18,7 +18,11 @@ import { RecentAcl } from '../../protocol/recent-acl.ts';
 import type { DataTree } from '../../storage/tree/data-tree.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
-import { featureFlagsOf, keeperTreeOf, maxRequestBytesOf } from '../request/read/keeper-tree.ts';
+import {
+  featureFlagsOf,
+  keeperTreeOf,
+  maxRequestBytesOf,
+} from '../request/keeper/read/keeper-tree.ts';
 import type { KeeperReads } from '../request/read/read-context.ts';
 import type { Session } from '../request/request.ts';
 import { LACKING_MEMBERS } from '../request/write/long-multis.ts';

@@ -16,7 +16,7 @@ import type { ServerStats } from '../metrics/server-stats.ts';
 import type { Clock } from '../ports.ts';
 import { TurnBudget } from '../turn-budgets.ts';
 import { ByteWindow } from './byte-window.ts';
-import { ListRunner } from './read/list-runner.ts';
+import { ListRunner } from './keeper/read/list-runner.ts';
 import type { ReadContext } from './read/read-context.ts';
 import { replyBytesOf } from './read/reply-size.ts';
 import { ping } from './read/sync.ts';

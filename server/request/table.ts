@@ -3,28 +3,28 @@ import type { ErrorCode } from '../../protocol/error-code.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { TxnResult } from '../../storage/tree/txn-result.ts';
 import type { EncodedTxn } from '../../storage/txn/encoded-txn.ts';
-import { checkNotExists } from './read/check-not-exists.ts';
-import { checkStat } from './read/check-stat.ts';
+import { checkNotExists } from './keeper/read/check-not-exists.ts';
+import { checkStat } from './keeper/read/check-stat.ts';
+import { filteredList } from './keeper/read/filtered-list.ts';
+import { keeperMultiRead } from './keeper/read/keeper-multi-read.ts';
+import { getDataOrFeatures, withKeeperTree } from './keeper/read/keeper-reads.ts';
+import type { ListSteps } from './keeper/read/list-read.ts';
+import { listRecursive } from './keeper/read/list-recursive.ts';
+import { writeKeeperResults } from './keeper/write/keeper-results.ts';
 import { exists } from './read/exists.ts';
 import { explainAccess } from './read/explain-access.ts';
-import { filteredList } from './read/filtered-list.ts';
 import { getACL } from './read/get-acl.ts';
 import { getAllChildrenNumber, getChildren, getChildren2 } from './read/get-children.ts';
 import { getData } from './read/get-data.ts';
 import { getEphemerals } from './read/get-ephemerals.ts';
-import { getLifetimes } from './read/get-lifetimes.ts';
+import { getLifetimes, lifetimeOfNext } from './read/get-lifetimes.ts';
 import { httpTicket } from './read/http-ticket.ts';
-import { keeperMultiRead } from './read/keeper-multi-read.ts';
-import { getDataOrFeatures, withKeeperTree } from './read/keeper-reads.ts';
-import type { ListSteps } from './read/list-read.ts';
-import { listRecursive } from './read/list-recursive.ts';
 import { multiRead } from './read/multi-read.ts';
 import type { ReadContext } from './read/read-context.ts';
 import { ping, sync } from './read/sync.ts';
 import { addWatch, checkWatches, removeWatches, setWatches, setWatches2 } from './read/watches.ts';
 import { whoAmI } from './read/who-am-i.ts';
 import type { Request } from './request.ts';
-import { writeKeeperResults } from './write/keeper-results.ts';
 import { writeRaisingResults } from './write/raising-results.ts';
 
 /** An operation that is executed on the tree, in the order of the session's requests. */
@@ -141,7 +141,7 @@ export const OPERATIONS: ReadonlyMap<number, Operation> = new Map<number, Operat
   [OpCode.httpTicket, read('TICK', httpTicket)],
   [OpCode.raisingMulti, write('MULT', writeRaisingResults)],
   [OpCode.raisingSetACL, write('SETA', stat)],
-  [OpCode.getLifetimes, read('GETL', getLifetimes)],
+  [OpCode.getLifetimes, read('GETL', (it) => getLifetimes(it, withKeeperTree(lifetimeOfNext)))],
 ]);
 
 /** The path of a createIfNotExists. If the node exists, the transaction is a multi with a check. */

@@ -7,9 +7,9 @@ import type { TxnWriter } from '../../storage/txn/txn-writer.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { Clock } from '../ports.ts';
 import type { RequestPipeline, WritePath } from '../request/pipeline.ts';
+import type { Preparer } from '../request/preparer.ts';
 import type { Request } from '../request/request.ts';
 import type { RequestIds } from '../request/request-ids.ts';
-import type { Preparer } from '../request/write/preparer.ts';
 import { TurnBudget } from '../turn-budgets.ts';
 
 /** The voters that commit the transactions of a server that leads. */

@@ -18,6 +18,7 @@ import {
 import type { LiveDatabase } from '../../history/live-database.ts';
 import { namespaceOf } from '../../metrics/namespace-traffic.ts';
 import type { ServerMetrics } from '../../metrics/server-metrics.ts';
+import { Preparer } from '../../request/preparer.ts';
 import { ownOrigin, type Request, type SessionOwner } from '../../request/request.ts';
 import { LongMultis } from '../../request/write/long-multis.ts';
 import { PendingChanges } from '../../request/write/pending-changes.ts';
@@ -26,7 +27,6 @@ import type {
   PrepareContext,
   PrepareOptions,
 } from '../../request/write/prepare-context.ts';
-import { Preparer } from '../../request/write/preparer.ts';
 import { SequenceNumbers } from '../../request/write/sequence-numbers.ts';
 import { LeaderSessions } from '../../session/leader-sessions.ts';
 import { SessionTracker } from '../../session/session-tracker.ts';

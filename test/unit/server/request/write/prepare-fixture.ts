@@ -10,6 +10,7 @@ import { Permission } from '../../../../../protocol/permission.ts';
 import { AccessControl } from '../../../../../server/auth/access-control.ts';
 import { DigestProvider } from '../../../../../server/auth/digest-provider.ts';
 import { IpProvider } from '../../../../../server/auth/ip-provider.ts';
+import { Preparer } from '../../../../../server/request/preparer.ts';
 import { Request, Session } from '../../../../../server/request/request.ts';
 import { PendingChanges } from '../../../../../server/request/write/pending-changes.ts';
 import type {
@@ -17,7 +18,6 @@ import type {
   PrepareContext,
   PrepareOptions,
 } from '../../../../../server/request/write/prepare-context.ts';
-import { Preparer } from '../../../../../server/request/write/preparer.ts';
 import { SequenceNumbers } from '../../../../../server/request/write/sequence-numbers.ts';
 import { DataTree } from '../../../../../storage/tree/data-tree.ts';
 import { limitsPath, statsPath } from '../../../../../storage/tree/quota.ts';

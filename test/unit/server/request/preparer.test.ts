@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { int64FromNumber, int64ToNumber } from '../../../../../protocol/int64.ts';
-import { OpCode } from '../../../../../protocol/op-code.ts';
-import { encodePath } from '../../../../../protocol/path-bytes.ts';
-import { Random } from '../../../../support/random.ts';
-import { create, onPath, setData } from '../../../../vectors/requests.ts';
-import { create as txnCreate } from '../../../storage/tree-txns.ts';
-import { bytesOf, PrepareFixture, verdictOf } from './prepare-fixture.ts';
+import { int64FromNumber, int64ToNumber } from '../../../../protocol/int64.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { encodePath } from '../../../../protocol/path-bytes.ts';
+import { Random } from '../../../support/random.ts';
+import { create, onPath, setData } from '../../../vectors/requests.ts';
+import { create as txnCreate } from '../../storage/tree-txns.ts';
+import { bytesOf, PrepareFixture, verdictOf } from './write/prepare-fixture.ts';
 
 test('every write takes the next zxid, including a rejected one', () => {
   const f = new PrepareFixture({}, (made) => made.make(txnCreate('/a')));

@@ -1,14 +1,14 @@
 import type { JuteReader } from 'jute-ts';
-import { readInt32 } from '../../../lib/int32.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { readMultiHeader, writeErrorResponse } from '../../../protocol/generated/proto.ts';
-import { MalformedRequestError } from '../../../protocol/malformed-request-error.ts';
-import { writeMultiEnd, writeMultiResultHeader } from '../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import { TurnBudget } from '../../turn-budgets.ts';
-import { exists } from './exists.ts';
+import { readInt32 } from '../../../../lib/int32.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { readMultiHeader, writeErrorResponse } from '../../../../protocol/generated/proto.ts';
+import { MalformedRequestError } from '../../../../protocol/malformed-request-error.ts';
+import { writeMultiEnd, writeMultiResultHeader } from '../../../../protocol/multi-codec.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { TurnBudget } from '../../../turn-budgets.ts';
+import { exists } from '../../read/exists.ts';
+import { getData } from '../../read/get-data.ts';
 import { filteredList } from './filtered-list.ts';
-import { getData } from './get-data.ts';
 import type { ListRead } from './list-read.ts';
 import { listRecursive } from './list-recursive.ts';
 

@@ -1,4 +1,4 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
 import type { ListRead } from './list-read.ts';
 
 const LENGTH_BYTES = 4;

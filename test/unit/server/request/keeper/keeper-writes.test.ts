@@ -1,14 +1,14 @@
 /** The writes of ClickHouse Keeper under the limits and guards that other writes have. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ErrorCode } from '../../../../protocol/error-code.ts';
-import { OpCode } from '../../../../protocol/op-code.ts';
-import { auditText } from '../../../../server/audit/audit-event.ts';
-import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { encodeRequest } from '../../../support/keeper-requests.ts';
-import { create, read } from '../../../vectors/requests.ts';
-import { EnsembleScript } from '../ensemble-script.ts';
-import { ask, fill, startWithKey, WITH_KEY } from '../keeper-fixture.ts';
+import { ErrorCode } from '../../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../../protocol/op-code.ts';
+import { auditText } from '../../../../../server/audit/audit-event.ts';
+import { InProcessServer } from '../../../../sim/in-process-server.ts';
+import { encodeRequest } from '../../../../support/keeper-requests.ts';
+import { create, read } from '../../../../vectors/requests.ts';
+import { EnsembleScript } from '../../ensemble-script.ts';
+import { ask, fill, startWithKey, WITH_KEY } from '../../keeper-fixture.ts';
 
 const removeAll = (path: string) => ({ kind: 'removeRecursive', path, limit: -1 }) as const;
 const ensure = (path: string, flags = 0) =>

@@ -1,18 +1,18 @@
 /** Matches the transaction of a keeperMulti with its request; `keeper-writes.ts` has the forms. */
 import { JuteReader, type JuteWriter } from 'jute-ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { isKeeperOp } from '../../../protocol/keeper.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { isKeeperOp } from '../../../../protocol/keeper.ts';
 import {
   multiWrites,
   writeMultiEnd,
   writeMultiResultHeader,
-} from '../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { WriteRequest } from '../../../protocol/write-request.ts';
-import { resultBytes } from '../../../storage/tree/multi-results.ts';
-import type { TxnResult } from '../../../storage/tree/txn-result.ts';
-import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
-import type { Request } from '../request.ts';
+} from '../../../../protocol/multi-codec.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import type { WriteRequest } from '../../../../protocol/write-request.ts';
+import { resultBytes } from '../../../../storage/tree/multi-results.ts';
+import type { TxnResult } from '../../../../storage/tree/txn-result.ts';
+import type { EncodedOp, EncodedTxn } from '../../../../storage/txn/encoded-txn.ts';
+import type { Request } from '../../request.ts';
 
 /** Yields each operation of a successful transaction, with that of the request that caused it. */
 export function* matchKeeperOps<Asked extends Pick<WriteRequest, 'type' | 'pathBytes'>>(

@@ -1,10 +1,10 @@
 import { JuteReader, JuteWriter } from 'jute-ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { readStat } from '../../../protocol/generated/data.ts';
-import { statMatches } from '../../../protocol/keeper.ts';
-import { Permission } from '../../../protocol/permission.ts';
-import { STAT_BYTES } from '../../../storage/tree/memory/stat-layout.ts';
-import type { ReadContext } from './read-context.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { readStat } from '../../../../protocol/generated/data.ts';
+import { statMatches } from '../../../../protocol/keeper.ts';
+import { Permission } from '../../../../protocol/permission.ts';
+import { STAT_BYTES } from '../../../../storage/tree/memory/stat-layout.ts';
+import type { ReadContext } from '../../read/read-context.ts';
 
 /** Executes checkStat outside of a multi. */
 export function checkStat(read: ReadContext): ErrorCode {

@@ -1,15 +1,14 @@
 import assert from 'node:assert';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { int64ToNumber } from '../../../protocol/int64.ts';
-import { OPS_PER_STEP } from '../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import { type PathBytes, parentOf, pathText } from '../../../protocol/path-bytes.ts';
-import { Permission } from '../../../protocol/permission.ts';
-import type { WriteRequest } from '../../../protocol/write-request.ts';
-import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
-import { TurnBudget } from '../../turn-budgets.ts';
-import { deletableFrom, writeDelete } from './delete.ts';
-import { writeNoChange } from './no-change.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { int64ToNumber } from '../../../../protocol/int64.ts';
+import { OPS_PER_STEP } from '../../../../protocol/multi-codec.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { type PathBytes, parentOf, pathText } from '../../../../protocol/path-bytes.ts';
+import { Permission } from '../../../../protocol/permission.ts';
+import type { WriteRequest } from '../../../../protocol/write-request.ts';
+import type { EncodedOp } from '../../../../storage/txn/encoded-txn.ts';
+import { TurnBudget } from '../../../turn-budgets.ts';
+import { deletableFrom, writeDelete } from '../../write/delete.ts';
 import {
   checkSession,
   isReserved,
@@ -17,7 +16,8 @@ import {
   type Prepared,
   permits,
   type WriteOrigin,
-} from './prepare-context.ts';
+} from '../../write/prepare-context.ts';
+import { writeNoChange } from './no-change.ts';
 
 /** Largest number of operations in a transaction with a removal. Each server applies it at once. */
 export const MAX_REMOVED_NODES = 50_000;

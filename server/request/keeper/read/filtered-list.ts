@@ -1,7 +1,7 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { ListFilter } from '../../../protocol/keeper.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import { STAT_BYTES } from '../../../storage/tree/memory/stat-layout.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { ListFilter } from '../../../../protocol/keeper.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { STAT_BYTES } from '../../../../storage/tree/memory/stat-layout.ts';
 import type { ListRead } from './list-read.ts';
 
 const LENGTH_BYTES = 4;

@@ -1,6 +1,6 @@
-import type { PathBytes } from '../../../protocol/path-bytes.ts';
-import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
-import type { PrepareContext } from './prepare-context.ts';
+import type { PathBytes } from '../../../../protocol/path-bytes.ts';
+import type { EncodedOp } from '../../../../storage/txn/encoded-txn.ts';
+import type { PrepareContext } from '../../write/prepare-context.ts';
 
 /**
  * Writes an operation of ClickHouse Keeper that succeeds without a change: a check, which no server

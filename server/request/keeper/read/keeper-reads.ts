@@ -1,7 +1,7 @@
 /** How the reads of a server with `clickhouse.enabled` find `/keeper`. */
 import type { JuteReader } from 'jute-ts';
-import { readInt32 } from '../../../lib/int32.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
+import { readInt32 } from '../../../../lib/int32.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
 import {
   API_VERSION_PATH,
   AVAILABILITY_ZONE_PATH,
@@ -9,11 +9,11 @@ import {
   isKeeperPath,
   KEEPER_PATH,
   MAX_REQUEST_SIZE_PATH,
-} from '../../../protocol/keeper.ts';
-import type { DataTree } from '../../../storage/tree/data-tree.ts';
-import { getData } from './get-data.ts';
-import type { ReadableNodes } from './node-read.ts';
-import type { KeeperReads, ReadContext } from './read-context.ts';
+} from '../../../../protocol/keeper.ts';
+import type { DataTree } from '../../../../storage/tree/data-tree.ts';
+import { getData } from '../../read/get-data.ts';
+import type { ReadableNodes } from '../../read/node-read.ts';
+import type { KeeperReads, ReadContext } from '../../read/read-context.ts';
 
 type Answer = (read: ReadContext) => ErrorCode;
 

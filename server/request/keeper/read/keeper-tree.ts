@@ -1,8 +1,8 @@
 import assert from 'node:assert';
-import type { Config } from '../../../config/config-type.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { MAX_FRAME_BYTES } from '../../../protocol/framing.ts';
-import { INT64_ZERO } from '../../../protocol/int64.ts';
+import type { Config } from '../../../../config/config-type.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { MAX_FRAME_BYTES } from '../../../../protocol/framing.ts';
+import { INT64_ZERO } from '../../../../protocol/int64.ts';
 import {
   API_VERSION_PATH,
   AVAILABILITY_ZONE_PATH,
@@ -12,12 +12,12 @@ import {
   type FeatureFlag,
   KEEPER_PATH,
   MAX_REQUEST_SIZE_PATH,
-} from '../../../protocol/keeper.ts';
-import { LONG_MULTI_BYTES } from '../../../protocol/long-multi.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import { READ_ACL_UNSAFE } from '../../../protocol/permission.ts';
-import { DataTree } from '../../../storage/tree/data-tree.ts';
-import { EncodedOp, encodedTxn, NO_OPS } from '../../../storage/txn/encoded-txn.ts';
+} from '../../../../protocol/keeper.ts';
+import { LONG_MULTI_BYTES } from '../../../../protocol/long-multi.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { READ_ACL_UNSAFE } from '../../../../protocol/permission.ts';
+import { DataTree } from '../../../../storage/tree/data-tree.ts';
+import { EncodedOp, encodedTxn, NO_OPS } from '../../../../storage/txn/encoded-txn.ts';
 
 /** The last version, from before the feature flags: filteredList, multiRead and checkNotExists. */
 const API_VERSION = 3;

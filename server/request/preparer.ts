@@ -1,31 +1,31 @@
 import { type Int64, JuteError, JuteReader } from 'jute-ts';
-import { finish } from '../../../lib/steps.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { readReconfigRequest } from '../../../protocol/generated/proto.ts';
-import { readCreateSessionTxn, type TxnHeader } from '../../../protocol/generated/txn.ts';
-import { INT64_ZERO, incrementInt64, int64FromNumber } from '../../../protocol/int64.ts';
-import { isKeeperWrite } from '../../../protocol/keeper.ts';
-import { isMalformed } from '../../../protocol/malformed-request-error.ts';
-import { isMulti, OpCode } from '../../../protocol/op-code.ts';
-import { RecentAcl } from '../../../protocol/recent-acl.ts';
-import { readRaisingRequest, readWriteRequest } from '../../../protocol/write-request.ts';
-import type { EncodedOp, EncodedTxn } from '../../../storage/txn/encoded-txn.ts';
-import type { Request } from '../request.ts';
-import { prepareCreate } from './create.ts';
-import { prepareDelete, prepareDeleteContainer } from './delete.ts';
-import { prepareKeeperWrite } from './keeper-writes.ts';
-import { prepareMulti } from './multi.ts';
+import { finish } from '../../lib/steps.ts';
+import { ErrorCode } from '../../protocol/error-code.ts';
+import { readReconfigRequest } from '../../protocol/generated/proto.ts';
+import { readCreateSessionTxn, type TxnHeader } from '../../protocol/generated/txn.ts';
+import { INT64_ZERO, incrementInt64, int64FromNumber } from '../../protocol/int64.ts';
+import { isKeeperWrite } from '../../protocol/keeper.ts';
+import { isMalformed } from '../../protocol/malformed-request-error.ts';
+import { isMulti, OpCode } from '../../protocol/op-code.ts';
+import { RecentAcl } from '../../protocol/recent-acl.ts';
+import { readRaisingRequest, readWriteRequest } from '../../protocol/write-request.ts';
+import type { EncodedOp, EncodedTxn } from '../../storage/txn/encoded-txn.ts';
+import { prepareKeeperWrite } from './keeper/write/keeper-writes.ts';
+import type { Request } from './request.ts';
+import { prepareCreate } from './write/create.ts';
+import { prepareDelete, prepareDeleteContainer } from './write/delete.ts';
+import { prepareMulti } from './write/multi.ts';
 import {
   isRefused,
   type PrepareContext,
   type Prepared,
   type WriteOrigin,
-} from './prepare-context.ts';
-import { prepareRaisingMulti } from './raising-multi.ts';
-import { prepareReconfig } from './reconfig.ts';
-import { prepareCloseSession } from './session-txns.ts';
-import { prepareSetACL } from './set-acl.ts';
-import { prepareSetData } from './set-data.ts';
+} from './write/prepare-context.ts';
+import { prepareRaisingMulti } from './write/raising-multi.ts';
+import { prepareReconfig } from './write/reconfig.ts';
+import { prepareCloseSession } from './write/session-txns.ts';
+import { prepareSetACL } from './write/set-acl.ts';
+import { prepareSetData } from './write/set-data.ts';
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 

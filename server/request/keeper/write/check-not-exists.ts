@@ -1,7 +1,6 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { Permission } from '../../../protocol/permission.ts';
-import type { WriteRequest } from '../../../protocol/write-request.ts';
-import { writeNoChange } from './no-change.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { Permission } from '../../../../protocol/permission.ts';
+import type { WriteRequest } from '../../../../protocol/write-request.ts';
 import {
   checkSession,
   findNode,
@@ -10,7 +9,8 @@ import {
   permits,
   versionMatches,
   type WriteOrigin,
-} from './prepare-context.ts';
+} from '../../write/prepare-context.ts';
+import { writeNoChange } from './no-change.ts';
 
 /** Prepares checkNotExists within a multi. A node with another version passes, too. */
 export function prepareCheckNotExists(

@@ -1,6 +1,6 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { Permission } from '../../../protocol/permission.ts';
-import type { ReadContext } from './read-context.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { Permission } from '../../../../protocol/permission.ts';
+import type { ReadContext } from '../../read/read-context.ts';
 
 /** Executes checkNotExists outside of a multi. A node with another version passes, too. */
 export function checkNotExists(read: ReadContext): ErrorCode {

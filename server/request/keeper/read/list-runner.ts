@@ -1,13 +1,13 @@
 import type { Int64 } from 'jute-ts';
-import { Fifo } from '../../../lib/fifo.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Clock } from '../../ports.ts';
-import { TurnBudget } from '../../turn-budgets.ts';
-import type { LateReply, Requester, Session } from '../request.ts';
-import type { GrowthLimit } from '../write/prepare-context.ts';
+import { Fifo } from '../../../../lib/fifo.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import type { Clock } from '../../../ports.ts';
+import { TurnBudget } from '../../../turn-budgets.ts';
+import type { ReadContext } from '../../read/read-context.ts';
+import type { LateReply, Requester, Session } from '../../request.ts';
+import type { GrowthLimit } from '../../write/prepare-context.ts';
 import { setWatchesAhead } from './keeper-multi-read.ts';
 import { ListRead, type ListSteps } from './list-read.ts';
-import type { ReadContext } from './read-context.ts';
 
 /** Number of chunks, 16 MiB or more, beyond which a reply does not grow while memory is low. */
 const CHUNKS_IF_LOW = 64;

@@ -3,31 +3,39 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { type Int64, JuteReader } from 'jute-ts';
-import { ErrorCode, errorCodeName } from '../../../../protocol/error-code.ts';
-import type { ACL } from '../../../../protocol/generated/data.ts';
-import { compareInt64, INT64_ZERO, incrementInt64, int64Key } from '../../../../protocol/int64.ts';
-import { OpCode } from '../../../../protocol/op-code.ts';
-import { Permission } from '../../../../protocol/permission.ts';
-import { decodeTxn, type Txn } from '../../../../storage/txn/txn-codec.ts';
+import { ErrorCode, errorCodeName } from '../../../../../protocol/error-code.ts';
+import type { ACL } from '../../../../../protocol/generated/data.ts';
+import {
+  compareInt64,
+  INT64_ZERO,
+  incrementInt64,
+  int64Key,
+} from '../../../../../protocol/int64.ts';
+import { OpCode } from '../../../../../protocol/op-code.ts';
+import { Permission } from '../../../../../protocol/permission.ts';
+import { decodeTxn, type Txn } from '../../../../../storage/txn/txn-codec.ts';
 import {
   KeeperModel,
   ModelWatches,
   takesZxid,
   type Verdict,
   watchesOf,
-} from '../../../support/keeper-model.ts';
+} from '../../../../support/keeper-model.ts';
 import {
   decodeOutcome,
   encodeRequest,
   type KeeperRequest,
   type KeeperWrite,
   type Outcome,
-} from '../../../support/keeper-requests.ts';
-import { assertTxnOf } from '../../../support/keeper-txns.ts';
-import { Random } from '../../../support/random.ts';
-import { drawSubtreePaths, RandomKeeperRequests } from '../../../support/random-keeper-requests.ts';
-import { auth, onPath } from '../../../vectors/requests.ts';
-import { EnsembleScript, type ScriptClient } from '../ensemble-script.ts';
+} from '../../../../support/keeper-requests.ts';
+import { assertTxnOf } from '../../../../support/keeper-txns.ts';
+import { Random } from '../../../../support/random.ts';
+import {
+  drawSubtreePaths,
+  RandomKeeperRequests,
+} from '../../../../support/random-keeper-requests.ts';
+import { auth, onPath } from '../../../../vectors/requests.ts';
+import { EnsembleScript, type ScriptClient } from '../../ensemble-script.ts';
 
 const SEEDS = Number(process.env['OKAPI_KEEPER_SEEDS'] ?? 4);
 const ROUNDS = 100;

@@ -1,17 +1,17 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Stat } from '../../../protocol/generated/data.ts';
-import { INT64_ZERO } from '../../../protocol/int64.ts';
-import { statMatches } from '../../../protocol/keeper.ts';
-import { expectedStatOf, type WriteRequest } from '../../../protocol/write-request.ts';
-import { prepareCheckVersion } from './check-version.ts';
-import type { NodeState } from './node-state.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import type { Stat } from '../../../../protocol/generated/data.ts';
+import { INT64_ZERO } from '../../../../protocol/int64.ts';
+import { statMatches } from '../../../../protocol/keeper.ts';
+import { expectedStatOf, type WriteRequest } from '../../../../protocol/write-request.ts';
+import { prepareCheckVersion } from '../../write/check-version.ts';
+import type { NodeState } from '../../write/node-state.ts';
 import {
   isRefused,
   isSessionNode,
   type PrepareContext,
   type Prepared,
   type WriteOrigin,
-} from './prepare-context.ts';
+} from '../../write/prepare-context.ts';
 
 /** Prepares checkStat within a multi: a check that also compares fields of the Stat. */
 export function prepareCheckStat(

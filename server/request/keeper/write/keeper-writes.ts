@@ -7,23 +7,23 @@
  *   whatever changes nothing     check, within a multi
  */
 import type { JuteReader } from 'jute-ts';
-import { OPS_PER_STEP } from '../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { RecentAcl } from '../../../protocol/recent-acl.ts';
-import { readKeeperRequest, type WriteRequest } from '../../../protocol/write-request.ts';
-import { TurnBudget } from '../../turn-budgets.ts';
-import { prepareCheckNotExists } from './check-not-exists.ts';
-import { prepareCheckStat } from './check-stat.ts';
-import { prepareCreateIfNotExists } from './create-if-not-exists.ts';
-import { prepareOp, writeFailure, writesOf } from './multi.ts';
-import { writeNoChange } from './no-change.ts';
+import { OPS_PER_STEP } from '../../../../protocol/multi-codec.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import type { RecentAcl } from '../../../../protocol/recent-acl.ts';
+import { readKeeperRequest, type WriteRequest } from '../../../../protocol/write-request.ts';
+import { TurnBudget } from '../../../turn-budgets.ts';
+import { prepareOp, writeFailure, writesOf } from '../../write/multi.ts';
 import {
   isRefused,
   type PrepareContext,
   type Prepared,
   requirePath,
   type WriteOrigin,
-} from './prepare-context.ts';
+} from '../../write/prepare-context.ts';
+import { prepareCheckNotExists } from './check-not-exists.ts';
+import { prepareCheckStat } from './check-stat.ts';
+import { prepareCreateIfNotExists } from './create-if-not-exists.ts';
+import { writeNoChange } from './no-change.ts';
 import { prepareRemoveRecursive } from './remove-recursive.ts';
 import { prepareTryRemove } from './try-remove.ts';
 

@@ -1,19 +1,26 @@
 /** Multis of ClickHouse above `jute.maxbuffer`, on a standalone server. */
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
-import type { Config } from '../../../../config/config-type.ts';
-import { RepeatLimit } from '../../../../lib/repeat-limit.ts';
-import { ErrorCode } from '../../../../protocol/error-code.ts';
-import { writeMultiEnd, writeMultiResultHeader } from '../../../../protocol/multi-codec.ts';
-import { OpCode } from '../../../../protocol/op-code.ts';
-import type { MemoryLevel } from '../../../../server/memory/memory-levels.ts';
-import type { Request } from '../../../../server/request/request.ts';
-import { LongMultis } from '../../../../server/request/write/long-multis.ts';
-import { InProcessServer } from '../../../sim/in-process-server.ts';
-import { type NetworkClient, requestFrame } from '../../../sim/network-client.ts';
-import { encodeRequest, FLAGS_PATH } from '../../../support/keeper-requests.ts';
-import { create, multi } from '../../../vectors/requests.ts';
-import { ask, fill, longMulti, SMALL_BUFFER, startWithKey, WITH_KEY } from '../keeper-fixture.ts';
+import type { Config } from '../../../../../config/config-type.ts';
+import { RepeatLimit } from '../../../../../lib/repeat-limit.ts';
+import { ErrorCode } from '../../../../../protocol/error-code.ts';
+import { writeMultiEnd, writeMultiResultHeader } from '../../../../../protocol/multi-codec.ts';
+import { OpCode } from '../../../../../protocol/op-code.ts';
+import type { MemoryLevel } from '../../../../../server/memory/memory-levels.ts';
+import type { Request } from '../../../../../server/request/request.ts';
+import { LongMultis } from '../../../../../server/request/write/long-multis.ts';
+import { InProcessServer } from '../../../../sim/in-process-server.ts';
+import { type NetworkClient, requestFrame } from '../../../../sim/network-client.ts';
+import { encodeRequest, FLAGS_PATH } from '../../../../support/keeper-requests.ts';
+import { create, multi } from '../../../../vectors/requests.ts';
+import {
+  ask,
+  fill,
+  longMulti,
+  SMALL_BUFFER,
+  startWithKey,
+  WITH_KEY,
+} from '../../keeper-fixture.ts';
 
 function clickHouseOf(server: InProcessServer): NetworkClient {
   const client = server.session();

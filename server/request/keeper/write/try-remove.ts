@@ -1,9 +1,9 @@
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import type { WriteRequest } from '../../../protocol/write-request.ts';
-import { prepareDelete } from './delete.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import type { WriteRequest } from '../../../../protocol/write-request.ts';
+import { prepareDelete } from '../../write/delete.ts';
+import type { PrepareContext, Prepared, WriteOrigin } from '../../write/prepare-context.ts';
 import { writeNoChange } from './no-change.ts';
-import type { PrepareContext, Prepared, WriteOrigin } from './prepare-context.ts';
 
 /** Prepares tryRemove: a delete that leaves a node with children or another version alone. */
 export function prepareTryRemove(

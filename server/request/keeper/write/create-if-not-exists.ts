@@ -1,11 +1,10 @@
-import { CreateMode, isCreateMode, isSequential } from '../../../protocol/create-mode.ts';
-import { ErrorCode } from '../../../protocol/error-code.ts';
-import { OpCode } from '../../../protocol/op-code.ts';
-import { parentOf } from '../../../protocol/path-bytes.ts';
-import { Permission } from '../../../protocol/permission.ts';
-import type { WriteRequest } from '../../../protocol/write-request.ts';
-import { prepareCreate } from './create.ts';
-import { writeNoChange } from './no-change.ts';
+import { CreateMode, isCreateMode, isSequential } from '../../../../protocol/create-mode.ts';
+import { ErrorCode } from '../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../protocol/op-code.ts';
+import { parentOf } from '../../../../protocol/path-bytes.ts';
+import { Permission } from '../../../../protocol/permission.ts';
+import type { WriteRequest } from '../../../../protocol/write-request.ts';
+import { prepareCreate } from '../../write/create.ts';
 import {
   checkSession,
   findNode,
@@ -16,7 +15,8 @@ import {
   type Prepared,
   permits,
   type WriteOrigin,
-} from './prepare-context.ts';
+} from '../../write/prepare-context.ts';
+import { writeNoChange } from './no-change.ts';
 
 /**
  * Prepares createIfNotExists. An existing node stays as it is, but its parent must still grant

@@ -1,14 +1,14 @@
 import { JuteWriter } from 'jute-ts';
-import type { ErrorCode } from '../../../protocol/error-code.ts';
-import type { Id } from '../../../protocol/generated/data.ts';
-import { Permission } from '../../../protocol/permission.ts';
-import type { TreeMoment } from '../../../storage/tree/tree-moment.ts';
-import { TurnBudget } from '../../turn-budgets.ts';
-import type { Watcher } from '../../watch/watch-manager.ts';
-import { WatchMode } from '../../watch/watch-table.ts';
+import type { ErrorCode } from '../../../../protocol/error-code.ts';
+import type { Id } from '../../../../protocol/generated/data.ts';
+import { Permission } from '../../../../protocol/permission.ts';
+import type { TreeMoment } from '../../../../storage/tree/tree-moment.ts';
+import { TurnBudget } from '../../../turn-budgets.ts';
+import type { Watcher } from '../../../watch/watch-manager.ts';
+import { WatchMode } from '../../../watch/watch-table.ts';
+import { type NodePart, NodeRead } from '../../read/node-read.ts';
+import type { ReadContext } from '../../read/read-context.ts';
 import { ownTreeOf } from './keeper-reads.ts';
-import { type NodePart, NodeRead } from './node-read.ts';
-import type { ReadContext } from './read-context.ts';
 
 /** Executes a read in steps, and writes its body. It must yield whenever `isDue` says so. */
 export type ListSteps = (read: ListRead) => Generator<void, ErrorCode>;

@@ -2,19 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ErrorCode } from '../../../../protocol/error-code.ts';
-import { OpCode } from '../../../../protocol/op-code.ts';
-import { EventType } from '../../../../protocol/watch-event.ts';
-import { TurnBudget } from '../../../../server/turn-budgets.ts';
-import { noteOf, type Received } from '../../../sim/network-client.ts';
+import { ErrorCode } from '../../../../../protocol/error-code.ts';
+import { OpCode } from '../../../../../protocol/op-code.ts';
+import { EventType } from '../../../../../protocol/watch-event.ts';
+import { TurnBudget } from '../../../../../server/turn-budgets.ts';
+import { noteOf, type Received } from '../../../../sim/network-client.ts';
 import {
   decodeOutcome,
   encodeRequest,
   FLAGS_PATH,
   type KeeperRequest,
-} from '../../../support/keeper-requests.ts';
-import { create, multi, read, remove, setData } from '../../../vectors/requests.ts';
-import { ask, fill, startWithKey } from '../keeper-fixture.ts';
+} from '../../../../support/keeper-requests.ts';
+import { create, multi, read, remove, setData } from '../../../../vectors/requests.ts';
+import { ask, fill, startWithKey } from '../../keeper-fixture.ts';
 
 const COUNT = 12_000;
 const DETAILS = {

@@ -9,7 +9,7 @@ import type {
   OtherAddress,
   ServerDifference,
 } from './learned-ensemble.ts';
-import { logsDespiteStall, roleOf, type Sighting, stallOf } from './sighting.ts';
+import { logsDespiteStall, type ProbeResult, roleOf, stallOf } from './probe-result.ts';
 
 const UNPROVEN = 'does not tell its id and its members; add conf to its 4lw.commands.whitelist';
 const NAME_IT = 'name its address, or add ;<clientPort> to its server line';
@@ -56,7 +56,7 @@ function serverOfLine(line: ServerLine, evidence: Evidence): KnownServer {
     role: null,
     isAttested: role !== null,
     address: instead?.address ?? null,
-    sighting: null,
+    probeResult: null,
     instead,
   };
   const failure = instead?.answer.kind === 'unavailable' ? instead.answer : null;
@@ -103,11 +103,11 @@ function serverOfLine(line: ServerLine, evidence: Evidence): KnownServer {
 function provenServer(
   id: ServerId,
   line: ServerLine | null,
-  seen: Sighting,
+  seen: ProbeResult,
   evidence: Evidence,
 ): KnownServer {
   const isAttested = evidence.learnerOf(id) !== undefined;
-  const base = { id, line, isAttested, address: seen.address, sighting: seen, instead: null };
+  const base = { id, line, isAttested, address: seen.address, probeResult: seen, instead: null };
   const role = roleOf(seen);
   const stall = stallOf(seen);
   if (stall !== null) {
@@ -118,7 +118,7 @@ function provenServer(
   return { ...base, state: 'missing', role: null, problem: whyNotInQuorum(seen, evidence) };
 }
 
-function whyNotInQuorum(seen: Sighting, { leaderId }: Evidence): string {
+function whyNotInQuorum(seen: ProbeResult, { leaderId }: Evidence): string {
   if (seen.answer.kind === 'unavailable') return seen.answer.why;
   const role = roleOf(seen);
   if (role === 'read-only') return 'has no leader, and serves only reads';
@@ -152,7 +152,7 @@ function isKnownAbsent(line: ServerLine, evidence: Evidence): boolean {
 }
 
 /** Describes an answer that is not the one of the expected server. */
-function whoIsAt(seen: Sighting, { own }: Evidence): string {
+function whoIsAt(seen: ProbeResult, { own }: Evidence): string {
   const { answer } = seen;
   const stall = stallOf(seen);
   if (stall !== null && seen.id === null) return stall;
@@ -170,22 +170,22 @@ function otherAddresses(
   servers: readonly KnownServer[],
   evidence: Evidence,
 ): readonly OtherAddress[] {
-  const used = new Set(servers.flatMap(({ sighting, instead }) => [sighting, instead]));
+  const used = new Set(servers.flatMap(({ probeResult, instead }) => [probeResult, instead]));
   const named = new Set(evidence.hints.named.flatMap((address) => evidence.at(address) ?? []));
   return [...named]
     .filter((seen) => !used.has(seen))
-    .map((sighting) => {
-      const kind = kindOf(sighting, evidence);
-      const first = servers.find(({ id }) => id === sighting.id)?.address;
+    .map((probeResult) => {
+      const kind = kindOf(probeResult, evidence);
+      const first = servers.find(({ id }) => id === probeResult.id)?.address;
       const problem =
         kind === 'duplicate' && first
-          ? `is server ${sighting.id}, like ${addressText(first)}`
-          : whoIsAt(sighting, evidence);
-      return { sighting, kind, problem };
+          ? `is server ${probeResult.id}, like ${addressText(first)}`
+          : whoIsAt(probeResult, evidence);
+      return { probeResult, kind, problem };
     });
 }
 
-function kindOf(seen: Sighting, evidence: Evidence): OtherAddress['kind'] {
+function kindOf(seen: ProbeResult, evidence: Evidence): OtherAddress['kind'] {
   if (seen.answer.kind === 'unavailable' || roleOf(seen) === 'read-only') return 'unavailable';
   if (roleOf(seen) === 'standalone') return 'foreign';
   if (seen.config === null || seen.id === null) return 'unproven';
@@ -215,12 +215,12 @@ function differencesOf(
   const { leader } = evidence;
   const members = servers.filter(({ id }) => evidence.config?.servers.has(id) === true);
   const fullest = referenceOf(members, leader);
-  return servers.flatMap(({ id, sighting }) => {
+  return servers.flatMap(({ id, probeResult }) => {
     const learner = leader?.report?.learners.find((it) => it.id === id && it.instance !== null);
     const reference = learner === undefined ? fullest?.id : leader?.id;
     if (reference === undefined || reference === null) return [];
     const differences =
-      learner?.differences ?? compareSettings(sighting?.settings ?? {}, fullest?.settings ?? {});
+      learner?.differences ?? compareSettings(probeResult?.settings ?? {}, fullest?.settings ?? {});
     return differences.map((difference) => ({ ...difference, id, reference }));
   });
 }
@@ -228,10 +228,12 @@ function differencesOf(
 /** Returns the serving server that tells most settings, preferably the leader; else null. */
 export function referenceOf(
   servers: readonly KnownServer[],
-  leader: Sighting | null,
-): Sighting | null {
-  const countOf = (it: Sighting): number => Object.keys(it.settings ?? {}).length;
-  const serving = servers.filter(({ state }) => state === 'serves').map(({ sighting }) => sighting);
+  leader: ProbeResult | null,
+): ProbeResult | null {
+  const countOf = (it: ProbeResult): number => Object.keys(it.settings ?? {}).length;
+  const serving = servers
+    .filter(({ state }) => state === 'serves')
+    .map(({ probeResult }) => probeResult);
   const telling = [leader, ...serving].filter((it) => it !== null).filter((it) => countOf(it) > 0);
   return telling.toSorted((a, b) => countOf(b) - countOf(a))[0] ?? null;
 }

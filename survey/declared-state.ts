@@ -1,7 +1,7 @@
 import type { QuorumConfig } from '../election/quorum-config.ts';
 import { compareInt64 } from '../protocol/int64.ts';
 import type { EnsembleHints, LearnedEnsemble } from './learned-ensemble.ts';
-import { roleOf, type Sighting } from './sighting.ts';
+import { type ProbeResult, roleOf } from './probe-result.ts';
 
 /** Returns null if no server can read it, and undefined if none has `declaredSize`. */
 export function declaredSizeOf({ answers, leader }: LearnedEnsemble): number | null | undefined {
@@ -32,7 +32,7 @@ export function waitsOf(ensemble: LearnedEnsemble): readonly string[] {
 
 /** Returns the last members that servers with `declaredSize` know; undefined if none knows any. */
 export function latestDeclaredMembers(
-  answers: readonly Sighting[],
+  answers: readonly ProbeResult[],
   { config, possible }: EnsembleHints,
 ): QuorumConfig | undefined {
   const told = answers.map((it) => (it.report?.declared?.knowsMembers ? it.config : null));

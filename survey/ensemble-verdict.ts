@@ -8,7 +8,7 @@ import {
   nameOf,
   servingIdsOf,
 } from './learned-ensemble.ts';
-import { logsDespiteStall, roleOf, type Sighting, stallOf } from './sighting.ts';
+import { logsDespiteStall, type ProbeResult, roleOf, stallOf } from './probe-result.ts';
 
 /** Exit codes of `okapi status`. */
 export const StatusExit = {
@@ -51,12 +51,12 @@ export function judgeEnsemble(ensemble: LearnedEnsemble): Verdict {
 
 function judgeMembers(ensemble: LearnedEnsemble): Verdict {
   const { config, members, guests, others, witnesses } = ensemble;
-  if (config === null) return judgeServers(others.map(({ sighting }) => sighting));
+  if (config === null) return judgeServers(others.map(({ probeResult }) => probeResult));
   const serving = servingIdsOf(ensemble);
   const unlocated = unlocatedMembers(ensemble);
   const dead = others
     .filter(({ kind }) => kind === 'unavailable')
-    .map(({ sighting }) => nameAt(sighting));
+    .map(({ probeResult }) => nameAt(probeResult));
   const listed = members.filter((it) => !unlocated.includes(it));
   const named = (state: KnownServer['state']): string[] =>
     listed.filter((it) => it.state === state).map(nameOf);
@@ -70,7 +70,7 @@ function judgeMembers(ensemble: LearnedEnsemble): Verdict {
   const outside = [
     ...(unlocated.length > 0 ? [] : dead),
     ...guests.filter(({ state }) => state !== 'serves').map(nameOf),
-    ...strangers.map(({ sighting }) => nameAt(sighting)),
+    ...strangers.map(({ probeResult }) => nameAt(probeResult)),
   ];
   const copies = [...serving].filter((id) => config.voters.has(id) && !witnesses.has(id)).length;
   const mayHaveQuorum = config.verifier.containsQuorum(new Set(possible));
@@ -166,12 +166,12 @@ export function unlocatedMembers({ members, others }: LearnedEnsemble): readonly
 }
 
 /** Returns whether a server says that it serves clients that write, or votes for those that do. */
-export function saysItServes(seen: Sighting): boolean {
+export function saysItServes(seen: ProbeResult): boolean {
   return seen.answer.kind === 'serves' && roleOf(seen) !== 'read-only' && stallOf(seen) === null;
 }
 
 /** Judges servers of which no ensemble is known. */
-function judgeServers(servers: readonly Sighting[]): Verdict {
+function judgeServers(servers: readonly ProbeResult[]): Verdict {
   if (servers.length === 0) {
     const text = `${NO_QUORUM}; no server tells its members.`;
     return {
@@ -219,7 +219,7 @@ function severalText(
   return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
 }
 
-function singleText(seen: Sighting): string {
+function singleText(seen: ProbeResult): string {
   if (stallOf(seen) !== null) return `The server ${stallOf(seen)}.`;
   if (roleOf(seen) === 'standalone') return 'The server is standalone: it tolerates no failure.';
   if (roleOf(seen) === 'witness') return 'The server is a witness: it votes, and has no clients.';
@@ -252,7 +252,7 @@ function toleranceText(least: number, isCertain: boolean): string {
   return `The ensemble tolerates ${count} more ${least === 1 ? 'failure' : 'failures'}`;
 }
 
-function nameAt({ address }: Sighting): string {
+function nameAt({ address }: ProbeResult): string {
   return addressText(address);
 }
 

@@ -6,6 +6,7 @@ import { type Address, addressText } from './address.ts';
 import { latestDeclaredMembers } from './declared-state.ts';
 import type { EnsembleHints } from './learned-ensemble.ts';
 import type { LearnerReport } from './member-report.ts';
+import { type ProbeResult, roleOf } from './probe-result.ts';
 import {
   haveCommonServers,
   haveSameLeader,
@@ -13,7 +14,6 @@ import {
   isSameEnsemble,
   isSameHost,
 } from './same-ensemble.ts';
-import { roleOf, type Sighting } from './sighting.ts';
 
 /** Addresses at which a server may accept clients. */
 export type Places = {
@@ -27,25 +27,25 @@ export type Places = {
 export class Evidence {
   readonly hints: EnsembleHints;
   /** Answers of the servers of the ensemble, in the order in which they were asked. */
-  readonly own: readonly Sighting[];
-  readonly leader: Sighting | null;
+  readonly own: readonly ProbeResult[];
+  readonly leader: ProbeResult | null;
   /** Members in force; null if they are unknown. */
   readonly config: QuorumConfig | null;
-  readonly #byAddress: ReadonlyMap<string, Sighting>;
+  readonly #byAddress: ReadonlyMap<string, ProbeResult>;
   readonly #usesTls: boolean;
   /** The server that stands for the ensemble; null if no answer proves one. */
-  readonly #anchor: Sighting | null;
+  readonly #anchor: ProbeResult | null;
 
   constructor(
     hints: EnsembleHints,
-    sightings: readonly Sighting[],
+    probeResults: readonly ProbeResult[],
     { usesTls }: { readonly usesTls: boolean },
   ) {
     this.hints = hints;
     this.#usesTls = usesTls;
-    this.#byAddress = new Map(sightings.map((it) => [addressText(it.address), it]));
-    const anchor = this.#findAnchor(sightings);
-    this.own = anchor === null ? [] : sightings.filter((it) => isSameEnsemble(anchor, it));
+    this.#byAddress = new Map(probeResults.map((it) => [addressText(it.address), it]));
+    const anchor = this.#findAnchor(probeResults);
+    this.own = anchor === null ? [] : probeResults.filter((it) => isSameEnsemble(anchor, it));
     this.#anchor = anchor;
     this.leader = anchor === null ? null : leaderOf(anchor, this.own);
     // Of a leader without clients, earlier releases tell only the voters.
@@ -62,7 +62,7 @@ export class Evidence {
   }
 
   /** Returns the answer at an address; undefined if it was not asked. */
-  at(address: Address): Sighting | undefined {
+  at(address: Address): ProbeResult | undefined {
     return this.#byAddress.get(addressText(address));
   }
 
@@ -80,7 +80,7 @@ export class Evidence {
   }
 
   /** Returns the answers that prove this id, those of servers that follow the leader first. */
-  answersOf(id: ServerId): readonly Sighting[] {
+  answersOf(id: ServerId): readonly ProbeResult[] {
     const answers = this.own.filter((it) => it.id === id);
     return answers.toSorted((a, b) => Number(this.isInQuorum(b)) - Number(this.isInQuorum(a)));
   }
@@ -98,7 +98,7 @@ export class Evidence {
   }
 
   /** Returns whether a server of the ensemble is its leader, or follows that. */
-  isInQuorum(seen: Sighting): boolean {
+  isInQuorum(seen: ProbeResult): boolean {
     const { leader } = this;
     if (roleOf(seen) === 'leader')
       return seen.id === leader?.id && haveSameLeader(seen, leader) !== false;
@@ -187,22 +187,22 @@ export class Evidence {
    * Chooses the server that stands for the ensemble: one that serves, and with which most of the
    * servers agree that the operator has named, directly or by a file.
    */
-  #findAnchor(sightings: readonly Sighting[]): Sighting | null {
+  #findAnchor(probeResults: readonly ProbeResult[]): ProbeResult | null {
     const { named, isCommitted } = this.hints;
     const config = this.hints.possible ?? this.hints.config;
-    const isNamed = (it: Sighting): boolean => named.some((address) => this.at(address) === it);
-    const fitting = sightings.filter((it) => {
+    const isNamed = (it: ProbeResult): boolean => named.some((address) => this.at(address) === it);
+    const fitting = probeResults.filter((it) => {
       if (it.config === null) return false;
       if (config === undefined) return isNamed(it);
       if (config === this.hints.possible && hasAddressesOf(it.config, config)) return true;
-      return haveCommonServers(config, it.config) || isAtHostsOf(config, it, sightings);
+      return haveCommonServers(config, it.config) || isAtHostsOf(config, it, probeResults);
     });
     // The server of the session has told the members that are in force.
     if (isCommitted === true && fitting[0] !== undefined && isNamed(fitting[0])) return fitting[0];
-    const rankOf = (it: Sighting): number => {
+    const rankOf = (it: ProbeResult): number => {
       const agreeing = fitting.filter((other) => agree(it, other));
       const isServing = isFollowing(it) || roleOf(it) === 'leader';
-      return new Set(agreeing.map(({ id }) => id)).size + (isServing ? sightings.length : 0);
+      return new Set(agreeing.map(({ id }) => id)).size + (isServing ? probeResults.length : 0);
     };
     const ranks = fitting.map(rankOf);
     return fitting[ranks.indexOf(Math.max(...ranks))] ?? null;
@@ -210,7 +210,7 @@ export class Evidence {
 }
 
 /** Returns the leader of a server among the answers of its ensemble; null if there is none. */
-function leaderOf(anchor: Sighting, answers: readonly Sighting[]): Sighting | null {
+function leaderOf(anchor: ProbeResult, answers: readonly ProbeResult[]): ProbeResult | null {
   const leaders = answers
     .filter((it) => roleOf(it) === 'leader' && it.id !== null)
     .filter((it) => !isFollowing(anchor) || haveSameLeader(anchor, it) !== false)
@@ -220,7 +220,7 @@ function leaderOf(anchor: Sighting, answers: readonly Sighting[]): Sighting | nu
 }
 
 /** Returns whether two servers have the same leader or, if that is unknown, the same members. */
-function agree(a: Sighting, b: Sighting): boolean {
+function agree(a: ProbeResult, b: ProbeResult): boolean {
   if (!isSameEnsemble(a, b)) return false;
   return haveSameLeader(a, b) ?? a.config?.members === b.config?.members;
 }
@@ -231,11 +231,11 @@ function agree(a: Sighting, b: Sighting): boolean {
  */
 function isAtHostsOf(
   config: QuorumConfig,
-  seen: Sighting,
-  sightings: readonly Sighting[],
+  seen: ProbeResult,
+  probeResults: readonly ProbeResult[],
 ): boolean {
   const found = [...config.servers.values()].filter(({ id, addresses }) =>
-    sightings.some(
+    probeResults.some(
       (it) =>
         it.id === id &&
         isSameEnsemble(seen, it) &&
@@ -246,11 +246,11 @@ function isAtHostsOf(
 }
 
 /** Returns whether a server says that it follows some leader. */
-export function isFollowing(seen: Sighting): boolean {
+export function isFollowing(seen: ProbeResult): boolean {
   return ['follower', 'observer', 'witness'].includes(roleOf(seen) ?? '');
 }
 
 /** Returns the epoch of the last transaction of a server; −1 if it does not tell. */
-function epochOf({ answer }: Sighting): number {
+function epochOf({ answer }: ProbeResult): number {
   return (answer.kind === 'serves' ? answer.facts.zxid?.hi : undefined) ?? -1;
 }

@@ -5,7 +5,7 @@ import type { EnsemblePorts } from './ensemble-ports.ts';
 import { Evidence } from './evidence.ts';
 import type { EnsembleHints, LearnedEnsemble } from './learned-ensemble.ts';
 import { namedServers } from './named-servers.ts';
-import { identifyBySession, type Sighting, sightServer } from './sighting.ts';
+import { identifyBySession, type ProbeResult, sightServer } from './probe-result.ts';
 
 /** The named servers, the leader that they name, the servers that it names, and one to spare. */
 const MAX_ROUNDS = 4;
@@ -20,15 +20,15 @@ export async function learnEnsemble(
   ports: EnsemblePorts,
 ): Promise<LearnedEnsemble> {
   const hints = { ...given, named: await namedServers(given.named, ports) };
-  const sightings: Sighting[] = [];
-  let evidence = new Evidence(hints, sightings, ports);
+  const probeResults: ProbeResult[] = [];
+  let evidence = new Evidence(hints, probeResults, ports);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const addresses = unaskedAddresses(evidence, round);
     if (addresses.length === 0) break;
     const seen = await Promise.all(addresses.map((address) => sightServer(address, ports)));
     // Sessions come last, because they change the zxids and the numbers of clients.
-    sightings.push(...(await Promise.all(seen.map((it) => identifyBySession(it, ports)))));
-    evidence = new Evidence(hints, sightings, ports);
+    probeResults.push(...(await Promise.all(seen.map((it) => identifyBySession(it, ports)))));
+    evidence = new Evidence(hints, probeResults, ports);
   }
   return conclude(evidence);
 }

@@ -3,7 +3,7 @@ import type { QuorumConfig } from '../election/quorum-config.ts';
 import type { ServerId } from '../election/server-id.ts';
 import type { ServerLine } from '../election/server-line.ts';
 import { type Address, addressText } from './address.ts';
-import type { Sighting } from './sighting.ts';
+import type { ProbeResult } from './probe-result.ts';
 
 /** What a command knows of an ensemble before it asks. */
 export type EnsembleHints = {
@@ -50,19 +50,19 @@ export type KnownServer = {
   readonly role: string | null;
   /** Whether another server says that a server with this id leads or follows. */
   readonly isAttested: boolean;
-  /** Its address for clients: proven if there is a `sighting`, otherwise only for messages. */
+  /** Its address for clients: proven if there is a `probeResult`, otherwise only for messages. */
   readonly address: Address | null;
   /** Its own answer; null if no answer has proven its id and its ensemble. */
-  readonly sighting: Sighting | null;
+  readonly probeResult: ProbeResult | null;
   /** The answer at its address if that is not its own: a failure, or that of another server. */
-  readonly instead: Sighting | null;
+  readonly instead: ProbeResult | null;
   /** Completes a sentence about the server; null if it serves, and has answered. */
   readonly problem: string | null;
 };
 
 /** A named address at which no server of the ensemble is proven, or one that is named twice. */
 export type OtherAddress = {
-  readonly sighting: Sighting;
+  readonly probeResult: ProbeResult;
   readonly kind: 'unavailable' | 'unproven' | 'foreign' | 'duplicate';
   readonly problem: string;
 };
@@ -83,9 +83,9 @@ export type LearnedEnsemble = {
   readonly guests: readonly KnownServer[];
   readonly others: readonly OtherAddress[];
   /** All answers that prove this ensemble, also those of servers that are not looked for. */
-  readonly answers: readonly Sighting[];
+  readonly answers: readonly ProbeResult[];
   /** The leader's answer; null if it has not answered. */
-  readonly leader: Sighting | null;
+  readonly leader: ProbeResult | null;
   /** Voters without data. */
   readonly witnesses: ReadonlySet<ServerId>;
   readonly differences: readonly ServerDifference[];
@@ -108,5 +108,5 @@ export function serverOf(ensemble: LearnedEnsemble, id: number): KnownServer | u
 
 /** Returns whether a member that has `clickhouse.enabled` gives ClickHouse no feature flags. */
 export function withholdsKeeperFlags({ members }: Pick<LearnedEnsemble, 'members'>): boolean {
-  return members.some(({ sighting }) => sighting?.report?.withholdsKeeperFlags === true);
+  return members.some(({ probeResult }) => probeResult?.report?.withholdsKeeperFlags === true);
 }

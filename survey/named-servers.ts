@@ -1,7 +1,7 @@
 import { type Address, addressText } from './address.ts';
 import type { EnsemblePorts } from './ensemble-ports.ts';
+import { identifyBySession, type ProbeResult, roleOf, sightServer } from './probe-result.ts';
 import { isSameHost } from './same-ensemble.ts';
-import { identifyBySession, roleOf, type Sighting, sightServer } from './sighting.ts';
 
 /**
  * Replaces each name of a whole ensemble by an address for each of its servers. The name of one
@@ -37,21 +37,21 @@ async function serversOf(name: Address, ports: EnsemblePorts): Promise<readonly 
   return found.sort((a, b) => (addressText(a) < addressText(b) ? -1 : 1));
 }
 
-function isSame(a: Sighting, b: Sighting): boolean {
+function isSame(a: ProbeResult, b: ProbeResult): boolean {
   return a === b || (a.id === null ? [a, b].every(isStandalone) : a.id === b.id);
 }
 
 /** Whether the silent addresses of the name cannot be those of other members. */
-function ownsName(seen: Sighting): boolean {
+function ownsName(seen: ProbeResult): boolean {
   const own = seen.id === null ? undefined : seen.config?.servers.get(seen.id);
   const hosts = own?.addresses.map(({ host }) => host) ?? [];
   return isStandalone(seen) || hosts.some((host) => isSameHost(host, seen.address.host));
 }
 
-function isStandalone(seen: Sighting): boolean {
+function isStandalone(seen: ProbeResult): boolean {
   return roleOf(seen) === 'standalone';
 }
 
-function isIpv6({ address }: Sighting): boolean {
+function isIpv6({ address }: ProbeResult): boolean {
   return address.address?.includes(':') === true;
 }

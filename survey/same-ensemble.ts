@@ -6,21 +6,21 @@ import {
 } from '../election/history-origin.ts';
 import type { QuorumConfig } from '../election/quorum-config.ts';
 import { listenHost, type ServerLine } from '../election/server-line.ts';
-import type { Sighting } from './sighting.ts';
+import type { ProbeResult } from './probe-result.ts';
 
 /**
  * Returns whether two servers prove that they belong to one ensemble: by the random ids of their
  * epochs where both tell them, otherwise by their server lines.
  */
-export function isSameEnsemble(a: Sighting, b: Sighting): boolean {
+export function isSameEnsemble(a: ProbeResult, b: ProbeResult): boolean {
   if (a.config === null || b.config === null) return false;
-  const originOf = (it: Sighting) => ({ hasZnodes: true, epochIds: epochIdsOf(it) });
+  const originOf = (it: ProbeResult) => ({ hasZnodes: true, epochIds: epochIdsOf(it) });
   if (conflictingEpoch(originOf(a), originOf(b)) !== null) return false;
   return haveSameLeader(a, b) === true || haveCommonServers(a.config, b.config);
 }
 
 /** Returns whether two servers last had the same leader; null if one does not tell. */
-export function haveSameLeader(a: Sighting, b: Sighting): boolean | null {
+export function haveSameLeader(a: ProbeResult, b: ProbeResult): boolean | null {
   const [first, second] = [a, b].map((it) => [...epochIdsOf(it)].at(-1)?.join());
   return first === undefined || second === undefined ? null : first === second;
 }
@@ -76,6 +76,6 @@ function compareLines(
   return pairs.some(([x, y]) => x === null || y === null) ? 'wildcard' : 'different';
 }
 
-function epochIdsOf({ report }: Sighting): EpochIds {
+function epochIdsOf({ report }: ProbeResult): EpochIds {
   return parseEpochIds(report?.epochIds ?? '') ?? NO_EPOCH_IDS;
 }

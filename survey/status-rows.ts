@@ -9,7 +9,7 @@ import {
   type OtherAddress,
 } from './learned-ensemble.ts';
 import { type MemberFacts, NO_FACTS } from './member-answer.ts';
-import { roleOf, type Sighting, stallOf } from './sighting.ts';
+import { type ProbeResult, roleOf, stallOf } from './probe-result.ts';
 
 /** A server as `okapi status` and the console show it. */
 export type StatusRow = {
@@ -48,10 +48,10 @@ export function rowsOf(ensemble: LearnedEnsemble, named: readonly Address[]): re
 
 /** Returns the row of a member or a guest. */
 export function rowOfServer(server: KnownServer, { leader }: LearnedEnsemble): StatusRow {
-  const { id, state, role, sighting, instead, problem } = server;
+  const { id, state, role, probeResult, instead, problem } = server;
   const isReadOnly = instead !== null && instead.config === null && roleOf(instead) === 'read-only';
   const facts =
-    factsOf(isReadOnly ? instead : sighting) ?? (role === null ? null : { ...NO_FACTS, role });
+    factsOf(isReadOnly ? instead : probeResult) ?? (role === null ? null : { ...NO_FACTS, role });
   const lag = state === 'serves' ? lagBehind(facts, leader) : null;
   return {
     name: nameOf(server),
@@ -61,16 +61,16 @@ export function rowOfServer(server: KnownServer, { leader }: LearnedEnsemble): S
     lag,
     problem,
     ...(server.isStalled && { isStalled: true }),
-    ...waitingOf(sighting ?? instead, problem),
+    ...waitingOf(probeResult ?? instead, problem),
   };
 }
 
 function rowOfOther(
-  { sighting, kind, problem }: OtherAddress,
+  { probeResult, kind, problem }: OtherAddress,
   ensemble: LearnedEnsemble,
 ): StatusRow {
-  const facts = factsOf(sighting);
-  const name = addressText(sighting.address);
+  const facts = factsOf(probeResult);
+  const name = addressText(probeResult.address);
   if (ensemble.config !== null) {
     const state = (
       {
@@ -88,10 +88,10 @@ function rowOfOther(
       facts: shown,
       lag: null,
       problem,
-      ...waitingOf(sighting, problem),
+      ...waitingOf(probeResult, problem),
     };
   }
-  const serves = saysItServes(sighting);
+  const serves = saysItServes(probeResult);
   const isExplained = !serves || (kind === 'unproven' && ensemble.others.length > 1);
   const lag = facts?.role === 'leader' ? 0 : null;
   return {
@@ -101,32 +101,32 @@ function rowOfOther(
     facts,
     lag,
     problem: isExplained ? problem : null,
-    ...(stallOf(sighting) !== null && { isStalled: true }),
-    ...waitingOf(sighting, problem),
+    ...(stallOf(probeResult) !== null && { isStalled: true }),
+    ...waitingOf(probeResult, problem),
   };
 }
 
 /** An answer counts if it is the problem of the row, and not that of another server. */
-function waitingOf(seen: Sighting | null, problem: string | null): Pick<StatusRow, 'waitsFor'> {
+function waitingOf(seen: ProbeResult | null, problem: string | null): Pick<StatusRow, 'waitsFor'> {
   const answer = seen?.answer;
   if (answer?.kind !== 'unavailable' || !answer.isStarting || answer.why !== problem) return {};
   return { waitsFor: answer.isLoading ? 'data' : 'leader' };
 }
 
 /** Returns what a server has said of itself; null if it does not serve. */
-export function factsOf(seen: Sighting | null): MemberFacts | null {
+export function factsOf(seen: ProbeResult | null): MemberFacts | null {
   return seen?.answer.kind === 'serves' ? seen.answer.facts : null;
 }
 
 /** Returns whether no member besides the one at an address is known to accept clients. */
 export function isLastForClients({ members }: LearnedEnsemble, address: Address): boolean {
   const accepts = (it: KnownServer): boolean =>
-    it.state === 'serves' && it.role !== 'witness' && factsOf(it.sighting)?.isDraining !== true;
-  const others = members.filter((it) => it.sighting?.address !== address);
+    it.state === 'serves' && it.role !== 'witness' && factsOf(it.probeResult)?.isDraining !== true;
+  const others = members.filter((it) => it.probeResult?.address !== address);
   return members.length > 0 && !others.some(accepts);
 }
 
-function lagBehind(facts: MemberFacts | null, leader: Sighting | null): number | null {
+function lagBehind(facts: MemberFacts | null, leader: ProbeResult | null): number | null {
   const [zxid, leaderZxid] = [facts?.zxid ?? null, factsOf(leader)?.zxid ?? null];
   return zxid === null || leaderZxid === null || facts?.role === 'witness'
     ? null

@@ -9,9 +9,9 @@ import { type Endpoint, endpointToString, isUnresolved } from '../connect-string
 import { watchEventTypeFromWire } from '../watch.ts';
 import { AuthList } from './auth-list.ts';
 import { ContactLog } from './contact-log.ts';
-import { Haste } from './haste.ts';
 import { HostList } from './host-list.ts';
 import { PendingRequests } from './pending-requests.ts';
+import { ReconnectDeadline } from './reconnect-deadline.ts';
 import { isWrite, retryDelayMs, selectRetries } from './retry-policy.ts';
 import type {
   SessionIdentity,
@@ -66,7 +66,7 @@ export class Session<R extends SessionRequest> {
   readonly contacts: ContactLog = new ContactLog();
   readonly #options: SessionOptions;
   readonly #hosts: HostList;
-  readonly #haste = new Haste();
+  readonly #reconnectDeadline = new ReconnectDeadline();
   #refreshAtMs = Number.NEGATIVE_INFINITY;
   /** Start of the last attempt to connect. */
   #dialedMs = 0;
@@ -160,7 +160,7 @@ export class Session<R extends SessionRequest> {
         break;
       case 'connected':
         due = Math.min(this.#lease.silentUntilMs, this.#lease.pingAtMs);
-        if (this.#awaitsReply) due = Math.min(due, this.#haste.checkAtMs);
+        if (this.#awaitsReply) due = Math.min(due, this.#reconnectDeadline.checkAtMs);
         break;
     }
     return Math.min(due, this.#pending.deadlineMs);
@@ -243,7 +243,7 @@ export class Session<R extends SessionRequest> {
   }
 
   #onHurry(deadlineMs: number | null): void {
-    this.#haste.setDeadline(deadlineMs, this.#hosts.count);
+    this.#reconnectDeadline.setDeadline(deadlineMs, this.#hosts.count);
     if (deadlineMs === null || this.#nowMs < this.#refreshAtMs) return;
     this.#refreshAtMs = this.#nowMs + REFRESH_MS;
     for (const endpoint of this.#options.endpoints) this.#lookUp(endpoint);
@@ -271,10 +271,12 @@ export class Session<R extends SessionRequest> {
       serverCount: this.#hosts.count,
       failuresAtStart: this.#wasConnected ? null : this.#hosts.failureCount,
     });
-    return Math.min(limitMs, this.#haste.maxAttemptMs(this.#nowMs));
+    return Math.min(limitMs, this.#reconnectDeadline.maxAttemptMs(this.#nowMs));
   }
 
-  #dial(endpoint: Endpoint = this.#hosts.nextServer(this.#haste.applies(this.#nowMs))): void {
+  #dial(
+    endpoint: Endpoint = this.#hosts.nextServer(this.#reconnectDeadline.applies(this.#nowMs)),
+  ): void {
     this.#dialedMs = this.#nowMs;
     this.#phase = { kind: 'dialing', endpoint, deadlineMs: this.#nowMs + this.#attemptLimitMs() };
     this.#frames = new FrameReader(this.#options.maxFrameBytes);
@@ -302,7 +304,7 @@ export class Session<R extends SessionRequest> {
     this.contacts.onConnected(this.#lease.minTimeoutMs);
     this.#wasConnected = true;
     this.#hosts.onConnected(endpoint);
-    this.#haste.onConnected(this.#nowMs, this.#nowMs - this.#dialedMs);
+    this.#reconnectDeadline.onConnected(this.#nowMs, this.#nowMs - this.#dialedMs);
     this.#phase = { kind: 'connected', endpoint };
     this.#enter(response.readOnly === true ? 'connectedReadOnly' : 'connected', null);
     // Authentication comes first: events that setWatches catches up on require READ.
@@ -353,7 +355,7 @@ export class Session<R extends SessionRequest> {
       retryDelayMs(retries, { ...this.#options, sessionTimeoutMs: this.timeoutMs }, this.#random),
     );
     const attemptMs = phase.kind === 'connected' ? 0 : this.#nowMs - this.#dialedMs;
-    const delayMs = Math.min(backoffMs, this.#haste.maxDelayMs(this.#nowMs, attemptMs));
+    const delayMs = Math.min(backoffMs, this.#reconnectDeadline.maxDelayMs(this.#nowMs, attemptMs));
     this.#phase = { kind: 'waiting', untilMs: this.#nowMs + delayMs };
     if (phase.kind === 'connected') this.#enter('disconnected', how.reason);
     else if ('endpoint' in phase) {
@@ -371,8 +373,8 @@ export class Session<R extends SessionRequest> {
       if (this.#nowMs >= this.#lease.silentUntilMs) {
         const reason = `nothing received for ${this.#lease.silenceMs(this.#nowMs)} ms`;
         this.#disconnect({ reason });
-      } else if (this.#awaitsReply && this.#haste.mustLeave(this.#nowMs)) {
-        const silenceMs = this.#haste.silenceMs(this.#nowMs);
+      } else if (this.#awaitsReply && this.#reconnectDeadline.mustLeave(this.#nowMs)) {
+        const silenceMs = this.#reconnectDeadline.silenceMs(this.#nowMs);
         this.#disconnect({ reason: `no reply for ${silenceMs} ms, and a lease must be renewed` });
       } else if (this.#nowMs >= this.#lease.pingAtMs) {
         this.contacts.onPingSent(this.#nowMs);
@@ -414,7 +416,7 @@ export class Session<R extends SessionRequest> {
   #onClose(): void {
     if (this.#closing || (this.#phase.kind === 'over' && !this.awaitsReopen)) return;
     this.#closing = true;
-    this.#haste.setDeadline(null);
+    this.#reconnectDeadline.setDeadline(null);
     if (this.#phase.kind === 'connected') this.#send(this.#pending.sendClose(this.#nowMs));
     else if (!this.#hasSocket()) this.#finish({ state: 'closed', reason: null });
     // Otherwise an attempt to connect is in progress. It ends with a closeSession, or it fails.
@@ -427,7 +429,7 @@ export class Session<R extends SessionRequest> {
     if (this.#hasSocket()) this.#out.push({ kind: 'closeSocket' });
     const code = end.state === 'authFailed' ? ErrorCode.AUTHFAILED : ErrorCode.SESSIONEXPIRED;
     this.#phase = { kind: 'over', code };
-    this.#haste.setDeadline(null);
+    this.#reconnectDeadline.setDeadline(null);
     const reopens = end.state === 'expired' && this.#reopens;
     if (reopens) this.#out.push({ kind: 'expiring' });
     // It is unknown whether a request that was sent before `close` was executed.
@@ -456,7 +458,7 @@ export class Session<R extends SessionRequest> {
       this.#pending.queue(request, this.#nowMs);
       return;
     }
-    if (!this.#awaitsReply) this.#haste.onWaitBegun(this.#nowMs);
+    if (!this.#awaitsReply) this.#reconnectDeadline.onWaitBegun(this.#nowMs);
     this.contacts.onRequestSent(request, this.#nowMs);
     this.#send(this.#pending.send(request, this.#nowMs));
   }
@@ -504,7 +506,8 @@ export class Session<R extends SessionRequest> {
     for (let isFirst = true; this.#hasSocket(); isFirst = false) {
       let found = this.#frames.next();
       if (found === 'invalid') found = this.#onLongFrame();
-      if (found === 'more' && isFirst && this.#awaitsReply) this.#haste.onProgress(this.#nowMs);
+      if (found === 'more' && isFirst && this.#awaitsReply)
+        this.#reconnectDeadline.onProgress(this.#nowMs);
       if (found !== 'frame') return;
       this.#reader.reset(this.#frames.buffer, this.#frames.start, this.#frames.end);
       try {
@@ -599,7 +602,7 @@ export class Session<R extends SessionRequest> {
       this.#disconnect({ reason: `reply to xid ${header.xid}, but ${expected}` });
       return;
     }
-    this.#haste.onProgress(this.#nowMs);
+    this.#reconnectDeadline.onProgress(this.#nowMs);
     switch (sent.kind) {
       case 'setWatches':
         this.#pending.answered();

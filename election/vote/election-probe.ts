@@ -20,7 +20,7 @@ const REPEAT_MS = 500;
 const SHORT_FORM_BYTES = 40;
 
 /** What an election port has replied. */
-export type ProbeResult =
+export type ElectionProbeResult =
   | { readonly kind: 'answered'; readonly notification: Notification }
   /** The connection was opened, and no notification was received. */
   | { readonly kind: 'silent'; readonly reason: string }
@@ -48,11 +48,11 @@ export type ProbeOptions = {
 export function probeElectionPort(
   { endpoint, timeoutMs, nonce }: ProbeOptions,
   { network, clock }: { readonly network: Network; readonly clock: Pick<Clock, 'setTimer'> },
-): Promise<ProbeResult> {
+): Promise<ElectionProbeResult> {
   return new Promise((resolve) => {
     const frames = new FrameReader(MAX_ELECTION_FRAME_BYTES);
     let timer: { cancel(): void } | null = null;
-    const end = (result: ProbeResult): void => {
+    const end = (result: ElectionProbeResult): void => {
       timer?.cancel();
       link.destroy();
       resolve(result);

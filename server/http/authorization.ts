@@ -109,7 +109,7 @@ export class Authorizer {
       throw new ApiError('DISABLED', this.#missingWord(request, required.word).reason);
     }
     if (required.kind === 'proof') {
-      if (visitor.hasProof) return visitor;
+      if (visitor.isAdmin) return visitor;
       const problem = `${path} needs the token, or the super user`;
       throw new ApiError('NOT_ADMINISTRATOR', problem, this.adminRemedy());
     }
@@ -119,7 +119,7 @@ export class Authorizer {
       const remedy = `send the ticket of a connection that has logged in, as ${TICKET_HEADER}${byAddress}`;
       throw new ApiError('UNAUTHENTICATED', problem, remedy);
     }
-    if (route.hasZnodes && !visitor.hasProof && mayBeUrlAlone(request)) {
+    if (route.hasZnodes && !visitor.isAdmin && mayBeUrlAlone(request)) {
       throw new ApiError('UNAUTHENTICATED', URL_ALONE.problem, URL_ALONE.remedy);
     }
     return visitor;
@@ -145,8 +145,8 @@ export class Authorizer {
     };
     const visitor = this.#visitor({ ...request, headers: {} }, backend, login);
     logins.delete(earlierTicket);
-    const { address: client, users, hasProof } = visitor;
-    log.info({ client, users, hasProof }, 'logged in to the console');
+    const { address: client, users, isAdmin } = visitor;
+    log.info({ client, users, hasProof: isAdmin }, 'logged in to the console');
     return { ticket: logins.add(login, client), visitor };
   }
 
@@ -220,7 +220,7 @@ export class Authorizer {
       );
       if (scheme === 'digest') password = header;
     }
-    const hasProof = token !== null || ids.some(({ scheme }) => scheme === 'super');
+    const isAdmin = token !== null || ids.some(({ scheme }) => scheme === 'super');
     return {
       address,
       certificate,
@@ -228,7 +228,7 @@ export class Authorizer {
       ids,
       users: access.usersOf(ids),
       isLoggedIn: login !== null || ticket !== undefined || headers['authorization'] !== undefined,
-      hasProof,
+      isAdmin,
       authorization: token ?? password ?? null,
     };
   }

@@ -17,7 +17,7 @@ export function visitorPast(
   checkHasHistory(parts.config);
   const ports = { backend: new ServerPast(parts), runner: parts.past };
   const api = runnerApi((call) => {
-    if (call.route === 'authors' && !request.visitor.hasProof) {
+    if (call.route === 'authors' && !request.visitor.isAdmin) {
       const remedy = 'log in as an administrator';
       throw new ApiError('NOT_ADMINISTRATOR', 'authors need an administrator', remedy);
     }
@@ -26,7 +26,7 @@ export function visitorPast(
   let others: Promise<OtherMembers> | undefined;
   const findOthers = (): Promise<OtherMembers> => {
     // Only for an administrator does the server look for them.
-    if (!request.visitor.hasProof && parts.config.ensemble !== null) {
+    if (!request.visitor.isAdmin && parts.config.ensemble !== null) {
       return Promise.resolve({ sources: [], unreachable: ['the other members'] });
     }
     others ??= parts.ensemble.others(request).then(authorSources);

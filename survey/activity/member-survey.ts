@@ -4,7 +4,7 @@ import type { EnsemblePorts } from '../ensemble-ports.ts';
 import { learnEnsemble } from '../learn-ensemble.ts';
 import { type EnsembleHints, type LearnedEnsemble, nameOf } from '../learned-ensemble.ts';
 import { examineMember, type MemberAnswer } from '../member-answer.ts';
-import type { Sighting } from '../sighting.ts';
+import type { ProbeResult } from '../probe-result.ts';
 
 /** A server that serves clients, at an address that the user has named or that it has proven. */
 export type Member = {
@@ -133,16 +133,16 @@ export function membersOf({ members, guests, others, witnesses }: LearnedEnsembl
   const serving: Member[] = [];
   const absent: AbsentMember[] = [];
   for (const server of [...members, ...guests].filter(({ id }) => !witnesses.has(id))) {
-    const { id, sighting, problem } = server;
-    if (sighting?.answer.kind === 'serves') serving.push(memberOf(sighting));
+    const { id, probeResult, problem } = server;
+    if (probeResult?.answer.kind === 'serves') serving.push(memberOf(probeResult));
     else absent.push({ name: nameOf(server), id, problem: problem ?? 'does not answer' });
   }
-  for (const { sighting, kind, problem } of others) {
-    const name = addressText(sighting.address);
+  for (const { probeResult, kind, problem } of others) {
+    const name = addressText(probeResult.address);
     if (kind === 'duplicate' || absent.some((it) => it.name === name)) continue;
     // Without an ensemble, a named server stands for itself, as a standalone one does.
     const isOwn = kind === 'unproven' || members.length === 0;
-    if (isOwn && sighting.answer.kind === 'serves') serving.push(memberOf(sighting));
+    if (isOwn && probeResult.answer.kind === 'serves') serving.push(memberOf(probeResult));
     else absent.push({ name, id: null, problem });
   }
   return { serving, absent };
@@ -159,7 +159,7 @@ export function shortNameOf({ id, name }: Pick<Member, 'id' | 'name'>): string {
   return id === null ? name : String(id);
 }
 
-function memberOf({ address, id, answer }: Sighting): Member {
+function memberOf({ address, id, answer }: ProbeResult): Member {
   const isOkapi = answer.kind === 'serves' && answer.facts.version?.startsWith('okapi') === true;
   return { name: addressText(address), id, address, isOkapi };
 }

@@ -5,10 +5,10 @@
  */
 
 /**
- * A read or write through which a session has seen a version of a node. Sightings are in the order
+ * A read or write through which a session has seen a version of a node. ProbeResults are in the order
  * of the replies.
  */
-export type Sighting = {
+export type ProbeResult = {
   readonly session: string;
   readonly path: string;
   readonly version: number;
@@ -23,10 +23,10 @@ export type Sighting = {
 type Versions = { readonly txns: Map<number, number>; last: number };
 
 /** Returns a description of each step back. */
-export function findStepsBack(sightings: readonly Sighting[]): string[] {
+export function findStepsBack(probeResults: readonly ProbeResult[]): string[] {
   const problems: string[] = [];
   const nodes = new Map<string, Versions>();
-  for (const { path, version, mzxid } of sightings) {
+  for (const { path, version, mzxid } of probeResults) {
     const node = nodes.get(path) ?? { txns: new Map<number, number>(), last: version };
     nodes.set(path, node);
     const known = node.txns.get(version);
@@ -36,9 +36,9 @@ export function findStepsBack(sightings: readonly Sighting[]): string[] {
     node.txns.set(version, mzxid);
     node.last = Math.max(node.last, version);
   }
-  const seen = new Map<string, Sighting>();
-  for (const sighting of sightings) {
-    const { session, path, version, mzxid } = sighting;
+  const seen = new Map<string, ProbeResult>();
+  for (const probeResult of probeResults) {
+    const { session, path, version, mzxid } = probeResult;
     const latest = seen.get(session);
     const end = nextTxn(nodes.get(path)!, version);
     if (latest !== undefined && end !== null && end <= latest.mzxid) {
@@ -47,7 +47,7 @@ export function findStepsBack(sightings: readonly Sighting[]): string[] {
           `which was over with ${hex(end)}`,
       );
     }
-    if (latest === undefined || mzxid > latest.mzxid) seen.set(session, sighting);
+    if (latest === undefined || mzxid > latest.mzxid) seen.set(session, probeResult);
   }
   return problems;
 }

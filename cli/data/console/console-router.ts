@@ -40,7 +40,7 @@ const VISITOR: Visitor = {
   ids: [],
   users: [],
   isLoggedIn: true,
-  hasProof: false,
+  isAdmin: false,
   authorization: null,
 };
 

@@ -4,7 +4,7 @@ import type { MonotonicClock } from '../../../lib/clock.ts';
 import type { ApiRequest } from '../../../server/http/api/api-handler.ts';
 import { type Address, addressText } from '../../../survey/address.ts';
 import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
-import { sightServer } from '../../../survey/sighting.ts';
+import { sightServer } from '../../../survey/probe-result.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import { API_PREFIX } from '../../../znodes/api/api-query.ts';
 import type { ApiErrorCode, ApiProblem } from '../../../znodes/api/api-types.ts';

@@ -91,7 +91,7 @@ async function openOthers(
   await Promise.all(
     others.map(async (member) => {
       try {
-        if (member.sighting === null) unreachable.push(nameOf(member));
+        if (member.probeResult === null) unreachable.push(nameOf(member));
         else sources.push(toSource((await target.openApiOf(nameOf(member))).asOtherMember()));
       } catch (error) {
         if (!(error instanceof CommandError) && !isZkError(error)) throw error;

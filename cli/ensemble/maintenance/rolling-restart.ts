@@ -12,7 +12,7 @@ import {
   nameOf,
   serverOf,
 } from '../../../survey/learned-ensemble.ts';
-import type { Sighting } from '../../../survey/sighting.ts';
+import type { ProbeResult } from '../../../survey/probe-result.ts';
 import { factsOf } from '../../../survey/status-rows.ts';
 import { CommandError, InvocationError } from '../../command/exit.ts';
 import { oneServer } from '../../connect/one-server.ts';
@@ -42,7 +42,7 @@ export type RollingRestartOptions = {
 };
 
 /** A server to restart, and the answer with which it has proven its id. */
-type Target = { readonly id: ServerId; readonly seen: Sighting };
+type Target = { readonly id: ServerId; readonly seen: ProbeResult };
 
 /** Result of a command that has succeeded, while the previous process still serves. */
 const NOT_RESTARTED = 'the old process still runs';
@@ -129,7 +129,7 @@ function targetsOf(
   const { members, guests, others } = ensemble;
   const other = others.find(({ kind }) => kind !== 'duplicate');
   if (other !== undefined)
-    throw new CommandError(whyNotRestarted(addressText(other.sighting.address), other.problem));
+    throw new CommandError(whyNotRestarted(addressText(other.probeResult.address), other.problem));
   if (hints.possible !== undefined && members.length === 0) {
     throw new CommandError('cannot restart the members: no server answers; start them first');
   }
@@ -145,8 +145,8 @@ function targetsOf(
   return chosen
     .sort((a, b) => (restartsAll ? 0 : placeOf(a) - placeOf(b)))
     .map((server) => {
-      const { id, state, sighting, problem } = server;
-      if (state === 'serves' && sighting !== null) return { id, seen: sighting };
+      const { id, state, probeResult, problem } = server;
+      if (state === 'serves' && probeResult !== null) return { id, seen: probeResult };
       throw new CommandError(whyNotRestarted(nameOf(server), problem));
     });
 }
@@ -161,12 +161,12 @@ function nextTarget(left: readonly Target[], ensemble: LearnedEnsemble): Target 
   for (const { id, seen } of left) {
     const {
       state,
-      sighting = null,
+      probeResult = null,
       problem = 'is no member any more',
     } = serverOf(ensemble, id) ?? {};
-    if (state !== 'serves' || sighting === null)
+    if (state !== 'serves' || probeResult === null)
       return whyNotRestarted(addressText(seen.address), problem);
-    current.push({ id, seen: sighting });
+    current.push({ id, seen: probeResult });
   }
   const target = current.find(({ id }) => id !== ensemble.leader?.id) ?? current[0]!;
   const { config, members } = ensemble;
@@ -197,13 +197,13 @@ async function untilReturned(
     const ensemble = await learn();
     const {
       state,
-      sighting = null,
+      probeResult = null,
       problem: why = 'it is no member',
     } = serverOf(ensemble, id) ?? {};
     let problem = why;
-    if (state === 'serves' && sighting !== null) {
-      const isNew = await isNewProcess({ before, now: sighting, wasAway, startedMs }, ports);
-      problem = isNew ? await whyNotReady(sighting.address, ports) : NOT_RESTARTED;
+    if (state === 'serves' && probeResult !== null) {
+      const isNew = await isNewProcess({ before, now: probeResult, wasAway, startedMs }, ports);
+      problem = isNew ? await whyNotReady(probeResult.address, ports) : NOT_RESTARTED;
       if (problem === null) return ensemble;
     } else if (!wasAway) {
       // A time-out says nothing about the process.
@@ -222,8 +222,8 @@ async function untilReturned(
 /** The command can return before the old process has ended, or restart another server. */
 async function isNewProcess(
   facts: {
-    readonly before: Sighting;
-    readonly now: Sighting;
+    readonly before: ProbeResult;
+    readonly now: ProbeResult;
     readonly wasAway: boolean;
     readonly startedMs: number;
   },

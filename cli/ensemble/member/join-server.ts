@@ -11,7 +11,7 @@ import {
   nameOf,
   serverOf,
 } from '../../../survey/learned-ensemble.ts';
-import { roleOf } from '../../../survey/sighting.ts';
+import { roleOf } from '../../../survey/probe-result.ts';
 import { factsOf, lagOf } from '../../../survey/status-rows.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { CommandOption } from '../../command/command.ts';
@@ -126,7 +126,7 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
     steps.show('admitted', { id }, `server ${id} is listed as an observer; ${undo}`);
     return await joinServer({ ...joining, config: await ensemble.config() }, context);
   }
-  const isAbsent = server.sighting === null && !runsAt(server);
+  const isAbsent = server.probeResult === null && !runsAt(server);
   if (target === null && isAbsent && own.client === null) {
     // The printed zoo.cfg would have no port for clients.
     const advice = `Start server ${id} with TLS, as the members have it; okapi secure add-member makes the files.`;
@@ -181,8 +181,8 @@ function runsAt({ instead }: KnownServer): boolean {
 }
 
 /** Returns whether some server follows with this id, while none answers at the new address. */
-function isOtherFollower({ isAttested, sighting }: KnownServer): boolean {
-  return isAttested && sighting === null;
+function isOtherFollower({ isAttested, probeResult }: KnownServer): boolean {
+  return isAttested && probeResult === null;
 }
 
 /** @throws CommandError, InvocationError if another server serves at the address of the new one */
@@ -244,7 +244,7 @@ async function untilUpToDate(
     checkIdentity(server, current);
     const leaderZxid = factsOf(current.leader)?.zxid ?? null;
     const problem = whyNotUpToDate(server, current, wanted?.zxid ?? leaderZxid);
-    if (problem === null) return { zxid: factsOf(server.sighting)?.zxid ?? INT64_ZERO, current };
+    if (problem === null) return { zxid: factsOf(server.probeResult)?.zxid ?? INT64_ZERO, current };
     const name = nameOf(server);
     if (time.nowMs() - startMs > waitMs) {
       throw new CommandError(
@@ -265,23 +265,28 @@ function whyNotUpToDate(
   { leader, config, answers }: LearnedEnsemble,
   wanted: Int64 | null,
 ): string | null {
-  const { id, state, role, sighting, instead, problem } = server;
+  const { id, state, role, probeResult, instead, problem } = server;
   if (isOtherFollower(server) && !runsAt(server)) {
     return `a server ${id} follows the leader, but does not answer at this address; if it is an old one, stop it`;
   }
   if (instead !== null && instead.config !== null && !answers.includes(instead)) {
     return `${problem}. Correct the address; or, if the server has its data from before okapi recover or okapi restore, stop it, rename its version-2, and start it`;
   }
-  if (state !== 'serves' || sighting === null) return problem;
+  if (state !== 'serves' || probeResult === null) return problem;
   if (leader === null) return 'the leader does not answer; name its address in --server';
   const listed = leader.report?.learners.find((it) => it.id === id);
   // The leader asks for the settings when the server begins to serve.
-  if (sighting.report !== null && listed?.instance === null) return 'has not told its settings yet';
+  if (probeResult.report !== null && listed?.instance === null)
+    return 'has not told its settings yet';
   // Without the word of the leader, the server proves that it follows by having the leader's lines.
-  if (listed === undefined && config !== null && sighting.config?.hasSameMembers(config) !== true) {
+  if (
+    listed === undefined &&
+    config !== null &&
+    probeResult.config?.hasSameMembers(config) !== true
+  ) {
     return 'has other members than the leader; check that it has reconfigEnabled=true';
   }
-  const zxid = factsOf(sighting)?.zxid ?? null;
+  const zxid = factsOf(probeResult)?.zxid ?? null;
   // A leader without clients tells no zxid, but lists only learners that have its history.
   if (role === 'witness' || (wanted === null && listed !== undefined)) return null;
   if (wanted === null || zxid === null) return 'no leader tells how far it is';

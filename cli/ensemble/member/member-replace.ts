@@ -178,11 +178,14 @@ async function untilStopped(
   { ports, steps }: JoiningPorts,
 ): Promise<void> {
   for (;;) {
-    const { isAttested, sighting, instead } = serverOf(await ensemble.learn(config, old), old.id)!;
+    const { isAttested, probeResult, instead } = serverOf(
+      await ensemble.learn(config, old),
+      old.id,
+    )!;
     const isAnonymous = instead !== null && instead.id === null;
     const runs =
       isAnonymous && (instead.answer.kind === 'serves' || instead.answer.isStarting === true);
-    if (!isAttested && sighting === null && !runs) return;
+    if (!isAttested && probeResult === null && !runs) return;
     const request = `stop server ${old.id} on ${old.addresses[0]?.host}; this command waits for that`;
     steps.show('stopOld', { id: old.id }, request);
     await ports.pause(POLL_MS);

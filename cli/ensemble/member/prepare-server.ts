@@ -26,7 +26,7 @@ export async function prepareFiles(
   { ensemble, learned, config, own }: Preparation,
   { args, ports }: { readonly args: Arguments; readonly ports: TargetPorts },
 ): Promise<NewServerFiles> {
-  const answering = learned.members.flatMap(({ sighting }) => sighting ?? []);
+  const answering = learned.members.flatMap(({ probeResult }) => probeResult ?? []);
   const confs = await Promise.all(
     answering.map(({ address }) => ports.servers.askWord(address, 'conf')),
   );

@@ -11,7 +11,7 @@ import { type Address, addressText } from '../../../survey/address.ts';
 import { declaredSizeOf } from '../../../survey/declared-state.ts';
 import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
 import type { KnownServer, LearnedEnsemble } from '../../../survey/learned-ensemble.ts';
-import { roleOf } from '../../../survey/sighting.ts';
+import { roleOf } from '../../../survey/probe-result.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError } from '../../command/exit.ts';
 
@@ -195,11 +195,11 @@ export class RunningEnsemble {
   }
 }
 
-function isStarting({ state, sighting, instead }: KnownServer): boolean {
-  const answer = (sighting ?? instead)?.answer;
+function isStarting({ state, probeResult, instead }: KnownServer): boolean {
+  const answer = (probeResult ?? instead)?.answer;
   if (state === 'serves' || answer === undefined) return false;
   // A server that has just joined can be missing in the earlier answer of the leader.
-  return answer.kind === 'serves' ? sighting !== null : answer.isStarting === true;
+  return answer.kind === 'serves' ? probeResult !== null : answer.isStarting === true;
 }
 
 /** Returns a named address at which a server of another ensemble serves; null if there is none. */
@@ -208,7 +208,7 @@ function foreignAddress(
   named: readonly Address[],
 ): Address | null {
   const found = [
-    ...others.map(({ sighting }) => sighting),
+    ...others.map(({ probeResult }) => probeResult),
     ...members.flatMap(({ instead }) => instead ?? []),
   ]
     .filter((seen) => seen.answer.kind === 'serves' && !answers.includes(seen))

@@ -5,7 +5,10 @@ import { type HistoryOrigin, parseOrigin } from '../../../election/history-origi
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, serverIdFromInt64, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
-import { type ProbeResult, probeElectionPort } from '../../../election/vote/election-probe.ts';
+import {
+  type ElectionProbeResult,
+  probeElectionPort,
+} from '../../../election/vote/election-probe.ts';
 import { parseNotifiedConfig } from '../../../election/vote/notified-config.ts';
 import { POSITION } from '../../../protocol/admin-words.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
@@ -129,9 +132,9 @@ async function probeLine(
   { addresses }: ServerLine,
   { electionConnectTimeoutMs: timeoutMs, tls }: EnsembleConfig,
   { networks, clock }: DiskPorts & { readonly networks: ElectionNetworks },
-): Promise<ProbeResult> {
+): Promise<ElectionProbeResult> {
   const results = await Promise.all(
-    addresses.map(async ({ host, electionPort: port }): Promise<ProbeResult> => {
+    addresses.map(async ({ host, electionPort: port }): Promise<ElectionProbeResult> => {
       const options = { endpoint: { host, port }, timeoutMs, nonce: networks.newNonce() };
       const result = await probeElectionPort(options, { network: networks.secured, clock });
       if (result.kind !== 'unreachable' || tls === null) return result;
@@ -140,7 +143,7 @@ async function probeLine(
       return plain.kind === 'silent' ? { kind: 'silent', reason: result.reason } : plain;
     }),
   );
-  const first = (kind: ProbeResult['kind']): ProbeResult | undefined =>
+  const first = (kind: ElectionProbeResult['kind']): ElectionProbeResult | undefined =>
     results.find((it) => it.kind === kind);
   return first('answered') ?? first('silent') ?? results[0]!;
 }

@@ -19,8 +19,8 @@ import {
 } from '../../../survey/learned-ensemble.ts';
 import { type Ask, askObstacle, examineMember } from '../../../survey/member-answer.ts';
 import { namedServers } from '../../../survey/named-servers.ts';
+import { anonymousProbeResult, roleOf } from '../../../survey/probe-result.ts';
 import { areDifferentLines } from '../../../survey/same-ensemble.ts';
-import { anonymousSighting, roleOf } from '../../../survey/sighting.ts';
 import { NOT_RUNNING } from '../../../survey/srvr-answer.ts';
 import { rowsOf, type StatusRow } from '../../../survey/status-rows.ts';
 import type { TextStyle } from '../../output/output.ts';
@@ -55,7 +55,7 @@ export async function askStatus(
     let answer = await examineMember(ask);
     const why = answer.kind === 'unavailable' && answer.isStarting ? await askObstacle(ask) : null;
     if (why !== null) answer = { kind: 'unavailable', why };
-    ensemble = conclude(new Evidence(hints, [anonymousSighting(address, answer)], ports));
+    ensemble = conclude(new Evidence(hints, [anonymousProbeResult(address, answer)], ports));
   }
   const isDeclared = hints.possible !== undefined;
   const hasMembers = isDeclared ? ensemble.config !== null : hints.config !== undefined;
@@ -73,7 +73,7 @@ export async function askStatus(
 
 /** Returns whether servers of an ensemble have answered, and none has told its members. */
 function hidesMembers({ config, others }: LearnedEnsemble): boolean {
-  const roles = others.map(({ sighting }) => roleOf(sighting));
+  const roles = others.map(({ probeResult }) => roleOf(probeResult));
   return config === null && roles.some((role) => role !== null && role !== 'standalone');
 }
 
@@ -93,10 +93,10 @@ function successorOf(
   if (member === undefined) return null;
   // A member that serves has stored a list of members that includes itself.
   if (own === undefined) return member.state === 'serves' ? member : null;
-  const { line, sighting } = member;
+  const { line, probeResult } = member;
   const ownLine = config?.servers.get(own.id);
-  if (ownLine === undefined || line === null || sighting === null) return null;
-  const isElsewhere = addressText(sighting.address) !== addressText(own.address);
+  if (ownLine === undefined || line === null || probeResult === null) return null;
+  const isElsewhere = addressText(probeResult.address) !== addressText(own.address);
   return isElsewhere && areDifferentLines(ownLine, line) ? member : null;
 }
 
@@ -147,7 +147,7 @@ function modeLines({ hints, ensemble }: StatusReport): readonly string[] {
   if (own === undefined || successorOf(hints, ensemble) !== null) return [];
   const server = serverOf(ensemble, own.id);
   const seen =
-    server === undefined ? ensemble.others[0]?.sighting : (server.sighting ?? server.instead);
+    server === undefined ? ensemble.others[0]?.probeResult : (server.probeResult ?? server.instead);
   if (seen === undefined || seen === null) return [];
   const { answer, address } = seen;
   if (answer.kind === 'unavailable') return [NOT_RUNNING, `${addressText(address)}: ${answer.why}`];

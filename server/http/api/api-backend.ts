@@ -23,7 +23,7 @@ export type PastJob = {
   readonly ids: readonly Id[];
   readonly address: string;
   /** Whether the visitor is an administrator, who sees as far back as the files reach. */
-  readonly hasProof: boolean;
+  readonly isAdmin: boolean;
   /** Later transactions are ignored. */
   readonly upTo: Zxid;
   readonly presentRights: (paths: readonly string[], since: Zxid) => Uint8Array;

@@ -14,7 +14,7 @@ export type Visitor = {
   /** Whether the request has credentials in a header. */
   readonly isLoggedIn: boolean;
   /** Whether the visitor is an administrator: has shown the token, or is the super user. */
-  readonly hasProof: boolean;
+  readonly isAdmin: boolean;
   /**
    * The visitor's own token or password as an `Authorization` header, for asking another member in
    * its name; null if there is none. A secret: it must reach no log and no reply.

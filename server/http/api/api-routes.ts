@@ -81,7 +81,7 @@ export class ApiRoutes {
       ids: [],
       users: [],
       isLoggedIn: false,
-      hasProof: false,
+      isAdmin: false,
       authorization: null,
     };
   }
@@ -131,17 +131,17 @@ export class ApiRoutes {
     return { ticket, expiresInMs: LOGIN_MS, me: this.#me(visitor) };
   }
 
-  #me({ address, users, ids, isLoggedIn, hasProof }: Visitor): ApiMe {
+  #me({ address, users, ids, isLoggedIn, isAdmin }: Visitor): ApiMe {
     const { config, authorizer } = this.#parts;
     return {
       serverId: config.ensemble === null ? null : config.serverId,
       address,
       users,
       ignoresAddress: ids.every(({ scheme }) => scheme !== 'ip'),
-      isAdministrator: hasProof,
-      remedy: hasProof ? null : authorizer.adminRemedy(),
+      isAdministrator: isAdmin,
+      remedy: isAdmin ? null : authorizer.adminRemedy(),
       isLoggedIn,
-      hasProof,
+      hasProof: isAdmin,
       console: {
         servedBy: 'server',
         mode: this.#mode,

@@ -62,7 +62,7 @@ export class PastThread implements PastRunner {
     job.signal.addEventListener('abort', onClosed, { signal });
     if (job.signal.aborted) onClosed();
     try {
-      const horizon = job.hasProof ? null : await this.#options.horizon();
+      const horizon = job.isAdmin ? null : await this.#options.horizon();
       const release = await this.#slots.take(job.address, signal);
       const port = this.#start({ ...job, horizon }, signal, release);
       const messages = new Inbox(port, signal);

@@ -40,7 +40,7 @@ export class ServerAdvice {
   async of(
     server: string,
     tree: DataTree | null,
-    { hasProof, proofRemedy }: { readonly hasProof: boolean; readonly proofRemedy: string },
+    { isAdmin, proofRemedy }: { readonly isAdmin: boolean; readonly proofRemedy: string },
   ): Promise<ApiAdvice> {
     const config = this.#config;
     const { dataDir, dataLogDir } = config;
@@ -65,11 +65,11 @@ export class ServerAdvice {
     ];
     const showsConf = config.fourLetterWords.has('conf');
     const findings = all.filter(
-      ({ topic }) => hasProof || (showsConf && TOPICS_OF_CONF.includes(topic)),
+      ({ topic }) => isAdmin || (showsConf && TOPICS_OF_CONF.includes(topic)),
     );
     const count = all.length - findings.length;
-    if (tree !== null) findings.push(...longNodeFindings(tree, hasProof));
-    if (hasProof) {
+    if (tree !== null) findings.push(...longNodeFindings(tree, isAdmin));
+    if (isAdmin) {
       const what = `open to everybody: ${openAccessText(config, tree)}`;
       const remedy = 'docs/security.md says how to restrict each of them';
       findings.push({ severity: 'note', topic: 'access', server, what, remedy });

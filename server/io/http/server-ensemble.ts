@@ -132,14 +132,14 @@ export class ServerEnsemble implements EnsembleSource {
   /** Returns what a visitor may do with the members. */
   visitor(visitor: Visitor): EnsembleVisitor {
     const { config, loaded } = this.#parts;
-    const { hasProof, authorization, isSecure } = visitor;
+    const { isAdmin, authorization, isSecure } = visitor;
     const proofRemedy = proofRemedyOf(config);
     const key = (): string =>
       createHash('sha256')
         .update(JSON.stringify([authorization, isSecure]))
         .digest('base64');
     return {
-      proof: hasProof
+      proof: isAdmin
         ? {
             key: key(),
             send: (method, path, address) => this.#send(visitor, { method, path }, address),
@@ -156,7 +156,7 @@ export class ServerEnsemble implements EnsembleSource {
       findings: () => {
         const name = addressText(this.#known().hints.own.address);
         const tree = loaded()?.history.database.tree ?? null;
-        return this.#advice.of(name, tree, { hasProof, proofRemedy });
+        return this.#advice.of(name, tree, { isAdmin, proofRemedy });
       },
     };
   }

@@ -146,7 +146,7 @@ async function main(options: ClientOptions): Promise<void> {
       ...registers.flatMap(({ operations }) => operations),
       ...(await readEverywhere(options)),
     ],
-    sightings: registers.flatMap(({ sightings }) => sightings),
+    probeResults: registers.flatMap(({ probeResults }) => probeResults),
     guardedWrites: locks.flatMap(({ writes }) => writes),
     lost,
   };

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { endpointToString, parseConnectString } from '../../../client/connect-string.ts';
 import { lookUpOrRecall } from '../../../client/io/resolve.ts';
 import { OkapiClient } from '../../../client/okapi-client.ts';
-import { Haste } from '../../../client/session/haste.ts';
+import { ReconnectDeadline } from '../../../client/session/reconnect-deadline.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { Random } from '../../support/random.ts';
 import { continuations, ScriptedWorld } from './scripted-ports.ts';
@@ -144,12 +144,12 @@ test('the only server gets two thirds', async () => {
 });
 
 test('a holder tries all servers in 1.5 s, however long its lease is', () => {
-  const haste = new Haste();
+  const reconnectDeadline = new ReconnectDeadline();
   for (const count of [1, 3, 5]) {
-    haste.setDeadline(600_000, count);
-    assert.equal(count * haste.maxDelayMs(0, 0), 1500);
+    reconnectDeadline.setDeadline(600_000, count);
+    assert.equal(count * reconnectDeadline.maxDelayMs(0, 0), 1500);
   }
-  assert.equal(haste.maxDelayMs(600_000, 0), Infinity);
+  assert.equal(reconnectDeadline.maxDelayMs(600_000, 0), Infinity);
 });
 
 test('a socket gets the last addresses of a name, until DNS says that it is gone', async (t) => {

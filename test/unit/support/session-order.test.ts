@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findStepsBack, type Sighting } from '../../support/session-order.ts';
+import { findStepsBack, type ProbeResult } from '../../support/session-order.ts';
 
-function seen(session: string, path: string, version: number, mzxid: number): Sighting {
+function seen(session: string, path: string, version: number, mzxid: number): ProbeResult {
   return { session, path, version, mzxid };
 }
 

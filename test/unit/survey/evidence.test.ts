@@ -2,26 +2,26 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Evidence } from '../../../survey/evidence.ts';
 import type { MemberReport } from '../../../survey/member-report.ts';
-import { type Sighting, sightServer } from '../../../survey/sighting.ts';
+import { type ProbeResult, sightServer } from '../../../survey/probe-result.ts';
 import { addressesOf, linesOf, ModelNetwork } from '../cli/connect/members/model-network.ts';
 
 const NAMED = addressesOf('zk1,zk2,zk3,zk4');
 
 /** Returns the answers of a leader, two followers and an observer. */
-function sightAll(): Promise<Sighting[]> {
+function sightAll(): Promise<ProbeResult[]> {
   const network = new ModelNetwork();
   network.add('okapi', [...linesOf(1, 2, 3), 'server.4=zk4:2888:3888:observer;2181']);
   return Promise.all(NAMED.map((address) => sightServer(address, network)));
 }
 
-const reporting = (seen: Sighting, fields: Partial<MemberReport>): Sighting => ({
+const reporting = (seen: ProbeResult, fields: Partial<MemberReport>): ProbeResult => ({
   ...seen,
   report: { ...seen.report!, ...fields },
 });
 
-function quorumOf(sightings: readonly Sighting[]): unknown[] {
-  const evidence = new Evidence({ named: NAMED }, sightings, { usesTls: false });
-  return sightings.filter((it) => evidence.isInQuorum(it)).map(({ id }) => id);
+function quorumOf(probeResults: readonly ProbeResult[]): unknown[] {
+  const evidence = new Evidence({ named: NAMED }, probeResults, { usesTls: false });
+  return probeResults.filter((it) => evidence.isInQuorum(it)).map(({ id }) => id);
 }
 
 test('of the servers that the leader does not list, only an observer can follow', async () => {

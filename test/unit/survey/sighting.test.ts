@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NOT_SERVING } from '../../../protocol/admin-words.ts';
 import type { EnsemblePorts } from '../../../survey/ensemble-ports.ts';
-import { roleOf, sightServer } from '../../../survey/sighting.ts';
+import { roleOf, sightServer } from '../../../survey/probe-result.ts';
 import { linesOf, ModelNetwork } from '../cli/connect/members/model-network.ts';
 
 const ZK1 = { host: 'zk1', port: 2181 };

@@ -104,12 +104,12 @@ export class EnsembleApi {
     const others = members.filter(({ id }) => id !== ownId && !witnesses.has(id));
     return {
       // Credentials go only to addresses at which a member has proven its id.
-      members: others.flatMap(({ address, sighting }) =>
-        address === null || sighting === null
+      members: others.flatMap(({ address, probeResult }) =>
+        address === null || probeResult === null
           ? []
           : { name: addressText(address), get: (path: string) => send('GET', path, address) },
       ),
-      unreachable: others.filter(({ sighting }) => sighting === null).map(nameOf),
+      unreachable: others.filter(({ probeResult }) => probeResult === null).map(nameOf),
     };
   }
 

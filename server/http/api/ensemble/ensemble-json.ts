@@ -5,7 +5,7 @@ import { blockedByStalls, judgeEnsemble, StatusExit } from '../../../../survey/e
 import { keepsQuorumWithout } from '../../../../survey/fault-tolerance.ts';
 import type { LearnedEnsemble } from '../../../../survey/learned-ensemble.ts';
 import { NO_FACTS } from '../../../../survey/member-answer.ts';
-import { logsDespiteStall } from '../../../../survey/sighting.ts';
+import { logsDespiteStall } from '../../../../survey/probe-result.ts';
 import type { ApiEnsemble, ApiMember, ApiVerdict } from '../ensemble-types.ts';
 import type { EnsembleSource, EnsembleVisitor } from './ensemble-port.ts';
 import type { Round } from './ensemble-watch.ts';
@@ -59,7 +59,7 @@ function verdictJson({ ensemble, rows }: Round): ApiVerdict {
   });
   const mayCommit =
     ensemble.config === null
-      ? ensemble.others.some(({ sighting }) => logsDespiteStall(sighting))
+      ? ensemble.others.some(({ probeResult }) => logsDespiteStall(probeResult))
       : blockedByStalls(ensemble) === 'elections';
   if (mayCommit) return verdict('degraded', 'disk stalled');
   const isDown = exitCode === StatusExit.NO_QUORUM || exitCode === StatusExit.DOES_NOT_SERVE;

@@ -15,7 +15,7 @@ export function checkHasHistory({ http }: Pick<Config, 'http'>): void {
 /** Yields the reply of a server's own files to a call, with the rights of a visitor. */
 export async function* runPast(
   call: PastCall,
-  { visitor: { ids, address, hasProof }, signal }: Pick<ApiRequest, 'visitor' | 'signal'>,
+  { visitor: { ids, address, isAdmin }, signal }: Pick<ApiRequest, 'visitor' | 'signal'>,
   { backend, runner }: { readonly backend: ApiBackend; readonly runner: PastRunner },
 ): AsyncGenerator<Uint8Array> {
   if (call.route === 'authors') await backend.authorsWritten();
@@ -23,7 +23,7 @@ export async function* runPast(
     call,
     ids,
     address,
-    hasProof,
+    isAdmin,
     // Authors need no quorum.
     upTo: call.route === 'authors' ? INT64_ZERO : await backend.committed(ids, call.query.path),
     presentRights: (paths, since) => backend.presentRights(ids, paths, since),

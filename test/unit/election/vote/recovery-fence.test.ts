@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RECOVERY_EPOCH_STEP } from '../../../../election/history-origin.ts';
 import { toServerId } from '../../../../election/server-id.ts';
-import { type ProbeResult, probeElectionPort } from '../../../../election/vote/election-probe.ts';
+import {
+  type ElectionProbeResult,
+  probeElectionPort,
+} from '../../../../election/vote/election-probe.ts';
 import { RecoveryFence } from '../../../../election/vote/recovery-fence.ts';
 import { int64FromNumber } from '../../../../protocol/int64.ts';
 import { NO_PROPOSAL, type Notification } from '../../../../protocol/notification.ts';
@@ -73,7 +76,7 @@ for (const reconfigEnabled of [true, false]) {
 
 async function probe(script: EnsembleScript, sid: number): Promise<string> {
   const { network } = script.ensemble;
-  const results: ProbeResult[] = [];
+  const results: ElectionProbeResult[] = [];
   const options = { endpoint: { host: `zk${sid}`, port: 3888 }, timeoutMs: 1000, nonce: sid };
   const ports = { network: network.startHost('probe'), clock: network.clock };
   void probeElectionPort(options, ports).then((result) => results.push(result));

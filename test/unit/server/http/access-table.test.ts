@@ -209,12 +209,12 @@ type Call = {
 
 function isPermitted({ method, route, listener, caller }: Call, server: Server): boolean {
   const isClient = listener === 'client' || listener === 'secureClient';
-  const hasProof = caller.is === 'proof';
+  const isAdmin = caller.is === 'proof';
   const allows = (word: string): boolean =>
     !isClient || server.words === '*' || server.words.split(',').includes(word);
   if (API.includes(route))
     return isClient && usesApi(`${method} ${route.slice(8)}`, caller, server);
-  if (BACKUP.includes(route)) return method === 'POST' && isClient && hasProof;
+  if (BACKUP.includes(route)) return method === 'POST' && isClient && isAdmin;
   switch (`${method} ${route}`) {
     case 'GET /livez':
     case 'GET /readyz':
@@ -225,27 +225,27 @@ function isPermitted({ method, route, listener, caller }: Call, server: Server):
     case 'GET /vitals':
       return isClient;
     case 'GET /metrics':
-      return allows('mntr') || hasProof;
+      return allows('mntr') || isAdmin;
     case 'GET /log-level':
-      return allows('conf') || hasProof;
+      return allows('conf') || isAdmin;
     case 'POST /log-level':
     case 'GET /blame':
     case 'GET /top':
     case 'GET /explain':
-      return hasProof;
+      return isAdmin;
   }
   if (listener === 'metrics') return false;
-  if (MAINTENANCE.includes(route)) return method === 'POST' && hasProof;
+  if (MAINTENANCE.includes(route)) return method === 'POST' && isAdmin;
   if (isClient && !server.commandsOn.includes(listener)) return false;
   if (route === '/commands') return method === 'GET' || method === 'POST';
   if (ALL_DATA.includes(`${method} ${route}`)) {
     const mayBeInUrl = caller.header?.startsWith('Basic') === true;
-    return hasProof || (!isClient && !mayBeInUrl && server.admits.includes(caller.is));
+    return isAdmin || (!isClient && !mayBeInUrl && server.admits.includes(caller.is));
   }
   if (method !== 'GET') return false;
   if (route === 'leader' && server.lines === REQUIRE_SASL) return allows('conf');
   if (route in READING) return allows(READING[route]!);
-  return route in GUARDED && allows(GUARDED[route]!) && (hasProof || !isClient);
+  return route in GUARDED && allows(GUARDED[route]!) && (isAdmin || !isClient);
 }
 
 function usesApi(key: string, { is, header, certificate }: Caller, server: Server): boolean {

@@ -43,7 +43,7 @@ function thread(options: Partial<PastThreadOptions> = {}): Run {
     past.run({
       call: { route: 'node', query: { path } },
       ids: [],
-      hasProof: true,
+      isAdmin: true,
       address: '127.0.0.1',
       upTo: INT64_ZERO,
       presentRights: () => new Uint8Array(),

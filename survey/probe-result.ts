@@ -18,7 +18,7 @@ import { type MemberReport, parseMemberReport } from './member-report.ts';
 import { LOG_WORKS } from './srvr-answer.ts';
 
 /** What the server at one address says of itself. A field is null if the server does not tell. */
-export type Sighting = {
+export type ProbeResult = {
   readonly address: Address;
   readonly answer: MemberAnswer;
   readonly id: ServerId | null;
@@ -36,36 +36,36 @@ export type Sighting = {
 const CONF_KEYS = ['tickTime', 'initLimit', 'syncLimit'] as const;
 
 /** Returns the `Mode:` of a server; null if it does not serve, or does not tell. */
-export function roleOf({ answer }: Sighting): string | null {
+export function roleOf({ answer }: ProbeResult): string | null {
   return answer.kind === 'serves' ? answer.facts.role : null;
 }
 
 /** Returns why a server makes no progress, to complete a sentence about it; else null. */
-export function stallOf({ answer, report }: Sighting): string | null {
+export function stallOf({ answer, report }: ProbeResult): string | null {
   const stall = report?.stall ?? (answer.kind === 'serves' ? answer.facts.stall : undefined);
   return stall === undefined ? null : `is stalled: ${stall}`;
 }
 
 /** Returns whether a server is stalled, but says that it still takes part in writes. */
-export function logsDespiteStall(seen: Sighting): boolean {
+export function logsDespiteStall(seen: ProbeResult): boolean {
   const role = roleOf(seen);
   return role !== null && role !== 'read-only' && stallOf(seen)?.includes(LOG_WORKS) === true;
 }
 
-/** Returns a sighting without an identity. */
-export function anonymousSighting(address: Address, answer: MemberAnswer): Sighting {
+/** Returns a probe result without an identity. */
+export function anonymousProbeResult(address: Address, answer: MemberAnswer): ProbeResult {
   const unknown = { id: null, config: null, report: null, settings: null };
   return { address, answer, ...unknown, votingFollowerCount: null };
 }
 
 /** Asks a server what it does, and who it is, by the four-letter words that it permits. */
-export async function sightServer(address: Address, ports: EnsemblePorts): Promise<Sighting> {
+export async function sightServer(address: Address, ports: EnsemblePorts): Promise<ProbeResult> {
   const textOf = async (word: string): Promise<string> => {
     const reply = await ports.askWord(address, word);
     return typeof reply === 'string' ? reply : '';
   };
   const answer = await examineMember((word) => ports.askWord(address, word));
-  const seen = anonymousSighting(address, answer);
+  const seen = anonymousProbeResult(address, answer);
   const isRunning = answer.kind === 'serves' || answer.isStarting === true;
   if (!isRunning || roleOf(seen) === 'standalone') return seen;
   // Apache's server logs a warning for each word that it does not know.
@@ -86,7 +86,10 @@ export async function sightServer(address: Address, ports: EnsemblePorts): Promi
  * Completes the identity of a server that forbids `conf`, as Apache's do by default, from a
  * session. This writes two transactions, so it is the last resort.
  */
-export async function identifyBySession(seen: Sighting, ports: EnsemblePorts): Promise<Sighting> {
+export async function identifyBySession(
+  seen: ProbeResult,
+  ports: EnsemblePorts,
+): Promise<ProbeResult> {
   const role = roleOf(seen);
   const hasSessions =
     seen.answer.kind === 'serves' && role !== 'standalone' && role !== 'read-only';
@@ -100,7 +103,7 @@ export async function identifyBySession(seen: Sighting, ports: EnsemblePorts): P
   return { ...seen, config, id: seen.id ?? id };
 }
 
-function withReport(seen: Sighting, report: MemberReport): Sighting {
+function withReport(seen: ProbeResult, report: MemberReport): ProbeResult {
   const { id, members, settings, mode } = report;
   const identity = { id: toServerId(id), config: configIn(members), report, settings };
   const { answer } = seen;
@@ -114,7 +117,7 @@ function withReport(seen: Sighting, report: MemberReport): Sighting {
   return { ...seen, ...identity, answer: { kind: 'serves', facts } };
 }
 
-function withConf(seen: Sighting, conf: string): Sighting {
+function withConf(seen: ProbeResult, conf: string): ProbeResult {
   const told = (key: string): string | undefined =>
     new RegExp(`^${key}=(\\d+)$`, 'm').exec(conf)?.[1];
   const id = told('serverId');
@@ -146,9 +149,9 @@ const VOTING_VIEW = objectOf<{ current_config: Readonly<Record<string, Voter>> }
  * Its `config` has only the voters.
  */
 async function sightLeaderWithoutClients(
-  seen: Sighting,
+  seen: ProbeResult,
   ports: EnsemblePorts,
-): Promise<Sighting | null> {
+): Promise<ProbeResult | null> {
   const ask = async (command: string): Promise<string> =>
     (await ports.askHttp(seen.address, `/commands/${command}`))?.text ?? '';
   const leader = parseShaped(await ask('leader'), LEADER_REPLY);

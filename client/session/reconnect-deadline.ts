@@ -19,7 +19,7 @@ const LAST_WAIT_MS = 200;
  * Shortens the periods of a session that needs a reply before a deadline, as the holder of a lock
  * does. It only decides when another server is tried: the safety of a lease does not depend on it.
  */
-export class Haste {
+export class ReconnectDeadline {
   #deadlineMs = Number.NEGATIVE_INFINITY;
   #share = SHARE;
   #maxSpacingMs = MAX_ROUND_MS;

@@ -1,4 +1,4 @@
-/** Entry file of the console. docs/code-tour.md describes the folders. */
+/** Entry file of the console. docs/internals/code-tour.md describes the folders. */
 
 import { render } from 'preact';
 import { hasLoginEnded } from './api/client.ts';

@@ -1,4 +1,4 @@
-/** The command line of the test runner; docs/testing.md describes it. */
+/** The command line of the test runner; docs/internals/testing.md describes it. */
 import { parseArgs } from 'node:util';
 import { LAYERS, UsageError } from './runner/layers.ts';
 import { planOf, type Selection } from './runner/plan.ts';

@@ -1,4 +1,6 @@
-/** What a backup job and a server say to each other. docs/http.md describes the routes. */
+/**
+ * What a backup job and a server say to each other. docs/reference/http.md describes the routes.
+ */
 
 import { INTEGER, listOf, nullable, objectOf, type Shape, TEXT } from '../../lib/json-shape.ts';
 

@@ -13,7 +13,10 @@ export type Command = {
   run(args: Arguments, context: Context): Promise<number>;
 };
 
-/** The syntax and the help of a command. Parser, completion and docs/cli.md are built from it. */
+/**
+ * The syntax and the help of a command. Parser, completion and docs/reference/cli.md are built from
+ * it.
+ */
 export type CommandText = {
   /** One or two words, as in `txnlog dump`. */
   readonly name: string;

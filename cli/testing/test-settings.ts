@@ -54,7 +54,7 @@ export function testSettings(options: StartServerOptions): ReadonlyMap<string, s
     const known = /^[\w.-]+$/.test(key) ? findKey(key) : undefined;
     if (known === undefined) {
       const meant = nearestName(key, KEY_NAMES);
-      const remedy = meant === undefined ? 'see docs/configuration.md' : `use ${meant}`;
+      const remedy = meant === undefined ? 'see docs/reference/configuration.md' : `use ${meant}`;
       throw new TypeError(`${name} is not a key of zoo.cfg; ${remedy}`);
     }
     if (RESERVED.test(key) || RESERVED.test(known.name)) {

@@ -94,7 +94,9 @@ export type SessionInput<R extends SessionRequest> =
       readonly host: string;
       readonly addresses: readonly string[] | null;
     }
-  /** Sets the time before which a server must have replied, or removes it; see `ReconnectDeadline`. */
+  /**
+   * Sets the time before which a server must have replied, or removes it; see `ReconnectDeadline`.
+   */
   | { readonly kind: 'hurry'; readonly deadlineMs: number | null }
   /** Leaves a read-only server for this one. */
   | { readonly kind: 'quorumFound'; readonly endpoint: Endpoint }

@@ -35,7 +35,7 @@ image:
   # Names of Secrets, in addition to global.imagePullSecrets.
   pullSecrets: []
 
-# Keys of zoo.cfg, as in docs/configuration.md. They take precedence over those that the chart sets.
+# Keys of zoo.cfg, as in docs/reference/configuration.md. They take precedence over those that the chart sets.
 config:
   tickTime: 2000
   initLimit: 10

@@ -1,4 +1,4 @@
-/** Renders docs/cli.md from the table of commands. */
+/** Renders docs/reference/cli.md from the table of commands. */
 
 import { type CommandEntry, optionHeading, usageOf } from '../../cli/command/command.ts';
 import { COMMAND_TABLE } from '../../cli/command-table.ts';
@@ -22,7 +22,7 @@ a server runs. Commands on znodes work with any ZooKeeper server, but \`watch\` 
 They wait for up to 10 s while the ensemble elects a leader. With \`--json\` a command prints one JSON
 object a line. An argument that begins with a dash stands after \`--\`.
 
-\`okapi server\` has [further exit codes](operations.md#signals-and-exit-codes).
+\`okapi server\` has [further exit codes](../operations.md#signals-and-exit-codes).
 
 ## The same in all commands
 
@@ -51,7 +51,7 @@ No password has to stand on a command line, where \`ps\` shows it. The first of 
 | variable | \`OKAPI_AUTH=digest:bob:password\` | \`OKAPI_TOKEN\` |
 | client configuration | \`okapi.authFile=FILE\` | \`okapi.tokenFile=FILE\` |
 
-- The file has one line: \`digest:user:password\`, or \`sasl:user:password\` for [SASL](sasl.md).
+- The file has one line: \`digest:user:password\`, or \`sasl:user:password\` for [SASL](../sasl.md).
 - The section \`Client\` of a JAAS file logs in by SASL, too. \`java.security.auth.login.config\` names
   the file: after \`-D\`, in the client configuration, or in \`CLIENT_JVMFLAGS\`.
 - \`--auth kerberos\` logs in with the tickets of \`kinit\`, and \`--keytab FILE\` with a keytab.
@@ -62,7 +62,7 @@ No password has to stand on a command line, where \`ps\` shows it. The first of 
 
 ## Connections with TLS
 
-Commands that connect to [servers with TLS](tls.md) take the file that
+Commands that connect to [servers with TLS](../tls.md) take the file that
 \`zkCli.sh -client-configuration\` takes:
 
 \`\`\`

@@ -10,10 +10,10 @@ import {
 } from '../../server/http/access-table.ts';
 import { DOCS } from './docs-folder.ts';
 
-const PAGE = path.join(DOCS, 'http.md');
+const PAGE = path.join(DOCS, 'reference/http.md');
 const MARK = '<!-- `npm run docs` writes this table from server/http/access-table.ts. -->\n\n';
 
-/** Returns docs/http.md with the current table of access; the rest is written by hand. */
+/** Returns docs/reference/http.md with the current table of access; the rest is written by hand. */
 export function httpPage(): string {
   const [before, after] = readFileSync(PAGE, 'utf8').split(MARK);
   if (after === undefined) throw new Error(`${PAGE} lacks the line ${MARK}`);

@@ -8,8 +8,8 @@ export const GENERATED_PAGES: readonly (readonly [
   file: string,
   render: () => string | Promise<string>,
 ])[] = [
-  ['configuration.md', configurationPage],
-  ['cli.md', commandsPage],
-  ['http.md', httpPage],
+  ['reference/configuration.md', configurationPage],
+  ['reference/cli.md', commandsPage],
+  ['reference/http.md', httpPage],
   ['monitoring.md', monitoringPage],
 ];

@@ -54,7 +54,7 @@ export interface SessionEvents {
 
 /**
  * Processes writes: a leader creates a transaction and proposes it, a learner forwards the request.
- * docs/code-tour.md lists the implementations in their order.
+ * docs/internals/code-tour.md lists the implementations in their order.
  */
 export interface WritePath {
   /**

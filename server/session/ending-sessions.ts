@@ -16,8 +16,9 @@ const CHECK_MS = 20;
 
 /**
  * The sessions that an operator has ended, until no learner can confirm them; see
- * docs/invariants.md. The learner of a session is told to close its connection. It has done so when
- * it answers a later PING. If it does not, its lease ends before the session would have expired.
+ * docs/internals/invariants.md. The learner of a session is told to close its connection. It has
+ * done so when it answers a later PING. If it does not, its lease ends before the session would
+ * have expired.
  */
 export class EndingSessions {
   readonly #parts: EndingSessionsParts;

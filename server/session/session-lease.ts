@@ -1,7 +1,7 @@
 /**
  * The lease of a session: the time until which no leader, present or future, can expire it. A
  * member of an ensemble answers a client only during the lease of the client's session, so that it
- * never confirms a session whose locks another client may have. See docs/invariants.md.
+ * never confirms a session whose locks another client may have. See docs/internals/invariants.md.
  *
  * deviates: Apache's servers answer until they notice that they have lost their leader or quorum,
  * which takes `syncLimit`, however short the session timeout is.

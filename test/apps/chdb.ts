@@ -39,7 +39,10 @@ type Result = { readonly ms: number } & ({ readonly rows: string } | { readonly 
 
 /** Returns the `skip` option of a test that needs chdb. */
 export function skipWithoutChdb(release?: Release): string | false {
-  return skipUnless(existsSync(pythonOf(release)), 'chdb is not installed: see docs/testing.md');
+  return skipUnless(
+    existsSync(pythonOf(release)),
+    'chdb is not installed: see docs/internals/testing.md',
+  );
 }
 
 /** Runs one query at a time. It connects at the first query that needs the ensemble. */

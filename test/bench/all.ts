@@ -1,5 +1,6 @@
 /**
- * Measures all tables of docs/performance.md and the one of README.md, and writes them there.
+ * Measures all tables of docs/reference/performance.md and the one of README.md, and writes them
+ * there.
  *
  *   npm run bench -- all --dir /var/tmp
  *

@@ -6,8 +6,8 @@
  *
  *   npm run bench -- steps --only multi --rounds 3 --dir /tmp
  *
- * `--brief` measures only the cases of docs/performance.md. `--profile DIR` stores CPU profiles of
- * the servers; OKAPI_MAIN selects the main file of another version.
+ * `--brief` measures only the cases of docs/reference/performance.md. `--profile DIR` stores CPU
+ * profiles of the servers; OKAPI_MAIN selects the main file of another version.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -6,7 +6,7 @@ import { runInNewContext } from 'node:vm';
 import { inRepository, moduleUrl } from '../support/repository.ts';
 
 const BENCHMARKS: readonly (readonly [name: string, file: string, measures: string])[] = [
-  ['all', 'all', 'all tables of docs/performance.md, which it writes there'],
+  ['all', 'all', 'all tables of docs/reference/performance.md, which it writes there'],
   ['throughput', 'throughput', 'requests per second, latency and CPU time'],
   ['everyday', 'everyday', 'CPU time, latency and device writes at a fixed, moderate rate'],
   ['start', 'start', 'time from the start of an empty server to the first read'],

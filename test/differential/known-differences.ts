@@ -22,7 +22,7 @@ export type Answer = {
 export type KnownDifference = {
   readonly id: string;
   readonly reason: string;
-  /** The heading in docs/compatibility.md under which users find it. */
+  /** The heading in docs/reference/compatibility.md under which users find it. */
   readonly section: string;
   /**
    * `zxids`: B used other zxids than A; everything else of the step must still be equal once they

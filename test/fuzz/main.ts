@@ -1,4 +1,6 @@
-/** Fuzzes the parsers that a caller reaches before it has logged in; see docs/testing.md. */
+/**
+ * Fuzzes the parsers that a caller reaches before it has logged in; see docs/internals/testing.md.
+ */
 
 import { createHash, randomInt } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -138,7 +138,7 @@ describe('sessions of an ensemble', { skip: skipWithoutApache() }, () => {
   it('behave as in Apache’s ensembles when they are local, moved, or without a quorum', async (t) => {
     const [apache, okapi] = [await talk(t, 'apache'), await talk(t, 'okapi')];
     // Okapi returns the specific error. Apache returns SESSIONEXPIRED within the reply
-    // (docs/compatibility.md, «Local sessions»).
+    // (docs/reference/compatibility.md, «Local sessions»).
     assert.ok(okapi.includes('in a multi: reply 2 -120'));
     // Under load, Apache's leader can take a session that moved for one that is elsewhere, and
     // closes its connection.

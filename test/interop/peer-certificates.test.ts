@@ -28,7 +28,7 @@ type Case = IssueOptions & {
   readonly by?: 'expired';
   /** What the trust store contains. Defaults to the certificate of that authority. */
   readonly trusts?: 'itself' | 'another';
-  /** Whether only Apache ZooKeeper accepts it, as docs/compatibility.md says. */
+  /** Whether only Apache ZooKeeper accepts it, as docs/reference/compatibility.md says. */
   readonly isRefusedHere?: boolean;
 };
 

@@ -122,6 +122,9 @@ export class RecipeProcess {
 export function skipWithoutCuratorAndKazoo(): string | false {
   return (
     skipWithoutJavaSide() ||
-    skipUnless(existsSync(PYTHON), `there is no ${PYTHON}: docs/testing.md says how to install it`)
+    skipUnless(
+      existsSync(PYTHON),
+      `there is no ${PYTHON}: docs/internals/testing.md says how to install it`,
+    )
   );
 }

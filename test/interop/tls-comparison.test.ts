@@ -21,7 +21,7 @@ import { SERVERS, type ServerKind } from '../support/servers.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
 
-/** Who accepts a client. `apache` is a difference that docs/compatibility.md lists. */
+/** Who accepts a client. `apache` is a difference that docs/reference/compatibility.md lists. */
 type Outcome = 'both' | 'none' | 'apache';
 type Case = readonly [when: string, holder: Holder, outcome: Outcome, chain?: string];
 

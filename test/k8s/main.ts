@@ -1,4 +1,4 @@
-/** `npm run k8s`; see USAGE and docs/testing.md. */
+/** `npm run k8s`; see USAGE and docs/internals/testing.md. */
 import { cp } from 'node:fs/promises';
 import { makeFolder } from '../support/temp-dir.ts';
 import { isRunning } from './cluster/start-cluster.ts';

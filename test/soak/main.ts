@@ -1,4 +1,4 @@
-/** `npm run soak`; see USAGE and docs/testing.md. */
+/** `npm run soak`; see USAGE and docs/internals/testing.md. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';

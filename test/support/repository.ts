@@ -9,7 +9,9 @@ export const REPOSITORY: string = path.resolve(
   import.meta.url.endsWith('.ts') ? '../..' : '../../..',
 );
 
-/** Returns the path of a file of the clone, such as `docs/cli.md` or `dist/cli/main.js`. */
+/**
+ * Returns the path of a file of the clone, such as `docs/reference/cli.md` or `dist/cli/main.js`.
+ */
 export function inRepository(...names: readonly string[]): string {
   return path.join(REPOSITORY, ...names);
 }

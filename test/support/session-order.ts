@@ -5,8 +5,8 @@
  */
 
 /**
- * A read or write through which a session has seen a version of a node. ProbeResults are in the order
- * of the replies.
+ * A read or write through which a session has seen a version of a node. ProbeResults are in the
+ * order of the replies.
  */
 export type ProbeResult = {
   readonly session: string;

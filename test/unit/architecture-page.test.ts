@@ -34,7 +34,11 @@ function exists(name: string): boolean {
   return SOURCES.some((it) => declaration.test(it) && (member === undefined || method.test(it)));
 }
 
-for (const page of ['docs/architecture.md', 'docs/code-tour.md', 'docs/storage.md']) {
+for (const page of [
+  'docs/internals/architecture.md',
+  'docs/internals/code-tour.md',
+  'docs/internals/storage.md',
+]) {
   test(`the types and methods that ${page} names exist`, () => {
     const prose = read(page).replace(/^```[\s\S]*?^```/gm, '');
     const names = [...prose.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name);
@@ -43,10 +47,10 @@ for (const page of ['docs/architecture.md', 'docs/code-tour.md', 'docs/storage.m
   });
 }
 
-test('docs/code-tour.md has a row for every WritePath', () => {
+test('docs/internals/code-tour.md has a row for every WritePath', () => {
   const found = [...SOURCES.join('').matchAll(/class (\w+) implements WritePath\b/g)];
   assert.ok(found.length > 0);
-  const page = read('docs/code-tour.md');
+  const page = read('docs/internals/code-tour.md');
   const missing = found.map(([, name]) => name).filter((name) => !page.includes(`| \`${name}\` |`));
   assert.deepEqual(missing, []);
 });

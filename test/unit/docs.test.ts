@@ -19,7 +19,8 @@ for (const [file, render] of GENERATED_PAGES) {
 }
 
 async function readPages() {
-  const pages = (await readdir(path.join(REPOSITORY, 'docs'))).map((name) => `docs/${name}`);
+  const files = await readdir(path.join(REPOSITORY, 'docs'), { recursive: true });
+  const pages = files.map((name) => `docs/${withSlashes(name)}`);
   const names = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md', ...pages];
   return Promise.all(
     names
@@ -179,8 +180,8 @@ test('the keys of zoo.cfg that the pages name exist', async () => {
 });
 
 test('the commands and options that the pages name exist', async () => {
-  // The first test of this file compares docs/cli.md with the commands.
-  const reference = await readFile(path.join(REPOSITORY, 'docs/cli.md'), 'utf8');
+  // The first test of this file compares docs/reference/cli.md with the commands.
+  const reference = await readFile(path.join(REPOSITORY, 'docs/reference/cli.md'), 'utf8');
   const [common = '', ...sections] = reference.split(/^### okapi /m);
   const commands = new Map(sections.map((text) => [text.slice(0, text.indexOf('\n')), text]));
   const groups = new Set([...commands.keys()].map((it) => /^(\S+) /.exec(it)?.[1]));

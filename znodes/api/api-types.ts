@@ -1,6 +1,6 @@
 /**
- * The JSON of the routes below `/api/v1/`; docs/http.md has examples. This file has types only, and
- * imports nothing. Later releases can add fields, codes and kinds of lines.
+ * The JSON of the routes below `/api/v1/`; docs/reference/http.md has examples. This file has types
+ * only, and imports nothing. Later releases can add fields, codes and kinds of lines.
  */
 
 /** A zxid or a session id, as in `0x100000002`. */

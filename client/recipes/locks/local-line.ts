@@ -23,7 +23,7 @@ class Tries {
 
 /**
  * The callers of one client on one path. If each had a znode and listed those of all others, memory
- * and traffic would grow with the square of their number. See docs/invariants.md.
+ * and traffic would grow with the square of their number. See docs/internals/invariants.md.
  */
 export class LocalLine {
   /** For the terms of `Election.lead`, which follow each other. */

@@ -139,7 +139,7 @@ export class ApiDispatch {
   #routeOf({ path, method }: HttpRequest, rows: readonly ApiRoute[]): ApiRoute {
     const { mode, readOnlyReason } = this.#options;
     if (rows.length === 0) {
-      const remedy = 'the API is on the client ports, and docs/http.md lists its routes';
+      const remedy = 'the API is on the client ports, and docs/reference/http.md lists its routes';
       throw new ApiError('NO_ROUTE', `this port does not have ${path}`, remedy);
     }
     const route = rows.find((row) => row.method === method);

@@ -15,8 +15,8 @@ import {
 import { type RollCall, silentOf, startRemedy } from './roll-call.ts';
 
 /**
- * How a server without a leader may look for one. docs/invariants.md, "Declared membership", has
- * the argument.
+ * How a server without a leader may look for one. docs/internals/invariants.md, "Declared
+ * membership", has the argument.
  */
 export type Admission =
   /** It takes part in no election. */

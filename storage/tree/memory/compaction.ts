@@ -13,8 +13,8 @@ const STEP_BUCKETS = 1024;
 
 /**
  * Frees the memory that deleted and resized znodes have left, in passes of short steps. The tree
- * may change between two steps. No slot and no content changes; "Compaction" in docs/storage.md
- * has the argument why nothing else refers to the memory that moves.
+ * may change between two steps. No slot and no content changes; "Compaction" in
+ * docs/internals/storage.md has the argument why nothing else refers to the memory that moves.
  */
 export class Compaction {
   readonly #arena: Arena;

@@ -11,7 +11,7 @@ import {
 
 /** The files that receive tables, relative to the repository. */
 export const PAGES: Readonly<Record<string, Readonly<Record<string, Block>>>> = {
-  'docs/performance.md': PERFORMANCE_BLOCKS,
+  'docs/reference/performance.md': PERFORMANCE_BLOCKS,
   'README.md': README_BLOCKS,
 };
 

@@ -162,7 +162,7 @@ function vipCell(of: Lookup, program: string, fault: string): string {
 
 const LOCK_CLIENTS = ['Okapi', 'Curator', 'kazoo'];
 
-/** The tables of docs/performance.md, by the names of their markers. */
+/** The tables of docs/reference/performance.md, by the names of their markers. */
 export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
   setting: {
     sections: [],

@@ -1,4 +1,4 @@
-/** The cases of docs/performance.md, with their labels. */
+/** The cases of docs/reference/performance.md, with their labels. */
 export const BURST_CASES: Readonly<Record<string, string>> = {
   'leader-1': 'one client of the leader',
   'leader-30': '30 clients of the leader',

@@ -1,4 +1,4 @@
-/** The cases that docs/performance.md shows: their names, and the words of the page. */
+/** The cases that docs/reference/performance.md shows: their names, and the words of the page. */
 export const PUBLISHED_STEPS: Readonly<Record<string, string>> = {
   'multi of 50000 create': 'a multi with 50,000 creates',
   'multi of 50000 setData': 'a multi with 50,000 setData',

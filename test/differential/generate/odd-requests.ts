@@ -155,8 +155,8 @@ export function rawStringRequest(random: Random): Request {
 
 /**
  * setData with as much data as a reader with the same limit can be sent, or in a frame that is a
- * byte too long. In between Okapi refuses what Apache's server takes (see docs/compatibility.md);
- * that is no matter for this test.
+ * byte too long. In between Okapi refuses what Apache's server takes (see
+ * docs/reference/compatibility.md); that is no matter for this test.
  */
 export function largeRequest(random: Random): Request {
   const target = path(random);

@@ -1,4 +1,4 @@
-/** What the soak checks. docs/testing.md describes each name. */
+/** What the soak checks. docs/internals/testing.md describes each name. */
 export type Check =
   | 'Frame'
   | 'ReplyOrder'

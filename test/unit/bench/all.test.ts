@@ -61,11 +61,11 @@ test('a partial run rewrites only the rows that it has measured, and names its c
   assert.deepEqual(render('README.md', 'kill'), [
     '| Killed leader to next acknowledged write | 1.00 ms (one run) | 2.00 ms (one run) |',
   ]);
-  assert.deepEqual(render('docs/performance.md', 'slow-disk'), [
+  assert.deepEqual(render('docs/reference/performance.md', 'slow-disk'), [
     '# Measured on commit aaaaaaaa.',
     '| SIGKILL of the leader | 0.00100 s (one run) | 0.00200 s (one run) |',
   ]);
-  assert.throws(() => render('docs/performance.md', 'kill'), /in part; add freeze/);
+  assert.throws(() => render('docs/reference/performance.md', 'kill'), /in part; add freeze/);
 });
 
 test('results are completed only in the same setting', () => {

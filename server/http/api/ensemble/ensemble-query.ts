@@ -50,7 +50,7 @@ export function fieldsOf<T>(
   body: unknown,
   shapes: { readonly [K in keyof T]: Shape<T[K]> },
 ): Partial<T> {
-  const remedy = `send an object with ${Object.keys(shapes).join(', ')}; see docs/http.md`;
+  const remedy = `send an object with ${Object.keys(shapes).join(', ')}; see docs/reference/http.md`;
   if (typeof body !== 'object' || body === null || Array.isArray(body)) {
     throw new ApiError('BAD_REQUEST', 'the body is not an object', remedy);
   }

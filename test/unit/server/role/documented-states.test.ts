@@ -5,9 +5,9 @@ import { SERVICE_TRANSITIONS } from '../../../../server/connection/service-state
 import { MEMBER_TRANSITIONS } from '../../../../server/role/member-state.ts';
 import { inRepository } from '../../../support/repository.ts';
 
-const PAGE = inRepository('docs/replication.md');
+const PAGE = inRepository('docs/internals/replication.md');
 
-test('docs/replication.md has the tables of transitions', () => {
+test('docs/internals/replication.md has the tables of transitions', () => {
   const rows = readFileSync(PAGE, 'utf8').matchAll(/^\| `([a-z ]+)` \|[^|]+\| (.+) \|$/gm);
   const documented = [...rows].map(([, from, next]) => `${from}: ${next?.replaceAll('`', '')}`);
   const tables = Object.entries({ ...MEMBER_TRANSITIONS, ...SERVICE_TRANSITIONS });

@@ -21,10 +21,12 @@ import { ObjectStore } from '../support/object-store.ts';
 import { okapiOutput } from '../support/run-okapi.ts';
 import { makeTokenFile, manifestIn, reachOf, startJob, toBigInt } from '../support/s3-backup.ts';
 import { makeFolder } from '../support/temp-dir.ts';
+import { spread } from './all/markdown.ts';
 import { fillTree } from './at-size/fill.ts';
 import { cpuMs } from './at-size/process-facts.ts';
-import { quantile } from './at-size/report.ts';
+import { BACKUP_FIGURES, type BackupFigure } from './backup/figures.ts';
 import { PacedWriter } from './backup/paced-writer.ts';
+import { record } from './samples.ts';
 
 const BACKUP = 's3://bucket/prod';
 const EVERY_SECONDS = 5;
@@ -60,28 +62,28 @@ const job = startJob(['backup', ...source, BACKUP, '--every', `${EVERY_SECONDS}`
 
 row('Measure', 'Result');
 row('---', '---');
-await timed('first backup', untilCurrent);
+await timed('first', untilCurrent);
 await untilCurrent();
 await measureSteadyState();
 await measureCost();
-await measureRestore('restore, with the log of all rounds');
+await measureRestore('busy restore');
 await measureSnapshot();
 const peakKb = /^VmHWM:\s*(\d+)/m.exec(readFileSync(`/proc/${job.pid}/status`, 'utf8'))![1];
-row('peak resident memory of the job', `${Math.round((Number(peakKb) * 1024) / 1e6)} MB`);
+report('memory', (Number(peakKb) * 1024) / 1e6);
 writer.stop();
 await client.sync('/');
 await Promise.all([client.close(), job.end()]);
 await ensemble.remove();
-await measureRestore('restore from that snapshot');
+await measureRestore('idle restore');
 await store.stop();
 
 async function measureSteadyState(): Promise<void> {
   const start = { ms: performance.now(), job: cpuMs(job.pid), count: writer.writes.length };
   const lagMs = await longestLagUntil(() => performance.now() - start.ms >= windowMs);
   const elapsedMs = performance.now() - start.ms;
-  row('writes a second', ((1000 * (writer.writes.length - start.count)) / elapsedMs).toFixed(0));
-  row('longest lag', seconds(lagMs));
-  row('cores that the job uses', ((cpuMs(job.pid) - start.job) / elapsedMs).toFixed(3));
+  row('Writes per second', ((1000 * (writer.writes.length - start.count)) / elapsedMs).toFixed(0));
+  report('lag', lagMs / 1000);
+  report('cores', (cpuMs(job.pid) - start.job) / elapsedMs);
 }
 
 /**
@@ -110,8 +112,8 @@ async function measureCost(): Promise<void> {
     total.writesMs += writesMs;
     total.jobMs += jobMs;
   }
-  row("servers' CPU time for a run, in % of that for its writes", spread(percentages, 1));
-  row('the same, for the sum of all rounds', ((100 * total.jobMs) / total.writesMs).toFixed(1));
+  report('cost', ...percentages);
+  report('total cost', (100 * total.jobMs) / total.writesMs);
 }
 
 /** Lets the member from which the job reads write a snapshot. */
@@ -130,10 +132,10 @@ async function measureSnapshot(): Promise<void> {
     member.open().then((files) => files.takeSnapshot(client.lastZxidSeen)),
   ]);
   const longestMs = Math.max(lagMs, await untilCurrent());
-  row('longest lag while a snapshot is uploaded', seconds(longestMs));
+  report('snapshot lag', longestMs / 1000);
 }
 
-function measureRestore(name: string): Promise<void> {
+function measureRestore(name: BackupFigure): Promise<void> {
   return timed(name, async () => {
     const line = ['restore', BACKUP, makeFolder('restored'), '--json'];
     const { verified, znodes } = JSON.parse(await okapiOutput(line));
@@ -162,21 +164,16 @@ async function longestLagUntil(isDone: (manifest: BackupManifest) => boolean): P
   return longestMs;
 }
 
-async function timed(name: string, work: () => Promise<unknown>): Promise<void> {
+async function timed(name: BackupFigure, work: () => Promise<unknown>): Promise<void> {
   const startMs = performance.now();
   await work();
-  row(name, seconds(performance.now() - startMs));
+  report(name, (performance.now() - startMs) / 1000);
 }
 
-/** Returns the median and the range. */
-function spread(samples: readonly number[], digits: number): string {
-  const sorted = Float64Array.from(samples).sort();
-  const [median, low, high] = [quantile(sorted, 0.5), sorted[0]!, sorted.at(-1)!];
-  return `${median.toFixed(digits)} (${low.toFixed(digits)}–${high.toFixed(digits)})`;
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`;
+function report(figure: BackupFigure, ...samples: readonly number[]): void {
+  const [label, unit] = BACKUP_FIGURES[figure];
+  for (const sample of samples) record([figure], sample);
+  row(label, spread(samples, unit));
 }
 
 function row(name: string, value: string): void {

@@ -34,6 +34,7 @@ export type SectionName =
   | 'steps'
   | 'clickhouse'
   | 'undo'
+  | 'backup'
   | 'lock'
   | 'cache'
   | 'vip';
@@ -103,6 +104,7 @@ export const SECTIONS: Readonly<Record<SectionName, Section>> = {
     quick: '--nodes 2000 --rounds 1',
     seconds: 65,
   },
+  backup: { command: 'backup', quick: '--nodes 5000 --rounds 1 --seconds 1', seconds: 360 },
   lock: {
     command: 'recipes --parts lock --seconds 0.3 --rounds 5',
     quick: '--rounds 1',

@@ -1,5 +1,6 @@
 import { median } from '../../../cli/bench/figures.ts';
 import { apacheHeapMb } from '../at-size/servers.ts';
+import { BACKUP_FIGURES } from '../backup/figures.ts';
 import { BURST_CASES } from '../burst/cases.ts';
 import { APACHE_HISTORIES, HISTORIES } from '../churn/histories.ts';
 import { EVERYDAY_FIGURES, type Figure, okapiWith } from '../everyday/figures.ts';
@@ -52,13 +53,13 @@ function both(
 
 const CASE_LABELS: Readonly<Record<string, string>> = {
   'mixed-64x1': '90 % get, 64×1',
-  bulk: 'create 50,000 by multis of 50',
+  bulk: 'create 50,000 in multis of 50',
   watches: 'events to 1,000 watchers of a znode',
   sessions: 'sessions opened and closed, 32 at a time',
   children: 'list 10,000 children, 16×1',
   greedy: 'one client with 1,000 setData in flight',
-  'greedy: get': 'get 1×1 beside that client',
-  'greedy: set': 'set 1×1 beside that client',
+  'greedy: get': 'get 1×1 alongside that client',
+  'greedy: set': 'set 1×1 alongside that client',
 };
 
 function caseLabel(name: string): string {
@@ -80,7 +81,7 @@ function throughput(section: SectionName, cases: readonly string[]): Block {
         'Ratio',
         'Okapi, p99 in ms',
         'Apache, p99 in ms',
-        'CPU for each operation, ratio',
+        'CPU per operation, ratio',
       ],
       ...cases.map((name) => [
         caseLabel(name),
@@ -172,7 +173,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
       ['Apache ZooKeeper', setting.apache],
       ['Java', setting.java],
       [
-        'Heap of Java',
+        'Java heap',
         `\`-Xmx${apacheHeapMb(0)}m\`; with ${GROWTH_NODES[1] / 1e6} million znodes \`-Xmx${apacheHeapMb(GROWTH_NODES[1])}m\``,
       ],
       ['Machine', setting.processor],
@@ -193,7 +194,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
   churn: {
     sections: ['churn'],
     rows: (of) => [
-      ['History', 'Okapi', 'After a restart', 'Longest read in that minute', 'Apache'],
+      ['Workload', 'Okapi', 'After a restart', 'Longest read in that minute', 'Apache'],
       ...Object.keys(HISTORIES).map((name) => [
         name,
         cell(of('churn', OKAPI, name, 'settled'), 'MB'),
@@ -215,7 +216,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
         ...cases.map((name) => cell(of('serial', server, name, figure))),
       ];
       return [
-        ['CPU time for each operation, µs', ...cases.map(caseLabel)],
+        ['CPU time per operation, µs', ...cases.map(caseLabel)],
         row("Apache's busiest serial thread", APACHE, 'serial'),
         row("Okapi's main thread, `socketThreads=0`", 'Okapi, socketThreads=0', 'serial'),
         row("Okapi's main thread, `socketThreads=1`", 'Okapi, socketThreads=1', 'serial'),
@@ -231,7 +232,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
       ['', 'Okapi', 'Apache'],
       ['Process start to first read, without data', ...both(of, 'start', [], 's', 1e-3)],
       [
-        'Memory for each of 10,000 idle sessions, with uncollected garbage',
+        'Memory per idle session (10,000 sessions), including uncollected garbage',
         ...both(of, 'idle', [], 'kB', 1e-3),
       ],
     ],
@@ -258,10 +259,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
         ...both(of, 'handover', ['another leader'], 'ms'),
       ],
       ['Restart of the leader', ...both(of, 'handover', ['restart of the leader'], 'ms')],
-      [
-        'Restart of all servers, one at a time',
-        ...both(of, 'handover', ['restart of all three'], 'ms'),
-      ],
+      ['Rolling restart of all servers', ...both(of, 'handover', ['restart of all three'], 'ms')],
     ],
   },
   cut: {
@@ -284,7 +282,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
   'slow-disk': {
     sections: ['slow-disk'],
     rows: (of) => [
-      ['Each sync takes 500 ms', 'Okapi', 'Apache'],
+      ['Each fsync takes 500 ms', 'Okapi', 'Apache'],
       ['SIGKILL of the leader', ...both(of, 'slow-disk', ['first write'], 's', 1e-3)],
     ],
   },
@@ -336,7 +334,7 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
         ...servers.map((server) => cell(of('clickhouse', server, query), 'ms')),
       ];
       return [
-        ['Query', ...servers],
+        ['Query', 'Okapi, `clickhouse.enabled=true`', 'Okapi, default', APACHE],
         row('insert 12,000 rows into a KeeperMap', 'insert'),
         row('scan them', 'scan'),
         row('drop a KeeperMap of 10,000 rows', 'drop'),
@@ -359,9 +357,19 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
         row('`cp -r`', 'cp -r'),
         row('`rm -r`', 'rm -r'),
         row('the `undo` that `rm -r` prints', 'printed undo'),
-        row('a plain `undo`, which first finds the row', 'plain undo'),
+        row('a plain `undo`, which first searches the history', 'plain undo'),
       ];
     },
+  },
+  backup: {
+    sections: ['backup'],
+    rows: (of) => [
+      ['Measure', 'Result'],
+      ...Object.entries(BACKUP_FIGURES).map(([name, [label, unit]]) => [
+        label,
+        cell(of('backup', name), unit),
+      ]),
+    ],
   },
   lock: {
     sections: ['lock'],
@@ -372,10 +380,10 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
           ...LOCK_CLIENTS.map((client) => cell(of('lock', client, count, name), unit, factor)),
         ]);
       return [
-        ['Hand-overs of a lock', "Okapi's client", 'Curator', 'kazoo'],
-        ...rows('In a second', 'hand-overs (1/s)'),
-        ...rows('CPU time of the client for each', 'CPU time of the client (µs)', 'µs'),
-        ...rows('Traffic for each', 'requests and replies (B)', 'kB', 1e-3),
+        ['Lock handoffs', "Okapi's client", 'Curator', 'kazoo'],
+        ...rows('Per second', 'hand-overs (1/s)'),
+        ...rows('Client CPU time per handoff', 'CPU time of the client (µs)', 'µs'),
+        ...rows('Traffic per handoff', 'requests and replies (B)', 'kB', 1e-3),
       ];
     },
   },
@@ -389,8 +397,8 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
       return [
         ['A cache of 100,000 znodes of 100 B', '`TreeCache`', '`CuratorCache`'],
         row('Time to fill it', 'time (ms)', 'ms'),
-        row('Heap after a collection', 'growth of the heap after a collection (MB)', 'MB'),
-        row('Growth of RSS', 'growth of RSS (MB)', 'MB'),
+        row('Heap after GC', 'growth of the heap after a collection (MB)', 'MB'),
+        row('RSS growth', 'growth of RSS (MB)', 'MB'),
       ];
     },
   },
@@ -402,8 +410,8 @@ export const PERFORMANCE_BLOCKS: Readonly<Record<string, Block>> = {
         ...['okapi vip', 'keepalived'].map((it) => vipCell(of, it, `${fault}: nobody answers`)),
       ];
       return [
-        ['What happens to the holder', '`okapi vip`', 'keepalived'],
-        row('stopped in order', 'stopped in order'),
+        ['Event on the MASTER', '`okapi vip`', 'keepalived'],
+        row('graceful shutdown', 'stopped in order'),
         row('cable disconnected', 'cable disconnected'),
         row('SIGKILL of the process', 'SIGKILL'),
       ];
@@ -418,16 +426,16 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
     rows: (of) => [
       ['Median (lowest–highest)', ...SERVERS],
       [
-        'Reads a second: one server, 64 clients with one request each',
+        'Reads per second: one server, 64 clients with one request in flight each',
         ...both(of, 'throughput', ['get-64x1', 'opsPerSecond']),
       ],
-      ['Writes a second: the same', ...both(of, 'throughput', ['set-64x1', 'opsPerSecond'])],
+      ['Writes per second: same setup', ...both(of, 'throughput', ['set-64x1', 'opsPerSecond'])],
       [
-        'Writes a second: three servers on one machine',
+        'Writes per second: three servers on one machine',
         ...both(of, 'ensemble', ['set-64x1', 'opsPerSecond']),
       ],
       [
-        'Latency, p99.9: one server, 6,000 requests a second, half of them writes of 200 B',
+        'Latency, p99.9: one server, 6,000 requests per second, half of them writes of 200 B',
         ...[okapiWith('0'), APACHE].map((server) => cell(of('everyday', server, 'p99.9'), 'ms')),
       ],
       ['Start without data', ...both(of, 'start', [], 's', 1e-3)],
@@ -437,7 +445,10 @@ export const README_BLOCKS: Readonly<Record<string, Block>> = {
         'Memory with 90 MB of data, a minute after it was overwritten with mixed sizes',
         ...both(of, 'churn', ['mixed', 'settled'], 'MB'),
       ],
-      ['Killed leader to next acknowledged write', ...both(of, 'kill', ['first write'], 'ms')],
+      [
+        'Failover: killed leader to next acknowledged write',
+        ...both(of, 'kill', ['first write'], 'ms'),
+      ],
       [
         'Idle clients of the other servers when the leader is killed',
         'stay connected',

@@ -11,7 +11,7 @@ export type Figure =
 export const EVERYDAY_FIGURES: Readonly<
   Record<Figure, { readonly label: string; readonly unit: string }>
 > = {
-  cpu: { label: 'CPU time for each request', unit: 'µs' },
+  cpu: { label: 'CPU time per request', unit: 'µs' },
   idle: { label: 'CPU while idle', unit: '%' },
   device: { label: 'Written to the device', unit: 'MB/s' },
   p50: { label: 'Latency, median', unit: 'ms' },

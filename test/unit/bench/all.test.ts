@@ -59,7 +59,7 @@ test('a partial run rewrites only the rows that it has measured, and names its c
     return text.split('\n').filter((line) => !page.includes(line));
   };
   assert.deepEqual(render('README.md', 'kill'), [
-    '| Killed leader to next acknowledged write | 1.00 ms (one run) | 2.00 ms (one run) |',
+    '| Failover: killed leader to next acknowledged write | 1.00 ms (one run) | 2.00 ms (one run) |',
   ]);
   assert.deepEqual(render('docs/reference/performance.md', 'slow-disk'), [
     '# Measured on commit aaaaaaaa.',

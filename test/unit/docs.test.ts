@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
@@ -32,15 +32,20 @@ async function readPages() {
   );
 }
 
-test('links between pages lead to files and headings that exist', async () => {
-  const pages = await readPages();
-  assert.ok(pages.length > 10);
-  const headings = new Map(
-    pages.map(({ name, text }) => [
+/** Returns the anchors of each page. */
+async function readHeadings() {
+  return new Map(
+    (await readPages()).map(({ name, text }) => [
       name,
       new Set([...text.matchAll(/^#+ (.*)$/gm)].map(([, title = '']) => anchorOf(title))),
     ]),
   );
+}
+
+test('links between pages lead to files and headings that exist', async () => {
+  const pages = await readPages();
+  assert.ok(pages.length > 10);
+  const headings = await readHeadings();
   const broken: string[] = [];
   for (const { name, text } of pages) {
     const prose = text.replace(/```.*?```|`[^`\n]*`/gs, '');
@@ -111,7 +116,7 @@ async function readCode() {
 }
 
 const SOURCE_FOLDERS =
-  'backup cli client config deploy election failover lib protocol scripts server storage survey test znodes'.split(
+  'backup cli client config console deploy election examples failover lib protocol scripts server storage survey test znodes'.split(
     ' ',
   );
 
@@ -139,15 +144,41 @@ test('the source paths that the pages name exist', async () => {
   assert.deepEqual(missing, []);
 });
 
-test('the pages that the source names exist', async () => {
-  const missing: string[] = [];
-  for (const file of await listSources()) {
-    if (!file.endsWith('.ts') || /^(test|protocol\/jute-ts)\//.test(file)) continue;
-    const text = readFileSync(path.join(REPOSITORY, file), 'utf8');
-    for (const [page] of text.matchAll(/\bdocs\/[\w-]+\.md/g)) {
-      if (!existsSync(path.join(REPOSITORY, page))) missing.push(`${file}: ${page}`);
-    }
+/** Returns the references to the manual, with their headings: `#anchor`, or a title in quotes. */
+function referencesIn(source: string) {
+  // Joins the lines of comments and the parts of strings.
+  const text = source.replace(/['`] \+\n *['`]|\\(?=")/g, '').replace(/\n *(\*|\/\/|#)? */g, ' ');
+  const reference = /(?:"([^"]+)" in )?\b(docs\/[\w/-]+\.md)(?:#([\w-]+)|, "([^"]+)")?/g;
+  return [...text.matchAll(reference)].map(([, before, page = '', anchor, after]) => ({
+    page,
+    anchor: anchor ?? anchorOf(before ?? after ?? ''),
+  }));
+}
+
+test('a reference to the manual is found in each of its forms', () => {
+  for (const source of [
+    'runbook: docs/a/b.md#locked-out',
+    'fail "see \\"Locked out\\" in docs/a/b.md"',
+    `'see "Locked out" ' +\n  'in docs/a/b.md'`,
+    '/** See docs/a/b.md, "Locked\n * out". */',
+  ]) {
+    assert.deepEqual(referencesIn(source), [{ page: 'docs/a/b.md', anchor: 'locked-out' }]);
   }
+});
+
+test('the pages and headings that messages, alerts and comments name exist', async () => {
+  const headings = await readHeadings();
+  const found = ['zoo.cfg.example', ...(await listSources())]
+    .filter((file) => !/^(test|protocol\/jute-ts)\//.test(file))
+    .filter((file) => statSync(path.join(REPOSITORY, file)).isFile())
+    .flatMap((file) => {
+      const text = readFileSync(path.join(REPOSITORY, file), 'utf8');
+      return text.includes('docs/') ? referencesIn(text).map((it) => ({ file, ...it })) : [];
+    });
+  assert.ok(found.length > 30);
+  const missing = found.filter(({ page, anchor }) =>
+    anchor === '' ? !headings.has(page) : !headings.get(page)?.has(anchor),
+  );
   assert.deepEqual(missing, []);
 });
 

@@ -2,7 +2,7 @@ import { toleratedLatencyMs } from '../../../failover/lease/lease-timing.ts';
 
 /**
  * Returns the time within which a machine answers once the ensemble and one healthy machine work,
- * as docs/vip.md states it.
+ * as docs/reference/vip.md states it.
  *
  * @param latencyMs of a write, at most `toleratedLatencyMs`
  */

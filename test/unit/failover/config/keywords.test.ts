@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { unsupportedWords } from '../../../../failover/config/keywords.ts';
 import { inRepository } from '../../../support/repository.ts';
 
-const MANUAL = inRepository('docs/vip.md');
+const MANUAL = inRepository('docs/reference/vip.md');
 
 test('the manual lists exactly the words that are not supported', () => {
-  const [, section = ''] = readFileSync(MANUAL, 'utf8').split('### Words that are not supported');
+  const [, section = ''] = readFileSync(MANUAL, 'utf8').split('### Unsupported keywords');
   const rows = section.split('\n#')[0]!.matchAll(/^\| [^|]+\|(.*)\|$/gm);
   const listed = [...rows].flatMap(([, words = '']) => words.match(/(?<=`)[\w-]+(?=`)/g) ?? []);
   assert.deepEqual(new Set(listed), unsupportedWords());

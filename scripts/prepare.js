@@ -35,6 +35,8 @@ if (npm_config_global === 'true' || npm_config_location === 'global') {
 
 if (isTemporary) {
   run('node scripts/build.js --unchecked');
+  // npm packs a temporary clone without running `prepack`.
+  run('node scripts/links.js copy');
   writeFileSync(BUILT_FILE, '');
 } else if (existsSync(BUILT_FILE)) {
   unlinkSync(BUILT_FILE);

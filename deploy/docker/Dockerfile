@@ -49,7 +49,7 @@ COPY --from=build /opt/okapi/dist/cli/bundle ./dist/cli/bundle
 COPY --from=build /opt/okapi/dist/ui ./dist/ui
 COPY --from=build /opt/okapi/client/package.json ./client/package.json
 COPY --from=build /opt/okapi/client/dist ./client/dist
-COPY cli/container/bin ./cli/container/bin
+COPY deploy/docker/bin ./cli/container/bin
 COPY scripts/forward-signals.sh scripts/require-build.js ./scripts/
 RUN bin=/opt/okapi/cli/container/bin bitnami=/opt/bitnami/scripts/zookeeper \
   && ln -s $bin/zkServer.sh $bin/zkCli.sh $bin/cub $bin/zookeeper-shell /usr/local/bin/ \

@@ -9,8 +9,9 @@ import { ReleaseError, runTool } from './run-tool.ts';
 
 const PROGRAM = ['dist/cli/main.js', 'dist/cli/bundle', 'dist/ui', 'cli/container/bin/zkCli.sh'];
 const DOCUMENTS = [
-  ...['README.md', 'CHANGELOG.md', 'SECURITY.md', 'LICENSE', 'zoo.cfg.example'],
-  ...['docs', 'client/README.md', 'deploy/grafana', 'deploy/prometheus'],
+  ...['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'LICENSE', 'zoo.cfg.example'],
+  ...['docs', 'examples', 'client/README.md', 'protocol/jute-ts/README.md'],
+  ...['README.md', 'grafana', 'helm', 'kubernetes', 'prometheus'].map((it) => `deploy/${it}`),
 ];
 /** Licences of the C libraries in the native part of `lmdb`, below its `dependencies/`. */
 const NATIVE_LICENSES = [
@@ -34,6 +35,11 @@ export type TreeOptions = {
 /** Writes the content of the archive to the new folder `tree`, from the build in this directory. */
 export async function writeArchiveTree(tree: string, options: TreeOptions): Promise<void> {
   const { architecture, nodeFolder } = options;
+  if (!existsSync('docs/kubernetes/chart/Chart.yaml')) {
+    throw new ReleaseError(
+      'cannot write the archive: this checkout has no symbolic links; run node scripts/links.js copy',
+    );
+  }
   const copy = (from: string, to: string): Promise<void> =>
     cp(from, path.join(tree, to), { recursive: true, dereference: true });
   await copy('deploy/archive', '.');

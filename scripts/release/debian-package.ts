@@ -81,6 +81,7 @@ async function placeFiles(root: string, { tree }: { readonly tree: string }): Pr
     const folder = name === 'bin' || name === 'lib' ? HOME : DOCUMENTS;
     await rename(`${tree}/${name}`, `${root}${folder}/${name}`);
   }
+  await symlink('../../common-licenses/Apache-2.0', `${root}${DOCUMENTS}/LICENSE`);
   await symlink('/etc/okapi', `${root}${HOME}/conf`);
   await symlink('../lib/okapi/bin/okapi', `${root}/usr/bin/okapi`);
   await cp(`${SOURCE}/libexec`, `${root}${HOME}/libexec`, { recursive: true });

@@ -361,7 +361,7 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     };
     assert.deepEqual((await render({ ...earlier, resources: null })).all, expected.all);
     const chart = `${temp.path}/reused`;
-    await cp(`${DEPLOY}/helm`, chart, { recursive: true });
+    await cp(`${DEPLOY}/helm`, chart, { recursive: true, dereference: true });
     await writeFile(`${chart}/values.yaml`, JSON.stringify({ config }));
     const reused = await render({ ...earlier, podSecurityContext: ON }, { chart });
     assert.deepEqual(reused.all, expected.all);

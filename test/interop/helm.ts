@@ -28,11 +28,16 @@ export function skipWithoutHelm(): string | false {
 }
 
 /** @param values as for `--set`, or the content of a file */
-export function helm(values: string | object, options: HelmOptions = {}): Promise<ProgramResult> {
+export async function helm(
+  values: string | object,
+  options: HelmOptions = {},
+): Promise<ProgramResult> {
   const { chart = `${DEPLOY}/helm`, release = 'zookeeper' } = options;
   const given = typeof values === 'string' ? ['--set', values] : ['--values', '-'];
   const args = ['template', release, chart, ...given, ...(options.args ?? [])];
-  return runProgram({ command: 'helm', args, input: JSON.stringify(values), timeoutMs: 60_000 });
+  const input = JSON.stringify(values);
+  const result = await runProgram({ command: 'helm', args, input, timeoutMs: 60_000 });
+  return { ...result, stderr: result.stderr.replace(/^.*found symbolic link in path.*\n/gm, '') };
 }
 
 export function manifestsOf(text: string): Manifests {
@@ -55,7 +60,7 @@ export async function render(values: string | object, options?: HelmOptions): Pr
 
 /** Writes the chart of an application, whose ConfigMap has the address of each alias. */
 export async function writeParent(folder: string, aliases: readonly string[]): Promise<string> {
-  await cp(`${DEPLOY}/helm`, `${folder}/charts/okapi`, { recursive: true });
+  await cp(`${DEPLOY}/helm`, `${folder}/charts/okapi`, { recursive: true, dereference: true });
   const dependencies = aliases.map((alias) => ({ name: 'okapi', version: '*', alias }));
   const chart = { apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies };
   await writeFile(`${folder}/Chart.yaml`, JSON.stringify(chart));

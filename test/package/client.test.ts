@@ -92,7 +92,7 @@ describe('okapi-client', { skip: skipWithoutKdc() || skipWithoutCertificates('pe
     assert(bytes <= MOST_BYTES, `${bytes} bytes`);
     const read = (file: string): Promise<string> => readFile(path.resolve(installed, file), 'utf8');
     const { scripts, version } = JSON.parse(await read('package.json'));
-    assert.deepEqual(Object.keys(scripts), ['prepack']);
+    assert.deepEqual(Object.keys(scripts), ['prepack', 'postpack']);
     assert.equal(version, JSON.parse(await read('../okapi/package.json')).version);
     assert.equal(await read('LICENSE'), await read(`${REPOSITORY}/LICENSE`));
     assert.match(await read('dist/types/client/zk-error.d.cts'), /\*\/\nexport declare class Zk/);

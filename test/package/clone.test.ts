@@ -8,9 +8,9 @@ import { REPOSITORY } from '../support/repository.ts';
 import { makeFolder } from '../support/temp-dir.ts';
 import { assertLoadsS3, npm, run, VERSION } from './installation.ts';
 
-async function clone(): Promise<string> {
+async function clone(...options: string[]): Promise<string> {
   const folder = realpathSync(makeFolder('clone'));
-  await run('git', ['clone', '--quiet', '--shared', REPOSITORY, folder]);
+  await run('git', ['clone', '--quiet', '--shared', ...options, REPOSITORY, folder]);
   return folder;
 }
 
@@ -18,8 +18,8 @@ async function versionIn(cwd: string): Promise<string> {
   return (await run(process.execPath, ['dist/cli/main.js', 'version'], { cwd })).stdout;
 }
 
-test('a clone', async (t) => {
-  const cwd = await clone();
+test('a clone without symbolic links', async (t) => {
+  const cwd = await clone('--config', 'core.symlinks=false');
   const at = (file: string): string => path.join(cwd, file);
   const script = (...args: string[]) =>
     runProgram({ command: 'npm', args: ['run', '--silent', ...args], cwd, timeoutMs: 600_000 });

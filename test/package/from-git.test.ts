@@ -5,6 +5,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { npm, REPOSITORY, run, tryWith, VERSION } from './installation.ts';
+import { assertHasDeployFiles } from './shipped-files.ts';
 
 let origin: TempDir;
 let address: string;
@@ -46,6 +47,7 @@ for (const major of [10, 11]) {
     test('installs the command', async () => {
       await run('npm', ['install', '-g', address], { cwd: temp.path, env });
       assert.match((await run(`${temp.path}/global/bin/okapi`, ['version'])).stdout, VERSION);
+      assertHasDeployFiles(`${temp.path}/global/lib/node_modules/okapi`);
     });
 
     test('installs the client', async () => {
@@ -53,6 +55,7 @@ for (const major of [10, 11]) {
       await mkdir(cwd);
       await writeFile(path.join(cwd, 'package.json'), '{"type":"module","private":true}');
       await run('npm', ['install', address], { cwd, env });
+      assertHasDeployFiles(`${cwd}/node_modules/okapi`);
       await tryWith(process.execPath, cwd);
     });
   });

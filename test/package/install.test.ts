@@ -9,7 +9,6 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { TESTED_MAJORS } from '../../lib/io/node-internals.ts';
-import { DEPLOY_COPIES } from '../../scripts/docs/deploy-copies.ts';
 import { ChildHandle } from '../support/child-handle.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
 import { freePort } from '../support/free-port.ts';
@@ -24,6 +23,7 @@ import {
   tryWith,
   VERSION,
 } from './installation.ts';
+import { assertHasDeployFiles, assertHasManual } from './shipped-files.ts';
 import { assertCommonJsRuns, assertExamplesRun, assertPageCompiles } from './user-programs.ts';
 
 /** The first versions of `engines`, the one without `reusePort`, and the newest of later lines. */
@@ -86,7 +86,10 @@ describe('the packed package', () => {
     await mkdir(project);
     const builtAt = async () => (await stat(`${REPOSITORY}/dist/cli/bundle`)).mtimeMs;
     const builtMs = await builtAt();
-    packed = await pack(temp.path, '--ignore-scripts');
+    const status = () => run('git', ['status', '--porcelain'], { cwd: REPOSITORY });
+    const statusBefore = await status();
+    packed = await pack(temp.path);
+    assert.deepEqual(await status(), statusBefore);
     assert.equal(await builtAt(), builtMs, 'the bundle that other tests run was written again');
     await writeFile(path.join(project, 'package.json'), '{"type":"module","private":true}');
     await npm(project, 'install', packed);
@@ -126,11 +129,18 @@ describe('the packed package', () => {
     assert.match(stdout, VERSION);
   });
 
-  test('has the deployment files, also at the paths of release 0.1.0', async () => {
-    const files = await readdir(path.join(project, 'node_modules/okapi'), { recursive: true });
-    const wanted = DEPLOY_COPIES.filter(([copy]) => copy.startsWith('docs/')).flat();
-    const missing = wanted.filter((file) => !files.includes(file));
-    assert.deepEqual(missing, []);
+  test('has the deployment files, also at the paths of release 0.1.0', () =>
+    assertHasDeployFiles(`${project}/node_modules/okapi`));
+
+  test('has the manual, and every file that it links to', () =>
+    assertHasManual(`${project}/node_modules/okapi`));
+
+  test('has the licence of jute-ts, as has the package of that workspace', async () => {
+    const licence = await readFile(`${REPOSITORY}/LICENSE`, 'utf8');
+    const bundled = `${project}/node_modules/okapi/node_modules/jute-ts/LICENSE`;
+    assert.equal(await readFile(bundled, 'utf8'), licence);
+    const own = await pack(temp.path, '-w', 'jute-ts');
+    assert.equal((await run('tar', ['-xOzf', own, 'package/LICENSE'])).stdout, licence);
   });
 
   test('answers the first scrape after the package was removed', async () => {

@@ -13,6 +13,7 @@ import { assertServesConsole } from '../support/console-check.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { assertLoadsS3, REPOSITORY, run, VERSION } from './installation.ts';
+import { assertHasDeployFiles, assertHasManual } from './shipped-files.ts';
 
 /** All that the scripts may take from the machine. */
 const PROGRAMS = ['bash', 'dirname', 'readlink'];
@@ -92,6 +93,13 @@ describe('a release', { skip }, () => {
     const bundleOf = (root: string): Promise<string[]> => readdir(`${root}/dist/cli/bundle`);
     assert.deepEqual(await bundleOf(`${home}/lib`), await bundleOf(REPOSITORY));
   });
+
+  test('has the deployment files as real files, also at the paths of release 0.1.0', async () => {
+    assertHasDeployFiles(home);
+    assert.equal((await run('find', [home, '-type', 'l'])).stdout, '');
+  });
+
+  test('has the manual, and every file that it links to', () => assertHasManual(home));
 
   test('has the client for S3', () =>
     assertLoadsS3(`${home}/lib/node`, `${home}/lib/dist/cli/main.js`));
@@ -201,6 +209,9 @@ describe('a release', { skip }, () => {
     const [, glibc] = /libc6 \(>= (.*?)\)/.exec(depends!)!;
     assert((await read(`${home}/docs/install.md`)).includes(`glibc ${glibc}`), depends);
     assert.match(await outputOf(`${root}/usr/bin/okapi`, 'version'), VERSION);
+    await symlink('/usr/share/common-licenses', `${root}/usr/share/common-licenses`);
+    assertHasDeployFiles(`${root}/usr/share/doc/okapi`);
+    assertHasManual(`${root}/usr/share/doc/okapi`);
     const unit = await read(`${root}/lib/systemd/system/okapi.service`);
     for (const it of unit.match(/(?<=^Exec\w+=)\S+/gm)!) assert(existsSync(root + it), it);
     const [, data] = /^dataDir=(.*)/m.exec(await read(`${root}/etc/okapi/zoo_sample.cfg`))!;

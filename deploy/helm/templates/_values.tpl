@@ -3,6 +3,12 @@ The values as all other templates use them, as JSON: with defaults, under the na
 and with what follows from them, such as `name`.
 */}}
 {{- define "okapi.values" -}}
+{{- /* Git for Windows writes a link as a file with one line, and some archives omit it. */}}
+{{- range list "values.yaml" "okapi-alerts.yml" "okapi-dashboard.json" }}
+{{- if not ($.Files.Get (print "copies/" .) | contains "\n") }}
+{{- fail (printf "cannot read copies/%s: this copy of the chart has lost its symbolic links; run `node scripts/links.js copy` in the clone, or clone with `git clone -c core.symlinks=true`" .) }}
+{{- end }}
+{{- end }}
 {{- $defaults := .Files.Get "copies/values.yaml" | fromYaml }}
 {{- $given := deepCopy .Values | toJson | fromJson }}
 

@@ -1,7 +1,7 @@
 import type { OkapiClient, Timer } from '../../index.ts';
 
-// Periods as fractions of the session timeout; see docs/internals/invariants.md, "Locks of the
-// client".
+// Periods as fractions of the session timeout; see docs/internals/invariants.md,
+// "Client-side locks".
 
 /** A follower is asked for its active sessions within this time: half a tick, and a margin. */
 const REPORT = 0.28;

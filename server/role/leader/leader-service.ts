@@ -49,7 +49,7 @@ export type LeadOptions = {
 
 /**
  * Time for which a new history opens no session, so that reconnecting clients learn of their expiry
- * before others can take their locks; see docs/internals/invariants.md, "Locks of the client".
+ * before others can take their locks; see docs/internals/invariants.md, "Client-side locks".
  */
 const EXPIRY_NOTICE_MS = 3000;
 

@@ -1,6 +1,6 @@
 /**
  * The recipes of Okapi's client, Curator and kazoo on the same paths of three Okapi servers. The
- * clients have the settings that docs/recipes.md names.
+ * clients have the settings that docs/reference/recipes.md names.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';

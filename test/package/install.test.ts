@@ -24,7 +24,7 @@ import {
   VERSION,
 } from './installation.ts';
 import { assertHasDeployFiles, assertHasManual } from './shipped-files.ts';
-import { assertCommonJsRuns, assertExamplesRun, assertPageCompiles } from './user-programs.ts';
+import { assertCommonJsRuns, assertExamplesRun, assertPagesCompile } from './user-programs.ts';
 
 /** The first versions of `engines`, the one without `reusePort`, and the newest of later lines. */
 const OTHER_VERSIONS = ['20.19.0', '22.3.0', '23.0.0', '22', '26'];
@@ -235,7 +235,7 @@ describe('the packed package', () => {
 
   test('has examples that compile and run', () => assertExamplesRun(project));
 
-  test('has the types that docs/recipes.md uses', () => assertPageCompiles(project));
+  test('has the types that the recipe pages use', () => assertPagesCompile(project));
 
   test('gives CommonJS one client for its three entries', () => assertCommonJsRuns(project));
 

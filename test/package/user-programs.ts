@@ -59,11 +59,10 @@ export async function assertCommonJsRuns(project: string): Promise<void> {
 }
 
 /**
- * Checks the types of the code blocks of `docs/recipes.md`. A block may omit its imports, and use
+ * Checks the types of the code blocks of the recipe pages. A block may omit its imports, and use
  * `client` and `signal`. Other undeclared names in lower case stand for the reader's code.
  */
-export async function assertPageCompiles(project: string): Promise<void> {
-  const page = await readFile(path.join(REPOSITORY, 'docs/recipes.md'), 'utf8');
+export async function assertPagesCompile(project: string): Promise<void> {
   const declare = (entry: string, exported: object): readonly string[] =>
     Object.keys(exported).map(
       (name) => `declare const ${name}: typeof import('${entry}').${name};`,
@@ -77,11 +76,15 @@ export async function assertPageCompiles(project: string): Promise<void> {
   await mkdir(folder);
   await writeFile(path.join(folder, 'globals.d.ts'), globals.join('\n'));
   await cp(path.join(REPOSITORY, 'examples/tsconfig.json'), path.join(folder, 'tsconfig.json'));
-  const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)];
-  assert(blocks.length > 0);
-  for (const { 1: code, index } of blocks) {
-    const line = page.slice(0, index).split('\n').length;
-    await writeFile(path.join(folder, `after-line-${line}.ts`), `${code}export {};\n`);
+  for (const file of ['docs/recipes.md', 'docs/reference/recipes.md']) {
+    const page = await readFile(path.join(REPOSITORY, file), 'utf8');
+    const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)];
+    assert(blocks.length > 0);
+    for (const { 1: code, index } of blocks) {
+      const line = page.slice(0, index).split('\n').length;
+      const name = `${file.replaceAll('/', '-')}-after-line-${line}.ts`;
+      await writeFile(path.join(folder, name), `${code}export {};\n`);
+    }
   }
   const errors = await compile(project, ['-p', 'page', '--noEmit']);
   const isOfReader = /Cannot find name '[a-z]|shorthand property '[a-z]/;

@@ -30,7 +30,7 @@ const NEEDS_OWN_PATH: readonly Recipe[] = ['barrier', 'double barrier', 'tree ca
 /** On one path, these are one lock. */
 const LINES: readonly Recipe[] = ['lock', 'lock with delay', 'read-write lock', 'election'];
 
-/** Returns the places that docs/recipes.md allows. */
+/** Returns the places that docs/reference/recipes.md allows. */
 export function placesFor(first: Recipe, second: Recipe): Place[] {
   const [allowsBelow, allowsAbove] = [first, second].map((it) => !NEEDS_OWN_PATH.includes(it));
   const areAlike = first === second || (LINES.includes(first) && LINES.includes(second));

@@ -22,7 +22,7 @@ a server runs. Commands on znodes work with any ZooKeeper server, but \`watch\` 
 They wait for up to 10 s while the ensemble elects a leader. With \`--json\` a command prints one JSON
 object a line. An argument that begins with a dash stands after \`--\`.
 
-\`okapi server\` has [further exit codes](../operations.md#signals-and-exit-codes).
+\`okapi server\` has [further exit codes](server.md#signals-and-exit-codes).
 
 ## The same in all commands
 

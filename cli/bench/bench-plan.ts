@@ -3,13 +3,13 @@ import {
   type Endpoint,
   parseConnectString,
 } from '../../client/connect-string.ts';
+import { toCountText, toPlural } from '../../lib/text/quantities.ts';
 import type { ACL } from '../../protocol/generated/data.ts';
 import { OPEN_ACL_UNSAFE } from '../../protocol/permission.ts';
 import { addressText } from '../../survey/address.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { InvocationError } from '../command/exit.ts';
 import { parseAcl } from '../data/node/acl-operand.ts';
-import { toCountText, toPlural } from '../output/text-table.ts';
 import { DATA_BYTES, KEY_COUNT, MAX_CREATED, NAME_COUNT, TABLE_COUNT } from './bench-paths.ts';
 import { type BenchCase, CASES, CLICKHOUSE_CASE, selectCases } from './cases.ts';
 import { TABLE_ZNODES } from './insert-source.ts';

@@ -1,5 +1,5 @@
+import { toPlural } from '../../lib/text/quantities.ts';
 import type { MemberAnswer } from '../../survey/member-answer.ts';
-import { toPlural } from '../output/text-table.ts';
 import { pathText } from '../output/value-text.ts';
 import type { RootChildren } from './bench-tree.ts';
 

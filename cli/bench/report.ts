@@ -1,4 +1,4 @@
-import { toCountText } from '../output/text-table.ts';
+import { toCountText } from '../../lib/text/quantities.ts';
 import {
   FIGURE_NAMES,
   type FigureName,

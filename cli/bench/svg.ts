@@ -1,4 +1,4 @@
-import { toCountText } from '../output/text-table.ts';
+import { toCountText } from '../../lib/text/quantities.ts';
 import { figuresOf, medianFigures } from './figures.ts';
 import { Histogram } from './histogram.ts';
 import type { ResultRow } from './report.ts';

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { toPlural } from '../output/text-table.ts';
+import { toPlural } from '../../lib/text/quantities.ts';
 import { hexText } from '../output/value-text.ts';
 import type { LoadedData, Orphans } from './load-data.ts';
 

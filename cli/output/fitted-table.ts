@@ -2,6 +2,10 @@ import stringWidth from 'fast-string-width';
 import type { TextStyle } from './output.ts';
 
 export type TableLayout = {
+  /** The output that the table must fit. Without it, all columns are complete, as in a pipe. */
+  readonly style?: TextStyle;
+  /** Prefix of each line. */
+  readonly indent?: string;
   /** Columns that are aligned to the right. */
   readonly right?: readonly number[];
   /** Columns that a narrow terminal omits, the least important first. */
@@ -20,8 +24,7 @@ const MIN_ELASTIC_WIDTH = 16;
  */
 export function fittedTable(
   rows: readonly (readonly string[])[],
-  style: TextStyle,
-  { right = [], optional = [], elastic }: TableLayout = {},
+  { style, indent = '', right = [], optional = [], elastic }: TableLayout = {},
 ): string[] {
   const widths = new Map<number, number>();
   for (const row of rows) {
@@ -29,10 +32,11 @@ export function fittedTable(
       widths.set(at, Math.max(widths.get(at) ?? 0, textWidth(cell)));
     }
   }
-  if (style.isTerminal === true) {
+  if (style?.isTerminal === true) {
     for (const [at, width] of widths) if (width === 0) widths.delete(at);
     const excess = (): number =>
-      [...widths.values()].reduce((sum, it) => sum + it + GAP.length, -GAP.length) - style.width;
+      [...widths.values()].reduce((sum, it) => sum + it + GAP.length, indent.length - GAP.length) -
+      style.width;
     for (const at of optional) if (excess() > 0) widths.delete(at);
     const width = widths.get(elastic ?? -1) ?? 0;
     if (excess() > 0 && width > MIN_ELASTIC_WIDTH) {
@@ -46,7 +50,7 @@ export function fittedTable(
       const padding = ' '.repeat(width - textWidth(cell));
       return right.includes(at) ? padding + cell : cell + padding;
     });
-    return cells.join(GAP).trimEnd();
+    return (indent + cells.join(GAP)).trimEnd();
   });
 }
 

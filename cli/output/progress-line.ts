@@ -1,4 +1,4 @@
-import { toBytesText, toCountText } from './text-table.ts';
+import { toBytesText, toCountText } from '../../lib/text/quantities.ts';
 
 export type ProgressState = {
   readonly what: string;

@@ -2,8 +2,8 @@ import path from 'node:path';
 import { withSlashes } from '../../lib/file-path.ts';
 import { shellWord } from '../../lib/text/shell-word.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
+import { fittedTable } from '../output/fitted-table.ts';
 import type { ShellSyntax } from '../output/shell-syntax.ts';
-import { textTable } from '../output/text-table.ts';
 import {
   ADMIN,
   AUTHORITY_FILE,
@@ -82,7 +82,7 @@ function fileLines({ files, shown, before }: Outcome): readonly string[] {
   const own = [AUTHORITY_FILE, 'made: the keys that sign. Back it up, and copy it to no server'];
   return [
     `In ${shown}:`,
-    ...textTable(before === null ? [own, ...sorted] : sorted, { indent: '  ' }),
+    ...fittedTable(before === null ? [own, ...sorted] : sorted, { indent: '  ' }),
   ];
 }
 
@@ -101,7 +101,7 @@ function holderLines({ authority: { members, clients, issued } }: Outcome): read
   const revoked = [...all].filter((folder) => !rows.some(([name]) => name === folder));
   return [
     'Certificates:',
-    ...textTable([...rows, ...revoked.map((it) => [it, 'revoked'])], { indent: '  ' }),
+    ...fittedTable([...rows, ...revoked.map((it) => [it, 'revoked'])], { indent: '  ' }),
   ];
 }
 

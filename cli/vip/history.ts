@@ -2,7 +2,7 @@ import { readVipStatus } from '../../failover/report/vip-status.ts';
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
-import { textTable } from '../output/text-table.ts';
+import { fittedTable } from '../output/fitted-table.ts';
 import { openSite, SITE_OPTIONS } from './site.ts';
 
 /** Lists the last changes of all machines. */
@@ -35,7 +35,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
     const rows = changes.map(({ atMs, machine, unit, state, why }) => {
       return [time.format(atMs), machine, unit, state, why];
     });
-    if (rows.length > 0) out.line(textTable(rows).join('\n'));
+    if (rows.length > 0) out.line(fittedTable(rows).join('\n'));
   }
   return 0;
 }

@@ -1,7 +1,8 @@
 import { placeText } from '../../failover/config/place.ts';
 import type { Remark } from '../../failover/config/remark.ts';
 import type { Forecast, Outcome } from '../../failover/forecast/forecast.ts';
-import { textTable, toPlural } from '../output/text-table.ts';
+import { toPlural } from '../../lib/text/quantities.ts';
+import { fittedTable } from '../output/fitted-table.ts';
 
 /** Returns remarks that differ only in their place together. */
 export function groupRemarks(remarks: readonly Remark[]): readonly (readonly Remark[])[] {
@@ -23,7 +24,7 @@ export function remarkLines(remarks: readonly Remark[]): readonly string[] {
     ...remarks.map(({ place }) => {
       return `${place === null ? '' : `${placeText(place)}: `}${severity}: ${what}`;
     }),
-    ...textTable(
+    ...fittedTable(
       [
         ['okapi vip', instead],
         ...(keepalived === null ? [] : [['keepalived', keepalived]]),
@@ -44,7 +45,7 @@ export function forecastText(
     outcome.situation,
     machineCount === 1 ? pointsText(outcome) : holderText(outcome),
   ]);
-  return ['', title, ...textTable(rows, { indent: '  ' })];
+  return ['', title, ...fittedTable(rows, { indent: '  ' })];
 }
 
 function holderText({ holders, afterwards }: Outcome): string {

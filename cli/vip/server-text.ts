@@ -1,6 +1,6 @@
 import { type PoolServer, serverName, tunnelText } from '../../failover/balancer/service.ts';
 import type { MachineReport } from '../../failover/report/machine-report.ts';
-import { textTable } from '../output/text-table.ts';
+import { fittedTable } from '../output/fitted-table.ts';
 
 /** Returns the lines about the virtual servers of the machine that holds their addresses. */
 export function virtualServersText({
@@ -15,7 +15,7 @@ export function virtualServersText({
     const words = [name, scheduler, forwarding, ...tunnelText(service.tunnel)];
     if (persistenceSeconds !== null) words.push('persistent', `${persistenceSeconds}`);
     const rows = servers.map((it) => [endpoint(it), `weight ${it.weight}`, it.state, it.why]);
-    return [`  ${words.join(' ')}`, ...textTable(rows, { indent: '    ' })];
+    return [`  ${words.join(' ')}`, ...fittedTable(rows, { indent: '    ' })];
   });
 }
 

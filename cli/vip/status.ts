@@ -6,8 +6,8 @@ import {
 import type { Arguments } from '../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../command/command.ts';
 import type { Context } from '../command/context.ts';
+import { fittedTable } from '../output/fitted-table.ts';
 import type { WallClock } from '../output/output.ts';
-import { textTable } from '../output/text-table.ts';
 import { downServers, virtualServersText } from './server-text.ts';
 import { openSite, SITE_OPTIONS, titleOf } from './site.ts';
 
@@ -59,7 +59,7 @@ function statusText(status: VipStatus, nowMs: number, time: WallClock): readonly
   return [
     titleOf(status),
     `  ${holderText(status, nowMs, time)}`,
-    ...textTable(
+    ...fittedTable(
       status.machines.flatMap((machine) => machineRows(machine, machine === holder, time)),
       { indent: '    ' },
     ),

@@ -9,7 +9,7 @@
 import { spawnSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { median } from '../../cli/bench/figures.ts';
-import { textTable } from '../../cli/output/text-table.ts';
+import { fittedTable } from '../../cli/output/fitted-table.ts';
 import type { Surroundings } from '../fault/vip/address-network.ts';
 import { record } from './samples.ts';
 import { Contestant } from './vip/contestant.ts';
@@ -151,7 +151,7 @@ async function main(): Promise<void> {
     const verdict = median(timesOf(own)) <= goalMs ? 'met' : 'MISSED';
     rows.push([name, shown(own, time), shown(other, time), `≤ ${goalMs.toFixed()} ms: ${verdict}`]);
   }
-  say(`\n${textTable(rows).join('\n')}`);
+  say(`\n${fittedTable(rows).join('\n')}`);
 }
 
 try {

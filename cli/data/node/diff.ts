@@ -1,5 +1,6 @@
 import { isZkError } from '../../../client/zk-error.ts';
 import { equalData } from '../../../lib/text/equal-data.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { isSystemPath } from '../../../protocol/path.ts';
 import { isKeepersOwn } from '../../../znodes/transfer/copy-source.ts';
@@ -12,7 +13,6 @@ import type { Context, Target } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { ADDRESS_FORM, resolveAddress, type ZnodeAddress } from '../../command/znode-path.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { aclText, dataJson } from '../../output/value-text.ts';
 import { paint, shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';

@@ -1,9 +1,9 @@
+import { toBytesText, toCountText } from '../../../lib/text/quantities.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { Exit } from '../../command/exit.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
-import { toBytesText, toCountText } from '../../output/text-table.ts';
 import { paint, shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
 import { walkEntries } from './read-tree.ts';
@@ -113,5 +113,5 @@ function printTable(
     ...(omitted > 0 ? [['', '', `… ${toCountText(omitted)} more; --top shows them`]] : []),
     rowOf(total, ' (total)'),
   ];
-  for (const line of fittedTable(rows, style, { right: [0, 1] })) out.line(line);
+  for (const line of fittedTable(rows, { style, right: [0, 1] })) out.line(line);
 }

@@ -1,4 +1,5 @@
 import { LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import {
   isKeepersOwn,
   KEEPER_LEFT_OUT,
@@ -10,7 +11,6 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
 import { walkEntries } from './read-tree.ts';
 import { SUBTREE_OPERAND, subtreePath } from './subtree-arguments.ts';

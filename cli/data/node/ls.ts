@@ -1,11 +1,11 @@
 import { isEphemeralNode } from '../../../client/node-stat.ts';
+import { toBytesText, toCountText } from '../../../lib/text/quantities.ts';
 import { nameOf } from '../../../protocol/path.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
-import { toBytesText, toCountText } from '../../output/text-table.ts';
 import { pathText } from '../../output/value-text.ts';
 import { paint, shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
@@ -93,7 +93,7 @@ function rowOf(name: string, entry: WalkEntry, { style, time }: Context): string
 function print(rows: readonly string[][], { out, style }: Context): void {
   if (rows.length === 0) return;
   if (style.isTerminal !== true) {
-    for (const line of fittedTable(rows, style, { right: [1] })) out.line(line);
+    for (const line of fittedTable(rows, { style, right: [1] })) out.line(line);
     return;
   }
   const headings = rows.some((row) => row[5]) ? HEADINGS : HEADINGS.slice(0, -1);
@@ -106,8 +106,7 @@ function print(rows: readonly string[][], { out, style }: Context): void {
   const layout = { right: [1, 2, 3], optional: [2, 3, 5, 4] };
   const lines = fittedTable(
     table.map(({ row }) => row),
-    style,
-    layout,
+    { ...layout, style },
   );
   for (const [at, line] of lines.entries()) {
     const { alone } = table[at]!;

@@ -7,7 +7,7 @@ import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
 import { resolvePath } from '../../command/znode-path.ts';
-import { textTable } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { aclText } from '../../output/value-text.ts';
 import { shownPath } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';
@@ -67,5 +67,5 @@ function linesOf({ path, stat }: TreeNode, acl: string | null, { style, time }: 
   // Path and ACL can be long, and must not widen the table.
   const line = (name: string, value: string): string =>
     `${name.padEnd('ephemeralOwner'.length)}  ${value}`;
-  return [line('path', shownPath(path, style)), ...textTable(rows), line('acl', acl ?? '?')];
+  return [line('path', shownPath(path, style)), ...fittedTable(rows), line('acl', acl ?? '?')];
 }

@@ -1,4 +1,5 @@
 import { isEphemeralNode } from '../../../client/node-stat.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { nameOf } from '../../../protocol/path.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
@@ -6,7 +7,6 @@ import type { Context } from '../../command/context.ts';
 import type { Exit } from '../../command/exit.ts';
 import { shortened, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { dataJson, dataText } from '../../output/value-text.ts';
 import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
 import { openTree, TREE_OPTIONS } from './open-tree.ts';

@@ -2,9 +2,9 @@ import { isUtf8 } from 'node:buffer';
 import { type StructuredPatchHunk, structuredPatch } from 'diff';
 import { asBuffer } from '../../../lib/as-buffer.ts';
 import { equalData } from '../../../lib/text/equal-data.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { shortened, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { paint, visibleText } from '../../output/visible-text.ts';
 
 export type DifferenceOptions = {

@@ -1,9 +1,9 @@
 import { ZkError } from '../../../client/zk-error.ts';
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Environment } from '../../command/environment.ts';
 import { Exit } from '../../command/exit.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { shownPath } from '../../output/visible-text.ts';
 import type { WalkEntry } from './read-tree.ts';
 

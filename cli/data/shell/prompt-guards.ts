@@ -1,8 +1,9 @@
 /** What the prompt refuses or asks about, where zkCli goes on in silence. Scripts skip this. */
+
+import { toPlural } from '../../../lib/text/quantities.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import type { Target } from '../../command/context.ts';
 import { InvocationError } from '../../command/exit.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { lineText } from '../../output/value-text.ts';
 import { parseAcl } from '../node/acl-operand.ts';
 import { BROKEN_JSON, breaksJson, dataIfReadable, lockOutQuestion } from '../write/warnings.ts';

@@ -1,4 +1,5 @@
 import { isAcrossRecovery } from '../../../election/history-origin.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { isFolded } from '../../../storage/timeline/rows.ts';
 import { KINDS, MAX_ROWS, parseKinds } from '../../../znodes/api/api-query.ts';
 import type { ApiGap, ApiReach } from '../../../znodes/api/api-types.ts';
@@ -20,7 +21,6 @@ import { MOMENT_FORM } from '../../command/moment.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
 import { resolvePath } from '../../command/znode-path.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { pathText } from '../../output/value-text.ts';
 import { paint } from '../../output/visible-text.ts';
 import { openPast } from '../past/open-past.ts';

@@ -1,12 +1,12 @@
 /** What an undo leaves missing, and who has deleted what, for people. */
 
+import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { RESTART_OWNERS } from '../../../lib/text/undo-words.ts';
 import type { ApiBySession, ApiSessionShare } from '../../../znodes/api/undo-types.ts';
 import { addToHex } from '../../../znodes/past/past.ts';
 import { pointText } from '../../../znodes/past/reach-text.ts';
 import type { Missing } from '../../../znodes/undo/checked-undo.ts';
 import type { Arguments } from '../../command/arguments.ts';
-import { toCountText, toPlural } from '../../output/text-table.ts';
 import { paint } from '../../output/visible-text.ts';
 import { INDENT, safePath, type TextPorts, whoText, wrapped } from './row-text.ts';
 import { widerCommand } from './undo-commands.ts';

@@ -1,6 +1,7 @@
 /** The plan of an undo, for people and as JSON. */
 
 import { asBuffer } from '../../../lib/as-buffer.ts';
+import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { toApiAcl, toApiData } from '../../../znodes/api/api-json.ts';
 import type { Counters } from '../../../znodes/tree/counters.ts';
 import {
@@ -18,7 +19,6 @@ import type { ActionKind } from '../../../znodes/undo/verdict.ts';
 import { kindOf } from '../../../znodes/undo/verdict.ts';
 import type { NodeChange, NodeCreation, NodeUpdate } from '../../../znodes/write/node-change.ts';
 import type { TextStyle } from '../../output/output.ts';
-import { toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
 import { aclText, isOpenAcl } from '../../output/value-text.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
 import { aclLines, differenceLines, fitted, INDENT, safePath, wrapped } from './row-text.ts';

@@ -1,6 +1,7 @@
 /** Prints the plan of `okapi undo`, and the commands that it names. */
 
 import { STOP_APPLICATION } from '../../../lib/text/partial-tree.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { Hex } from '../../../znodes/api/api-types.ts';
 import { AuthorFinder } from '../../../znodes/past/author-finder.ts';
@@ -18,7 +19,6 @@ import { isAtomic } from '../../../znodes/undo/undo-plan.ts';
 import { countOthers } from '../../../znodes/undo/undo-row.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Context } from '../../command/context.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { pathText } from '../../output/value-text.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
 import { deleterLines, missingLines } from './missing-text.ts';

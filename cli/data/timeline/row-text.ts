@@ -1,5 +1,6 @@
 /** The rows of a history, for people. */
 import { actionDoubt } from '../../../lib/text/action-doubt.ts';
+import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { countOf } from '../../../lib/text/repeats.ts';
 import { fromApiAcl, fromApiData } from '../../../znodes/api/api-json.ts';
 import type {
@@ -13,7 +14,6 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { Environment } from '../../command/environment.ts';
 import { shortened, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
-import { toCountText, toPlural } from '../../output/text-table.ts';
 import { aclText, isOpenAcl } from '../../output/value-text.ts';
 import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
 import { valueDifference } from '../node/value-difference.ts';

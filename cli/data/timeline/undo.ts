@@ -1,4 +1,5 @@
 import { ACL_COMMAND_REMEDY, LOCKED_OUT } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { addToHex } from '../../../znodes/past/past.ts';
 import type { FoundRow } from '../../../znodes/past/whole-rows.ts';
@@ -25,7 +26,6 @@ import { requireConsent, YES_OPTION } from '../../command/question.ts';
 import { PATH_OPERAND } from '../../command/znode-operands.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText, pathText } from '../../output/value-text.ts';
 import { requestOn } from '../node/read-tree.ts';
 import { openPast, serversPast } from '../past/open-past.ts';

@@ -2,6 +2,7 @@
 
 import { isZkError } from '../../../client/zk-error.ts';
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
@@ -18,7 +19,6 @@ import type { CommandOption } from '../../command/command.ts';
 import type { Environment } from '../../command/environment.ts';
 import { CommandError } from '../../command/exit.ts';
 import { chrootOf } from '../../connect/chroot.ts';
-import { toCountText, toPlural } from '../../output/text-table.ts';
 import { lineText } from '../../output/value-text.ts';
 import { ACL_FORM, parseAcl } from '../node/acl-operand.ts';
 import { requestOn } from '../node/read-tree.ts';

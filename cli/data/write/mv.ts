@@ -1,3 +1,4 @@
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { Originals } from '../../../znodes/transfer/originals.ts';
 import { isPresent } from '../../../znodes/tree/present-nodes.ts';
 import type { TreePort } from '../../../znodes/tree/tree-port.ts';
@@ -7,7 +8,6 @@ import type { Context } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { isReserved } from '../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { lineText } from '../../output/value-text.ts';
 import {
   aclHint,

@@ -1,6 +1,7 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { asBuffer } from '../../../lib/as-buffer.ts';
+import { toCountText } from '../../../lib/text/quantities.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { nameOf, parentPath, QUOTA_PATH } from '../../../protocol/path.ts';
@@ -19,7 +20,7 @@ import { resolvePath } from '../../command/znode-path.ts';
 import { chrootOf, isReserved } from '../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
-import { textTable, toCountText } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { lineText } from '../../output/value-text.ts';
 import { walkEntries } from '../node/read-tree.ts';
 
@@ -237,7 +238,7 @@ async function print(
         ...numbers.map(([, it]) => (it === null ? '-' : toCountText(it))),
       ]);
   }
-  if (rows.length > 1) out.line(textTable(rows, { right: [1, 2, 3, 4, 5, 6] }).join('\n'));
+  if (rows.length > 1) out.line(fittedTable(rows, { right: [1, 2, 3, 4, 5, 6] }).join('\n'));
 }
 
 function limitsOf(data: Uint8Array | null): Limits {

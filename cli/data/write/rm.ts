@@ -1,6 +1,7 @@
 import type { OkapiClient } from '../../../client/okapi-client.ts';
 import { isZkError } from '../../../client/zk-error.ts';
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { momentOptions } from '../../../lib/text/undo-words.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
@@ -14,7 +15,6 @@ import { PATH_OPERAND, VERSION_OPTION } from '../../command/znode-operands.ts';
 import { resolvePath } from '../../command/znode-path.ts';
 import { isReserved } from '../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText, lineText } from '../../output/value-text.ts';
 import { deleteAll, listSubtree } from './delete-tree.ts';
 import { hasHistory, repeatedCommand } from './repeated-command.ts';

@@ -1,5 +1,6 @@
 import { parseConnectString } from '../../../client/connect-string.ts';
 import { ACL_COMMAND_REMEDY } from '../../../lib/text/acl-remedy.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import {
   askBlameFacts,
   type Blamed,
@@ -17,7 +18,6 @@ import { resolvePath } from '../../command/znode-path.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { ClientTree } from '../../connect/client-tree.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { paint, shownPath, visibleLine } from '../../output/visible-text.ts';
 import { NEEDS_PROOF, TargetSurvey } from './target-survey.ts';
 import { usersText } from './users-text.ts';
@@ -121,7 +121,8 @@ function linesOf(blamed: Blamed, { style, time }: Context): string[] {
       : []),
   ];
   const titles = ['who', 'session', 'server', 'address', 'users', 'since', 'znode'];
-  const [head = '', ...table] = fittedTable([titles, ...rows], style, {
+  const [head = '', ...table] = fittedTable([titles, ...rows], {
+    style,
     optional: [6, 2],
     elastic: 4,
   });

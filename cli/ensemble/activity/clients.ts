@@ -1,3 +1,4 @@
+import { toPlural } from '../../../lib/text/quantities.ts';
 import {
   type MemberSession,
   plainAddress,
@@ -12,7 +13,6 @@ import { type Context, openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { fittedTable } from '../../output/fitted-table.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
 import { NEEDS_PROOF, TargetSurvey } from './target-survey.ts';
 import { countText } from './top-text.ts';
@@ -121,6 +121,6 @@ function tableOf(rows: readonly Row[], { style, time }: Context): readonly strin
     usersText(it.users),
   ]);
   const layout = { right: [3, 4, 5], optional: [6, 1], elastic: 7 };
-  const [head = '', ...lines] = fittedTable([titles, ...cells], style, layout);
+  const [head = '', ...lines] = fittedTable([titles, ...cells], { ...layout, style });
   return [paint(head, 'bold', style), ...lines];
 }

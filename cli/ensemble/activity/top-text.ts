@@ -1,8 +1,8 @@
+import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { absentLine, shortNameOf } from '../../../survey/activity/member-survey.ts';
 import { type Rates, sumOf, type TopView } from '../../../survey/activity/top-report.ts';
 import { fittedTable, shortened, type TableLayout } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
-import { toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
 import { paint, visibleLine } from '../../output/visible-text.ts';
 import { usersText } from './users-text.ts';
 
@@ -119,7 +119,7 @@ function table(
   layout: TableLayout,
 ): string[] {
   if (rows === undefined) return [];
-  const [head = '', ...lines] = fittedTable([titles, ...rows], style, layout);
+  const [head = '', ...lines] = fittedTable([titles, ...rows], { ...layout, style });
   return ['', paint(head, 'bold', style), ...lines];
 }
 

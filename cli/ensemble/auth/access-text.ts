@@ -5,7 +5,7 @@ import type {
   AccessReport,
   ShownEntry,
 } from '../../../protocol/access-report.ts';
-import { textTable } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { permsText } from '../../output/value-text.ts';
 
 const ACTIONS: Readonly<Record<AccessAction, string>> = {
@@ -35,7 +35,7 @@ export function accessText(report: AccessReport): string[] {
     decision.granted === null ? 'unknown' : decision.granted ? 'granted' : 'denied',
     reasonOf(decision),
   ]);
-  return [...textTable(facts), '', ...textTable(rows)];
+  return [...fittedTable(facts), '', ...fittedTable(rows)];
 }
 
 /** Returns the cause of a decision as a phrase. */

@@ -1,3 +1,4 @@
+import { toCountText } from '../../../lib/text/quantities.ts';
 import { type Address, addressText } from '../../../survey/address.ts';
 import { learnEnsemble } from '../../../survey/learn-ensemble.ts';
 import { examineMember, type MemberFacts } from '../../../survey/member-answer.ts';
@@ -8,7 +9,6 @@ import { type Context, openTargetPorts, type TargetPorts } from '../../command/c
 import { CommandError, Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { addressedServer, runOnServer } from '../../connect/server-command.ts';
-import { toCountText } from '../../output/text-table.ts';
 
 const LOOK_INTERVAL_MS = 500;
 /** Time after the last slice in which the last requests get their replies. */

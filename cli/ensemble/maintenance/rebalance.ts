@@ -1,10 +1,11 @@
+import { toCountText } from '../../../lib/text/quantities.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
 import { type Context, openTargetPorts } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { runOnLeader } from '../../connect/server-command.ts';
-import { textTable, toCountText } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 
 export const rebalance: Command = {
   text: {
@@ -34,7 +35,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     `${id}`,
     toCountText(clients),
   ]);
-  for (const line of textTable([['id', 'clients'], ...rows], { right: [0, 1] })) {
+  for (const line of fittedTable([['id', 'clients'], ...rows], { right: [0, 1] })) {
     ports.out.line(line);
   }
   ports.out.line('');

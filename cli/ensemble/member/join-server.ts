@@ -3,6 +3,7 @@ import { isCriticalSetting } from '../../../config/shared-settings.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import type { ServerLine } from '../../../election/server-line.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { differenceText } from '../../../survey/difference-text.ts';
 import {
@@ -17,7 +18,6 @@ import type { Arguments } from '../../command/arguments.ts';
 import type { CommandOption } from '../../command/command.ts';
 import type { TargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { judgeChange, statesOf, summaryOf } from './judge-change.ts';
 import { checkPortsAreFree } from './new-member.ts';

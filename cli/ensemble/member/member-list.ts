@@ -1,4 +1,5 @@
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import { toCountText } from '../../../lib/text/quantities.ts';
 import { addressText } from '../../../survey/address.ts';
 import { judgeEnsemble } from '../../../survey/ensemble-verdict.ts';
 import type { KnownServer, LearnedEnsemble } from '../../../survey/learned-ensemble.ts';
@@ -10,7 +11,6 @@ import { Exit } from '../../command/exit.ts';
 import { CLIENT_OPTIONS } from '../../connect/client-options.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
-import { textTable, toCountText } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { visibleLine } from '../../output/visible-text.ts';
 import { declaredJson, differenceLines } from '../status/status-report.ts';
@@ -77,9 +77,9 @@ function tableOf(
   members: readonly KnownServer[],
   style: TextStyle,
 ): readonly string[] {
-  if (style.isTerminal !== true) return textTable([HEADINGS, ...rows], { right: RIGHT_COLUMNS });
+  if (style.isTerminal !== true) return fittedTable([HEADINGS, ...rows], { right: RIGHT_COLUMNS });
   const visible = rows.map((row) => row.map(visibleLine));
-  const whole = fittedTable([HEADINGS, ...visible], style, { right: RIGHT_COLUMNS });
+  const whole = fittedTable([HEADINGS, ...visible], { style, right: RIGHT_COLUMNS });
   if (whole.every((line) => textWidth(line) <= style.width)) return whole;
   const problems: string[] = [];
   for (const [at, { id, role, state, problem }] of members.entries()) {
@@ -88,7 +88,7 @@ function tableOf(
     problems.push(visibleLine(`server ${id}: ${problem}`));
   }
   const layout = { right: RIGHT_COLUMNS, optional: OPTIONAL_COLUMNS };
-  const table = fittedTable([HEADINGS, ...visible], style, layout);
+  const table = fittedTable([HEADINGS, ...visible], { ...layout, style });
   return problems.length === 0 ? table : [...table, '', ...problems];
 }
 

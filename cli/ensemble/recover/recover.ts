@@ -4,6 +4,7 @@ import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
 import { formatServerLine } from '../../../election/server-line.ts';
+import { toCountText } from '../../../lib/text/quantities.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
 import { lagOf } from '../../../survey/status-rows.ts';
@@ -15,7 +16,7 @@ import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { clientPlaceOf } from '../../connect/tls/client-place.ts';
 import { type DataSource, findDataSource } from '../../files/data-source.ts';
 import { dataDirectoriesOf } from '../../files/load-data.ts';
-import { textTable, toCountText } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { askMembers, NO_ANSWER, type Question } from './ask-members.ts';
 import { type Loss, lossOf, serversText } from './loss.ts';
@@ -219,7 +220,7 @@ function textOf(
     : `${servers} could acknowledge writes without these survivors`;
   const isUnasked = missing.some(({ why }) => why === NO_ANSWER);
   return [
-    ...textTable([heading, ...rows], { right: [0, 2] }),
+    ...fittedTable([heading, ...rows], { right: [0, 2] }),
     ...missing.map(
       ({ id, place, why }) => `${id === null ? '' : `server ${id}, `}${place}: ${why}`,
     ),

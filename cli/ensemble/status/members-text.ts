@@ -1,9 +1,9 @@
+import { toCountText } from '../../../lib/text/quantities.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
 import { NO_FACTS } from '../../../survey/member-answer.ts';
 import type { StatusRow } from '../../../survey/status-rows.ts';
 import { fittedTable, textWidth } from '../../output/fitted-table.ts';
 import type { TextStyle } from '../../output/output.ts';
-import { textTable, toCountText } from '../../output/text-table.ts';
 import { visibleLine } from '../../output/visible-text.ts';
 
 const HEADINGS = ['server', 'role', 'lag', 'clients', 'latency', 'version'] as const;
@@ -21,16 +21,16 @@ export function membersTable(
   const hasProblem = cells.some((row) => row.length > HEADINGS.length);
   const heading = hasProblem ? [...HEADINGS, 'problem'] : HEADINGS;
   const table = hasHeading ? [heading, ...cells] : cells;
-  if (style?.isTerminal !== true) return textTable(table, { right: RIGHT_COLUMNS });
+  if (style?.isTerminal !== true) return fittedTable(table, { right: RIGHT_COLUMNS });
   const visible = table.map((row) => row.map(visibleLine));
-  const whole = fittedTable(visible, style, { right: RIGHT_COLUMNS });
+  const whole = fittedTable(visible, { style, right: RIGHT_COLUMNS });
   if (whole.every((line) => textWidth(line) <= style.width)) return whole;
   const narrow = visible.map((row) => row.slice(0, HEADINGS.length));
   const problems = cells
     .filter((row) => row.length > HEADINGS.length)
     .map((row) => visibleLine(`${row[0]}: ${row.at(-1)}`));
   return [
-    ...fittedTable(narrow, style, { right: RIGHT_COLUMNS, optional: OPTIONAL_COLUMNS }),
+    ...fittedTable(narrow, { style, right: RIGHT_COLUMNS, optional: OPTIONAL_COLUMNS }),
     ...(hasProblem ? ['', ...problems] : []),
   ];
 }

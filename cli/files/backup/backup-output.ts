@@ -1,7 +1,8 @@
 import type { BackupRun } from '../../../backup/backup-job.ts';
 import type { Verification } from '../../../backup/read/verify-backup.ts';
 import { fileCount, newestZxid, piecesText } from '../../../backup/store/manifest.ts';
-import { textTable, toBytesText, toPlural } from '../../output/text-table.ts';
+import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
 
 export function runLines({ manifest, copied, removed, notes }: BackupRun): string[] {
@@ -46,7 +47,7 @@ export function verificationLines({ manifest, files, problems }: Verification): 
   const verdict =
     problems.length === 0 ? 'no problems found' : toPlural(problems.length, 'problem');
   return [
-    ...textTable([['file', 'size', 'first', 'last'], ...rows], { right: [1] }),
+    ...fittedTable([['file', 'size', 'first', 'last'], ...rows], { right: [1] }),
     '',
     ...piecesText(manifest),
     ...(problems.length === 0 ? [] : ['', 'problems:', ...problems.map((it) => `  ${it}`)]),

@@ -5,6 +5,7 @@ import { backupMetricsText } from '../../../backup/backup-reports.ts';
 import { verifyBackup } from '../../../backup/read/verify-backup.ts';
 import { datedText } from '../../../backup/store/dated-folders.ts';
 import { FolderStore } from '../../../backup/store/folder-store.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import {
   closeFile,
   createFile,
@@ -18,7 +19,6 @@ import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { dataDirectoriesOf, treeOptionsOf } from '../load-data.ts';
 import { runJson, runLines, verificationJson, verificationLines } from './backup-output.ts';

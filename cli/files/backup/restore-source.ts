@@ -2,6 +2,7 @@ import { type BackupReader, readBackup } from '../../../backup/read/backup-reade
 import { openTimelineAround } from '../../../backup/read/backup-timeline.ts';
 import { loadState } from '../../../backup/read/load-state.ts';
 import { type BackupManifest, highestEpoch, pieceOf } from '../../../backup/store/manifest.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64 } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import type { Database } from '../../../storage/database.ts';
@@ -13,7 +14,6 @@ import type { DataTreeOptions } from '../../../storage/tree/data-tree.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError } from '../../command/exit.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData, treeOptionsOf } from '../load-data.ts';

@@ -2,6 +2,7 @@ import { type NewHistory, tokenWarningOf } from '../../../backup/restore/new-his
 import { checkTarget, recordJoin, wasRestored } from '../../../backup/restore/restore-target.ts';
 import { type WrittenRestore, writeRestore } from '../../../backup/restore/write-restore.ts';
 import { withoutSlash, withSlashes } from '../../../lib/file-path.ts';
+import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { QUOTA_PATH } from '../../../protocol/path.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
@@ -16,7 +17,6 @@ import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { CLIENT_CONFIGURATION } from '../../connect/tls/client-configuration-option.ts';
 import { firstWithQuorum } from '../../connect/with-quorum.ts';
-import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { pathFrom } from '../path-option.ts';

@@ -1,7 +1,7 @@
 import type { Config } from '../../../config/config.ts';
+import { toCountText } from '../../../lib/text/quantities.ts';
 import { API_VERSION_PATH, FEATURE_FLAGS_PATH, KEEPER_PATH } from '../../../protocol/keeper.ts';
 import type { Database } from '../../../storage/database.ts';
-import { toCountText } from '../../output/text-table.ts';
 import type { Diagnosis } from './diagnosis.ts';
 
 const TOPIC = 'clickhouse';

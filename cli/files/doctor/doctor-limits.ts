@@ -1,4 +1,5 @@
 import type { Config } from '../../../config/config.ts';
+import { toBytesText, toCountText } from '../../../lib/text/quantities.ts';
 import { MAX_CVERSION, NEAR_MAX_CVERSION } from '../../../server/request/write/sequence-numbers.ts';
 import type { Database } from '../../../storage/database.ts';
 import {
@@ -6,7 +7,6 @@ import {
   DEFAULT_MAX_REPLY_BYTES,
   dataReplyBytes,
 } from '../../../storage/tree/long-nodes.ts';
-import { toBytesText, toCountText } from '../../output/text-table.ts';
 import { pathText } from '../../output/value-text.ts';
 import { treePathOf } from '../node-view.ts';
 import { TopList } from '../snapshot/top-list.ts';

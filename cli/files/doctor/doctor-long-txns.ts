@@ -1,10 +1,10 @@
+import { toBytesText } from '../../../lib/text/quantities.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { LONG_MULTI_BYTES, LONG_TXN_EXTRA_BYTES } from '../../../protocol/long-multi.ts';
 import { TxnLogReader } from '../../../storage/log/txn-log-reader.ts';
 import { surveyFiles } from '../../../storage/retention/file-survey.ts';
 import { DEFAULT_MAX_REPLY_BYTES } from '../../../storage/tree/long-nodes.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { toBytesText } from '../../output/text-table.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
 import type { Diagnosis } from './diagnosis.ts';

@@ -1,10 +1,10 @@
+import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { IDLE_THREAD_BYTES, planThreads } from '../../../server/startup/thread-plan.ts';
 import { defaultLowWaterBytes } from '../../../storage/disk/disk-space.ts';
 import { checkpointDirectory } from '../../../storage/files/data-directories.ts';
 import type { DiskSpace } from '../../../storage/ports.ts';
 import { NODE_TAIL_BYTES } from '../../../storage/snapshot/snapshot-format.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { toBytesText, toPlural } from '../../output/text-table.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData } from '../load-data.ts';
 import type { Diagnosis } from './diagnosis.ts';

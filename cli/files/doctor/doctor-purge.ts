@@ -1,4 +1,5 @@
 import type { Config } from '../../../config/config-type.ts';
+import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { retentionOf } from '../../../server/history/keep-storage.ts';
 import { bytesOf, type FileSurvey, surveyFiles } from '../../../storage/retention/file-survey.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import type { RetentionRule } from '../../../storage/retention/retention.ts';
 import { parseSnapshotFileName } from '../../../storage/snapshot/snapshot-format.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { toBytesText, toPlural } from '../../output/text-table.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData } from '../load-data.ts';
 import type { Diagnosis } from './diagnosis.ts';

@@ -1,7 +1,7 @@
+import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { restoreCommand } from '../../../storage/files/replaced-folder.ts';
 import { surveyReplacedFolders } from '../../../storage/retention/replaced-folders.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { toBytesText, toPlural } from '../../output/text-table.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
 import { readReplacedFacts } from '../replaced-facts.ts';

@@ -1,7 +1,7 @@
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { EpochFileError, type Epochs, readEpochs } from '../../../storage/recovery/epoch-files.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import type { DataSource } from '../data-source.ts';
 import { dataDirectoriesOf, type LoadedData, loadData } from '../load-data.ts';

@@ -1,3 +1,4 @@
+import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import { additionText, beyondApache } from '../../../server/startup/beyond-apache.ts';
 import type { Finding } from '../../../server/startup/finding.ts';
 import { openAccessText } from '../../../server/startup/open-access.ts';
@@ -8,7 +9,7 @@ import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
-import { textTable, toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { DATA_SOURCE_WORD } from '../data-source.ts';
 import { dataDirectoriesOf } from '../load-data.ts';
@@ -74,7 +75,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     out.json(totalJson(diagnosis, config, state, ports));
   } else {
     const facts = config === null ? [] : await factRows(config, state, ports);
-    for (const line of textTable(facts)) out.line(line);
+    for (const line of fittedTable(facts)) out.line(line);
     if (facts.length > 0 && diagnosis.findings.length > 0) out.line('');
     for (const finding of diagnosis.findings) out.line(findingText(finding));
     out.line('');

@@ -1,10 +1,10 @@
+import { toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit, InvocationError } from '../../command/exit.ts';
-import { toCountText, toPlural } from '../../output/text-table.ts';
 import { hexText, pathText, sizeText } from '../../output/value-text.ts';
 import { pathFrom } from '../path-option.ts';
 import {

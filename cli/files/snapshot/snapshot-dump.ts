@@ -1,4 +1,5 @@
 import type { Int64 } from 'jute-ts';
+import { toCountText } from '../../../lib/text/quantities.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import type { ACL } from '../../../protocol/generated/data.ts';
 import type { SnapshotSink } from '../../../storage/snapshot/snapshot-reader.ts';
@@ -8,7 +9,6 @@ import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
-import { toCountText } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { nodeJson, nodeText, SnapshotTables, treePathOf } from '../node-view.ts';
 import { pathFrom } from '../path-option.ts';

@@ -1,4 +1,5 @@
 import { withSlashes } from '../../../lib/file-path.ts';
+import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import type { SnapshotFile } from '../../../storage/snapshot/snapshot-file.ts';
 import type { SnapshotCompression } from '../../../storage/snapshot/snapshot-format.ts';
 import type { Arguments } from '../../command/arguments.ts';
@@ -6,7 +7,6 @@ import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
-import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { DATA_SOURCE_WORD, type DataSource, findDataSource } from '../data-source.ts';
 import { type LoadedData, loadData } from '../load-data.ts';

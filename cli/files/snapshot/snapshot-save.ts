@@ -1,3 +1,4 @@
+import { toBytesText, toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, int64FromHex } from '../../../protocol/int64.ts';
 import type { Zxid } from '../../../protocol/zxid.ts';
 import { removeIfThere, syncDirectoryOf } from '../../../storage/disk/disk-promises.ts';
@@ -13,7 +14,6 @@ import { CommandError, Exit } from '../../command/exit.ts';
 import { NEEDS_AUTHORIZATION, SERVER_OPTIONS } from '../../connect/client-options.ts';
 import { refusalText } from '../../connect/server-command.ts';
 import { firstWithQuorum } from '../../connect/with-quorum.ts';
-import { toBytesText, toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { checkIsFree } from './new-data-directory.ts';
 import { compressionOf } from './snapshot-source.ts';

@@ -1,9 +1,10 @@
+import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
-import { textTable, toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText, pathText } from '../../output/value-text.ts';
 import { pathFrom } from '../path-option.ts';
 import { scanSnapshot } from './snapshot-place.ts';
@@ -77,7 +78,7 @@ function report(
 ): string[] {
   const rows = [['snapshot', sourceText(place, scan)], ...countRows(statistics, scan)];
   rows.push(['digest', digestText(scan)]);
-  const lines = textTable(rows);
+  const lines = fittedTable(rows);
   if (path !== '/') lines[1] += ` (at and below ${pathText(path)})`;
   const largest = statistics.largest.items.filter(({ number }) => number > 0);
   addTable(
@@ -186,7 +187,7 @@ function addTable(
   rows: readonly (readonly string[])[],
   right: readonly number[],
 ): void {
-  if (rows.length > 0) lines.push('', title, ...textTable(rows, { right, indent: '  ' }));
+  if (rows.length > 0) lines.push('', title, ...fittedTable(rows, { right, indent: '  ' }));
 }
 
 function* jsonOf(

@@ -1,6 +1,6 @@
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { equalInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import type { SnapshotScan } from '../../../storage/snapshot/snapshot-scan.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 
 /** Returns the counts in one line. */

@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
 import type { Int64 } from 'jute-ts';
 import { folderOf } from '../../../lib/file-path.ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, equalInt64, INT64_MINUS_ONE } from '../../../protocol/int64.ts';
 import { firstBytes, writeNewFile } from '../../../storage/disk/new-file.ts';
 import { zxidOfLogFile } from '../../../storage/files/log-file-name.ts';
@@ -12,7 +13,6 @@ import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { CommandError, Exit } from '../../command/exit.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { namesIn } from '../data-source.ts';
 import { fileKindOf } from '../file-kind.ts';

@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
 import type { Int64 } from 'jute-ts';
+import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, INT64_MINUS_ONE, int64ToNumber } from '../../../protocol/int64.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import type { DiskPorts } from '../../command/disk-ports.ts';
 import { Exit } from '../../command/exit.ts';
-import { toPlural } from '../../output/text-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { FILTER_OPTIONS, filterFrom, isWanted, isWithin, type TxnFilter } from './txn-filter.ts';
 import { headerText, opText } from './txn-text.ts';

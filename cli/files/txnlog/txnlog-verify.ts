@@ -1,9 +1,10 @@
 import { basename } from 'node:path';
+import { toBytesText, toCountText, toPlural } from '../../../lib/text/quantities.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import { type Command, JSON_OPTION } from '../../command/command.ts';
 import type { Context } from '../../command/context.ts';
 import { Exit } from '../../command/exit.ts';
-import { textTable, toBytesText, toCountText, toPlural } from '../../output/text-table.ts';
+import { fittedTable } from '../../output/fitted-table.ts';
 import { hexText } from '../../output/value-text.ts';
 import { type LogFinding, LogInspector } from './log-findings.ts';
 import { findLogFiles, LOG_WORD } from './txnlog-files.ts';
@@ -55,7 +56,7 @@ function report(files: readonly LogFinding[]): string[] {
     toBytesText(file.end?.offset ?? 0),
     endText(file),
   ]);
-  const lines = textTable([head, ...rows], { right: [1, 5] });
+  const lines = fittedTable([head, ...rows], { right: [1, 5] });
   const notes = files.flatMap((file) => file.notes);
   const problems = problemsOf(files);
   if (notes.length > 0) lines.push('', 'notes:', ...notes.map((note) => `  ${note}`));

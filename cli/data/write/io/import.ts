@@ -1,3 +1,4 @@
+import { toPlural } from '../../../../lib/text/quantities.ts';
 import { validatePath } from '../../../../protocol/path.ts';
 import { checkExport } from '../../../../znodes/transfer/export-check.ts';
 import { readLines } from '../../../../znodes/transfer/export-lines.ts';
@@ -10,7 +11,6 @@ import { resolvePath } from '../../../command/znode-path.ts';
 import { isReserved } from '../../../connect/chroot.ts';
 import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';
 import { ClientTree } from '../../../connect/client-tree.ts';
-import { toPlural } from '../../../output/text-table.ts';
 import { lineText } from '../../../output/value-text.ts';
 import { COPY_OPTIONS, CopyCommand, copyRules } from '../copy-command.ts';
 import { openInput } from './repeatable-input.ts';

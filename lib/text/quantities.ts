@@ -1,30 +1,3 @@
-/**
- * Returns the lines of a table: each column is as wide as its widest cell, with two spaces between
- * columns.
- */
-export function textTable(
-  rows: readonly (readonly string[])[],
-  options: {
-    /** Columns that are aligned to the right. */
-    readonly right?: readonly number[];
-    readonly indent?: string;
-  } = {},
-): string[] {
-  const { right = [], indent = '' } = options;
-  const widths: number[] = [];
-  for (const row of rows) {
-    for (const [column, cell] of row.entries()) {
-      widths[column] = Math.max(widths[column] ?? 0, cell.length);
-    }
-  }
-  return rows.map((row) => {
-    const cells = row.map((cell, column) =>
-      right.includes(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!),
-    );
-    return `${indent}${cells.join('  ')}`.trimEnd();
-  });
-}
-
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'] as const;
 
 /** Formats a number of bytes for people, in powers of 1000: `512 B`, `4.1 kB`, `67 MB`. */

@@ -153,7 +153,7 @@ export const COMMAND_TABLE: CommandTable = {
           () => import('./data/write/quota.ts'),
         ),
         row('quota delete', 'remove such limits', () => import('./data/write/quota.ts')),
-        row('delete', 'delete a znode, or a whole subtree', () => import('./data/write/delete.ts')),
+        row('delete', 'delete a znode, or a whole subtree', () => import('./data/write/rm.ts')),
         row(
           'auth explain',
           'show what a client may do with a znode, and why',

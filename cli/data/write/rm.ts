@@ -5,6 +5,7 @@ import { toPlural } from '../../../lib/text/quantities.ts';
 import { momentOptions } from '../../../lib/text/undo-words.ts';
 import { isBelow } from '../../../lib/text/znode-path.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
+import { ZOOKEEPER_PATH } from '../../../protocol/path.ts';
 import { opBytes, REPLY_BYTES, SHORT_MULTI_BYTES } from '../../../znodes/write/multis.ts';
 import type { Arguments } from '../../command/arguments.ts';
 import type { Command } from '../../command/command.ts';
@@ -51,19 +52,51 @@ export const rm: Command = {
       ['rm -r /app', 'a whole subtree'],
     ],
   },
-  run,
+  run: (args, context) => run('rm', args, context),
+};
+
+export const deleteNode: Command = {
+  text: {
+    name: 'delete',
+    description:
+      'Deletes a znode that has no children. With --recursive it deletes the descendants first, so ' +
+      'that other clients can see a part of a large subtree. Unlike rm, it never asks, and prints ' +
+      'nothing.',
+    operands: [PATH_OPERAND],
+    options: [
+      {
+        name: 'recursive',
+        short: 'rR',
+        value: null,
+        conflicts: 'version',
+        describe: 'delete its descendants, too',
+      },
+      VERSION_OPTION,
+      ...CLIENT_OPTIONS,
+    ],
+    examples: [
+      ['delete /hello', 'a single znode'],
+      ['delete /app --recursive', 'a whole subtree'],
+    ],
+  },
+  run: (args, context) => run('delete', args, context),
 };
 
 type Subtree = { readonly top: string; readonly paths: readonly string[] };
 
-async function run(args: Arguments, context: Context): Promise<Exit> {
+/** Scripts rely on how `delete` differs: it never asks, and reports only the path, with --json. */
+async function run(name: 'rm' | 'delete', args: Arguments, context: Context): Promise<Exit> {
+  const isQuiet = name === 'delete';
   const tops = [...new Set(args.operands.map((word) => resolvePath(word, context)))];
   const isRecursive = args.flag('recursive');
-  if (tops.includes('/') && !isRecursive) {
+  if (tops.includes('/') && (isQuiet || !isRecursive)) {
     throw new InvocationError('/ cannot be deleted; rm -r / deletes its descendants');
   }
   const target = await context.openTarget(args);
-  const reserved = tops.find((path) => isReserved(path, target));
+  // Scripts remove quotas with `delete`, which therefore accepts the descendants of /zookeeper.
+  const isProtected = (path: string): boolean =>
+    isQuiet ? path === ZOOKEEPER_PATH : isReserved(path, target);
+  const reserved = tops.find(isProtected);
   if (reserved !== undefined) {
     throw new InvocationError(
       `${lineText(reserved)} cannot be deleted: it belongs to the server; okapi quota delete removes a quota`,
@@ -72,24 +105,32 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const client = await target.connect();
   const unlessMissing = (error: unknown): null => {
     if (args.flag('force') && isZkError(error, ErrorCode.NONODE)) return null;
-    if (!isZkError(error, ErrorCode.NOTEMPTY)) throw error;
+    if (isQuiet || !isZkError(error, ErrorCode.NOTEMPTY)) throw error;
     throw new CommandError(`${error.message}; rm -r deletes them, too`);
   };
   if (!isRecursive) {
     for (const path of tops) {
       const result = await client.delete(path, args.count('version') ?? -1).catch(unlessMissing);
-      if (args.flag('json')) context.out.json({ path, deleted: result === null ? 0 : 1 });
+      const deleted = result === null ? 0 : 1;
+      if (args.flag('json')) context.out.json(isQuiet ? { path } : { path, deleted });
     }
     return Exit.FINE;
   }
   let ephemeralCount = 0;
   const subtrees: Subtree[] = [];
+  const unreadable = isQuiet ? 'fail' : 'list';
   for (const top of tops) {
     if (tops.some((other) => other !== top && isBelow(top, other))) continue;
-    const listed = await listSubtree(client, top, context).catch(unlessMissing);
+    const listed = await listSubtree(client, top, context, unreadable).catch(unlessMissing);
     const all = listed?.paths ?? [];
     ephemeralCount += listed?.ephemeralCount ?? 0;
-    subtrees.push({ top, paths: all.filter((it) => it !== '/' && !isReserved(it, target)) });
+    subtrees.push({ top, paths: all.filter((it) => it !== '/' && !isProtected(it)) });
+  }
+  if (isQuiet) {
+    const { top, paths } = subtrees[0]!;
+    await deleteAll(client, paths, context);
+    if (args.flag('json')) context.out.json({ path: top });
+    return Exit.FINE;
   }
   const count = subtrees.reduce((sum, { paths }) => sum + paths.length, 0);
   if (count > 0 && (tops.includes('/') || (context.canAsk() && !args.flag('force')))) {

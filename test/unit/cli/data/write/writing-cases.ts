@@ -197,6 +197,19 @@ export function writingCases(kind: CaseServer): void {
       assert.equal(await printed('ls'), 'zookeeper\n');
     });
 
+    test('delete reports only the path, spares / and /zookeeper, and removes a quota', async () => {
+      await succeed(['create', '/zookeeper/quota/gone/a/b', '--parents']);
+      await fail(['rm', '-r', '/zookeeper/quota/gone'], /belongs to the server/);
+      for (const path of ['/', '/zookeeper']) {
+        assert.equal((await fail(['delete', '-r', path], /cannot be deleted/)).exitCode, 2);
+      }
+      for (const words of [['/zookeeper/quota/gone/a/b'], ['/zookeeper/quota/gone', '-r']]) {
+        const { bytes } = await succeed(['delete', ...words, '--json']);
+        assert.deepEqual(JSON.parse(String(bytes)), { path: words[0] });
+        assert.equal(await client.exists(words[0]!), null);
+      }
+    });
+
     test('a command prints the path and exits with 1 when the server returns an error', async () => {
       await succeed(['create', '/parent/child', '--parents']);
       for (const [line, message] of [

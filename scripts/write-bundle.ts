@@ -100,7 +100,8 @@ const bundles = await build([
         resolveId: (id) =>
           id.endsWith('/run-server.ts') ? { id: './run-server.js', external: true } : null,
       },
-      lazyBuiltins(['start', 'health-check', 'session']),
+      leanYargs(),
+      lazyBuiltins(['start', 'health-check', 'session', 'yargs-parser']),
     ],
   },
 ]);
@@ -114,6 +115,25 @@ const modules = [consoleRoutes, ...bundles]
   .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
 await writeFile(`${FOLDER}/LICENSES.txt`, await readLicenses(modules));
 
+/** Every command loads yargs, so it must load quickly, and in any working directory. */
+function leanYargs(): Plugin {
+  return {
+    name: 'yargs without Intl.Segmenter and the working directory',
+    // Three copies of it load tables of Unicode, for a help text that we do not print.
+    resolveId(id) {
+      return id === 'string-width' ? this.resolve('fast-string-width') : null;
+    },
+    // In a bundle, yargs would search the working directory and its parents for a package.json.
+    transform: {
+      filter: { id: /yargs.lib.platform-shims.esm\.mjs$/ },
+      handler: (code) => ({
+        code: code.replace('mainFilename || process.cwd()', '__dirname'),
+        map: null,
+      }),
+    },
+  };
+}
+
 /** An import of a built-in module calls all its getters, which load further modules. */
 function lazyBuiltins(chunks: readonly string[]): Plugin {
   return {
@@ -126,7 +146,7 @@ function lazyBuiltins(chunks: readonly string[]): Plugin {
 /** Lines keep their numbers, so the source map stays valid. */
 function withoutBuiltinImports(code: string): string {
   return code.replace(
-    /^import (\{[^}]*\}|[\w$]+) from ("node:[^"]+");$/gm,
+    /^import (\{[^}]*\}|[\w$]+) from ("(?:node:[^"]+|assert|fs|path|url|util)");$/gm,
     (_, names: string, id: string) =>
       `const ${names.replaceAll(' as ', ': ')} = globalThis.process.getBuiltinModule(${id});`,
   );

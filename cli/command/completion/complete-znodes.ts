@@ -3,7 +3,7 @@ import { visibleLine } from '../../output/visible-text.ts';
 import { Arguments } from '../arguments.ts';
 import type { CommandText } from '../command.ts';
 import type { Context } from '../context.ts';
-import { expandShortOptions } from '../plain-arguments.ts';
+import { expandShortOptions } from '../short-options.ts';
 import { resolveAddress } from '../znode-path.ts';
 
 /** A key press must not hang when no server answers. */

@@ -8,7 +8,7 @@ import {
   entriesOf,
 } from '../command.ts';
 import { Exit, InvocationError } from '../exit.ts';
-import { expandShortOptions, parsePlainArguments } from '../plain-arguments.ts';
+import { expandShortOptions } from '../short-options.ts';
 import { refusalOn } from '../system-need.ts';
 
 /** What a command line asks for. */
@@ -110,10 +110,12 @@ async function readArguments(
   text: CommandText,
   systemProperties: SystemProperties,
 ): Promise<Arguments> {
+  // `okapi server [FILE]` has nothing to parse, and a restart should not wait for yargs to load.
+  if (text.name === 'server' && line.length <= 1 && !line[0]?.startsWith('-')) {
+    return new Arguments(line, new Map(), systemProperties);
+  }
   const expanded = expandShortOptions(text.expandOptions?.(line) ?? line, text);
-  const { operands, options } =
-    parsePlainArguments(expanded, text) ??
-    (await import('./yargs-parser.ts')).parseArguments(expanded, text);
+  const { operands, options } = (await import('./yargs-parser.ts')).parseArguments(expanded, text);
   return new Arguments(operands, options, systemProperties);
 }
 

@@ -14,7 +14,12 @@ import {
   usageOf,
 } from '../command.ts';
 import { InvocationError } from '../exit.ts';
-import type { ParsedArguments } from '../plain-arguments.ts';
+
+export type ParsedArguments = {
+  readonly operands: readonly string[];
+  /** By name without dashes; `true` for a flag. */
+  readonly options: ReadonlyMap<string, string | true>;
+};
 
 export const PROGRAM = 'okapi';
 
@@ -48,6 +53,17 @@ export function parseArguments(line: readonly string[], text: CommandText): Pars
   const end = line.includes('--') ? line.indexOf('--') : undefined;
   const request = line.slice(0, end).find((arg) => /^--?get-yargs-completions(=|$)/.test(arg));
   if (request !== undefined) throw new InvocationError(`unknown option: ${request}`);
+  const pinned = withPinnedFlags(line, text);
+  try {
+    return parse(pinned ?? line, text);
+  } catch (error) {
+    if (pinned === null || !(error instanceof InvocationError)) throw error;
+    // The word cannot be an operand, as in `get /a --json true`, so it is the value of the flag.
+    return parse(line, text);
+  }
+}
+
+function parse(line: readonly string[], text: CommandText): ParsedArguments {
   const parser = newParser((message) => reword(message, text));
   defineOptions(parser, text);
   defineOperands(parser, text);
@@ -116,7 +132,8 @@ export async function complete(
 }
 
 function newParser(explain: (message: string) => string): Argv {
-  return yargs([])
+  // yargs would query the working directory, which fails if that has been deleted.
+  return yargs([], '/')
     .scriptName(PROGRAM)
     .help(false)
     .version(false)
@@ -200,6 +217,27 @@ function toValue(given: string | readonly string[], option: CommandOption): stri
     throw new InvocationError(`${name} ${given}: expected a whole number, as in ${name} 10`);
   }
   return given;
+}
+
+/**
+ * yargs reads `true` or `false` after a flag as its value, but in `create /a --parents true` it is
+ * the data. Returns the line with `=true` after such flags; null if there is none.
+ *
+ * Also null unless each option stands once, as `--name` or `--name value` with a required value:
+ * beside other forms, every release has read the word as the value, and scripts can rely on that.
+ */
+function withPinnedFlags(line: readonly string[], { options }: CommandText): string[] | null {
+  const pinned = [...line];
+  const unused = new Map(options.map((option) => [`--${option.name}`, option]));
+  for (const [at, arg] of line.entries()) {
+    if (arg === '--') break;
+    if (!arg.startsWith('-') || arg === '-') continue;
+    const option = unused.get(arg);
+    if (option === undefined || option.isValueOptional === true) return null;
+    unused.delete(arg);
+    if (option.value === null && /^(true|false)$/.test(line[at + 1] ?? '')) pinned[at] += '=true';
+  }
+  return pinned.some((arg, at) => arg !== line[at]) ? pinned : null;
 }
 
 /**

@@ -17,7 +17,7 @@ import type { Arguments } from '../../../command/arguments.ts';
 import { type Command, type CommandOption, JSON_OPTION } from '../../../command/command.ts';
 import type { Context } from '../../../command/context.ts';
 import { InvocationError } from '../../../command/exit.ts';
-import { expandShortOptions } from '../../../command/plain-arguments.ts';
+import { expandShortOptions } from '../../../command/short-options.ts';
 import { PATH_OPERAND } from '../../../command/znode-operands.ts';
 import { resolvePath } from '../../../command/znode-path.ts';
 import { CLIENT_OPTIONS } from '../../../connect/client-options.ts';

@@ -43,6 +43,12 @@ test('messages of yargs do not depend on the locale', async () => {
   );
 });
 
+test('yargs parses a line in a working directory that has been deleted', {
+  skip: needsPosix('bash'),
+}, async () => {
+  assert.match(await bash('cd "$(mktemp -d)" && rmdir "$PWD" && okapi version'), /\d+\.\d+\.\d+/);
+});
+
 test('okapi completion prints the script of the named shell, and leaves SHELL as it is', async () => {
   const before = process.env['SHELL'];
   const scriptOf = async (shell: string) =>

@@ -19,7 +19,7 @@ export function runTool(
   });
   if (error !== undefined) {
     throw new ReleaseError(
-      `cannot run ${program}: ${error.message}; see "Making a release" in docs/install.md`,
+      `cannot run ${program}: ${error.message}; see docs/internals/releasing.md`,
     );
   }
   if (status !== 0) throw new ReleaseError(`${program} ${args.join(' ')} failed:\n${stderr}`);

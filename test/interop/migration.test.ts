@@ -117,13 +117,13 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
       );
       for (const command of others) await run(command, member);
     }
-    for (const command of await commandsOf(GUIDE, 'The order')) {
+    for (const command of await commandsOf(GUIDE, 'Migration order')) {
       await run(command, ensemble.member(1));
     }
   });
 
   test('there: Okapi replaces three servers of Apache ZooKeeper, one by one', async () => {
-    await replaceAll('One server');
+    await replaceAll('Migrating a server');
     assert.deepEqual(
       ensemble.running.map(({ kind }) => kind),
       ['okapi', 'okapi', 'okapi'],
@@ -131,7 +131,7 @@ describe('the rolling migration', { skip: skipWithoutApache() }, () => {
   });
 
   test('back: Apache ZooKeeper replaces the three servers again', async () => {
-    await replaceAll('The way back');
+    await replaceAll('Rolling back');
     assert.deepEqual(
       ensemble.running.map(({ kind }) => kind),
       ['apache', 'apache', 'apache'],

@@ -167,7 +167,7 @@ and with what follows from them, such as `name`.
 {{- $isOff := hasKey . "enabled" | ternary (not .enabled) (empty (omit . "client" "quorum")) }}
 {{- range pick . "client" "quorum" }}{{ $isOff = and $isOff (eq (toString .enabled) "false") }}{{ end }}
 {{- if not $isOff }}
-{{- fail "auth has no effect: nobody would have to log in; set jaas.secret in its place, see \"From another chart\" in docs/helm.md" }}
+{{- fail "auth has no effect: nobody would have to log in; set jaas.secret in its place, see \"Migrating from another chart\" in docs/helm.md" }}
 {{- end }}
 {{- end }}
 {{- if and (not $v.dataLogDir) (not (deepEqual $v.persistence.dataLogDir $defaults.persistence.dataLogDir)) }}

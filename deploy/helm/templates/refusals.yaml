@@ -33,7 +33,7 @@
 {{- else if and $v.mayBeRenamed $v.staticMembers $v.changeCheck.enabled (not $set) }}
 {{- fail (printf "cannot check for volumes under an earlier name: with staticMembers, no pod asks the API server; set fullnameOverride to the name of the installed StatefulSet, or for a new one to %s" $v.name) }}
 {{- else if and $set (not (deepEqual (list $set.spec.serviceName $set.spec.selector.matchLabels) (list $v.headless $v.selector))) }}
-{{- fail (printf "cannot change the labels or the Service of the members: Kubernetes keeps those of a StatefulSet; set nameOverride=%s and service.headless.servicenameOverride=%s, or see \"From another chart\" in docs/helm.md" (get $set.spec.selector.matchLabels "app.kubernetes.io/name") $set.spec.serviceName) }}
+{{- fail (printf "cannot change the labels or the Service of the members: Kubernetes keeps those of a StatefulSet; set nameOverride=%s and service.headless.servicenameOverride=%s, or see \"Migrating from another chart\" in docs/helm.md" (get $set.spec.selector.matchLabels "app.kubernetes.io/name") $set.spec.serviceName) }}
 {{- else if and $volumes (not $set) (not (deepEqual $logs (empty $v.dataLogDir | ternary list $volumes))) }}
 {{- fail (printf "cannot start on the claims of %s: dataLogDir does not match the claims data-log-%[1]s-N, which have the latest writes; set it as before, and delete both claims of a member that has lost one" $v.name) }}
 {{- else if and $v.restore.source (or $set $volumes) (ne $v.restore.request $restored) }}

@@ -15,38 +15,46 @@ import {
 
 /** The most common keys. */
 export const CORE_KEYS: readonly ConfigKey[] = [
-  used('dataDir', text(), 'directory of snapshots and of myid'),
-  used('dataLogDir', text(), 'directory of transaction logs; default: dataDir'),
+  used('dataDir', text(), 'directory for snapshots and the myid file'),
+  used(
+    'dataLogDir',
+    text(),
+    'directory for the transaction log (write-ahead log); default: dataDir',
+  ),
   used('clientPort', port(null), 'port for clients'),
   used('clientPortAddress', text(), 'address to listen on for clients; default: all addresses'),
-  used('secureClientPort', port(null), 'port for clients that use TLS', { protects: true }),
+  used('secureClientPort', port(null), 'port for TLS clients', { protects: true }),
   used(
     'secureClientPortAddress',
     text(),
-    'address to listen on for clients that use TLS; default: all addresses',
+    'address to listen on for TLS clients; default: all addresses',
   ),
-  used('clientPortListenBacklog', integer(-1), 'connections waiting to be accepted; -1: 4096'),
-  used('tickTime', integer(3000, { min: 1 }), 'length of a tick in ms, the unit of all timeouts'),
+  used('clientPortListenBacklog', integer(-1), 'size of the accept backlog; -1: 4096'),
+  used(
+    'tickTime',
+    integer(3000, { min: 1 }),
+    'length of a tick in ms, the base unit for session and ensemble timeouts',
+  ),
   used(
     'initLimit',
     integer(null, { min: 0 }),
-    'ticks in which a follower must connect to the leader, and for which its synchronization may make no progress',
+    'timeout in ticks for a follower to connect to the leader, and for a synchronization that makes no progress',
   ),
-  used('syncLimit', integer(null, { min: 0 }), 'ticks that a follower can lag behind the leader'),
+  used(
+    'syncLimit',
+    integer(null, { min: 0 }),
+    'maximum time in ticks that a follower can lag behind the leader',
+  ),
   used(
     'connectToLearnerMasterLimit',
     integer(0),
-    'ticks in which a follower must connect to the leader; 0: initLimit',
+    'timeout in ticks for a follower to connect to the leader; 0: initLimit',
   ),
-  used(
-    'minSessionTimeout',
-    integer(-1, { min: -1 }),
-    'shortest session timeout in ms; -1: 2 ticks',
-  ),
+  used('minSessionTimeout', integer(-1, { min: -1 }), 'minimum session timeout in ms; -1: 2 ticks'),
   used(
     'maxSessionTimeout',
     integer(-1, { min: -1 }),
-    'longest session timeout in ms; -1: 20 ticks',
+    'maximum session timeout in ms; -1: 20 ticks',
   ),
   used(
     'maxClientCnxns',
@@ -57,65 +65,77 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   used(
     'autopurge.snapRetainCount',
     integer(3, { floor: 3 }),
-    'number of snapshots to keep, with all logs after the oldest of them',
+    'number of snapshots to keep, along with all logs since the oldest one',
   ),
   used(
     'autopurge.purgeInterval',
     integer(1),
-    'hours between purges, which also follow each snapshot; 0: never purge',
+    'purge interval in hours; a purge also follows each snapshot; 0: never purge',
   ),
   own(
     'autopurge.retainSizeInKb',
     integer(0, { max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB of logs and snapshots above which purging keeps fewer snapshots; 0 or less: no limit',
+    'total size of logs and snapshots in KiB above which purging keeps fewer snapshots; 0 or less: no limit',
   ),
   own(
     'history.retainHours',
     integer(24, { min: 0 }),
-    'hours of history that clients can read, as with okapi history; administrators see all that the files have. Purging keeps the files of these hours. If you set an autopurge key, it does so only if you set this key, too',
+    'hours of history that clients can read and that purging keeps; if you set an autopurge key, purging keeps them only if you also set this key',
   ),
   own(
     'history.retainSizeInKb',
     integer(0, { min: 0, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB of logs and snapshots that are kept only for history.retainHours, at most; 0: 10% of the disk, at most 4 GiB',
+    'maximum size in KiB of the logs and snapshots kept only for history.retainHours; 0: 10% of the disk, at most 4 GiB',
   ),
   own(
     'history.authors',
     boolean(true),
-    'store the address and the users of each client that writes, for as long as the logs',
+    'record the address and users of each client that writes, and keep them as long as the logs',
   ),
-  used('snapCount', integer(100_000, { floor: 2 }), 'transactions between checkpoints, at most'),
+  used(
+    'snapCount',
+    integer(100_000, { floor: 2 }),
+    'maximum number of transactions between checkpoints',
+  ),
   used(
     'snapSizeLimitInKb',
     integer(4_194_304, { max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB of logs between checkpoints, at most; 0: no limit',
+    'maximum log growth in KiB between checkpoints; 0: no limit',
   ),
   used(
     'txnLogSizeLimitInKb',
     integer(-1, { max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB above which a new log file begins; -1: no limit',
+    'size in KiB at which the transaction log rolls over to a new file; -1: no limit',
   ),
-  used('commitLogCount', integer(500, { floor: 500 }), 'transactions kept in memory for followers'),
+  used(
+    'commitLogCount',
+    integer(500, { floor: 500 }),
+    'number of recent transactions kept in memory for followers to catch up',
+  ),
   used(
     'snapshotSizeFactor',
     decimal(0.33, Number.NEGATIVE_INFINITY, 1),
-    'part of the snapshot size up to which a follower receives transactions from the log instead of a snapshot; negative: never',
+    'largest backlog, as a fraction of the snapshot size, that a follower receives from the log instead of as a snapshot; negative: never use the log',
   ),
   used(
     'preAllocSize',
     integer(65_536, { max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB that are allocated at a time for a log file; 0: as needed',
+    'preallocation size for log files in KiB; 0: no preallocation',
   ),
   used(
     'fsync.warningthresholdms',
     integer(1000, { floor: 0 }),
-    'ms above which a sync to disk is logged',
+    'log any fsync that takes longer than this many ms',
   ),
-  used('forceSync', yesNo(true), 'no: acknowledge writes before they are on disk'),
+  used(
+    'forceSync',
+    yesNo(true),
+    'fsync the transaction log before acknowledging a write; no: a power failure can lose acknowledged writes',
+  ),
   used(
     'jute.maxbuffer',
     integer(0xf_ffff, { min: 1 }),
-    'maximum bytes of a request, and so of a znode',
+    'maximum size of a request, and therefore of a znode, in bytes',
     {
       jvmOnly: true,
     },
@@ -130,7 +150,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
     integer(1000, { min: 0 }),
     'number of pending requests above which the server stops reading from clients',
   ),
-  used('skipACL', yesNo(false), 'yes: check no ACLs'),
+  used('skipACL', yesNo(false), 'yes: skip all ACL checks'),
   used(
     'enforceQuota',
     boolean(false),
@@ -144,12 +164,12 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   own(
     'clickhouse.enabled',
     boolean(false),
-    'true: answer the requests of ClickHouse Keeper, and announce them in /keeper once all members have this key',
+    'support ClickHouse Keeper requests, and advertise them in /keeper once all members have this setting',
   ),
   own(
     'clickhouse.availabilityZone',
     text(),
-    'zone of this server in /keeper/availability_zone, by which ClickHouse can prefer it',
+    'availability zone published in /keeper/availability_zone, so that ClickHouse can prefer nearby servers',
   ),
   used('emulate353TTLNodes', boolean(false), 'read TTL znodes in the format of version 3.5.3'),
   used(
@@ -157,18 +177,20 @@ export const CORE_KEYS: readonly ConfigKey[] = [
     text(),
     'allowed four-letter words, separated by commas; *: all. srvr is always allowed, and so is isro with readonlymode.enabled. Default: ruok, srvr, mntr, conf, isro, wchs and dirs; also cons and stat, unless clients must authenticate',
   ),
-  used('standaloneEnabled', boolean(true), 'false: a single server is an ensemble of one'),
+  used('standaloneEnabled', boolean(true), 'false: run a single server as a one-member ensemble'),
   used(
     'reconfigEnabled',
     boolean(false),
-    'allow reconfig requests, which change the members while the servers run',
+    'allow dynamic reconfiguration, which changes the membership at runtime',
   ),
   used('dynamicConfigFile', text(), 'file with the server lines, if they are not in zoo.cfg'),
   used('server.N', text(), 'host:port:electionPort[:role][;[address:]clientPort] of server N', {
     family: /^server\.(?!(principal|realm)$)/,
   }),
-  used('group.N', text(), 'ids of the servers of group N', { family: /^group\./ }),
-  used('weight.N', text(), 'votes of server N', { family: /^weight\./ }),
+  used('group.N', text(), 'ids of the servers in group N of a hierarchical quorum', {
+    family: /^group\./,
+  }),
+  used('weight.N', text(), 'voting weight of server N', { family: /^weight\./ }),
   used('peerType', choice('participant', ['participant', 'observer']), 'role of this server'),
   used('syncEnabled', boolean(true), 'whether an observer writes logs and snapshots'),
   used(
@@ -187,45 +209,49 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   used(
     'localSessionsUpgradingEnabled',
     boolean(false),
-    'make a local session global when it creates an ephemeral',
+    'upgrade a local session to a global one when it creates an ephemeral znode',
   ),
   used(
     'digest.enabled',
     boolean(true),
-    'compute a digest of the tree, and compare it with that of the log',
+    'compute a digest of the tree and verify it against the transaction log',
   ),
   used(
     'closeSessionTxn.enabled',
     boolean(true),
-    'write the ephemerals of a closed session to the log',
+    'list the ephemeral znodes of a session in its closeSession transaction',
   ),
   used('serializeLastProcessedZxid.enabled', boolean(true), 'write the last zxid to snapshots'),
-  used('snapshot.trust.empty', boolean(false), 'start with logs that have no snapshot before them'),
+  used(
+    'snapshot.trust.empty',
+    boolean(false),
+    'allow startup from transaction logs that have no preceding snapshot',
+  ),
   used(
     'snapshot.compression.method',
     choice('', ['', 'gz', 'snappy']),
-    'compression of snapshots: gz, snappy or nothing',
+    'snapshot compression: gz, snappy, or empty for none',
   ),
   used('datadir.autocreate', boolean(true), 'create missing data directories'),
   used(
     'db.autocreate',
     boolean(true),
-    'start with an empty database without the file `initialize`',
+    'allow startup with an empty database even if the `initialize` file is missing',
   ),
-  used('readonlymode.enabled', boolean(false), 'serve read-only clients without a quorum', {
+  used('readonlymode.enabled', boolean(false), 'serve read-only clients during quorum loss', {
     jvmOnly: true,
   }),
   used('clientTcpKeepAlive', boolean(false), 'TCP keep-alive on client connections'),
   own(
     'socketThreads',
     integerOrAuto(0, 64),
-    'threads that serve the connections of clients and answer reads; 0: the main thread does; auto: by processors and memory',
+    'number of threads that handle client connections and serve reads; 0: use the main thread; auto: based on CPUs and memory',
   ),
-  notApplicable('tcpKeepAlive', 'TCP keep-alive on election connections, which always have it'),
+  notApplicable('tcpKeepAlive', 'TCP keep-alive on election connections; always enabled'),
   used(
     'znode.container.checkIntervalMs',
     integer(60_000, { min: 1 }),
-    'ms between checks for empty containers',
+    'interval in ms between checks for empty containers and expired TTL znodes',
     {
       jvmOnly: true,
     },
@@ -233,7 +259,7 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   used(
     'znode.container.maxPerMinute',
     integer(10_000, { min: 1 }),
-    'maximum number of containers removed in a minute',
+    'maximum number of container and TTL znodes removed per minute',
     {
       jvmOnly: true,
     },
@@ -241,17 +267,13 @@ export const CORE_KEYS: readonly ConfigKey[] = [
   used(
     'znode.container.maxNeverUsedIntervalMs',
     integer(0, { max: Number.MAX_SAFE_INTEGER }),
-    'ms after which a container that never had a child is removed; 0: never',
+    'age in ms at which a container that never had a child is removed; 0: never',
     { jvmOnly: true },
   ),
-  notApplicable('leader.nodelay', 'TCP_NODELAY on the leader’s connections, which always have it', {
+  notApplicable('leader.nodelay', 'TCP_NODELAY on leader connections; always enabled', {
     jvmOnly: true,
   }),
-  notApplicable(
-    'follower.nodelay',
-    'TCP_NODELAY on a follower’s connections, which always have it',
-    {
-      jvmOnly: true,
-    },
-  ),
+  notApplicable('follower.nodelay', 'TCP_NODELAY on follower connections; always enabled', {
+    jvmOnly: true,
+  }),
 ];

@@ -17,20 +17,20 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'request_throttle_max_requests',
     integer(0),
-    'number of pending requests above which others wait in a queue; 0: no queue',
+    'number of pending requests above which new ones wait in the throttle queue; 0: no throttling',
     {
       aliases: ['requestThrottleLimit'],
     },
   ),
   notApplicable(
     'request_throttle_stall_time',
-    'ms between checks of a waiting request; it continues as soon as there is room',
+    'polling interval for throttled requests; Okapi resumes them as soon as there is capacity',
     { aliases: ['requestThrottleStallTime'] },
   ),
   used(
     'request_throttle_drop_stale',
     boolean(true),
-    'close the connection of a stale request in that queue',
+    'drop a stale request from the throttle queue and close its connection',
     {
       aliases: ['requestThrottleDropStale'],
     },
@@ -38,21 +38,21 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'request_stale_latency_check',
     boolean(false),
-    'a request is stale if it waits longer than its session timeout',
+    'treat a request as stale if it waits longer than its session timeout',
     {
       aliases: ['requestStaleLatencyCheck'],
     },
   ),
   notApplicable(
     'request_stale_connection_check',
-    'waiting requests of a closed connection are always dropped',
+    'drop queued requests from closed connections; always enabled',
     { aliases: ['requestStaleConnectionCheck'] },
   ),
-  notApplicable('request_throttler.shutdownTimeout', 'ms to wait for the thread of that queue'),
+  notApplicable('request_throttler.shutdownTimeout', 'shutdown timeout for the throttler thread'),
   used(
     'throttled_op_wait_time',
     integer(0),
-    'ms in the queue after which a request is rejected; 0: never',
+    'time in ms in the throttle queue after which a request is rejected; 0: never',
     {
       aliases: ['throttledOpWaitTime'],
     },
@@ -60,7 +60,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_tokens',
     integer(0),
-    'number of new connections accepted at once; 0: no limit',
+    'token bucket size (burst) of the connection rate limit; 0: no limit',
     {
       aliases: ['connectionMaxTokens'],
     },
@@ -68,7 +68,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_fill_time',
     integer(1, { min: 1 }),
-    'ms after which connection_throttle_fill_count more connections are accepted',
+    'refill interval of the token bucket in ms',
     {
       aliases: ['connectionTokenFillTime'],
     },
@@ -76,7 +76,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_fill_count',
     integer(1, { min: 0 }),
-    'number of connections accepted after each connection_throttle_fill_time',
+    'number of tokens added at each refill',
     {
       aliases: ['connectionTokenFillCount'],
     },
@@ -84,7 +84,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_freeze_time',
     integer(-1),
-    'ms between adjustments of the drop rate; -1: never',
+    'interval in ms between adjustments of the connection drop rate; -1: never adjust',
     {
       aliases: ['connectionFreezeTime'],
     },
@@ -92,7 +92,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_drop_increase',
     decimal(0.02, 0, 1),
-    'increase of the drop rate when no tokens are left',
+    'amount added to the drop rate when the token bucket is empty',
     {
       aliases: ['connectionDropIncrease'],
     },
@@ -100,7 +100,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_drop_decrease',
     decimal(0.002, 0, 1),
-    'decrease of the drop rate when enough tokens are left',
+    'amount subtracted from the drop rate when enough tokens are left',
     {
       aliases: ['connectionDropDecrease'],
     },
@@ -108,7 +108,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_decrease_ratio',
     decimal(0, 0, 1),
-    'part of the tokens that must be left before the drop rate decreases',
+    'fraction of the tokens that must be left for the drop rate to decrease',
     {
       aliases: ['connectionDecreaseRatio'],
     },
@@ -116,7 +116,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_weight_enabled',
     boolean(false),
-    'count new and resumed sessions with different weights',
+    'weight new and resumed sessions differently in the connection rate limit',
   ),
   used(
     'connection_throttle_global_session_weight',
@@ -126,7 +126,7 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'connection_throttle_local_session_weight',
     integer(1, { min: 1 }),
-    'lower bound of the other two weights; a new local session weighs as much as a global one',
+    'lower bound for the global and renew weights; a new local session has the global weight',
   ),
   used(
     'connection_throttle_renew_session_weight',
@@ -136,9 +136,13 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'largeRequestMaxBytes',
     integer(104_857_600, { min: 1 }),
-    'maximum bytes of all pending large requests',
+    'maximum total size of pending large requests in bytes',
   ),
-  used('largeRequestThreshold', integer(-1), 'bytes above which a request is large; -1: no limit'),
+  used(
+    'largeRequestThreshold',
+    integer(-1),
+    'size in bytes above which a request is considered large; -1: disabled',
+  ),
   used(
     'multiRead.maxOps',
     integer(1000),
@@ -152,86 +156,95 @@ export const LIMIT_KEYS: readonly ConfigKey[] = [
   own(
     'maxChildrenReplyBytes',
     integer(null, { min: 1 }),
-    'bytes of a reply to getChildren above which creates are rejected; no limit unless given',
+    'size of the getChildren reply in bytes above which creating another child is rejected; default: no limit',
   ),
   own(
     'diskLowWaterInKb',
     integer(-1, { min: -1, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB of free disk space below which clients cannot add data; -1: 131072, at most 5% of the disk; 0: no limit',
+    'free disk space in KiB below which clients cannot add data; -1: 128 MiB, capped at 5% of the disk; 0: no limit',
   ),
   own(
     'replacedRetainDays',
     integer(7, { floor: 0 }),
-    'days to keep files that the history of a leader has replaced; 0: forever',
+    'days to keep logs and snapshots that were replaced during synchronization with a leader; 0: forever',
   ),
   own(
     'memoryLowWaterInKb',
     integer(-1, { min: -1, max: Number.MAX_SAFE_INTEGER / 1024 }),
-    'KiB of available memory below which clients cannot add data; -1: 114688, 32768 for each socket thread and a tenth of the tree, at most 40% of the memory; 0: no limit',
+    'available memory in KiB below which clients cannot add data; -1: 112 MiB plus 32 MiB per socket thread plus a tenth of the tree size, capped at 40% of memory; 0: no limit',
   ),
-  used('flushDelay', integer(0, { floor: 0 }), 'ms that a batch of writes waits for more'),
+  used(
+    'flushDelay',
+    integer(0, { floor: 0 }),
+    'group commit delay: time in ms that a batch waits for more writes',
+  ),
   used(
     'maxWriteQueuePollTime',
     integer(null, { min: 0 }),
-    'ms to wait for one more write; default: a third of flushDelay',
+    'time in ms that a batch waits for the next write; default: a third of flushDelay',
   ),
   used(
     'maxBatchSize',
     integer(1000),
     'maximum number of transactions in one write to the log; a full batch does not wait; 0: unlimited',
   ),
-  notApplicable('maxResponseCacheSize', 'replies to getData kept; replies need no cache here'),
-  notApplicable(
-    'maxGetChildrenResponseCacheSize',
-    'replies to getChildren kept; replies need no cache here',
-  ),
-  notApplicable('intBufferStartingSizeBytes', 'first size of a buffer'),
-  notApplicable('nio.numSelectorThreads', 'threads that wait for connections'),
-  notApplicable('nio.numWorkerThreads', 'threads that read from connections'),
-  notApplicable('nio.directBufferBytes', 'buffer of a thread'),
-  notApplicable('nio.shutdownTimeout', 'ms to wait for those threads'),
+  notApplicable('maxResponseCacheSize', 'size of the getData response cache'),
+  notApplicable('maxGetChildrenResponseCacheSize', 'size of the getChildren response cache'),
+  notApplicable('intBufferStartingSizeBytes', 'initial buffer size'),
+  notApplicable('nio.numSelectorThreads', 'number of NIO selector threads'),
+  notApplicable('nio.numWorkerThreads', 'number of NIO worker threads'),
+  notApplicable('nio.directBufferBytes', 'direct buffer size per NIO thread'),
+  notApplicable('nio.shutdownTimeout', 'shutdown timeout for the worker threads'),
   used(
     'nio.sessionlessCnxnTimeout',
     integer(10_000, { min: 1 }),
-    'ms after which a connection without a session is closed',
+    'timeout in ms for a connection that has no session',
   ),
-  notApplicable('netty.advancedFlowControl.enabled', 'how Netty reads', {
+  notApplicable('netty.advancedFlowControl.enabled', 'Netty flow control', {
     aliases: ['advancedFlowControlEnabled'],
   }),
   used(
     'netty.server.outstandingHandshake.limit',
     integer(-1),
-    'TLS handshakes at one time, above which new clients are disconnected; -1: unlimited',
+    'maximum number of concurrent TLS handshakes, above which new clients are disconnected; -1: unlimited',
     {
       aliases: ['outstandingHandshake.limit'],
     },
   ),
   notApplicable(
     'netty.server.earlyDropSecureConnectionHandshakes',
-    'reject clients before the TLS handshake while the server does not serve',
+    'reject clients before the TLS handshake while the server is not serving',
   ),
   own(
     'slowRequestThresholdMs',
     integer(1000),
-    'ms from the arrival of a request to its reply, above which it is logged with the time of each stage; 0: never',
+    'log any request that takes longer than this many ms from arrival to reply, with the time spent in each stage; 0: disabled',
   ),
-  notApplicable('serverCnxnFactory', 'class of the listener'),
-  notApplicable('watchManagerName', 'class of the watch table'),
-  notApplicable('watcherCleanThreadsNum', 'threads that remove watches'),
-  notApplicable('watcherCleanThreshold', 'watches removed at one time'),
-  notApplicable('watcherCleanIntervalInSeconds', 'seconds between removals'),
-  notApplicable('maxInProcessingDeadWatchers', 'watches waiting to be removed'),
-  notApplicable('bitHashCacheSize', 'cache of the watch table'),
+  notApplicable('serverCnxnFactory', 'Java class of the connection factory'),
+  notApplicable('watchManagerName', 'Java class of the watch manager'),
+  notApplicable('watcherCleanThreadsNum', 'number of watcher cleanup threads'),
+  notApplicable('watcherCleanThreshold', 'batch size for watcher cleanup'),
+  notApplicable('watcherCleanIntervalInSeconds', 'interval between watcher cleanups'),
+  notApplicable('maxInProcessingDeadWatchers', 'maximum number of watchers awaiting cleanup'),
+  notApplicable('bitHashCacheSize', 'cache size of the watch manager'),
   pathStats('pathStats.enabled', boolean(false), 'log the busiest paths'),
-  pathStats('pathStats.slotCapacity', integer(60), 'slots of time kept'),
-  pathStats('pathStats.slotDuration', integer(15), 'seconds of a slot'),
-  pathStats('pathStats.maxDepth', integer(6), 'components of a path that count'),
-  pathStats('pathStats.sampleRate', decimal(0.1, 0, 1), 'part of the requests that are counted'),
-  pathStats('pathStats.initialDelay', integer(5), 'minutes to the first line'),
-  pathStats('pathStats.delay', integer(5), 'minutes between lines'),
-  pathStats('pathStats.topPathMax', integer(20), 'paths in a line'),
-  stalls('jvm.pause.monitor', boolean(false), 'log pauses of the process'),
-  stalls('jvm.pause.info-threshold.ms', integer(1000), 'ms of a pause that is logged'),
-  stalls('jvm.pause.warn-threshold.ms', integer(10_000), 'ms of a pause that is a warning'),
-  stalls('jvm.pause.sleep.time.ms', integer(500), 'ms between measurements'),
+  pathStats('pathStats.slotCapacity', integer(60), 'number of time slots to keep'),
+  pathStats('pathStats.slotDuration', integer(15), 'length of a time slot in seconds'),
+  pathStats('pathStats.maxDepth', integer(6), 'maximum path depth to track'),
+  pathStats('pathStats.sampleRate', decimal(0.1, 0, 1), 'fraction of requests to sample'),
+  pathStats('pathStats.initialDelay', integer(5), 'delay before the first report in minutes'),
+  pathStats('pathStats.delay', integer(5), 'interval between reports in minutes'),
+  pathStats('pathStats.topPathMax', integer(20), 'number of paths per report'),
+  stalls('jvm.pause.monitor', boolean(false), 'log process pauses'),
+  stalls(
+    'jvm.pause.info-threshold.ms',
+    integer(1000),
+    'pause length in ms that is logged at info level',
+  ),
+  stalls(
+    'jvm.pause.warn-threshold.ms',
+    integer(10_000),
+    'pause length in ms that is logged as a warning',
+  ),
+  stalls('jvm.pause.sleep.time.ms', integer(500), 'sampling interval in ms'),
 ];

@@ -28,121 +28,141 @@ export const OPERATION_KEYS: readonly ConfigKey[] = [
   own(
     'readyDelayMs',
     integer(0, { min: 0, max: 3_600_000 }),
-    'ms after its start in which a follower or observer fails /readyz, so that DNS has its new address before the next member restarts; not in an ensemble without znodes',
+    'time in ms after startup during which a follower or observer fails /readyz, so that DNS picks up its new address before the next member restarts; skipped if the ensemble has no znodes',
   ),
   own(
     'stopDelayMs',
     integer(0, { min: 0, max: 3_600_000 }),
-    'ms after SIGTERM in which the server still serves clients, but /readyz reports the stop',
+    'time in ms after SIGTERM during which the server keeps serving clients but fails /readyz',
   ),
   own(
     'stopTimeoutMs',
     integer(8000, { min: 5000, max: 3_600_000 }),
-    'ms after stopDelayMs in which a stop must end; it skips a checkpoint that takes too long',
+    'graceful shutdown timeout in ms, counted after stopDelayMs; a checkpoint that takes too long is skipped',
   ),
-  own('http.enabled', boolean(true), 'false: answer no HTTP requests on any port', {
+  own('http.enabled', boolean(true), 'false: disable HTTP on all ports', {
     protects: 'ifFalse',
   }),
   own(
     'http.allowedHosts',
     text(),
-    'further host names of this server, separated by commas; .example.org: all below it; *: all',
+    'additional names accepted in the Host header, separated by commas; .example.org: any subdomain; *: any name',
   ),
   own(
     'http.ipAcls',
     boolean(false),
-    'true: ACL entries of the scheme ip apply to the address of an HTTP request, also if that is a proxy',
+    'apply ip ACL entries to the source address of an HTTP request, even if it is a proxy',
   ),
   own(
     'http.history',
     boolean(true),
-    'false: clients cannot read earlier values and changes of znodes, as okapi history, undo and --at do',
+    'false: disable access to the history of znodes, which okapi history, undo and --at use',
     { protects: 'ifFalse' },
   ),
   own(
     'http.console',
     choice('true', ['true', 'readOnly', 'false']),
-    'the console at /ui/ on the client ports; readOnly: it changes nothing; false: neither its pages nor its routes',
+    'serve the console at /ui/ on the client ports; readOnly: disallow changes; false: disable its pages and routes',
     { protects: true },
   ),
-  own('http.tokenFile', text(), 'file with the token that authorizes HTTP requests', {
-    protects: true,
-  }),
+  own(
+    'http.tokenFile',
+    text(),
+    'file containing the bearer token for administrative HTTP requests',
+    {
+      protects: true,
+    },
+  ),
   used(
     'admin.enableServer',
     boolean(true),
-    'false: the commands of the AdminServer are on no port. Its own port opens only if this key, its address, its port or TLS for it is set',
+    'false: disable AdminServer commands on all ports. The AdminServer port opens only if you set this key, or configure its address, port or TLS',
     { protects: 'ifFalse', onlyWith: ['admin.serverAddress', ...ADMIN_PORT_KEYS] },
   ),
-  used('admin.serverAddress', text('0.0.0.0'), 'address of the AdminServer', {
+  used('admin.serverAddress', text('0.0.0.0'), 'AdminServer listen address', {
     protects: true,
     onlyWith: ['admin.enableServer', ...ADMIN_PORT_KEYS],
   }),
-  used('admin.serverPort', port(8080), 'port of the AdminServer'),
-  used('admin.commandURL', text('/commands'), 'path of the commands'),
+  used('admin.serverPort', port(8080), 'AdminServer port'),
+  used('admin.commandURL', text('/commands'), 'URL path of the AdminServer commands'),
   used(
     'admin.idleTimeout',
     integer(30_000),
-    'ms before an idle HTTP connection is closed, on every port',
+    'idle timeout in ms for HTTP connections on all ports',
   ),
   notApplicable('admin.httpVersion', 'HTTP/1.1 is always used'),
   used(
     'admin.portUnification',
     boolean(false),
-    'HTTP and HTTPS on admin.serverPort, with the files of ssl.quorum.*',
+    'accept both HTTP and HTTPS on admin.serverPort, using the ssl.quorum.* stores',
     { protects: true },
   ),
   used(
     'admin.forceHttps',
     boolean(false),
-    'only HTTPS on admin.serverPort, with the files of ssl.quorum.*',
+    'accept only HTTPS on admin.serverPort, using the ssl.quorum.* stores',
     { protects: true },
   ),
-  used('admin.needClientAuth', boolean(false), 'HTTPS requires a certificate of the client', {
-    protects: true,
-  }),
+  used(
+    'admin.needClientAuth',
+    boolean(false),
+    'require a client certificate (mTLS) for HTTPS on admin.serverPort',
+    {
+      protects: true,
+    },
+  ),
   used(
     'admin.rateLimiterIntervalInMS',
     integer(300_000),
-    'ms between restores; between snapshots a thousandth of that, as in Apache ZooKeeper',
+    'minimum interval in ms between restores; for snapshots, a thousandth of this value, as in Apache ZooKeeper',
   ),
-  used('admin.snapshot.enabled', boolean(true), 'snapshots by HTTP', { protects: 'ifFalse' }),
-  used('admin.restore.enabled', boolean(true), 'restoring by HTTP', { protects: 'ifFalse' }),
+  used(
+    'admin.snapshot.enabled',
+    boolean(true),
+    'allow snapshots and backups over HTTP; if explicitly set to true, backups work even where the AdminServer is disabled or restricted',
+    {
+      protects: 'ifFalse',
+    },
+  ),
+  used('admin.restore.enabled', boolean(true), 'allow restores over HTTP', { protects: 'ifFalse' }),
   used(
     'metricsProvider.className',
     text('org.apache.zookeeper.metrics.impl.DefaultMetricsProvider'),
-    '…prometheus.PrometheusMetricsProvider: /metrics also on metricsProvider.httpPort',
+    '…prometheus.PrometheusMetricsProvider: also serve /metrics on metricsProvider.httpPort',
   ),
   used(
     'metricsProvider.httpHost',
     text('0.0.0.0'),
-    'address of the port for metrics; setting it opens that port',
+    'listen address of the metrics port; setting it opens the port',
   ),
-  used('metricsProvider.httpPort', port(7000), 'port for metrics; setting it opens that port'),
-  notApplicable('metricsProvider.exportJvmInfo', 'metrics of the process are always included'),
-  notApplicable('metricsProvider.numWorkerThreads', 'threads that take measurements'),
-  notApplicable('metricsProvider.maxQueueSize', 'measurements that wait for them'),
-  notApplicable('metricsProvider.workerShutdownTimeoutMs', 'ms to wait for those threads'),
+  used('metricsProvider.httpPort', port(7000), 'metrics port; setting it opens the port'),
+  notApplicable('metricsProvider.exportJvmInfo', 'export process metrics; always enabled'),
+  notApplicable('metricsProvider.numWorkerThreads', 'number of metrics worker threads'),
+  notApplicable('metricsProvider.maxQueueSize', 'queue size for the metrics worker threads'),
+  notApplicable(
+    'metricsProvider.workerShutdownTimeoutMs',
+    'shutdown timeout for the worker threads',
+  ),
   refused(
-    metricsTls('metricsProvider.ssl.*', text(), 'TLS on the endpoint, with httpsPort', {
+    metricsTls('metricsProvider.ssl.*', text(), 'TLS for the metrics port, including httpsPort', {
       family: /^metricsProvider\.(ssl\.|httpsPort$)/,
       protects: true,
     }),
     'the metrics would be served in plain text to everybody',
   ),
-  metricsClasses('metricsProvider.*', text(), 'settings of other classes', {
+  metricsClasses('metricsProvider.*', text(), 'settings for other metrics providers', {
     family: /^metricsProvider\./,
   }),
-  notApplicable('jmx.*', 'Java’s management interface', { family: /^jmx\./ }),
+  notApplicable('jmx.*', 'JMX settings', { family: /^jmx\./ }),
   used(
     'log.dir',
     text(),
-    'directory of zookeeper_audit.log; default: the audit log is on standard output',
+    'directory for zookeeper_audit.log; default: write the audit log to standard output',
   ),
-  notApplicable('log.*', 'Java’s logging, as zkServer.sh sets it', {
+  notApplicable('log.*', 'Java logging settings passed by zkServer.sh', {
     family: /^(log\.|root\.logger$|console\.threshold$|tracelog\.)/,
   }),
-  notApplicable('client keys', 'keys of clients', {
+  notApplicable('client keys', 'client-side settings', {
     family:
       /^(client\.secure|clientCnxnSocket|configuration|disableAutoWatchReset|request\.timeout|sasl\.client.*|server\.(principal|realm)|controllerPort)$/,
   }),

@@ -36,47 +36,56 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   used('DigestAuthenticationProvider.enabled', boolean(true), 'enable the digest scheme', {
     protects: 'ifFalse',
   }),
-  used('DigestAuthenticationProvider.superDigest', text(), 'user:hash that passes every ACL', {
-    protects: false,
-    secret: true,
-  }),
+  used(
+    'DigestAuthenticationProvider.superDigest',
+    text(),
+    'user:hash of the superuser, who bypasses all ACLs',
+    {
+      protects: false,
+      secret: true,
+    },
+  ),
   used(
     'DigestAuthenticationProvider.digestAlg',
     choice('SHA1', [...DIGEST_ALGORITHMS.keys()]),
-    'hash of the digest scheme; must be the same on all servers and clients',
+    'hash algorithm for the digest scheme; must be the same on all servers and clients',
   ),
   used(
     'X509AuthenticationProvider.superUser',
     text(),
-    'subject of the certificate that passes every ACL',
+    'certificate subject of the superuser, who bypasses all ACLs',
     { protects: false },
   ),
-  used('superUser', text(), 'SASL user that passes every ACL', { protects: false }),
-  used('superUser.N', text(), 'further such users', { protects: false, family: /^superUser\./ }),
+  used('superUser', text(), 'SASL superuser, who bypasses all ACLs', { protects: false }),
+  used('superUser.N', text(), 'additional SASL superusers', {
+    protects: false,
+    family: /^superUser\./,
+  }),
   used('SASLAuthenticationProvider.superPassword', text(), 'password of the SASL user super', {
     protects: false,
     secret: true,
   }),
-  used('letAnySaslUserDoX', text(), 'id in ACLs that stands for every SASL user', {
+  used('letAnySaslUserDoX', text(), 'ACL id that matches any SASL user', {
     protects: false,
   }),
-  used('allowSaslFailedClients', boolean(false), 'keep connections whose authentication failed', {
-    protects: false,
-  }),
+  used(
+    'allowSaslFailedClients',
+    boolean(false),
+    'keep a connection open after its SASL authentication fails',
+    {
+      protects: false,
+    },
+  ),
   used(
     'sessionRequireClientSASLAuth',
     boolean(false),
-    'reject requests of clients that have not authenticated by SASL',
+    'reject requests from clients that have not authenticated with SASL',
   ),
-  used(
-    'enforce.auth.enabled',
-    boolean(false),
-    'reject requests of clients that have not authenticated',
-  ),
+  used('enforce.auth.enabled', boolean(false), 'reject requests from unauthenticated clients'),
   used(
     'enforce.auth.schemes',
     text(),
-    'schemes with which clients can authenticate, separated by commas',
+    'authentication schemes that satisfy enforce.auth.enabled, separated by commas',
     { onlyWith: ['enforce.auth.enabled'] },
   ),
   notApplicable(
@@ -86,31 +95,36 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   used(
     'ensembleAuthName',
     text(),
-    'names of this ensemble, with commas: clients that present another one are disconnected',
+    'names of this ensemble, separated by commas; a client that presents a different name is disconnected',
   ),
   used(
     'IPAuthenticationProvider.usexforwardedfor',
     boolean(false),
-    'the scheme ip of HTTP requests trusts X-Forwarded-For',
+    'trust X-Forwarded-For for the ip scheme in AdminServer requests',
   ),
-  used('sasl.serverconfig', text('Server'), 'section of the JAAS file for clients', {
+  used('sasl.serverconfig', text('Server'), 'JAAS section used to authenticate clients', {
     onlyWith: ['authProvider.N'],
   }),
-  used('java.security.auth.login.config', text(), 'JAAS file of SASL: users, or a keytab', {
-    onlyWith: ['authProvider.N', 'quorum.auth.enableSasl'],
-    jvmOnly: true,
-  }),
+  used(
+    'java.security.auth.login.config',
+    text(),
+    'JAAS file that defines the SASL users or the keytab',
+    {
+      onlyWith: ['authProvider.N', 'quorum.auth.enableSasl'],
+      jvmOnly: true,
+    },
+  ),
   own(
     'sasl.ignoreUnusableConfig',
     boolean(false),
     'start without SASL for clients if the JAAS file or its keytab is not usable',
     { protects: false },
   ),
-  used('java.security.krb5.conf', text(), 'krb5.conf, if it is not /etc/krb5.conf', {
+  used('java.security.krb5.conf', text(), 'path to krb5.conf; default: /etc/krb5.conf', {
     jvmOnly: true,
     onlyWith: WITH_JAAS,
   }),
-  used('java.security.krb5.realm', text(), 'default realm, in place of that of krb5.conf', {
+  used('java.security.krb5.realm', text(), 'default realm; overrides krb5.conf', {
     jvmOnly: true,
     onlyWith: WITH_JAAS,
   }),
@@ -121,7 +135,7 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   used(
     'kerberos.removeHostFromPrincipal',
     boolean(false),
-    'ids of Kerberos clients lack the host',
+    'strip the host from the ids of Kerberos clients',
     {
       onlyWith: WITH_JAAS,
     },
@@ -129,27 +143,34 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   used(
     'kerberos.removeRealmFromPrincipal',
     boolean(false),
-    'ids of Kerberos clients lack the realm',
+    'strip the realm from the ids of Kerberos clients',
     { onlyWith: WITH_JAAS },
   ),
-  used('security.auth_to_local', text('DEFAULT'), 'rules for the short names of principals', {
+  used('security.auth_to_local', text('DEFAULT'), 'rules that map principals to short names', {
     onlyWith: WITH_JAAS,
   }),
   used('requireKerberosConfig', boolean(false), 'do not use Kerberos without a default realm', {
     onlyWith: WITH_JAAS,
   }),
-  notApplicable('kinit', 'program that renews the tickets of Java'),
-  notApplicable('kerberos.minReLoginTimeMs', 'ms between two logins of Java at the KDC'),
-  notApplicable('kerberos.shutdownTimeoutMs', 'ms to wait for the thread that renews tickets'),
-  ...DEAD_KEYS.map((name) => notApplicable(name, 'in old guides; Apache ZooKeeper ignores it')),
-  used('audit.enable', boolean(false), 'log who changed what'),
+  notApplicable('kinit', 'program that Java runs to renew tickets'),
+  notApplicable('kerberos.minReLoginTimeMs', 'minimum interval between Java’s Kerberos logins'),
+  notApplicable('kerberos.shutdownTimeoutMs', 'shutdown timeout for the ticket renewal thread'),
+  ...DEAD_KEYS.map((name) =>
+    notApplicable(name, 'appears in old guides; Apache ZooKeeper also ignores it'),
+  ),
+  used('audit.enable', boolean(false), 'enable the audit log'),
   own(
     'audit.excludeSetData',
     text(),
-    'paths, separated by commas, at and below which a successful setData is not audited',
+    'subtrees in which a successful setData is not audited, as paths separated by commas',
     { protects: false, onlyWith: ['audit.enable'] },
   ),
-  used('audit.impl.class', text(), 'Java class of the audit log; only Apache ZooKeeper’s own', {
-    onlyWith: ['audit.enable'],
-  }),
+  used(
+    'audit.impl.class',
+    text(),
+    'Java class of the audit logger; only Apache ZooKeeper’s built-in class is accepted',
+    {
+      onlyWith: ['audit.enable'],
+    },
+  ),
 ];

@@ -3,99 +3,103 @@ import { boolean, type ConfigKey, choice, integer, notApplicable, own, text, use
 /** Default of `ssl.quorum.handshakeDetectionTimeoutMillis`. */
 export const DEFAULT_HANDSHAKE_MS = 5000;
 
-const UNSUPPORTED = 'with TLS, true prevents the start';
+const UNSUPPORTED = 'true is a startup error if TLS is in use';
 const STORE_TYPES = ['JKS', 'PEM', 'PKCS12', 'BCFKS'];
 
 /** Returns the keys that exist once for clients (`ssl.`) and once for peers (`ssl.quorum.`). */
 function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
   const who = forPeers ? 'peers' : 'clients';
   return [
-    used(`${prefix}keyStore.location`, text(), 'file with the key and certificate of this server'),
-    used(`${prefix}keyStore.password`, text(), 'its password', { secret: true }),
-    used(`${prefix}keyStore.passwordPath`, text(), 'file with its password'),
+    used(
+      `${prefix}keyStore.location`,
+      text(),
+      'key store containing this server’s private key and certificate',
+    ),
+    used(`${prefix}keyStore.password`, text(), 'store password', { secret: true }),
+    used(`${prefix}keyStore.passwordPath`, text(), 'file containing the store password'),
     used(
       `${prefix}keyStore.type`,
       choice(null, STORE_TYPES),
-      'its format; default: recognized by the content; BCFKS prevents the start',
+      'store format; default: detected from the content; BCFKS is a startup error',
       { protects: false },
     ),
     used(
       `${prefix}trustStore.location`,
       text(),
-      `file with certificates that ${who} can have, or that of their issuer`,
+      `trust store containing the CA certificates for ${who}, or their own certificates`,
     ),
-    used(`${prefix}trustStore.password`, text(), 'its password', { secret: true }),
-    used(`${prefix}trustStore.passwordPath`, text(), 'file with its password'),
+    used(`${prefix}trustStore.password`, text(), 'store password', { secret: true }),
+    used(`${prefix}trustStore.passwordPath`, text(), 'file containing the store password'),
     used(
       `${prefix}trustStore.type`,
       choice(null, STORE_TYPES),
-      'its format; default: recognized by the content; BCFKS prevents the start',
+      'store format; default: detected from the content; BCFKS is a startup error',
       { protects: false },
     ),
     used(
       `${prefix}protocol`,
       text(),
-      `${forPeers ? 'newest' : 'the only'} version of TLS, unless ${prefix}enabledProtocols is set`,
+      `${forPeers ? 'highest' : 'the only'} TLS version accepted, unless ${prefix}enabledProtocols is set`,
     ),
     used(
       `${prefix}enabledProtocols`,
       text(),
-      'versions of TLS, separated by commas; default: TLSv1.2 and TLSv1.3',
+      'TLS versions, separated by commas; default: TLSv1.2 and TLSv1.3',
     ),
     used(`${prefix}ciphersuites`, text(), 'cipher suites, separated by commas'),
     used(
       `${prefix}clientAuth`,
       choice('need', ['need', 'want', 'none']),
-      `whether ${who} that connect must show a certificate`,
+      `whether connecting ${who} must present a certificate (mTLS)`,
       { protects: false },
     ),
     used(
       `${prefix}hostnameVerification`,
       boolean(true),
       forPeers
-        ? 'whether certificates must contain the names of peers'
+        ? 'verify that a peer’s certificate matches its host name'
         : 'whether ssl.clientHostnameVerification has an effect',
     ),
     used(
       `${prefix}clientHostnameVerification`,
       boolean(forPeers),
-      `whether certificates of ${who} that connect must contain their address`,
+      `verify that the certificates of connecting ${who} match their source address`,
     ),
     used(
       `${prefix}allowReverseDnsLookup`,
       boolean(forPeers),
-      `whether a name of that address is sufficient${forPeers ? '; with fips-mode, only the host of a member' : ''}`,
+      `also accept a certificate for a DNS name of the source address${forPeers ? '; with fips-mode, only the host of a member' : ''}`,
       { protects: 'ifFalse' },
     ),
     used(
       `${prefix}crl`,
       boolean(false),
-      'reject revoked certificates; download the lists from their distribution points',
+      'reject revoked certificates, downloading CRLs from their distribution points',
     ),
     own(
       `${prefix}crl.location`,
       text(),
-      'file with revocation lists, in PEM or DER; switches the check on',
+      'CRL file in PEM or DER format; setting it enables revocation checks',
     ),
-    own(
-      `${prefix}allowSha1`,
-      boolean(false),
-      'accept certificates and revocation lists that are signed with SHA-1',
-      { protects: false },
-    ),
+    own(`${prefix}allowSha1`, boolean(false), 'accept certificates and CRLs signed with SHA-1', {
+      protects: false,
+    }),
     used(`${prefix}ocsp`, boolean(false), `OCSP is not supported; ${UNSUPPORTED}`),
     forPeers
       ? used(
           `${prefix}handshakeDetectionTimeoutMillis`,
           integer(DEFAULT_HANDSHAKE_MS),
-          'ms in which a peer that connects must complete the TLS handshake',
+          'TLS handshake timeout in ms for connecting peers',
           { protects: false },
         )
-      : notApplicable(`${prefix}handshakeDetectionTimeoutMillis`, 'ms to tell TLS from plain text'),
+      : notApplicable(
+          `${prefix}handshakeDetectionTimeoutMillis`,
+          'timeout for distinguishing TLS from plaintext',
+        ),
     used(
       `${prefix}context.supplier.class`,
       text(),
-      'Java class of TLS settings; with TLS, it prevents the start',
+      'Java class that supplies the TLS context; a startup error if TLS is in use',
     ),
   ];
 }
@@ -104,11 +108,11 @@ function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
 function jvmStoreKeys(store: 'keyStore' | 'trustStore'): readonly ConfigKey[] {
   const name = `javax.net.ssl.${store}`;
   const forClients = store === 'keyStore' ? 'ssl.keyStore.location and ' : '';
-  const meaning = `default of ${forClients}ssl.quorum.${store}.location`;
+  const meaning = `default for ${forClients}ssl.quorum.${store}.location`;
   return [
     used(name, text(), meaning, { jvmOnly: true }),
-    used(`${name}Password`, text(), 'its password', { jvmOnly: true, secret: true }),
-    used(`${name}Type`, text(), 'its format: JKS, PKCS12 or PEM', { jvmOnly: true }),
+    used(`${name}Password`, text(), 'store password', { jvmOnly: true, secret: true }),
+    used(`${name}Type`, text(), 'store format: JKS, PKCS12 or PEM', { jvmOnly: true }),
   ];
 }
 
@@ -123,66 +127,83 @@ export const UNSUPPORTED_JVM_LIMITS: readonly string[] = [
 /** Flags of the JVM that restrict TLS. */
 const JVM_LIMIT_KEYS: readonly ConfigKey[] = [
   ...['server', 'client'].flatMap((side) => {
-    const ports = side === 'server' ? 'all ports' : 'the ports for peers';
+    const ports = side === 'server' ? 'all ports' : 'the quorum and election ports';
     return [
-      used(`jdk.tls.${side}.protocols`, text(), `limits the default versions of ${ports}`, {
+      used(`jdk.tls.${side}.protocols`, text(), `restricts the default TLS versions on ${ports}`, {
         jvmOnly: true,
       }),
-      used(`jdk.tls.${side}.cipherSuites`, text(), `limits the default suites of ${ports}`, {
-        jvmOnly: true,
-      }),
+      used(
+        `jdk.tls.${side}.cipherSuites`,
+        text(),
+        `restricts the default cipher suites on ${ports}`,
+        {
+          jvmOnly: true,
+        },
+      ),
     ];
   }),
-  used('jdk.tls.namedGroups', text(), 'groups of the key exchange, separated by commas', {
+  used('jdk.tls.namedGroups', text(), 'key exchange groups, separated by commas', {
     jvmOnly: true,
   }),
   ...UNSUPPORTED_JVM_LIMITS.map((name) =>
-    used(name, text(), 'limits algorithms in Java; with TLS, it prevents the start', {
+    used(name, text(), 'Java algorithm restrictions; a startup error if TLS is in use', {
       jvmOnly: true,
     }),
   ),
   used(
     'java.security.properties',
     text(),
-    'with TLS, a file that restricts it prevents the start',
+    'Java security properties file; a startup error if it restricts TLS and TLS is in use',
     { jvmOnly: true },
   ),
   used(
     'com.sun.net.ssl.checkRevocation',
     boolean(false),
-    'as ssl.crl, where javax.net.ssl.trustStore names the trust store',
+    'equivalent to ssl.crl when the trust store comes from javax.net.ssl.trustStore',
     { jvmOnly: true },
   ),
 ];
 
 /** Keys of TLS, besides the ports. */
 export const TLS_KEYS: readonly ConfigKey[] = [
-  used('client.portUnification', boolean(false), 'whether clientPort accepts TLS, too'),
-  used('client.certReload', boolean(false), 'read the files of ssl.* again when they change'),
-  used('ssl.authProvider', text('x509'), 'scheme that checks certificates; with TLS only x509'),
+  used('client.portUnification', boolean(false), 'accept both TLS and plaintext on clientPort'),
+  used(
+    'client.certReload',
+    boolean(false),
+    'reload the ssl.* files when they change, for certificate rotation',
+  ),
+  used(
+    'ssl.authProvider',
+    text('x509'),
+    'authentication scheme that verifies certificates; must be x509 if TLS is in use',
+  ),
   ...storeKeys('ssl.', false),
   used('sslQuorum', boolean(false), 'use TLS between the servers'),
-  used('portUnification', boolean(false), 'whether the ports for peers accept TLS and plain text'),
+  used(
+    'portUnification',
+    boolean(false),
+    'accept both TLS and plaintext on the quorum and election ports',
+  ),
   used(
     'sslQuorumReloadCertFiles',
     boolean(false),
-    'read the files of ssl.quorum.* again when they change',
+    'reload the ssl.quorum.* files when they change, for certificate rotation',
   ),
   ...storeKeys('ssl.quorum.', true),
   own(
     'ssl.quorum.allowAnyMemberAddress',
     boolean(false),
-    'accept a certificate with the host of a member from any address, as behind NAT',
+    'accept a certificate for a member’s host from any source address, for example behind NAT',
     { protects: false },
   ),
   used(
     'fips-mode',
     boolean(true),
-    'false: certificates of peers can also contain the address of a host, or the name of a reverse look-up',
+    'false: also match a peer’s certificate against the IP address of its host, or its reverse DNS name',
     { protects: false },
   ),
   ...jvmStoreKeys('keyStore'),
   ...jvmStoreKeys('trustStore'),
   ...JVM_LIMIT_KEYS,
-  notApplicable('ssl.sslProvider', 'Java library of TLS'),
+  notApplicable('ssl.sslProvider', 'Java TLS provider'),
 ];

@@ -374,11 +374,11 @@ path=\\u12
 `;
   assert.deepEqual(problems(text), [
     'zoo.cfg:2: clientPort=abc is not accepted; write a whole number from 0 to 65535 (port for clients)',
-    'zoo.cfg:3: tickTime=0 is not accepted; write a whole number from 1 (length of a tick in ms, the unit of all timeouts)',
+    'zoo.cfg:3: tickTime=0 is not accepted; write a whole number from 1 (length of a tick in ms, the base unit for session and ensemble timeouts)',
     'zoo.cfg:4: minSessionTimeout=5 is above maxSessionTimeout=4; lower the one or raise the other',
-    'zoo.cfg:6: enforce.auth.enabled=yes is not accepted; write true or false (reject requests of clients that have not authenticated)',
-    'zoo.cfg:7: autopurge.purgeInterval=never is not accepted; write a whole number (hours between purges, which also follow each snapshot; 0: never purge)',
-    'zoo.cfg:8: connection_throttle_drop_increase=2 is not accepted; write a number from 0 to 1 (increase of the drop rate when no tokens are left)',
+    'zoo.cfg:6: enforce.auth.enabled=yes is not accepted; write true or false (reject requests from unauthenticated clients)',
+    'zoo.cfg:7: autopurge.purgeInterval=never is not accepted; write a whole number (purge interval in hours; a purge also follows each snapshot; 0: never purge)',
+    'zoo.cfg:8: connection_throttle_drop_increase=2 is not accepted; write a number from 0 to 1 (amount added to the drop rate when the token bucket is empty)',
     'zoo.cfg:9: peerType=leader is not accepted; write one of participant, observer (role of this server)',
     'zoo.cfg:10: electionAlg=2 is not accepted; write 3 (election algorithm; only 3 exists)',
     'zoo.cfg:11: \\u12 is not a character; write \\u and four hexadecimal digits, or \\\\ for a backslash',
@@ -441,7 +441,7 @@ test('parseConfig reports each error in one line', () => {
 
 test('parseConfig names the -D property when its value is invalid', () => {
   assert.deepEqual(problems(MINIMAL, { 'zookeeper.cnxTimeout': 'long' }), [
-    '-Dzookeeper.cnxTimeout: cnxTimeout=long is not accepted; write a whole number from 1 (ms in which an election connection must be established)',
+    '-Dzookeeper.cnxTimeout: cnxTimeout=long is not accepted; write a whole number from 1 (connect timeout for leader election connections in ms)',
   ]);
 });
 

@@ -169,7 +169,7 @@ test('KEYS marks each key that Apache ZooKeeper does not read as own, and no oth
   );
   for (const key of KEYS.filter(({ status }) => status.kind === 'used')) {
     assert.equal(key.own === true, !apache.has(key), `${key.name}: define it with own() or used()`);
-    assert.doesNotMatch(key.meaning, /Okapi.s own/, key.name);
+    assert.doesNotMatch(key.meaning, /Okapi(.s own| only)/, key.name);
   }
 });
 

@@ -12,7 +12,7 @@ import { ReleaseError, runTool } from './run-tool.ts';
 
 const USAGE = `usage: npm run release -- [--out FOLDER] [--arch ARCH]... [--node FOLDER]... [--fast]
   --out   where the files are written; default release
-  --arch  x64 or arm64; default those of --node, or else both
+  --arch  x64 or arm64; default those of --node, or else that of this machine
   --node  an unpacked Node.js of nodejs.org, in place of the copy in npm's registry
   --fast  compress little`;
 
@@ -44,7 +44,7 @@ async function release({ out, arch, node = [], fast }: Options, work: string): P
   const { version, config } = JSON.parse(await readFile('package.json', 'utf8'));
   const given = new Map(node.map((folder) => [architectureOf(`${folder}/bin/node`), folder]));
   const architectures =
-    arch?.map(toArchitecture) ?? (given.size > 0 ? given.keys() : ALL_ARCHITECTURES);
+    arch?.map(toArchitecture) ?? (given.size > 0 ? given.keys() : [toArchitecture(process.arch)]);
   const files: string[] = [];
   for (const architecture of new Set(architectures)) {
     // This is the Node.js that `.ci/run` installs.

@@ -54,7 +54,7 @@ describe('a release for ARM64', { skip: process.env['CI'] !== 'true' && missing 
     temp = await makeTempDir('arm64');
     assert(!missing, String(missing));
     const args = ['dist/scripts/release/main.js', '--fast', '--out', `${temp.path}/out`];
-    await run(process.execPath, args, { cwd: REPOSITORY });
+    await run(process.execPath, [...args, '--arch=x64', '--arch=arm64'], { cwd: REPOSITORY });
     for (const arch of ['x64', 'arm64']) {
       await outputOf('tar', '-xzf', `${nameOf(arch)}.tar.gz`, '-C', temp.path);
     }

@@ -43,7 +43,7 @@ describe('a release', { skip }, () => {
 
   before(async () => {
     temp = await makeTempDir('release');
-    await release('--arch', process.arch, '--out', `${temp.path}/out`);
+    await release('--out', `${temp.path}/out`);
     await mkdir(`${temp.path}/my programs`);
     await run('tar', ['-xzf', `out/${name}.tar.gz`, '-C', 'my programs'], { cwd: temp.path });
     home = `${temp.path}/my programs/${name}`;
@@ -72,6 +72,11 @@ describe('a release', { skip }, () => {
     await writeFile(file, `${text}admin.enableServer=false\nsocketThreads=2\n`);
     return port;
   }
+
+  test('has by default only the files for this machine, so release/*.deb is one file', async () => {
+    const others = (await readdir(`${temp.path}/out`)).filter((it) => !it.startsWith(`${name}.`));
+    assert.match(others.join(' '), /^\S+\.deb$/);
+  });
 
   test('has checksums, the Node.js of the image, and the licences of all that it contains', async () => {
     const sums = await run('sha256sum', ['-c', `${name}.sha256`], { cwd: `${temp.path}/out` });

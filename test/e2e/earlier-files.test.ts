@@ -10,7 +10,7 @@ import { okapiOutput } from '../support/run-okapi.ts';
 import { SUPER_DIGEST } from '../support/targets.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { authorsIn, historyOf, versionsWith } from '../vectors/okapi-vectors.ts';
-import { continueRecipes } from '../vectors/stored-recipes.ts';
+import { continueDelays, continueRecipes } from '../vectors/stored-recipes.ts';
 
 const temp = await makeTempDir('earlier');
 after(() => temp.remove());
@@ -44,6 +44,28 @@ for (const { version, file } of versionsWith('recipes.json')) {
       await okapiOutput(['import', exported, ...login]);
       assert.deepEqual(nodesIn(await okapiOutput(['export', '/a', ...login])), expected);
     });
+  });
+}
+
+for (const { version, file } of versionsWith('delays.json')) {
+  test(`a queue keeps the priorities and delays of version ${version}`, async (t) => {
+    const dataDir = path.join(temp.path, version, 'delays');
+    await cp(path.join(file, '../recipes'), dataDir, { recursive: true });
+    const server = await startOkapi({ dataDir });
+    t.after(() => server.stop());
+    const dist = path.resolve(import.meta.dirname, '../..');
+    assert.deepEqual(await continueDelays(dist, `127.0.0.1:${server.port}`), await readJson(file));
+  });
+}
+
+for (const { version, file } of versionsWith('export-counters.jsonl')) {
+  test(`import keeps the counters, containers and TTLs in an export of ${version}`, async (t) => {
+    const server = await startOkapi({ properties: { 'zookeeper.extendedTypesEnabled': 'true' } });
+    t.after(() => server.stop());
+    const okapi = (...args: string[]) => okapiOutput([...args, '-s', `127.0.0.1:${server.port}`]);
+    await okapi('import', file);
+    assert.equal(await okapi('export', '/counted'), await readFile(file, 'utf8'));
+    assert.match(await okapi('create', '--sequential', '/counted/n-'), /n-0000000008/);
   });
 }
 

@@ -1,10 +1,10 @@
-/** The procedure of docs/upgrading.md, with the real program of the last release. */
+/** The procedure of docs/upgrading.md, with the real programs of earlier releases. */
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
-import { buildRelease, LAST_RELEASE } from '../support/earlier-release.ts';
+import { buildRelease, RELEASES, type Release } from '../support/earlier-release.ts';
 import { Ensemble } from '../support/ensemble.ts';
 import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { SessionHolder, SteadyWriter } from '../support/steady-clients.ts';
@@ -13,7 +13,6 @@ import { makeTempDir } from '../support/temp-dir.ts';
 import { fillServer, toRecord } from '../vectors/fill-server.ts';
 import { loadFrom } from '../vectors/public-interface.ts';
 
-const { version, commit } = LAST_RELEASE;
 const kind = 'okapi';
 const OPTIONS = {
   // Each program starts from checkpoints of the other one, and from its logs behind them.
@@ -24,7 +23,12 @@ const OPTIONS = {
   },
 };
 
-test(`an ensemble of ${version} is upgraded and goes back, and loses no write or session`, async (t) => {
+for (const release of RELEASES) {
+  test(`an ensemble of ${release.version} is upgraded and downgraded, and loses no write or session`, (t) =>
+    upgradeAndDowngrade(t, release));
+}
+
+async function upgradeAndDowngrade(t: TestContext, { version, commit }: Release): Promise<void> {
   const temp = await makeTempDir('release');
   const ensemble = await Ensemble.make({ 1: { kind }, 2: { kind }, 3: { kind } }, OPTIONS);
   t.after(() => ensemble.remove().then(() => temp.remove()));
@@ -60,7 +64,7 @@ test(`an ensemble of ${version} is upgraded and goes back, and loses no write or
   };
 
   await moveTo(OKAPI_MAIN);
-  // The earlier release has no such requests, and must read their transactions.
+  // Release 0.2.0 has no such requests, and must read their transactions.
   await holder.client.multi([
     { kind: 'create', path: '/raised', data: 'x', minVersion: 12 },
     { kind: 'raise', path: '/raised', sequence: 50_000 },
@@ -84,4 +88,4 @@ test(`an ensemble of ${version} is upgraded and goes back, and loses no write or
     assert.equal(await member.figure('zk_digest_mismatches_count'), '0');
   }
   assert.deepEqual(trees.slice(1), [trees[0], trees[0]]);
-});
+}

@@ -34,7 +34,7 @@ export async function helm(
 ): Promise<ProgramResult> {
   const { chart = `${DEPLOY}/helm`, release = 'zookeeper' } = options;
   const given = typeof values === 'string' ? ['--set', values] : ['--values', '-'];
-  const args = ['template', release, chart, ...given, ...(options.args ?? [])];
+  const args = ['template', release, chart, ...(options.args ?? []), ...given];
   const input = JSON.stringify(values);
   const result = await runProgram({ command: 'helm', args, input, timeoutMs: 60_000 });
   return { ...result, stderr: result.stderr.replace(/^.*found symbolic link in path.*\n/gm, '') };
@@ -59,8 +59,12 @@ export async function render(values: string | object, options?: HelmOptions): Pr
 }
 
 /** Writes the chart of an application, whose ConfigMap has the address of each alias. */
-export async function writeParent(folder: string, aliases: readonly string[]): Promise<string> {
-  await cp(`${DEPLOY}/helm`, `${folder}/charts/okapi`, { recursive: true, dereference: true });
+export async function writeParent(
+  folder: string,
+  aliases: readonly string[],
+  source: string = `${DEPLOY}/helm`,
+): Promise<string> {
+  await cp(source, `${folder}/charts/okapi`, { recursive: true, dereference: true });
   const dependencies = aliases.map((alias) => ({ name: 'okapi', version: '*', alias }));
   const chart = { apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies };
   await writeFile(`${folder}/Chart.yaml`, JSON.stringify(chart));

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { connect } from '../../client/io/connect.ts';
 import { ChildHandle } from '../support/child-handle.ts';
-import { buildRelease, LAST_RELEASE } from '../support/earlier-release.ts';
+import { buildRelease } from '../support/earlier-release.ts';
 import { freePort } from '../support/free-port.ts';
 import { makeFolder, makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import { HAS_NODE_PACKAGES, installNode, REPOSITORY } from './installation.ts';
@@ -33,7 +33,8 @@ describe('the directory lock', { skip: !HAS_NODE_PACKAGES && 'needs Linux on x64
   before(async () => {
     temp = await makeTempDir('nodes');
     await Promise.all(VERSIONS.map(async (it) => nodes.set(it, await installNode(it, temp))));
-    earlier = await buildRelease(LAST_RELEASE.commit, makeFolder('release'));
+    // 0.2.0, whose lock does not hold between versions of Node.js.
+    earlier = await buildRelease('e89c71f3', makeFolder('release'));
   });
   after(() => temp.remove());
 

@@ -1,4 +1,5 @@
 /** What programs, scripts and configurations can rely on, as the build of a release has it. */
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -34,12 +35,16 @@ const MANY = 4;
 
 /** @param dist compiled files of a release */
 export function loadFrom<Module>(dist: string, file: string): Promise<Module> {
-  return import(pathToFileURL(path.join(dist, `${file}.js`)).href);
+  // Up to 0.3.0, config/ was below server/.
+  const parent = existsSync(path.join(dist, path.dirname(file))) ? '' : 'server';
+  return import(pathToFileURL(path.join(dist, parent, `${file}.js`)).href);
 }
 
-/** Reads commands, options, keys, four-letter words, routes and exported names. */
+/** Reads commands, options, keys, four-letter words, routes, exported names and deployment names. */
 export async function readInterface(dist: string): Promise<Facts> {
-  const parts = [readCommands, readKeys, readRoutes, readExports].map((read) => read(dist));
+  const parts = [readCommands, readKeys, readRoutes, readExports, readDeployment].map((read) =>
+    read(dist),
+  );
   return new Map((await Promise.all(parts)).flat());
 }
 
@@ -164,4 +169,27 @@ function membersOf(value: unknown): string[] {
     names.push(...Object.getOwnPropertyNames(it).filter((name) => name !== 'constructor'));
   }
   return ['function', ...names];
+}
+
+/** Reads the values of the chart with their aliases, and the names of the alerts. */
+async function readDeployment(dist: string): Promise<Fact[]> {
+  const read = (file: string) => readFile(path.join(dist, '../deploy', file), 'utf8');
+  const schema = JSON.parse(await read('helm/values.schema.json'));
+  const valuesIn = (node: typeof schema, name: string): Fact[] => {
+    const it = { ...schema.definitions[path.basename(node.$ref ?? '')], ...node };
+    const words = ['type', 'enum', 'pattern', 'minimum', 'maximum'].flatMap((field) =>
+      [it[field] ?? []].flat().map((value) => `${field}:${String(value).replaceAll(' ', '%20')}`),
+    );
+    const children = Object.entries(it.properties ?? {});
+    return [
+      [name, words],
+      ...children.flatMap(([key, child]) => valuesIn(child, `${name}.${key}`)),
+    ];
+  };
+  const aliases = (await read('helm/other-names.yaml')).match(/^\w.*/gm)!;
+  return [
+    ...valuesIn(schema, 'chart values'),
+    ['chart aliases', aliases.map((it) => it.replaceAll(' ', ''))],
+    ['alerts', (await read('prometheus/okapi-alerts.yml')).match(/(?<=- alert: )\w+/g)!],
+  ];
 }

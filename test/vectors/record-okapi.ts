@@ -11,7 +11,7 @@ import { execFile } from 'node:child_process';
 import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { connect } from '../../client/io/connect.ts';
+import { CreateMode, connect } from '../../client/index.ts';
 import { create, setData } from '../interop/takeover/requests.ts';
 import { readServerState } from '../interop/takeover/server-state.ts';
 import { openAsSuper, type WireSession } from '../interop/takeover/wire-session.ts';
@@ -28,7 +28,7 @@ import { authorsIn, historyOf, OKAPI_VECTORS } from './okapi-vectors.ts';
 import { type Facts, formatFacts, readInterface } from './public-interface.ts';
 import { readMetrics, useServer } from './server-metrics.ts';
 import { type EnsembleRecord, startStored, untilMode } from './stored-ensemble.ts';
-import { continueRecipes, leaveRecipes } from './stored-recipes.ts';
+import { continueDelays, continueRecipes, leaveDelays, leaveRecipes } from './stored-recipes.ts';
 
 /** Checkpoints often, and logs that are not extended by much. */
 const CONFIG = { snapCount: '20', preAllocSize: '16', maxSessionTimeout: '600000' };
@@ -44,6 +44,7 @@ const target = path.join(OKAPI_VECTORS, process.argv[2] ?? version);
 await rm(target, { recursive: true, force: true });
 await recordStandalone('SIGTERM', 'stopped');
 await recordStandalone('SIGKILL', 'killed');
+await recordSaved();
 await recordMember();
 await recordEnsemble();
 await recordAuthors();
@@ -93,6 +94,37 @@ async function backUp(server: TestServer, sessions: readonly WireSession[]): Pro
     const zxid = /"newestZxid":"0x([0-9a-f]+)"/.exec(text)?.[1];
     assert(zxid !== undefined, text);
     await keep(server, sessions, `backup-${zxid}`);
+  }
+}
+
+/** A directory of `okapi snapshot save`, and an export of znodes of all kinds with counters. */
+async function recordSaved(): Promise<void> {
+  const admin = { 'admin.enableServer': 'true', 'admin.serverPort': String(await freePort()) };
+  const server = await startOkapi({ config: { ...CONFIG, ...admin }, properties: PROPERTIES });
+  try {
+    const servers = `127.0.0.1:${server.port}`;
+    const sessions = await fillServer(server, { isNew: true });
+    const client = await connect(servers);
+    await client.create('/counted', 'first');
+    for (const value of ['second', 'third']) await client.setData('/counted', value);
+    const addChild = () =>
+      client.create('/counted/n-', '', { mode: CreateMode.PERSISTENT_SEQUENTIAL });
+    for (let i = 0; i < 5; i++) await client.delete(await addChild());
+    await addChild();
+    await client.create('/counted/container', null, { mode: CreateMode.CONTAINER });
+    await client.create('/counted/container/child', null);
+    await client.create('/counted/ttl', null, {
+      mode: CreateMode.PERSISTENT_WITH_TTL,
+      ttlMs: 1e12,
+    });
+    await client.close();
+    const login = ['--server', servers, '--auth', 'digest:super:test'];
+    const exported = await okapi('export', '/counted', ...login);
+    await writeFile(path.join(target, 'export-counters.jsonl'), exported);
+    await okapi('snapshot', 'save', path.join(target, 'saved'), ...login);
+    await keep(server, sessions, 'saved');
+  } finally {
+    await server.stop();
   }
 }
 
@@ -181,12 +213,15 @@ async function recordRecipes(): Promise<void> {
   const options = { dataDir: temp.path, config: { ...CONFIG, snapCount: '100000' } };
   const first = await startOkapi(options);
   const client = await leaveRecipes(dist, `127.0.0.1:${first.port}`);
+  await leaveDelays(dist, `127.0.0.1:${first.port}`);
   await first.stop();
   await client.close();
   await cp(temp.path, path.join(target, 'recipes'), { recursive: true });
   const second = await startOkapi(options);
   const results = await continueRecipes(dist, `127.0.0.1:${second.port}`);
   await writeFile(path.join(target, 'recipes.json'), `${JSON.stringify(results, null, 1)}\n`);
+  const items = await continueDelays(dist, `127.0.0.1:${second.port}`);
+  await writeFile(path.join(target, 'delays.json'), `${JSON.stringify(items)}\n`);
   await second.stop();
   await temp.remove();
 }

@@ -98,3 +98,33 @@ export async function continueRecipes(dist: string, servers: string): Promise<un
     await client.close();
   }
 }
+
+/** Leaves queue items with priorities, and with delays that are over soon or never. Since 0.3.0. */
+export async function leaveDelays(dist: string, servers: string): Promise<void> {
+  const { connect, Queue } = await open(dist, servers);
+  const client = await connect();
+  const queue = new Queue(client, '/recipes/delays');
+  await queue.put('released');
+  const item = await queue.take();
+  await queue.put('never', { delayMs: 100 * 365 * DAY_MS });
+  await queue.put('due', { delayMs: 1 });
+  await queue.put('plain');
+  await queue.put('urgent', { priority: 1 });
+  await item.release({ delayMs: 1 });
+  await client.close();
+}
+
+/** Takes the items that `leaveDelays` has left and that are due, and then a new one. */
+export async function continueDelays(dist: string, servers: string): Promise<string[]> {
+  const { connect, Queue } = await open(dist, servers);
+  const client = await connect();
+  try {
+    const queue = new Queue(client, '/recipes/delays');
+    await queue.put('new');
+    const items: string[] = [];
+    while (items.at(-1) !== 'new') items.push(String((await queue.take()).data));
+    return items;
+  } finally {
+    await client.close();
+  }
+}

@@ -7,12 +7,14 @@ import { cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { after, describe, test } from 'node:test';
 import { membersFileOf, parseStoredMembers } from '../../../../config/stored-members.ts';
+import { int64FromHex } from '../../../../protocol/int64.ts';
 import { SystemClock } from '../../../../server/io/system-clock.ts';
 import { FileDisk } from '../../../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../../../storage/io/snapshot-gzip.ts';
 import { readEpochs, startEpochs } from '../../../../storage/recovery/epoch-files.ts';
 import { type Recovery, recover } from '../../../../storage/recovery/recovery.ts';
+import { recordFirstRun } from '../../../../storage/timeline/first-run.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 import { runOkapiTool } from '../../../support/tool-run.ts';
 import {
@@ -60,9 +62,10 @@ test('the vectors contain directories and a backup of each earlier version', () 
   const kinds = ['backup', 'killed', 'member', 'stopped'];
   assert.deepEqual(
     names.sort(),
-    ['0.1.0', '0.1.0-aab277fb', '0.2.0']
+    ['0.1.0', '0.1.0-aab277fb', '0.2.0', '0.3.0']
       .flatMap((version) => kinds.map((kind) => `${version} ${kind}`))
       .concat('0.1.0-aab277fb ensemble', '0.2.0 ensemble', '0.2.0 recipes', '0.2.0 secure')
+      .concat('0.3.0 ensemble', '0.3.0 recipes', '0.3.0 secure', '0.3.0 saved')
       .sort(),
   );
 });
@@ -165,6 +168,35 @@ for (const { version, directory, states } of VECTORS.filter(({ name }) => name =
         const { zxid: restored, verified } = JSON.parse(run.out[0]!);
         assert.deepEqual([restored, verified], [`0x${zxid}`, true]);
       }
+    });
+  });
+}
+
+for (const vector of VECTORS.filter(({ name }) => name === 'saved')) {
+  const { version, directory } = vector;
+  test(`a saved snapshot of version ${version} starts and restores, also as a backup of its chart`, async () => {
+    const at = (name: string): string => path.join(temp.path, version, 'saved', name);
+    const dated = at('claim/20260301T120000Z');
+    await cp(directory, dated, { recursive: true });
+    for (const [i, source] of [dated, at('claim')].entries()) {
+      const run = await runOkapiTool(['restore', source, at(`${i}`), '--exact']);
+      assert.deepEqual([run.exitCode, run.errors], [0, []]);
+      checkRecordedState((await start(at(`${i}`))).database, stateOf(vector));
+    }
+    checkRecordedState((await start(dated)).database, stateOf(vector));
+  });
+}
+
+for (const { version, file } of versionsWith('member/version-2/first-run')) {
+  test(`the first run that version ${version} has recorded is kept`, async () => {
+    const snapDir = path.join(temp.path, version, 'first-run');
+    await cp(file, path.join(snapDir, 'first-run'));
+    const [, , hex, wallMs] = JSON.parse(await readFile(file, 'utf8'));
+    const present = { zxid: { hi: 9, lo: 0 }, wallMs: wallMs + 1000 };
+    const ports = { disk: new FileDisk(), log: new NotedLog() };
+    assert.deepEqual(await recordFirstRun(snapDir, present, ports), {
+      zxid: int64FromHex(hex),
+      wallMs,
     });
   });
 }

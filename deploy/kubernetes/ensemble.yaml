@@ -115,7 +115,7 @@ spec:
                   matchLabels: { app: zookeeper }
       containers:
         - name: zookeeper
-          image: okapi:0.3.0
+          image: okapi:0.4.0
           env:
             # All possible members. Each finds its number by its host name.
             - name: ZOO_SERVERS

@@ -298,6 +298,8 @@ export type HttpConfig = {
   /** Time between two snapshots, and between two restores. */
   readonly rateLimitMs: number;
   readonly snapshotEnabled: boolean;
+  /** Whether `admin.snapshot.enabled` is set. It then decides alone about backups over HTTP. */
+  readonly isSnapshotKeySet: boolean;
   readonly restoreEnabled: boolean;
 };
 

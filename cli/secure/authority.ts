@@ -24,6 +24,8 @@ export type Authority = {
   readonly memberIssuer: KeyAndCertificate;
   readonly clientIssuer: KeyAndCertificate;
   readonly token: string;
+  /** Missing up to 0.3.0, whose members sent no snapshots. A renewal must not change that. */
+  readonly allowsBackups?: true;
   readonly settings: SecureSettings;
   readonly members: readonly Member[];
   readonly clients: readonly Client[];
@@ -87,6 +89,7 @@ const SHAPE: Shape<Authority> = objectOf<Authority>({
   memberIssuer: PAIR,
   clientIssuer: PAIR,
   token: TEXT,
+  allowsBackups: (value) => value === undefined || value === true,
   settings: objectOf<SecureSettings>({
     path: nullable(TEXT),
     dataDir: nullable(TEXT),

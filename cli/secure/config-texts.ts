@@ -25,7 +25,10 @@ export const FILES = {
 } as const;
 
 /** An ensemble, and the absolute path of the folder that has its files. */
-export type Layout = Pick<Roster, 'settings' | 'members'> & { readonly directory: string };
+export type Layout = Pick<Roster, 'settings' | 'members'> & {
+  readonly directory: string;
+  readonly allowsBackups?: true;
+};
 
 /** Returns whether the servers run from the files where they are made. */
 export function isInPlace({ members, settings }: Layout): boolean {
@@ -122,6 +125,7 @@ export function zooCfg(member: Member, layout: Layout): string {
     'reconfigEnabled=true',
     'standaloneEnabled=false',
     '4lw.commands.whitelist=srvr,ruok,mntr,conf',
+    ...(layout.allowsBackups ? ['admin.snapshot.enabled=true'] : []),
     ...layout.members.map((it) => `server.${it.id}=${serverLine(it)}`),
   ]);
   return `${start}\n${secureLines(member, layout)}`;

@@ -29,6 +29,7 @@ export function readHttp(settings: Settings, findings: Findings): HttpConfig | n
     idleTimeoutMs: settings.number('admin.idleTimeout'),
     rateLimitMs: settings.number('admin.rateLimiterIntervalInMS'),
     snapshotEnabled: settings.boolean('admin.snapshot.enabled'),
+    isSnapshotKeySet: settings.get('admin.snapshot.enabled') !== undefined,
     restoreEnabled: settings.boolean('admin.restore.enabled'),
   };
 }

@@ -192,13 +192,16 @@ export type Requirement =
 
 /** Applies a configuration to one cell of the table. */
 export function requirementOf(
-  { access, word }: Route,
+  { name, access, word }: Route,
   listener: HttpListenerKind,
   config: AccessConfig,
 ): Requirement {
   const need = access[listener];
   const restriction = config.http?.adminRestriction ?? null;
-  if (need !== 'absent' && access.isAdminServer && listener !== 'admin' && restriction !== null) {
+  // An operator who has restricted the AdminServer expects that no other route sends snapshots.
+  const sendsFiles = name.startsWith(BACKUP_PATH) && name !== `${BACKUP_PATH}report`;
+  const isGoverned = access.isAdminServer || (sendsFiles && !config.http?.isSnapshotKeySet);
+  if (need !== 'absent' && isGoverned && listener !== 'admin' && restriction !== null) {
     const isMet = restriction.isMetByTls && listener === 'secureClient';
     if (!isMet) return { kind: 'restricted', setting: restriction.setting };
   }

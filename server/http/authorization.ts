@@ -233,7 +233,11 @@ export class Authorizer {
     };
   }
 
-  #restricted({ path }: HttpRequest, { word }: Route, setting: string): Refusal {
+  #restricted({ path }: HttpRequest, { access, word }: Route, setting: string): Refusal {
+    if (!access.isAdminServer) {
+      const reason = `backups are not allowed on this port: the server has ${setting}; set admin.snapshot.enabled=true to allow them, or back up its data directory`;
+      return { status: 403, reason };
+    }
     const other = word === null ? '' : `, or use the four-letter word ${word}`;
     const remedy =
       this.#config.http?.admin === null ? 'enable the AdminServer' : 'use admin.serverPort';

@@ -46,7 +46,7 @@ process.on('SIGINT', () => process.exit(1));
 
 const token = makeTokenFile();
 const okapi = { kind: 'okapi' } as const;
-const config = { 'http.tokenFile': token };
+const config = { 'http.tokenFile': token, 'admin.snapshot.enabled': 'true' };
 const ensemble = await Ensemble.make({ 1: okapi, 2: okapi, 3: okapi }, { config });
 await ensemble.startAll();
 const leader = await ensemble.leader();

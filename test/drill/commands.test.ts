@@ -28,7 +28,10 @@ const skip = enterLoopbackOnly();
 /** Starts a server with the znode /a, for a backup at a new prefix. */
 async function setUp(t: TestContext) {
   const [token, dataDir] = [makeTokenFile(), makeFolder('data')];
-  const server = await startOkapi({ dataDir, config: { 'http.tokenFile': token } });
+  const server = await startOkapi({
+    dataDir,
+    config: { 'http.tokenFile': token, 'admin.snapshot.enabled': 'true' },
+  });
   const servers = `127.0.0.1:${server.port}`;
   const client = await connect({ servers, sessionTimeoutMs: 60_000 });
   t.after(() => client.close().then(() => server.stop()));

@@ -32,7 +32,7 @@ test('the loss of every machine loses at most ten seconds', { skip }, async (t) 
   t.after(() => Promise.all([link.stop(), store.stop()]));
   const bucket = await openBucket(BACKUP);
   const token = makeTokenFile();
-  const config = { 'http.tokenFile': token };
+  const config = { 'http.tokenFile': token, 'admin.snapshot.enabled': 'true' };
   const busy = await BusyEnsemble.start({ load: 0.05, incidents: [], config });
   const servers = busy.connectString;
   const random = new Random(busy.seed);

@@ -32,7 +32,7 @@ async function makePlace(t: TestContext) {
     startServer: async (config: Record<string, string> = {}) => {
       const server = await startOkapi({
         dataDir: at('data'),
-        config: { 'http.tokenFile': at('token'), ...config },
+        config: { 'http.tokenFile': at('token'), 'admin.snapshot.enabled': 'true', ...config },
       });
       ends.push(() => server.stop());
       return server;
@@ -51,6 +51,17 @@ async function secondsOf(port: number, name: typeof TIME | 'max_age'): Promise<n
   const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
   return Number(new RegExp(`^okapi_backup_${name}_seconds\\{.*\\} (.*)$`, 'm').exec(text)?.[1]);
 }
+
+test('with admin.enableServer=false, a backup is refused with the key that allows it', async (t) => {
+  const { at, ends } = await makePlace(t);
+  const config = { 'http.tokenFile': at('token'), 'admin.enableServer': 'false' };
+  const server = await startOkapi({ config });
+  ends.push(() => server.stop());
+  const source = ['--server', `127.0.0.1:${server.port}`, '--token-file', at('token')];
+  const { exitCode, stderr } = await runOkapi(['backup', at('backup'), ...source]);
+  assert.equal(exitCode, 1);
+  assert.match(stderr, /has admin.enableServer=false; set admin.snapshot.enabled=true/);
+});
 
 test('a backup needs admin rights, is audited once, and causes no transaction', async (t) => {
   const { at, startServer } = await makePlace(t);
@@ -153,7 +164,7 @@ test('a job continues when its member is killed or frozen, and when the token ch
 }, async (t) => {
   const { at, ends, startJob } = await makePlace(t);
   const okapi = { kind: 'okapi' } as const;
-  const config = { 'http.tokenFile': at('token') };
+  const config = { 'http.tokenFile': at('token'), 'admin.snapshot.enabled': 'true' };
   const ensemble = await Ensemble.make({ 1: okapi, 2: okapi, 3: okapi }, { config });
   ends.push(() => ensemble.remove());
   await ensemble.startAll();

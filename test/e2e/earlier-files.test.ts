@@ -86,6 +86,7 @@ for (const { version, file: earlier } of versionsWith('secure')) {
     await cp(earlier, dir, { recursive: true });
     await okapiOutput(['secure', 'renew', '--dir', dir]);
     await okapiOutput(['secure', 'revoke', 'app', '--dir', dir]);
+    assert.doesNotMatch(await readFile(`${dir}/server-1/zoo.cfg`, 'utf8'), /admin\.snapshot/);
 
     const certificate = async (root: string, file: string) =>
       new X509Certificate(await readFile(path.join(root, file)));

@@ -43,7 +43,9 @@ before(async () => {
   token = makeTokenFile();
   backups = { directory: makeFolder('backup'), network: makeFolder('backup') };
   const members = { 1: OKAPI, 2: OKAPI, 3: OKAPI, 4: { ...OKAPI, role: 'observer' } } as const;
-  ensemble = await Ensemble.make(members, { config: { 'http.tokenFile': token } });
+  ensemble = await Ensemble.make(members, {
+    config: { 'http.tokenFile': token, 'admin.snapshot.enabled': 'true' },
+  });
   for (const member of ensemble.members.values()) member.config = { 'clickhouse.enabled': 'true' };
   await ensemble.startAll([1, 2]);
   await ensemble.startAll([3, 4]);

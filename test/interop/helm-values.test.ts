@@ -215,6 +215,14 @@ describe('the values of the Helm chart', { skip: skipWithoutHelm() }, () => {
     }
   });
 
+  test('only backup.enabled allows backups regardless of the AdminServer', async () => {
+    const allows = async (values: object): Promise<string | undefined> =>
+      (await render(values)).container.env.find(
+        (it: Manifest) => it.name === 'ZOO_CFG_admin_snapshot_enabled',
+      )?.value;
+    assert.deepEqual([await allows({}), await allows({ backup: ON })], [undefined, 'true']);
+  });
+
   test('a scheduled backup has only snapshots, and is stale after two intervals', async () => {
     for (const [backup, hours] of [
       [{}, 12],

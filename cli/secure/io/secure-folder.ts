@@ -113,6 +113,7 @@ async function newAuthority(nowMs: number): Promise<Omit<Authority, keyof Change
     memberIssuer: await makeIssuer(MEMBER_ISSUER + id, nowMs),
     clientIssuer: await makeIssuer(`CN=Okapi clients ${id}`, nowMs),
     token: newToken(),
+    allowsBackups: true,
     written: {},
   };
 }

@@ -42,6 +42,9 @@ sessionRequireClientSASLAuth: {{ .jaas.required }}
 {{- if .token.secret }}
 http.tokenFile: /secrets/token/{{ .token.key }}
 {{- end }}
+{{- if .backup.enabled }}
+admin.snapshot.enabled: true
+{{- end }}
 {{- if .hasMetricsPort }}
 metricsProvider.httpPort: 7000
 {{- end }}

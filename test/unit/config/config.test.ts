@@ -187,6 +187,7 @@ test('parseConfig uses the defaults of Apache ZooKeeper when only the two requir
       idleTimeoutMs: 30_000,
       rateLimitMs: 300_000,
       snapshotEnabled: true,
+      isSnapshotKeySet: false,
       restoreEnabled: true,
     },
   } satisfies Config);

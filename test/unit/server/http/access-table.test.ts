@@ -166,6 +166,7 @@ const COMMON_LINES = [
   `X509AuthenticationProvider.superUser=${subjectOf(SUPER_CERTIFICATE)}`,
   'authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider',
 ];
+const ALLOW_BACKUPS = 'admin.snapshot.enabled=true';
 const REQUIRE_SASL = [
   'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
   'sessionRequireClientSASLAuth=true',
@@ -196,6 +197,7 @@ const SERVERS: Readonly<Record<string, Server>> = {
   skipACL: { ...OPEN, lines: ['skipACL=yes'], words: 'srvr,mntr,dump', rootAcl: OWNED_ROOT },
   'required SASL': { ...OPEN, lines: REQUIRE_SASL, words: 'srvr,cons,crst', admits: [] },
   'no AdminServer': { ...OPEN, lines: ['admin.enableServer=false'], commandsOn: [] },
+  'only backups': { ...OPEN, lines: ['admin.enableServer=false', ALLOW_BACKUPS], commandsOn: [] },
   'admin.forceHttps': { ...OPEN, lines: ['admin.forceHttps=true'], commandsOn: ['secureClient'] },
 };
 
@@ -214,7 +216,10 @@ function isPermitted({ method, route, listener, caller }: Call, server: Server):
     !isClient || server.words === '*' || server.words.split(',').includes(word);
   if (API.includes(route))
     return isClient && usesApi(`${method} ${route.slice(8)}`, caller, server);
-  if (BACKUP.includes(route)) return method === 'POST' && isClient && isAdmin;
+  if (BACKUP.includes(route)) {
+    const isOn = server.commandsOn.includes(listener) || server.lines.includes(ALLOW_BACKUPS);
+    return method === 'POST' && isClient && isAdmin && (isOn || route.endsWith('/report'));
+  }
   switch (`${method} ${route}`) {
     case 'GET /livez':
     case 'GET /readyz':

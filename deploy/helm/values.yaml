@@ -1,21 +1,21 @@
-# docs/helm.md has the tasks, and the names that other charts have for these values.
+# docs/helm.md describes common tasks, and the names that other charts use for these values.
 
 # For `condition: okapi.enabled` in a chart that depends on this one.
 enabled: true
 
 # Number of members, from 1 to 9: 3 tolerate one failure, 5 tolerate two. Default: 3.
 replicaCount:
-# Writes the members into the pods, which then need no Role and no API server. Their number must
-# then change by one at a time.
+# Puts a fixed member list in the pod spec, so that pods need no Role and no API server access.
+# You must then scale by one member at a time.
 staticMembers: false
-# Number of the first member, as in its file myid.
+# Server id (myid) of the first member.
 minServerId: 1
-# A Job that refuses an upgrade whose image is too old for this chart. With false, the chart also
+# A Job that refuses an upgrade whose image is too old for this chart. If false, the chart also
 # creates no Role, so the members are static.
 changeCheck:
   enabled: true
 
-# The objects have the name of the release, and in a dependency <release>-<chart or alias>.
+# Objects are named after the release, or <release>-<chart or alias> in a dependency.
 # nameOverride gives <release>-<nameOverride>. The name cannot change later.
 nameOverride: ""
 fullnameOverride: ""
@@ -29,20 +29,20 @@ image:
   repository: okapi
   # Default: the appVersion of the chart.
   tag: ""
-  # As in sha256:…; takes precedence over the tag.
+  # For example sha256:…; takes precedence over the tag.
   digest: ""
   pullPolicy: IfNotPresent
   # Names of Secrets, in addition to global.imagePullSecrets.
   pullSecrets: []
 
-# Keys of zoo.cfg, as in docs/reference/configuration.md. They take precedence over those that the chart sets.
+# zoo.cfg keys; see docs/reference/configuration.md. They override those that the chart sets.
 config:
   tickTime: 2000
   initLimit: 10
   syncLimit: 5
-  # Time in which clients can leave a member that stops.
+  # How long a stopping member waits for its clients to move.
   stopDelayMs: 5000
-  # Time for which the DNS of the cluster can answer with the previous address of a pod.
+  # How long the cluster DNS may still return a pod's previous address.
   readyDelayMs: 30000
 # Default: info.
 logLevel: ""
@@ -50,44 +50,44 @@ logLevel: ""
 # -- Volumes. Kubernetes does not let an upgrade change them. --------------------------------------
 
 persistence:
-  # Without volumes, the data ends with the pods.
+  # Without volumes, the data is lost when the pods are deleted.
   enabled: true
   size: 10Gi
-  # Default: global.defaultStorageClass, or that of the cluster. "-" stands for no class.
+  # Default: global.defaultStorageClass, or the cluster default. "-" means no class.
   storageClass: ""
   accessModes: [ReadWriteOnce]
   labels: {}
   annotations: {}
   selector: {}
-  # /data, or /data/data for a volume of Bitnami's chart.
+  # /data, or /data/data for a volume created by Bitnami's chart.
   dataDir: /data
-  # The volume of dataLogDir.
+  # The volume for dataLogDir.
   dataLogDir:
     size: 10Gi
-    # Default: the class of the other volume.
+    # Default: the class of the data volume.
     storageClass: ""
     selector: {}
-# /datalog gives the transaction log a volume of its own.
+# /datalog gives the transaction log a dedicated volume.
 dataLogDir: ""
 
 # -- Backup and restore ----------------------------------------------------------------------------
 
 backup:
   enabled: false
-  # When a CronJob saves and verifies a snapshot.
+  # Schedule of the CronJob that saves and verifies a snapshot.
   schedule: "17 */6 * * *"
-  # Seconds between the runs of a continuous backup, which has every transaction. It replaces the
-  # CronJob; 0 for none.
+  # Seconds between runs of a continuous backup, which captures every transaction. It replaces the
+  # CronJob; 0 disables it.
   every: 0
-  # Number of snapshots that are kept, with the transactions after them.
+  # Number of snapshots to keep, with the transactions after them.
   keep: 28
-  # Also keeps all that is needed for the states of so many days.
+  # Also keeps everything needed for point-in-time recovery within this many days.
   keepDays: 0
-  # Age in seconds at which the backup counts as stale. Default: it follows schedule or every.
+  # Age in seconds at which the backup counts as stale. Default: derived from schedule or every.
   maxAge: 0
-  # As in s3://bucket/prod, in place of a claim.
+  # An S3 URL such as s3://bucket/prod, instead of a claim.
   url: ""
-  # Default: a new claim <name>-backup, which stays when the release is uninstalled.
+  # Default: a new claim <name>-backup, which is kept when the release is uninstalled.
   existingClaim: ""
   size: 10Gi
   storageClass: ""
@@ -95,11 +95,11 @@ backup:
 # Starts a new ensemble from a backup. While these values are set, no backups go to backup.url or
 # backup.existingClaim.
 restore:
-  # As in s3://bucket/prod.
+  # An S3 URL such as s3://bucket/prod.
   url: ""
-  # Or the claim with the backups.
+  # Alternatively, the claim that holds the backups.
   claim: ""
-  # A dated folder that chart 0.3.0 has written to the claim.
+  # A dated directory that chart 0.3.0 wrote to the claim.
   folder: ""
   # A zxid or a time, in quotes: "0x10000a3b", "2026-03-01T12:00:00Z". Default: the newest state.
   to: ""
@@ -110,54 +110,54 @@ s3:
   # role of their serviceAccount.
   secret: ""
   region: ""
-  # For another store than Amazon's, as in https://s3.example.org.
+  # For an S3-compatible store, such as https://s3.example.org.
   endpoint: ""
-  # Name of a Secret with ca.crt, if a private authority has issued the certificate of the store.
+  # Name of a Secret with ca.crt, if a private CA issued the store's certificate.
   caSecret: ""
-  # Further variables for AWS's SDK.
+  # Additional environment variables for the AWS SDK.
   extraEnvVars: []
 
 # -- Security --------------------------------------------------------------------------------------
 
-# TLS for clients and between the members. The names of the files are those of `okapi secure`.
+# TLS for clients and between members. The default file names match those of `okapi secure`.
 tls:
   # Name of a Secret with the files; empty for no TLS.
   secret: ""
-  # Its keys: the key with its certificate, and the issuers of clients and of members.
+  # Keys in the Secret: the private key with its certificate, the client CAs, and the member CA.
   keyStore: server.pem
   trustStore: clients-ca.pem
   quorumTrustStore: ca.pem
-  # Its key with revocation lists; empty for none.
+  # The key that holds the CRLs; empty for none.
   crl: revoked.pem
-  # Its keys with the passwords of the stores; empty if they have none.
+  # The keys that hold the store passwords; empty for none.
   keyStorePassword: ""
   trustStorePassword: ""
   # Whether clients can also connect without TLS, on port 2181.
   plainPort: false
-  # Certificates of cert-manager 1.15 or later, in place of the Secret and its keys.
+  # Certificates from cert-manager 1.15 or later, instead of the Secret and its keys.
   certManager:
     enabled: false
-    # Issuer for the port of the clients, which must write ca.crt.
-    # Default: a new authority, as the Issuer <name>.
+    # Issuer for the client port. It must write ca.crt.
+    # Default: a new CA, as the Issuer <name>.
     issuerRef: {}
-    # Further names by which clients connect.
+    # Additional DNS names that clients connect to.
     dnsNames: []
 
-# Users of SASL. A keytab and a krb5.conf can be in the same Secret, which is at /secrets/jaas.
+# SASL users. A keytab and a krb5.conf can be in the same Secret, mounted at /secrets/jaas.
 jaas:
   # Name of a Secret with the JAAS file; empty for no SASL.
   secret: ""
   key: jaas.conf
-  # Whether clients must authenticate by SASL.
+  # Whether clients must authenticate with SASL.
   required: false
 
-# The token for HTTP requests that change something, such as those of `okapi drain`.
+# The token for administrative HTTP requests, such as those of `okapi drain`.
 token:
   # Name of a Secret with the token. Without one, backups and restores generate one.
   secret: ""
   key: token
 
-# On OpenShift the cluster chooses user and groups, so the chart omits them; see
+# On OpenShift the cluster assigns the user and groups, so the chart omits them; see
 # global.compatibility.openshift.adaptSecurityContext (auto, force or disabled).
 podSecurityContext:
   enabled: true
@@ -173,7 +173,7 @@ containerSecurityContext:
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
 
-# The account of the pods, by default `default`, gets a Role to read the scale of the StatefulSet.
+# The pods' service account (`default` unless set) gets a Role to read the StatefulSet's scale.
 serviceAccount:
   create: false
   name: ""
@@ -194,10 +194,10 @@ service:
     annotations: {}
     # Default: <name>-members; in a dependency with the alias zookeeper, <name>-headless.
     servicenameOverride: ""
-# Fixed. The charts of applications read them.
+# Cannot be changed. Parent charts read these values.
 containerPorts: { client: 2181, tls: 2281, follower: 2888, election: 3888 }
 
-# Lets only the members reach the ports for elections and data.
+# Allows only members to reach the election and replication ports.
 networkPolicy:
   enabled: true
   # If false, clients need the label <name>-client: "true".
@@ -211,14 +211,14 @@ metrics:
   enabled: false
   # Who may reach the port, as `from` in a NetworkPolicy; empty for all.
   from: []
-  # Scrapes by the Prometheus Operator; also opens the port.
+  # Scraping by the Prometheus Operator; also opens the port.
   serviceMonitor:
     enabled: false
-    # Label `job` of the metrics. The dashboard shows each job as one ensemble.
+    # The `job` label of the metrics. The dashboard shows each job as one ensemble.
     job: okapi
     interval: 30s
     scrapeTimeout: ""
-    # Default: that of the release.
+    # Default: the release namespace.
     namespace: ""
     # Labels by which Prometheus selects the ServiceMonitor.
     additionalLabels: {}
@@ -229,9 +229,9 @@ metrics:
     enabled: false
     namespace: ""
     additionalLabels: {}
-    # Further rules.
+    # Additional rules.
     rules: []
-  # A ConfigMap for the sidecar of Grafana's chart. One serves all releases.
+  # A ConfigMap for the Grafana chart's sidecar. One is enough for all releases.
   dashboard:
     enabled: false
     namespace: ""
@@ -240,12 +240,12 @@ metrics:
 
 # -- Placement -------------------------------------------------------------------------------------
 
-# Default: evenly over the zones, as far as they have room. A constraint without labelSelector gets
-# that of the members.
+# Default: spread evenly across zones where possible. A constraint without a labelSelector gets
+# the members' selector.
 topologySpreadConstraints: []
-# Whether two members can run on one node: soft (if there is no other), hard (never), or "".
+# Whether two members can share a node: soft (only if necessary), hard (never), or "".
 podAntiAffinityPreset: soft
-# A podAntiAffinity in it replaces the preset.
+# A podAntiAffinity here replaces the preset.
 affinity: {}
 nodeSelector: {}
 tolerations: []
@@ -260,15 +260,15 @@ pdb:
 # -- Pods ------------------------------------------------------------------------------------------
 
 # A quarter of the memory limit is for V8's heap, and most of the rest for znodes. A member has
-# a socket thread for each 512 MiB, unless the node or a CPU limit has fewer than three processors.
-# A default yields if a request would otherwise exceed its limit.
+# one socket thread per 512 MiB, unless the node or a CPU limit allows fewer than three CPUs.
+# A default is adjusted if a request would otherwise exceed its limit.
 resources:
   requests:
     cpu: 250m
     memory: 1Gi
   limits:
     memory: 1Gi
-# For the pods of backups, checks and `helm test`.
+# For backup, check and `helm test` pods.
 jobResources:
   requests:
     cpu: 50m
@@ -276,10 +276,10 @@ jobResources:
   limits:
     memory: 512Mi
 
-# Time in which a member has to stop: at least stopDelayMs, stopTimeoutMs (8 s) and 2 s. A surplus
-# member also waits for its removal, for which another pod may have to start first.
+# Time allowed for shutdown: at least stopDelayMs + stopTimeoutMs (8 s) + 2 s. On scale-down, a
+# member also waits to be removed, which may require another pod to start first.
 terminationGracePeriodSeconds: 300
-# Time for which a member is ready before an upgrade restarts the next one.
+# How long a member must be ready before an upgrade restarts the next one.
 minReadySeconds: 0
 updateStrategy: {}
 revisionHistoryLimit: 10
@@ -293,7 +293,7 @@ podAnnotations: {}
 hostAliases: []
 dnsPolicy: ""
 dnsConfig: {}
-# Names of a ConfigMap and of a Secret with further variables.
+# Names of a ConfigMap and a Secret with additional environment variables.
 extraEnvVarsCM: ""
 extraEnvVarsSecret: ""
 # These lists can contain templates, such as {{ .Release.Name }}.
@@ -302,5 +302,5 @@ extraVolumes: []
 extraVolumeMounts: []
 initContainers: []
 sidecars: []
-# Further objects.
+# Additional Kubernetes objects.
 extraDeploy: []

@@ -40,7 +40,7 @@ export function loadFrom<Module>(dist: string, file: string): Promise<Module> {
   return import(pathToFileURL(path.join(dist, parent, `${file}.js`)).href);
 }
 
-/** Reads commands, options, keys, four-letter words, routes, exported names and deployment names. */
+/** Reads commands, options, keys, four-letter words, routes, exports and deployment names. */
 export async function readInterface(dist: string): Promise<Facts> {
   const parts = [readCommands, readKeys, readRoutes, readExports, readDeployment].map((read) =>
     read(dist),

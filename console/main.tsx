@@ -10,7 +10,7 @@ import { startTheme } from './frame/theme.tsx';
 import { startClock } from './ui/time.tsx';
 import { toast, withdrawToast } from './ui/toast.tsx';
 
-const LOGIN_ENDED = 'Your login has ended: it has expired, or the server has restarted.';
+const LOGIN_ENDED = 'You have been logged out: the login expired, or the server restarted.';
 
 startTheme();
 startRouter();

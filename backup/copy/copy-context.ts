@@ -42,6 +42,6 @@ export type CopyContext = {
 export function otherHistory({ writer, serverName }: CopyContext, reason: string): BackupError {
   return new BackupError(
     'OTHER_HISTORY',
-    `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: ${reason}. The server is empty, behind, or has other data, so nothing was changed; if its data is lost, run okapi restore; if it is right, back up to a new folder or prefix`,
+    `cannot continue the backup ${writer.catalog.store.name} from ${serverName}: ${reason}. The server is empty, behind, or has other data, so nothing was changed; if its data is lost, run okapi restore; if it is right, back up to a new directory or prefix`,
   );
 }

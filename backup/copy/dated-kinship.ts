@@ -23,7 +23,7 @@ export async function checkDatedKinship(dated: DatedFolders, context: CopyContex
   const refusal = (reason: string): BackupError =>
     new BackupError(
       'OTHER_HISTORY',
-      `cannot continue the backup ${newest.path} from ${serverName}: ${reason}. Nothing was changed; if its data is lost, restore it; if it is right, move the dated folders away, or back up to a new place`,
+      `cannot continue the backup ${newest.path} from ${serverName}: ${reason}. Nothing was changed; if its data is lost, restore it; if it is right, move the dated directories away, or back up to a new place`,
     );
   const { committed, snapshots, epochs } = await files.survey();
   // A snapshot can be named after the start of an epoch, which is above the last txn.

@@ -73,7 +73,7 @@ export class BackupReader {
     if ((await reader.catalog.load()) === null) {
       throw new BackupError(
         'UNUSABLE',
-        `${store.name} is not a backup: it has no ${MANIFEST_NAME}; name a folder or URL that okapi backup wrote`,
+        `${store.name} is not a backup: it has no ${MANIFEST_NAME}; name a directory or URL that okapi backup wrote`,
       );
     }
     for (const log of shortLogs(reader.catalog.manifest)) {

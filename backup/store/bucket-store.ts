@@ -81,7 +81,7 @@ export class BucketStore implements BackupStore {
       if ((await this.#bucket.putIf(LOCK_NAME, lock, expected)) === null) continue;
       throw new BackupError(
         'UNUSABLE',
-        `cannot back up to ${this.name}: the store ignores conditional writes (${expected === null ? 'If-None-Match' : 'If-Match'}), so two jobs could destroy the backup; use a store that supports them, or a folder`,
+        `cannot back up to ${this.name}: the store ignores conditional writes (${expected === null ? 'If-None-Match' : 'If-Match'}), so two jobs could destroy the backup; use a store that supports them, or a directory`,
       );
     }
   }

@@ -74,6 +74,6 @@ export function incomplete(
 function damage(store: BackupStore, { key }: StoredObject, problem: string): BackupError {
   return new BackupError(
     'DAMAGED',
-    `${store.pathOf(key)} ${problem}; put it back from a copy, or restore a state that does not need it (okapi backup --verify lists them)`,
+    `${store.pathOf(key)} ${problem}; replace it from a copy, or restore a state that does not need it (okapi backup --verify lists them)`,
   );
 }

@@ -96,7 +96,7 @@ export class FolderStore implements BackupStore {
     if (!isEmpty && !names.includes(MANIFEST_NAME)) {
       throw new BackupError(
         'UNUSABLE',
-        `${this.name} is not a backup folder: it is not empty and has no ${MANIFEST_NAME}; name a new folder`,
+        `${this.name} is not a backup directory: it is not empty and has no ${MANIFEST_NAME}; name a new directory`,
       );
     }
     await this.#disk.makeDirectory(this.version);
@@ -104,7 +104,7 @@ export class FolderStore implements BackupStore {
     if (!inVersion.includes('checkpoint')) return;
     throw new BackupError(
       'UNUSABLE',
-      `cannot continue the backup ${this.name}: a server was started on it, and its files are not part of the backup; move the folder away and back up to a new one`,
+      `cannot continue the backup ${this.name}: a server was started on it, and its files are not part of the backup; move the directory away and back up to a new one`,
     );
   }
 

@@ -60,7 +60,7 @@ export function parseManifest(bytes: Buffer, path: string): BackupManifest {
   if (format !== 1 && format !== 2) {
     throw new BackupError(
       'UNUSABLE',
-      `cannot read ${path}: it has format ${format}, and this version of Okapi reads formats 1 and 2; use the version that wrote it, or name another folder`,
+      `cannot read ${path}: it has format ${format}, and this version of Okapi reads formats 1 and 2; use the version that wrote it, or name another directory`,
     );
   }
   const cursor = root.find('cursor');
@@ -231,7 +231,7 @@ class Field {
 function damaged(path: string, problem: string): BackupError {
   return new BackupError(
     'DAMAGED',
-    `${path} is damaged: ${problem}; put a copy of it back, or back up to a new folder. Without it, okapi restore still reads the logs and snapshots from a folder version-2`,
+    `${path} is damaged: ${problem}; replace it from a copy, or back up to a new directory. Without it, okapi restore still reads the logs and snapshots from a version-2 directory`,
   );
 }
 

@@ -19,7 +19,7 @@ export function findOtherUse(
   const reasons: string[] = [];
   const facts = member.kind === 'serves' ? member.facts : null;
   const { clientCount = null, role = null } = facts ?? {};
-  if (clientCount === null) reasons.push('it does not tell whether it has other clients');
+  if (clientCount === null) reasons.push('it does not report whether it has other clients');
   else if (clientCount > 0) {
     reasons.push(`it has ${toPlural(clientCount, 'connection')} of other clients`);
   }

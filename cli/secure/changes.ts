@@ -61,21 +61,21 @@ const COMMAND_WORDS: ReadonlyMap<string, string> = new Map([
 export function setUp(roster: Roster, args: Arguments): Change {
   const meant = COMMAND_WORDS.get(args.operand(0));
   if (meant !== undefined) {
-    throw new InvocationError(`${args.operand(0)} is no command; write okapi secure ${meant}`);
+    throw new InvocationError(`${args.operand(0)} is not a command; write okapi secure ${meant}`);
   }
   const given: Member[] = [];
   for (const operand of listOf(args.operands.join())) {
     given.push(parseMember(operand, given, Math.max(0, ...given.map(({ id }) => id)) + 1));
   }
   if (!given.some(({ role }) => role === 'participant')) {
-    throw new InvocationError('an ensemble needs a voter; name a host that is no observer');
+    throw new InvocationError('an ensemble needs a voter; name a host that is not an observer');
   }
   const isKnown = (member: Member): boolean =>
     roster.members.some((it) => isDeepStrictEqual(it, member));
   if (roster.members.length > 0 && !given.every(isKnown)) {
     const present = roster.members.map(({ id, host }) => `server.${id}=${host}`).join(', ');
     throw new InvocationError(
-      `the folder belongs to other hosts or ports (${present}); use okapi secure add-member, or another --dir`,
+      `the directory belongs to other hosts or ports (${present}); use okapi secure add-member, or another --dir`,
     );
   }
   const members = roster.members.length > 0 ? roster.members : given;

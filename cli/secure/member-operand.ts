@@ -23,7 +23,7 @@ export function parseMember(operand: string, others: readonly Member[], nextId: 
   const [, idText, text = operand] = /^server\.(\d{1,9})=(.*)$/s.exec(operand) ?? [];
   const id = idText === undefined ? nextId : Number(idText);
   if (id < 1 || id > MAX_ID) fail(`its id would be ${id}; write server.N= with 1 to ${MAX_ID}`);
-  const given = partsOf(text) ?? fail(`it is no host with or without ports; ${FORMS}`);
+  const given = partsOf(text) ?? fail(`it is not a host with or without ports; ${FORMS}`);
   const host = toHost(given.host) ?? fail(`it has no host name or address; ${FORMS}`);
   if (host === '0.0.0.0' || host === '::') {
     fail('a certificate needs the name or address by which others reach the server; write that');

@@ -101,7 +101,7 @@ async function run(args: Arguments, context: Context): Promise<number> {
     );
   }
   const invalid = hosts.find((host) => !/^[\w.:-]+$/.test(host));
-  if (invalid !== undefined) throw new InvocationError(`${invalid} is no host`);
+  if (invalid !== undefined) throw new InvocationError(`${invalid} is not a host`);
   if (only !== null && !hosts.includes(only)) {
     throw new InvocationError(`--for ${only}: write one of ${hosts.join(', ')}`);
   }

@@ -125,7 +125,7 @@ export async function send(name: string, options: RequestOptions = {}): Promise<
   if (typeof problem?.code !== 'string' || typeof problem.message !== 'string') {
     // A proxy has answered in place of the server.
     if (response.status >= 502) throw lost(options);
-    const message = `the request has failed with HTTP status ${response.status}`;
+    const message = `the request failed with HTTP status ${response.status}`;
     throw new ApiFailure({ code: 'INTERNAL', message, remedy: 'check the proxy' });
   }
   if (problem.code === 'UNAUTHENTICATED' && sent !== undefined) {
@@ -170,7 +170,7 @@ function lost({ body }: RequestOptions): ApiFailure {
   lostSinceMs.value ??= Date.now();
   const remedy =
     body === undefined
-      ? 'the page tries again by itself'
+      ? 'the page retries automatically'
       : 'the outcome is unknown; check it before you try again';
-  return new ApiFailure({ code: 'LOST', message: 'the server has not answered', remedy });
+  return new ApiFailure({ code: 'LOST', message: 'the server did not respond', remedy });
 }

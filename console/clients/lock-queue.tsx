@@ -36,7 +36,7 @@ export function LockQueue({ path }: { readonly path: string }): VNode {
       )}
       {owners.length > 0 && !isLock(query.data) && (
         <p class="muted">
-          This is no lock of a known recipe. These sessions own its ephemeral znodes.
+          This is not a lock of a known recipe. These sessions own its ephemeral znodes.
         </p>
       )}
       <Owners blame={query.data} />

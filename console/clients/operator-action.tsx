@@ -19,7 +19,7 @@ export function NeedsProof(): VNode | null {
   if (canProve()) return null;
   return (
     <Notice>
-      This needs the operator’s token. Set <code>http.tokenFile</code> on the servers, and{' '}
+      This requires the operator token. Set <code>http.tokenFile</code> on the servers, and{' '}
       {me.value?.console.servedBy === 'command' ? (
         <>
           start <code>okapi console</code> with <code>--token-file</code>.

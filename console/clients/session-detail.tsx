@@ -32,13 +32,13 @@ export function SessionDetail({ session }: { readonly session: string }): VNode 
   const changes = me.value?.console.hasHistory && (
     <a class="button" href={href('history', { path: '/', session })}>
       <Icon name="history" />
-      Its changes
+      Show its changes
     </a>
   );
   if (hasCode(error, 'NO_SESSION')) {
     return (
       <>
-        <Notice>This session has ended, or has never existed.</Notice>
+        <Notice>This session has ended or never existed.</Notice>
         <div class="row">{changes}</div>
       </>
     );
@@ -51,7 +51,7 @@ export function SessionDetail({ session }: { readonly session: string }): VNode 
       {connection !== null && <Connection connection={connection} />}
       {connection === null && hidden === null && absent.length === 0 && (
         <Notice tone="warn">
-          Its client is not connected. The session expires unless the client returns in time.
+          Its client is not connected. The session expires unless the client reconnects in time.
         </Notice>
       )}
       <div class="row">
@@ -158,21 +158,20 @@ function EndSession({ detail, onClose, onDone }: EndProps): VNode {
       run={run}
     >
       <p>
-        {connection?.address ? <Name text={connection.address} /> : 'Its client'} is told that its
-        session has expired, and can open a new one. This cannot be undone.
+        {connection?.address ? <Name text={connection.address} /> : 'Its client'} is notified that
+        its session has expired, and can open a new one. This cannot be undone.
       </p>
       {count === undefined && (
         <Notice tone="warn">
-          Its ephemeral znodes are deleted, and its locks released. Which these are is not known
-          here.
+          Its ephemeral znodes will be deleted and its locks released. They cannot be listed here.
         </Notice>
       )}
       {count === 0 && <p>It has no ephemeral znodes, so no data is deleted.</p>}
       {count !== undefined && count > 0 && (
         <div>
           <p>
-            It loses <strong>{formatCount(count, 'ephemeral znode')}</strong>. A lock among them
-            passes to the next in its queue, even if this client is still at work.
+            It loses <strong>{formatCount(count, 'ephemeral znode')}</strong>. Any lock among them
+            passes to the next waiter, even if this client is still using it.
           </p>
           <PathList paths={ephemerals ?? []} count={count} />
         </div>

@@ -217,8 +217,8 @@ function NoSessions({ listing }: { readonly listing: Listing }): VNode {
   const total = members.reduce((sum, it) => sum + (it.clientCount ?? 0), 0);
   if (members.length === 0) {
     return (
-      <Empty icon="server" title="No member serves clients">
-        The <a href={href('ensemble')}>ensemble</a> says why, and what to do.
+      <Empty icon="server" title="No member is serving clients">
+        The <a href={href('ensemble')}>Ensemble page</a> shows why, and what to do.
       </Empty>
     );
   }

@@ -15,7 +15,7 @@ import { sendChanges } from './requests.ts';
 
 /** For each scheme, what it means and an example of an id. */
 const SCHEMES: Readonly<Record<string, readonly [label: string, example?: string]>> = {
-  world: ['Everybody'],
+  world: ['Everyone'],
   auth: ['My login'],
   digest: ['digest', 'user:hash'],
   ip: ['ip', '10.0.0.0/8'],
@@ -26,7 +26,7 @@ const SCHEMES: Readonly<Record<string, readonly [label: string, example?: string
 /** A password in the place of its hash would match no login, and be readable in the ACL. */
 const DIGEST_ID = {
   pattern: DIGEST_ID_PATTERN,
-  title: 'A user and the hash of the password, as in another ACL; not the password itself',
+  title: 'A user name and password hash, as shown in another ACL; not the password itself',
 };
 
 type AclDialogProps = { readonly node: ApiNode; readonly onClose: () => void };
@@ -77,7 +77,7 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
           label="Add entry"
           onClick={() => setAcl([...acl, { scheme: 'digest', id: '', perms: READ }])}
         />
-        <span class="muted">Create and delete apply to children. Children inherit nothing.</span>
+        <span class="muted">Create and delete apply to children. ACLs are not inherited.</span>
       </div>
       {stat.numChildren > 0 && (
         <label class="check">
@@ -94,13 +94,13 @@ export function AclDialog({ node, onClose }: AclDialogProps): VNode {
       )}
       {recursive && (
         <Notice tone="warn">
-          Descendants lose their own entries, also stricter ones. Znodes that clients create later
+          Descendants lose their own entries, even stricter ones. Znodes that clients create later
           do not get this ACL.
         </Notice>
       )}
       {isMasked && (
         <Notice>
-          The hashes are hidden, because you lack the permission admin. Log in as a user who has it.
+          The hashes are hidden because you lack the admin permission. Log in as a user who has it.
         </Notice>
       )}
       {risk !== '' && !isMasked && (

@@ -70,7 +70,7 @@ export function ChildTable({ path, at, stat }: ChildTableProps): VNode {
         {table && !isLive && at === undefined && (
           <span class="row muted small">
             as of <Time ms={table.readMs} show="time" />
-            <Action icon="refresh" label="Read again" isIcon onClick={query.reload} />
+            <Action icon="refresh" label="Refresh" isIcon onClick={query.reload} />
           </span>
         )}
         <input
@@ -128,7 +128,7 @@ export function ChildTable({ path, at, stat }: ChildTableProps): VNode {
       )}
       {table?.endedBy === 'time' && (
         <PartialList>
-          Time ran out: only {formatNumber(table.total)} children were compared
+          Timed out: only {formatNumber(table.total)} children were compared
         </PartialList>
       )}
     </section>
@@ -138,7 +138,7 @@ export function ChildTable({ path, at, stat }: ChildTableProps): VNode {
 type RowProps = { readonly row: ApiTableRow; readonly parent: string; readonly isStale: boolean };
 
 function Row({ row: { name, stat, preview }, parent, isStale }: RowProps): VNode {
-  const unshown = stat === null ? 'may not be read' : stat.dataLength > 0 && 'no preview';
+  const unshown = stat === null ? 'no read permission' : stat.dataLength > 0 && 'no preview';
   return (
     <tr class={isStale ? 'muted' : undefined}>
       <th scope="row">

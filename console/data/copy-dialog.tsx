@@ -63,7 +63,7 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
           onInput={(event) => setTo(event.currentTarget.value)}
         />
       </label>
-      <p class="muted">ACLs are kept. Missing parents are created, open to everybody.</p>
+      <p class="muted">ACLs are kept. Missing parents are created, open to everyone.</p>
       {isMove && (
         <p class="muted">
           The znodes are created at the new path, and deleted here. Clients and their watches do not
@@ -73,7 +73,7 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
       {!isMove && hasChildren && (
         <label class="check">
           <input type="checkbox" checked={recursive} onChange={() => setRecursive(!recursive)} />
-          With all descendants
+          Include all descendants
         </label>
       )}
       {transfer.notices}
@@ -86,6 +86,6 @@ export function CopyDialog({ path: from, isMove, hasChildren, onClose }: CopyDia
 }
 
 function counts({ created, ephemeral }: ApiCopied): string {
-  const skipped = ephemeral > 0 ? `, without ${formatNumber(ephemeral)} ephemeral` : '';
+  const skipped = ephemeral > 0 ? `, excluding ${formatNumber(ephemeral)} ephemeral` : '';
   return formatCount(created, 'znode') + skipped;
 }

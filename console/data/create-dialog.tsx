@@ -12,8 +12,8 @@ import { readNode, sendChanges } from './requests.ts';
 const OPEN: ApiAclEntry = { scheme: 'world', id: 'anyone', perms: ALL };
 const OWN: ApiAclEntry = { scheme: 'auth', id: '', perms: ALL };
 const ACCESS: Readonly<Record<string, readonly ApiAclEntry[]>> = {
-  'Everybody may do everything': [OPEN],
-  'Everybody may read; only my login may write': [OWN, { ...OPEN, perms: READ }],
+  'Everyone has full access': [OPEN],
+  'Everyone can read; only my login can write': [OWN, { ...OPEN, perms: READ }],
   'Only my login': [OWN],
 };
 
@@ -35,7 +35,7 @@ export function CreateDialog({ path: selected, isMissing, onClose }: CreateDialo
   ];
   const isProtected = toOperand(parentAcl) !== toOperand([OPEN]);
   const canCopy = isProtected && !parentAcl.some((it) => it.isMasked);
-  const choices = { ...ACCESS, ...(canCopy && { 'The same as the selected znode': parentAcl }) };
+  const choices = { ...ACCESS, ...(canCopy && { 'Same as the selected znode': parentAcl }) };
   const access = chosen ?? Object.keys(ACCESS)[0]!;
   const acl = (choices as typeof ACCESS)[access] ?? [OWN];
   const isOpen = acl[0] === OPEN;
@@ -95,7 +95,7 @@ export function CreateDialog({ path: selected, isMissing, onClose }: CreateDialo
         </select>
       </label>
       {isProtected && isOpen && (
-        <Notice tone="warn">The ACL of the parent does not protect the new znode.</Notice>
+        <Notice tone="warn">The parent’s ACL does not protect the new znode.</Notice>
       )}
       <label class="check">
         <input

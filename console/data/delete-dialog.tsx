@@ -79,7 +79,7 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
     >
       {counted.isLoading && <Loading />}
       {counted.error && <Problem error={counted.error} retry={counted.reload} />}
-      {counted.data?.length === 0 && <Notice>Another client has deleted it already.</Notice>}
+      {counted.data?.length === 0 && <Notice>Another client has already deleted it.</Notice>}
       <ul class="plain-list">
         {subtrees.slice(0, MAX_LISTED).map((it) => (
           <li class="row" key={it.path}>
@@ -97,20 +97,20 @@ export function DeleteDialog({ paths, onClose, onDone }: DeleteDialogProps): VNo
       </ul>
       {isPartial && (
         <Notice tone="warn">
-          Cannot count these znodes: some may not be read, or there are too many. Use another login,
-          or the command.
+          Cannot count these znodes: you lack read permission on some, or there are too many. Use
+          another login, or the command line.
         </Notice>
       )}
       {subtrees.some((it) => it.stat.ephemeralOwner !== '0x0') && (
         <Notice tone="warn">
-          An ephemeral znode cannot be put back, and its client may go on as if it held it.
+          An ephemeral znode cannot be restored, and its client may continue as if it still held it.
         </Notice>
       )}
       {count > 0 && (
         <p class="muted">
           {hasHistory()
-            ? 'Persistent znodes can be put back for as long as the history has them.'
-            : 'This console has no history, so it cannot put them back. Export them first.'}
+            ? 'Persistent znodes can be restored for as long as they are in the history.'
+            : 'This console has no history, so it cannot restore them. Export them first.'}
         </p>
       )}
     </Confirm>
@@ -140,6 +140,6 @@ function reportDeletion(tops: readonly string[], { results, lastZxid }: ApiChang
   const run = (): void => putBack({ path, recursive: true, row: lastZxid });
   toast(
     `Deleted ${formatCount(count, 'znode')}`,
-    hasHistory() ? { action: { label: 'Put back', run } } : {},
+    hasHistory() ? { action: { label: 'Restore', run } } : {},
   );
 }

@@ -25,7 +25,7 @@ export async function startDraft(node: ApiNode): Promise<void> {
   const isPacked = isGzip(toBytes(node.data));
   const base = isPacked ? await unpacked(node) : node;
   if (isPacked && base === node) {
-    const problem = 'Cannot edit the value: its gzip is damaged or too large';
+    const problem = 'Cannot edit the value: its gzip data is corrupt or too large';
     return toast(`${problem}; replace it with a file`, { tone: 'bad' });
   }
   const editable = toEditable(toBytes(base.data));

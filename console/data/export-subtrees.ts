@@ -36,7 +36,7 @@ export async function exportSubtrees(paths: Iterable<string>, at?: string): Prom
     const message = [
       `Exported ${formatCount(count, 'znode')}`,
       ancestors > 0 && `, including ${formatCount(ancestors, 'parent')}`,
-      denied > 0 && `; left out ${formatCount(denied, 'subtree')} that you may not read`,
+      denied > 0 && `; skipped ${formatCount(denied, 'subtree')} that you cannot read`,
     ];
     const command = tops.map((it) => commandText(['export', it, ...atOption()])).join('\n');
     toast(message.filter(Boolean).join(''), {
@@ -52,7 +52,7 @@ async function readSubtree(path: string, at: string | undefined): Promise<Part> 
   const text = await (await send('download', { query: { path, at } })).text();
   const lastStart = text.lastIndexOf('\n', text.length - 2) + 1;
   const last = text.endsWith('}\n') ? JSON.parse(text.slice(lastStart)) : {};
-  if (last.end !== true) throw new Error(`${last.message ?? 'the reply is cut off'}; try again`);
+  if (last.end !== true) throw new Error(`${last.message ?? 'the reply is truncated'}; try again`);
   const lines = text.slice(text.indexOf('}\n') + 2, lastStart);
   return { lines, count: last.count, denied: last.denied };
 }

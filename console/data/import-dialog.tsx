@@ -20,7 +20,7 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
   const [acls, setAcls] = useState(true);
   const send = async (more: Partial<ImportBody>, abort?: AbortSignal): Promise<ApiImported> => {
     if (file!.size > MAX_FILE_BYTES) {
-      throw new Error('cannot import the file: it is larger than 8 MiB; use the command');
+      throw new Error('cannot import the file: it is larger than 8 MiB; use the command line');
     }
     const data = toApiData(new Uint8Array(await file!.arrayBuffer()));
     return post('import', { file: data, existing, acls, ...(path && { path }), ...more }, abort);
@@ -48,14 +48,14 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
       run={run}
     >
       <label class="field">
-        File of an export
+        Export file
         <input type="file" onChange={(event) => setFile(event.currentTarget.files?.[0])} />
       </label>
       <label class="field">
-        Path of its top
+        Destination path
         <input
           class="mono"
-          placeholder={plan.latest?.source ?? 'where it was'}
+          placeholder={plan.latest?.source ?? 'original path'}
           spellcheck={false}
           onInput={(event) => setPath(event.currentTarget.value)}
         />
@@ -67,13 +67,13 @@ export function ImportDialog({ onClose }: { readonly onClose: () => void }): VNo
           onChange={(event) => setExisting(event.currentTarget.value as Existing)}
         >
           <option value="refuse">Import nothing</option>
-          <option value="keep">Leave it as it is</option>
+          <option value="keep">Skip it</option>
           <option value="overwrite">Replace its value</option>
         </select>
       </label>
       <label class="check">
         <input type="checkbox" checked={acls} onChange={() => setAcls(!acls)} />
-        Use the ACLs of the file; otherwise everybody has access
+        Use the ACLs in the file; otherwise everyone has access
       </label>
       {transfer.notices}
       {/* The line is always there, so that the buttons do not move under the pointer. */}

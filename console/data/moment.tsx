@@ -86,7 +86,7 @@ export function MomentDialog({ ms, onClose }: MomentDialogProps): VNode {
           </label>
           <p class="muted">
             {oldestMs === undefined ? (
-              'The past is read-only.'
+              'Earlier states are read-only.'
             ) : (
               <>
                 The history reaches back to <Time ms={oldestMs} />.
@@ -97,7 +97,7 @@ export function MomentDialog({ ms, onClose }: MomentDialogProps): VNode {
         <div class="dialog-foot">
           <Action label="Cancel" onClick={onClose} />
           <button type="submit" class="button primary">
-            Show the tree then
+            Show the tree at that time
           </button>
         </div>
       </form>

@@ -10,7 +10,7 @@ type StatFactsProps = { readonly stat: ApiStat; readonly lifetime: ApiLifetime }
 
 /** The Stat in words, with ZooKeeper's own fields folded away. */
 export function StatFacts({ stat, lifetime }: StatFactsProps): VNode {
-  const when = (ms: number): VNode | string => (ms > 0 ? <Time ms={ms} /> : 'With the ensemble');
+  const when = (ms: number): VNode | string => (ms > 0 ? <Time ms={ms} /> : 'At ensemble creation');
   return (
     <div class="stack">
       <dl class="facts">
@@ -22,11 +22,11 @@ export function StatFacts({ stat, lifetime }: StatFactsProps): VNode {
         <dd>{stat.version}</dd>
         <dt>Children</dt>
         <dd>{stat.numChildren === 0 ? 'None' : formatNumber(stat.numChildren)}</dd>
-        <dt>Lives</dt>
+        <dt>Lifetime</dt>
         <dd>{describeLifetime(lifetime)}</dd>
       </dl>
       <details>
-        <summary class="muted small">All fields of Stat</summary>
+        <summary class="muted small">All Stat fields</summary>
         <dl class="facts raw-stat mono">
           {Object.entries(stat).map(([name, value]) => [<dt>{name}</dt>, <dd>{value}</dd>])}
         </dl>
@@ -62,7 +62,7 @@ export function AclList({ acl }: { readonly acl: readonly ApiAclEntry[] }): VNod
         <li class="row">
           <span>
             {scheme === 'world' ? (
-              'Everybody'
+              'Everyone'
             ) : (
               <Name text={`${scheme}:${scheme === 'digest' ? id?.split(':')[0] : id}`} />
             )}

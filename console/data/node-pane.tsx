@@ -71,7 +71,7 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
     const limit = me.value!.console.maxRequestBytes;
     if (file.size > limit) {
       toast(
-        `Cannot use the file: a value has at most ${formatBytes(limit)}; choose a smaller one`,
+        `Cannot use the file: a value is limited to ${formatBytes(limit)}; choose a smaller one`,
         { tone: 'bad' },
       );
       return;
@@ -153,7 +153,7 @@ export function NodePane({ path, at }: NodePaneProps): VNode {
             title={
               at === undefined
                 ? 'There is no znode at this path'
-                : 'There was no znode at this path then'
+                : 'There was no znode at this path at that time'
             }
           >
             {isWritable() && (
@@ -305,16 +305,16 @@ function SinceThen({ node, at }: { readonly node: ApiNode; readonly at: string }
           onClick={() => putBack({ path, missingSince: at })}
         />
       )}
-      <Action icon="undo" label="Put back" onClick={() => putBack({ path, to: at })} />
+      <Action icon="undo" label="Restore" onClick={() => putBack({ path, to: at })} />
     </div>
   );
   return (
     <Notice tone={hasSameValue ? 'info' : 'warn'} action={action}>
       {now === null
-        ? 'This znode has been deleted since.'
+        ? 'This znode has since been deleted.'
         : hasSameValue
           ? 'This znode has the same value now.'
-          : 'This znode has another value now.'}{' '}
+          : 'This znode has a different value now.'}{' '}
       <a href={href('history', { path, since: at })}>Changes since then</a>
     </Notice>
   );

@@ -37,7 +37,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
   const { base, bytes, present, isPacked, onClose, onSaved } = props;
   const { path } = base;
   const [target, setTarget] = useState(present === undefined ? base : present);
-  const [choice, setChoice] = useState<'merge' | 'replace'>();
+  const [choice, setChoice] = useState<'merge' | 'will replace'>();
   const hasConflict = target?.stat.mzxid !== base.stat.mzxid;
   const isReplaced = target !== null && target.stat.czxid !== base.stat.czxid;
   const { before, mine, theirs, merged, encoding, oldEncoding } = useMemo(() => {
@@ -89,7 +89,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
     onSaved();
     return undefined;
   };
-  const option = (value: 'merge' | 'replace', label: string): VNode => (
+  const option = (value: 'merge' | 'will replace', label: string): VNode => (
     <label class="check">
       <input
         type="radio"
@@ -124,7 +124,7 @@ export function SaveDialog(props: SaveDialogProps): VNode {
       {hasConflict && (
         <>
           <Notice tone="bad">
-            Nothing is saved yet:{' '}
+            Not saved yet:{' '}
             {target === null ? (
               'another client has deleted this znode.'
             ) : (
@@ -150,19 +150,19 @@ export function SaveDialog(props: SaveDialogProps): VNode {
           </div>
           <fieldset class="choices-of-conflict row" aria-label="What to save">
             {merged !== null && option('merge', 'Keep both changes')}
-            {target !== null && option('replace', 'Overwrite their change with my text')}
+            {target !== null && option('will replace', 'Overwrite their change with my text')}
             {target === null &&
               !isMasked &&
               option(
-                'replace',
-                'Create it again with my text, as a persistent znode with its old ACL',
+                'will replace',
+                'Recreate it with my text, as a persistent znode with its old ACL',
               )}
             {isMasked &&
-              'You may not see its whole ACL. Put it back from the history, and save again.'}
+              'You cannot see its full ACL. Restore it from the history, then save again.'}
           </fieldset>
           {choice !== undefined && target !== null && (
-            <section class="stack" aria-label="What saving changes">
-              <h3>What saving changes</h3>
+            <section class="stack" aria-label="Changes to save">
+              <h3>Changes to save</h3>
               <Change before={theirs} after={result} />
             </section>
           )}
@@ -195,7 +195,7 @@ function Change({ before, after }: { readonly before: string; readonly after: st
     formatBytes(fromEditable({ text, lineEnd: 'lf', encoding: 'UTF-8' }).length);
   return (
     <p>
-      A binary value: {size(after)} replace {size(before)}.
+      Binary value: {size(after)} will replace {size(before)}.
     </p>
   );
 }

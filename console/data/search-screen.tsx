@@ -35,15 +35,15 @@ export function SearchScreen(): VNode {
       <h1>Search</h1>
       <form class="search-form row" key={`form ${path} ${text}`} onSubmit={onSubmit}>
         <label class="field grow">
-          Text, in any case
+          Text (case-insensitive)
           <input class="mono" name="q" type="search" spellcheck={false} defaultValue={text} />
         </label>
         <label class="field">
-          Below
+          Under
           <input class="mono" name="path" spellcheck={false} defaultValue={path} />
         </label>
         <label class="field">
-          Look in
+          Search in
           <select
             name="in"
             value={field}
@@ -63,7 +63,7 @@ export function SearchScreen(): VNode {
       {text === '' ? (
         <Empty icon="search" title="Search names and values" command={['grep', '10.0.0.5', path]}>
           Try an address or a host name, or see{' '}
-          <a href={href('search', { view: 'sizes', path })}>what is large</a>.
+          <a href={href('search', { view: 'sizes', path })}>space usage</a>.
         </Empty>
       ) : (
         <Results key={key} path={path} text={text} field={field} />
@@ -121,7 +121,7 @@ function Results({ path, text, field }: Search): VNode {
       )}
       {done && matches.length === 0 && (
         <Empty icon="search" title="Nothing matches">
-          Try a shorter text, or a higher path. The search opens gzip, but no other compression.
+          Try a shorter text or a higher path. Search decompresses gzip, but no other format.
         </Empty>
       )}
       {done && (
@@ -153,7 +153,7 @@ function Match({ match, text }: { readonly match: ApiMatch; readonly text: strin
           <span class="muted small">
             {stat === null ? (
               <>
-                <Icon name="lock" /> may not be read
+                <Icon name="lock" /> no read permission
               </>
             ) : (
               <Size bytes={stat.dataLength} />
@@ -182,20 +182,20 @@ function Gaps({ done, onMore }: GapsProps): VNode {
     <>
       {done.endedBy === 'limit' && (
         <PartialList onMore={onMore}>
-          The search has stopped at its limit; more znodes may match
+          The search stopped at its limit; more znodes may match
         </PartialList>
       )}
       {done.endedBy === 'time' && (
-        <PartialList>The search has run out of time; try a deeper path</PartialList>
+        <PartialList>The search timed out; try a deeper path</PartialList>
       )}
       {done.unopened > 0 && (
         <PartialList>
-          Not searched: {formatCount(done.unopened, 'value')} in gzip, damaged or too large
+          Not searched: {formatCount(done.unopened, 'value')} with corrupt or oversized gzip data
         </PartialList>
       )}
       {done.denied > 0 && (
         <PartialList>
-          Not searched: {formatCount(done.denied, 'subtree')} that you may not read
+          Not searched: {formatCount(done.denied, 'subtree')} that you cannot read
         </PartialList>
       )}
     </>

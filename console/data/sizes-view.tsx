@@ -22,7 +22,7 @@ export function SizesView({ path }: { readonly path: string }): VNode {
     <div class="page">
       <div class="page-head">
         <h1 class="grow">
-          What is large in <Name text={path} />
+          Space usage of <Name text={path} />
         </h1>
         {path !== '/' && (
           <a class="button" href={toSizes(parentOf(path))}>
@@ -37,16 +37,14 @@ export function SizesView({ path }: { readonly path: string }): VNode {
       <p class="muted" role="status">
         {query.isLoading && `Counting… ${formatCount(visited, 'znode')}`}
         {sizes &&
-          `${formatCount(sizes.total.count, 'znode')} with ${formatBytes(sizes.total.bytes)} of data. Each list has the top ${LIMIT}.`}
+          `${formatCount(sizes.total.count, 'znode')} with ${formatBytes(sizes.total.bytes)} of data. Each list shows the top ${LIMIT}.`}
       </p>
       {sizes && sizes.endedBy !== 'end' && (
-        <PartialList>
-          The count has run out of time, so the figures are too low; try a deeper path
-        </PartialList>
+        <PartialList>Counting timed out, so the figures are too low; try a deeper path</PartialList>
       )}
       {sizes && sizes.denied > 0 && (
         <PartialList>
-          Not counted: {formatCount(sizes.denied, 'subtree')} that you may not read
+          Not counted: {formatCount(sizes.denied, 'subtree')} that you cannot read
         </PartialList>
       )}
       {sizes && (

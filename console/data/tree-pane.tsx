@@ -75,7 +75,7 @@ export function TreePane({ place }: { readonly place: Place }): VNode {
           {place.at === undefined && (
             <a class="button quiet" href={href('search', { view: 'sizes' })}>
               <Icon name="search" />
-              What is large?
+              Space usage
             </a>
           )}
         </div>
@@ -94,7 +94,12 @@ export function TreePane({ place }: { readonly place: Place }): VNode {
           {checked.size > 0 && isWritable() && (
             <Action icon="trash" label="Delete" onClick={onDelete} />
           )}
-          <Action icon="close" label="End selection" isIcon onClick={() => setChecked(undefined)} />
+          <Action
+            icon="close"
+            label="Cancel selection"
+            isIcon
+            onClick={() => setChecked(undefined)}
+          />
         </div>
       )}
       {dialog}
@@ -162,7 +167,7 @@ function TreeStatus({ place }: { readonly place: Place }): VNode {
           </p>
         )}
       </div>
-      {tree.hasDeferred && <p class="tree-note">Rows will change when the pointer leaves</p>}
+      {tree.hasDeferred && <p class="tree-note">Updates are paused while you hover</p>}
       {tree.error !== undefined && !isToldElsewhere && (
         <Problem error={tree.error} onMoment={(at) => go({ at })} retry={() => tree.reload()} />
       )}

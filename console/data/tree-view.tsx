@@ -244,7 +244,7 @@ function drawRow(row: Row, index: number, place: Place, checked?: ReadonlySet<st
     count > 0 && formatCount(count, 'child', 'children'),
     stat !== null && formatBytes(stat.dataLength),
     isEphemeral && 'ephemeral',
-    isDenied && 'may not be read',
+    isDenied && 'no read permission',
     isGone && 'deleted',
     hasDraft && 'unsaved text',
   ]

@@ -90,7 +90,7 @@ export function useTransfer<Reply extends Pick<ApiImported, 'notes' | 'warnings'
               checked={!counters}
               onChange={() => setAcceptedForm(counters ? form : undefined)}
             />
-            Go on without the counters
+            Continue without the counters
           </label>
         </Notice>
       )}

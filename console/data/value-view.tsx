@@ -68,9 +68,10 @@ export function ValueView({ node, children }: ValueViewProps): VNode {
         )}
         <span class="grow muted small value-size">
           {bytes.length > 0 ? <Size bytes={bytes.length} /> : emptiness}
-          {opened && ` gzip, ${opened.isCut ? 'over ' : ''}${formatBytes(content.length)} opened`}
+          {opened &&
+            ` gzip, ${opened.isCut ? 'over ' : ''}${formatBytes(content.length)} uncompressed`}
           {encoding !== 'UTF-8' && `, ${encoding}`}
-          {isPacked && opened === null && ', damaged gzip'}
+          {isPacked && opened === null && ', corrupt gzip'}
         </span>
         {bytes.length > 0 && !/\p{Cs}/u.test(text) && <CopyButton text={text} label="Copy value" />}
         {bytes.length > 0 && (
@@ -94,7 +95,7 @@ export function ValueView({ node, children }: ValueViewProps): VNode {
       )}
       {opened?.isCut && (
         <PartialList>
-          Only {formatBytes(MAX_OPENED_BYTES)} are opened; download the value for the rest
+          Only {formatBytes(MAX_OPENED_BYTES)} are decompressed; download the value for the rest
         </PartialList>
       )}
     </section>

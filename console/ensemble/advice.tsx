@@ -20,13 +20,13 @@ export function Advice({ verdict }: { readonly verdict: string }): VNode {
       <div class="card-head">
         <h2>Advice</h2>
         <span class="muted small">
-          <code>okapi doctor</code> checks more on a member’s machine
+          <code>okapi doctor</code> runs more checks on a member’s machine
         </span>
       </div>
       {query.error && <Problem error={query.error} retry={query.reload} />}
-      {isOutdated.value && <p class="muted">None until the server answers.</p>}
+      {isOutdated.value && <p class="muted">None until the server responds.</p>}
       {advice === undefined && query.isLoading && <Loading />}
-      {advice?.findings.length === 0 && <Status tone="ok">The checks have found nothing.</Status>}
+      {advice?.findings.length === 0 && <Status tone="ok">The checks found no problems.</Status>}
       {advice !== undefined && advice.findings.length > 0 && (
         <ul class="findings">
           {advice.findings.map(({ severity, topic, server, what, remedy }) => (

@@ -79,15 +79,15 @@ function QuorumRemedy({ ensemble }: { readonly ensemble: ApiEnsemble }): VNode {
         {silent.length > 0
           ? marked(`Start ${formatList(silent)}, or repair the network between the members.`)
           : 'Check that the members reach each other on their quorum and election ports.'}{' '}
-        Leave those that run as they are: they serve again as soon as they have a quorum.
+        Leave the running members alone: they resume serving as soon as they have a quorum.
       </li>
       <li>
-        If a member does not start or does not join, ask on its machine why:
+        If a member does not start or join, run this on its machine to find out why:
         <Command args={['doctor', 'zoo.cfg']} />
       </li>
       <li>
-        Only if too many members are lost for good, make a new ensemble of the others. That can lose
-        the last writes:
+        Only if the quorum is permanently lost, form a new ensemble from the surviving members. This
+        can lose the most recent writes:
         <Command args={['help', 'recover']} />
       </li>
     </ol>

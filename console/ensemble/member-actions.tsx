@@ -30,7 +30,8 @@ export function MemberActions(props: MemberProps): VNode | null {
   if (member.isDrained) buttons.push(['Undrain', () => confirmUndrain(props)]);
   else if (serves && hasClients(member)) buttons.push(['Drain', () => confirmDrain(props)]);
   if (leader?.isOkapi && ensemble.members.some(canLead)) {
-    if (member === leader) buttons.push(['Hand over', () => confirmHandOver(props, leader)]);
+    if (member === leader)
+      buttons.push(['Transfer leadership', () => confirmHandOver(props, leader)]);
     else if (canLead(member)) buttons.push(['Make leader', () => confirmHandOver(props, leader)]);
   }
   if (buttons.length === 0) return null;
@@ -75,8 +76,8 @@ function confirmDrain({ member, ensemble, onDone }: MemberProps): void {
     body: (
       <>
         <p>
-          {marked(label)} accepts no new clients, and disconnects its {clients} within 10 seconds.
-          That lasts until it is undrained or restarted.
+          {marked(label)} stops accepting new clients, and disconnects its {clients} within 10
+          seconds. This lasts until it is undrained or restarted.
           {member.role === 'leader' && ' It remains the leader.'}
         </p>
         {isLast ? (
@@ -107,7 +108,7 @@ function confirmUndrain({ member, onDone }: MemberProps): void {
     command: commandOn('drain', member, '--undo'),
     body: (
       <>
-        <p>{marked(label)} accepts clients again. Those that have left stay where they are.</p>
+        <p>{marked(label)} accepts clients again. Clients that have moved stay where they are.</p>
         <NeedsProof />
       </>
     ),
@@ -122,18 +123,19 @@ function confirmHandOver({ member, ensemble, onDone }: MemberProps, leader: ApiM
   const hasApache = ensemble.members.some((it) => canLead(it) && !it.isOkapi);
   const next = to === null ? 'another voter' : memberLabel(member);
   confirmChange({
-    title: to === null ? 'Hand over the leadership?' : `Make ${next} the leader?`,
-    action: to === null ? 'Hand over' : 'Make leader',
+    title: to === null ? 'Transfer leadership?' : `Make ${next} the leader?`,
+    action: to === null ? 'Transfer leadership' : 'Make leader',
     needsProof: true,
     isDisabled: !canProve(),
     command: commandOn('handover', leader, ...(to === null ? [] : ['--to', String(to)])),
     body: (
       <>
         <p>
-          {marked(memberLabel(leader))} hands over to {next}, and becomes a follower.{' '}
+          {marked(memberLabel(leader))} transfers leadership to {next}, and becomes a follower.{' '}
           {hasApache
-            ? 'An Apache server votes, so an election decides who leads, and clients reconnect.'
-            : 'Clients stay connected, and their requests wait for a moment.'}
+            ? 'An Apache server is a voter, so the new leader is chosen by election, and ' +
+              'clients reconnect.'
+            : 'Clients stay connected, and their requests are briefly delayed.'}
         </p>
         <NeedsProof />
       </>

@@ -51,7 +51,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): V
             class="button skip"
             onClick={() => document.querySelector('main')?.focus()}
           >
-            Skip to the content
+            Skip to content
           </button>
           <Identity />
           <Navigation />
@@ -108,7 +108,7 @@ function Identity(): VNode {
           <bdi>{marked(name)}</bdi>
         </strong>
         <Status tone={TONES[verdict?.state ?? 'unknown']}>
-          {verdict?.summary ?? (isUnknown ? 'state unknown' : 'asking…')}
+          {verdict?.summary ?? (isUnknown ? 'state unknown' : 'checking…')}
         </Status>
       </a>
     </div>
@@ -142,8 +142,8 @@ function Banner(): VNode | null {
       <div class="banner bad" role="alert">
         <Icon name="bad" />
         <span>
-          <strong>The server does not answer.</strong> This page shows the state of{' '}
-          <Time ms={lostSinceMs.value} show="time" />, and keeps trying.
+          <strong>The server is not responding.</strong> This page shows the state as of{' '}
+          <Time ms={lostSinceMs.value} show="time" />, and keeps retrying.
           <OtherConsoles />
         </span>
       </div>

@@ -99,7 +99,7 @@ export function LoginDialog(): VNode {
 function Rights({ visitor }: { readonly visitor: ApiMe }): VNode {
   return (
     <dl class="facts">
-      {visitor.users.length > 0 && <dt>Known as</dt>}
+      {visitor.users.length > 0 && <dt>Identities</dt>}
       {visitor.users.length > 0 && (
         <dd>
           {visitor.users.map((user) => (
@@ -113,14 +113,14 @@ function Rights({ visitor }: { readonly visitor: ApiMe }): VNode {
       <dd>
         <Name text={visitor.address} />
       </dd>
-      <dt>Rights</dt>
+      <dt>Permissions</dt>
       <dd>
         {visitor.hasProof ? (
           <Status tone="ok">{describeRights(visitor)}</Status>
         ) : (
           describeRights(visitor)
         )}
-        {visitor.remedy !== null && <p class="muted small">For more, {visitor.remedy}.</p>}
+        {visitor.remedy !== null && <p class="muted small">For more access, {visitor.remedy}.</p>}
       </dd>
     </dl>
   );
@@ -128,7 +128,7 @@ function Rights({ visitor }: { readonly visitor: ApiMe }): VNode {
 
 function describeRights({ users, hasProof, isAdministrator, console: { mode } }: ApiMe): string {
   const data = mode === 'readOnly' ? 'read' : 'read and change';
-  if (hasProof) return `You have an operator’s rights${mode === 'readOnly' ? ' to read' : ''}.`;
+  if (hasProof) return `You have operator permissions${mode === 'readOnly' ? ' (read-only)' : ''}.`;
   const doubt = users.includes('digest:super') ? 'This is not the super user’s password. ' : '';
   return `${doubt}You may ${data} what the ACLs allow${isAdministrator ? ', and see who made changes' : ''}.`;
 }

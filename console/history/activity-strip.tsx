@@ -29,7 +29,7 @@ export function ActivityStrip({ filter, rows }: StripProps): VNode {
   );
   const [pointer, setPointer] = useState<{ readonly at: number; readonly from?: number }>();
   if (data === undefined) {
-    return <div class="strip muted small">{error && 'The activity cannot be counted.'}</div>;
+    return <div class="strip muted small">{error && 'Activity counts are unavailable.'}</div>;
   }
   // The server counts once; later rows are added here.
   const later = rows

@@ -15,7 +15,7 @@ type Acl = readonly ApiAclEntry[];
 export function ChangeDifference({ change }: { readonly change: ApiChange }): VNode {
   const { op, before, after } = change;
   if (before === 'denied' || after === 'denied') {
-    return <p class="muted">An ACL forbids reading the value.</p>;
+    return <p class="muted">An ACL denies read access to the value.</p>;
   }
   const [from, to] = [before?.data ?? null, after?.data ?? null];
   const [oldAcl, newAcl] = [before, after].map(
@@ -49,7 +49,9 @@ type DataProps = {
 export function DataDifference({ from, to, isSet }: DataProps): VNode {
   if (from === 'omitted' || to === 'omitted') {
     return (
-      <p class="muted">The value is too long to compare here. The tree of that time has it.</p>
+      <p class="muted">
+        The value is too long to compare here. Show the tree at that time to see it.
+      </p>
     );
   }
   const isLong = (data: ApiData): boolean =>
@@ -69,7 +71,9 @@ export function DataDifference({ from, to, isSet }: DataProps): VNode {
       </p>
     );
   const nulls = from === null ? 'From null to an empty value.' : 'From an empty value to null.';
-  return <p class="muted">{(from === null) === (to === null) ? 'The same value again.' : nulls}</p>;
+  return (
+    <p class="muted">{(from === null) === (to === null) ? 'The value is unchanged.' : nulls}</p>
+  );
 }
 
 export function AclDifference({ from, to }: { readonly from: Acl; readonly to: Acl }): VNode {

@@ -74,7 +74,7 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
           checked={recursive}
           onChange={() => setParams({ only: recursive, row: undefined })}
         />
-        With all below
+        Include descendants
       </label>
       <label class="check">
         <input
@@ -86,7 +86,7 @@ export function FilterBar({ filter }: { readonly filter: Filter }): VNode {
       </label>
       <label class="check">
         <input type="checkbox" checked={fold} onChange={() => setParams({ unfold: fold })} />
-        Fold repeats
+        Collapse repeats
       </label>
     </div>
   );

@@ -50,11 +50,11 @@ export function HistoryRow({ row, isOpen, isNew, onPutBack }: RowProps): VNode {
           <a
             class="button quiet small"
             href={thenHref(row)}
-            title="Show the tree then"
-            aria-label="Show the tree then"
+            title="Show the tree at that time"
+            aria-label="Show the tree at that time"
           >
             <Icon name="history" />
-            <span class="history-label">Show the tree then</span>
+            <span class="history-label">Show the tree at that time</span>
           </a>
           <PutBackButton row={row} class="button quiet small put-back" onChoose={onPutBack} />
         </div>
@@ -73,7 +73,7 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
       <RowChanges row={row} />
       {repeats && (
         <p class="muted">
-          “Put back” takes back only this last change.{' '}
+          “Restore” reverts only this last change.{' '}
           <a
             href={href('history', {
               path: row.path,
@@ -91,10 +91,10 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
       )}
       {whole && (
         <p class="muted">
-          This may be a part of a larger change in <Name text={whole.path} />.{' '}
+          This may be part of a larger change in <Name text={whole.path} />.{' '}
           {canPutBack(row) && (
             <button type="button" class="history-link" onClick={() => onPutBack(whole)}>
-              Return that subtree to before it
+              Roll back that subtree to before it
             </button>
           )}
         </p>
@@ -107,7 +107,7 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
               {' · session '}
               <a
                 href={href('history', { ...params, session })}
-                title="Only the rows of this session"
+                title="Show only this session’s changes"
               >
                 <Name text={session} />
               </a>
@@ -118,13 +118,13 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
         <div class="row">
           <CopyButton text={location.href} label="Copy link" icon="link" />
           <a class="button small" href={href('data', { path: row.path })}>
-            Show it now
+            Show current state
           </a>
           {canPutBack(row) && row.counts.delete > 0 && (
             <button
               type="button"
               class="button small"
-              title="Restores what existed before this row and is missing now, whoever has deleted it"
+              title="Restores what existed before this row and is missing now, regardless of who deleted it"
               onClick={() =>
                 onPutBack({ path: subtreeOf(row), missingSince: addToZxid(firstZxid, -1) })
               }
@@ -136,7 +136,7 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
             <button
               type="button"
               class="button small"
-              title="Takes back this row, and all later changes in the subtree"
+              title="Reverts this row and all later changes in the subtree"
               onClick={() =>
                 onPutBack({
                   path: scope.recursive ? row.path : scope.path,
@@ -144,7 +144,7 @@ function Detail({ row, onPutBack }: Pick<RowProps, 'row' | 'onPutBack'>): VNode 
                 })
               }
             >
-              Return the subtree to before this
+              Roll back the subtree to before this
             </button>
           )}
         </div>
@@ -164,7 +164,7 @@ export function GapRow({ gap }: { readonly gap: ApiGap }): VNode {
     it.wallMs === null ? it.zxid : formatTime(it.wallMs),
   );
   const why = {
-    snapshot: 'this member received a snapshot in their place',
+    snapshot: 'this member received a snapshot instead',
     damaged: `${gap.file ?? 'a log'} is damaged`,
     missing: 'no log has them',
   }[gap.reason];

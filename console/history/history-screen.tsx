@@ -63,7 +63,7 @@ function NoHistory({ path }: { readonly path: string }): VNode {
   return me.value!.console.servedBy === 'server' ? (
     <Empty
       icon="history"
-      title="History is switched off"
+      title="History is disabled"
       command={['history', '-r', path, '--from', 'DATADIR']}
     >
       This server has <code>http.history=false</code>. The command line can read its files.
@@ -74,7 +74,7 @@ function NoHistory({ path }: { readonly path: string }): VNode {
       title="These servers do not serve their history"
       command={['console', '--from', 'DATADIR']}
     >
-      Apache ZooKeeper, and Okapi with <code>http.history=false</code>, have it only in their files.
+      Apache ZooKeeper, and Okapi with <code>http.history=false</code>, keep it only in their files.
       Start the console with a data directory or a backup.
     </Empty>
   );
@@ -122,7 +122,7 @@ function History({ filter }: { readonly filter: Filter }): VNode {
             <p class="muted small grow">
               <Reach reach={shown.reach} />
               {shown.anonymous > 0 &&
-                ` Not shown: ${formatCount(shown.anonymous, 'row')} of unknown clients.`}
+                ` Not shown: ${formatCount(shown.anonymous, 'row')} by unknown clients.`}
               {shown.folded > 0 && (
                 <>
                   {' '}
@@ -249,7 +249,7 @@ function Separator({ entry, newer }: { entry: Entry; newer: Entry | undefined })
     <>
       {quietMs > QUIET_MS && (
         <li class="history-quiet">
-          <Icon name="more" /> quiet for {formatDuration(quietMs)}
+          <Icon name="more" /> no changes for {formatDuration(quietMs)}
         </li>
       )}
       {isNewDay && (
@@ -274,13 +274,15 @@ function LinkedRow(props: { filter: Filter; zxid: string; onPutBack: OnPutBack }
   );
   const row = data?.rows.find((it) => keyOf(it) === zxid);
   return (
-    <ul class="history-rows" aria-label="The row of the link">
-      <li class="history-day">The row of the link</li>
+    <ul class="history-rows" aria-label="Linked row">
+      <li class="history-day">Linked row</li>
       {row?.kind === 'row' ? (
         <HistoryRow row={row} isOpen onPutBack={props.onPutBack} />
       ) : (
         <li class="history-gap muted">
-          {(data ?? error) ? `The logs have no row ${zxid} here that you may see.` : 'Loading…'}
+          {(data ?? error)
+            ? `The logs here have no row ${zxid} that is visible to you.`
+            : 'Loading…'}
         </li>
       )}
     </ul>
@@ -293,7 +295,7 @@ function OlderElsewhere({ reach }: { readonly reach: ApiReach }): VNode {
   return (
     <li class="history-gap">
       <Status tone="warn">
-        This member {reach.limitedBy ? 'shows you' : 'has'} no logs of the time before{' '}
+        This member {reach.limitedBy ? 'shows you' : 'has'} no logs from before{' '}
         {startMs === null ? 'now' : <Time ms={startMs} />}. Other members may have older changes and
         values.
         <OtherConsoles />
@@ -328,7 +330,7 @@ function NoRows({ filter, list }: { readonly filter: Filter; readonly list: ApiR
     >
       {isNarrowed ? (
         <button type="button" class="button" onClick={widen}>
-          Remove the filters
+          Clear filters
         </button>
       ) : (
         'Check the path. A new change appears here within seconds.'

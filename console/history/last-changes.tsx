@@ -76,7 +76,7 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
     <div class="last-changes">
       {rows.length === 0 && (
         <p class="muted">
-          No visible change of this znode is in{' '}
+          No visible change to this znode is in{' '}
           {query.data.unread.length > 0 ? 'this member’s' : 'the'} logs
           {start !== null && (
             <>
@@ -111,7 +111,7 @@ export function LastChanges({ path, isMissing, version, at }: LastChangesProps):
               </div>
               {isMain && (
                 <a class="button" href={thenHref(row)}>
-                  Show the tree then
+                  Show the tree at that time
                 </a>
               )}
               {index === 0 && at === undefined && (

@@ -45,7 +45,7 @@ export function Deleters({ plan: { target, deleters, missing }, onChoose }: Prop
   return (
     <Notice>
       <p>
-        <strong>Who deleted what.</strong> Leave out an application’s own deletes.
+        <strong>Who deleted what.</strong> Exclude the application’s own deletes.
       </p>
       <Sessions part={deleters} show={choice} />
       {excepted && <Sessions part={excepted} show={choice} />}
@@ -56,7 +56,7 @@ export function Deleters({ plan: { target, deleters, missing }, onChoose }: Prop
 export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | null {
   if (missing === undefined) return null;
   const doubts = missing.unchecked.map((why) => (
-    <Notice tone="warn">More can be missing: {marked(why)}.</Notice>
+    <Notice tone="warn">More may be missing: {marked(why)}.</Notice>
   ));
   if (!('lost' in missing)) return <>{doubts}</>;
   const { path, lost, whole, other, emptied, ephemeral } = missing;
@@ -72,7 +72,7 @@ export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | nu
             class="history-link"
             onClick={() => onChoose({ ...deletes, deletedBy: session })}
           >
-            Plan these
+            Preview restoring these
           </button>
         )}
       </p>
@@ -86,14 +86,14 @@ export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | nu
           action={
             whole && (
               <button type="button" class="button" onClick={() => onChoose(whole)}>
-                Plan the whole
+                Preview full restore
               </button>
             )
           }
         >
           <p>
             <strong>
-              This restores only a part: <Name text={path} /> will lack{' '}
+              This is a partial restore: <Name text={path} /> will lack{' '}
               {formatCount(lost.count, 'znode')}
             </strong>
           </p>
@@ -120,7 +120,7 @@ export function StillMissing({ plan: { missing }, onChoose }: Props): VNode | nu
       {emptied.count > 0 && (
         <Notice tone="warn">
           <p>
-            <strong>Deleted with a value, and made again empty</strong>
+            <strong>Deleted with a value, then recreated empty</strong>
           </p>
           <Sessions part={emptied} show={offer} />
         </Notice>
@@ -146,7 +146,9 @@ function Sessions(props: {
   return (
     <div class="history-finding">
       {props.part.sessions.slice(0, NAMED_SESSIONS).map(props.show)}
-      {more > 0 && <p>{formatCount(more, 'more session')}; see the command with --dry-run.</p>}
+      {more > 0 && (
+        <p>{formatCount(more, 'more session')}; run the command with --dry-run to list all.</p>
+      )}
     </div>
   );
 }

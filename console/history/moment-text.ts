@@ -16,7 +16,7 @@ export function toMoment(typed: string, nowMs: number): string | null {
 /** Returns why a typed moment is refused, and what to write; empty if it is accepted. */
 export function momentProblem(typed: string): string {
   const moment = read(typed, Date.now());
-  return moment.kind === 'refused' ? `Cannot read this: ${moment.why}; ${moment.remedy}` : '';
+  return moment.kind === 'refused' ? `Cannot parse this: ${moment.why}; ${moment.remedy}` : '';
 }
 
 /** Returns a moment in local time, in a form that {@link toMoment} reads. */

@@ -61,7 +61,7 @@ export function PutBackButton(props: {
       onClick={() => props.onChoose({ ...scope, row: lastZxid })}
     >
       <Icon name="undo" />
-      {counts.set + counts.acl + counts.delete === 0 ? 'Take back' : 'Put back'}
+      {counts.set + counts.acl + counts.delete === 0 ? 'Revert' : 'Restore'}
     </button>
   );
 }
@@ -105,8 +105,7 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
     onDone?.();
   };
   const isRemoval = plan !== undefined && plan.counts.delete > 0;
-  const verb =
-    isRemoval && plan.counts.create + plan.counts.change === 0 ? 'Take back' : 'Put back';
+  const verb = isRemoval && plan.counts.create + plan.counts.change === 0 ? 'Revert' : 'Restore';
   return (
     <Confirm
       title={
@@ -144,7 +143,7 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
       {plan && plan.behind.length > 0 && (
         <Notice tone="warn">
           <p>
-            <strong>The counters of these znodes would go back</strong>
+            <strong>The counters of these znodes would decrease</strong>
           </p>
           <Findings findings={plan.behind} />
           <label class="check">
@@ -153,7 +152,7 @@ export function PutBackDialog({ target: asked, onClose, onDone }: PutBackProps):
               checked={withoutCounters}
               onChange={() => setWithoutCounters(!withoutCounters)}
             />
-            Go on, although sequential numbers and versions are then given again
+            Continue, even though sequence numbers and versions will be reused
           </label>
         </Notice>
       )}
@@ -187,7 +186,7 @@ function Plan({
   const canLogIn = conflicts.some(({ reason }) => OF_RIGHTS.includes(reason));
   const logIn = canLogIn && me.value!.console.logins.length > 0 && (
     <button type="button" class="button" onClick={openLogin}>
-      Log in with more rights
+      Log in with more permissions
     </button>
   );
   return (
@@ -196,12 +195,12 @@ function Plan({
         <p>
           This will <strong>{countsText(counts, '') || 'raise counters'}</strong>,{' '}
           {'missingSince' in target ? 'to restore what is missing from' : 'to return to'} the state{' '}
-          {'row' in target ? 'before' : 'of'} {when}.
+          {'row' in target ? 'before' : 'at'} {when}.
         </p>
       ) : (
         <p>
           {conflicts.length + limits.length > 0 || hasKept
-            ? 'Nothing can be put back.'
+            ? 'Nothing can be restored.'
             : missing === undefined
               ? 'There is nothing to do: everything is as it was then.'
               : 'There is nothing to do.'}
@@ -211,7 +210,7 @@ function Plan({
         <Notice tone="warn">
           <strong>{STOP_APPLICATION}</strong>
           {!isAtomic &&
-            ` This takes ${formatCount(steps, 'step')}, so clients can see a part of it. After an interruption, put it back again: that does the rest.`}
+            ` This takes ${formatCount(steps, 'step')}, so clients can see a partial result. If it is interrupted, repeat it to finish the rest.`}
         </Notice>
       )}
       <Deleters plan={plan} onChoose={onChoose} />
@@ -221,18 +220,18 @@ function Plan({
           tone="warn"
           action={
             <button type="button" class="button" onClick={() => onChoose(whole)}>
-              Plan the whole
+              Preview full restore
             </button>
           }
         >
-          This row may be only a part of what its client did in <Name text={whole.path} />.
-          {!whole.deletedBy && ' The whole also takes back all later changes there.'}
+          This row may be only part of what its client did in <Name text={whole.path} />.
+          {!whole.deletedBy && ' A full restore also reverts all later changes there.'}
         </Notice>
       )}
       {live.length > 0 && (
         <Notice>
           <p>
-            <strong>Clients have worked on these znodes since</strong>
+            <strong>Clients have since modified these znodes</strong>
           </p>
           <Findings findings={live} />
           {'missingSince' in target && live.some(({ reason }) => reason.endsWith('filled')) && (
@@ -243,7 +242,7 @@ function Plan({
                 disabled={overwrites}
                 onChange={() => onChoose({ ...target, fill: target.fill !== true })}
               />
-              Give the empty ones their old state
+              Restore the old state of the empty ones
             </label>
           )}
           {(hasKept || overwrites) && (
@@ -261,7 +260,7 @@ function Plan({
       {conflicts.length > 0 && (
         <Notice tone="warn" action={logIn}>
           <p>
-            <strong>These znodes stay as they are now</strong>
+            <strong>These znodes will not be changed</strong>
           </p>
           <Findings findings={conflicts} />
           {canLogIn && <p>{marked(capitalized(LOCKED_OUT))}.</p>}
@@ -332,7 +331,7 @@ function Findings({ findings }: { readonly findings: readonly ApiUndoFinding[] }
             </p>
           ))}
           {count > NAMED_PATHS && (
-            <p>The same holds for {formatNumber(count - NAMED_PATHS)} more.</p>
+            <p>The same applies to {formatNumber(count - NAMED_PATHS)} more.</p>
           )}
         </div>
       ))}

@@ -30,7 +30,7 @@ const CAUSES = {
   client: undefined,
   'session end': 'session ended',
   container: 'empty container',
-  ttl: 'TTL ended',
+  ttl: 'TTL expired',
 } as const;
 
 export function OpIcon({ op }: { readonly op: ApiOp }): VNode {
@@ -78,7 +78,7 @@ export function What({ row }: RowProps): VNode {
           </>
         )}{' '}
         {cause && <span class="badge">{cause}</span>}
-        {row.whole && <span class="badge">may be a part</span>}
+        {row.whole && <span class="badge">may be partial</span>}
         {row.repeats && (
           <span class="badge">
             last of {formatNumber(row.repeats.count)} since{' '}
@@ -128,7 +128,7 @@ export function AuthorsNote({ list }: { readonly list: ApiRows }): VNode | null 
   const canLogIn = authorsRemedy !== null && me.value!.console.logins.length > 0;
   // The server words its remedy for the command line.
   const takesToken = me.value!.console.logins.includes('token');
-  const byToken = 'use the token of http.tokenFile';
+  const byToken = 'use the token in http.tokenFile';
   return (
     <p class="history-note">
       <Icon name="user" />

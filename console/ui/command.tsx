@@ -84,7 +84,7 @@ export async function copyText(text: string): Promise<boolean> {
     if (!isCopied) await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    toast('Cannot copy: the browser has refused; select the text instead', { tone: 'bad' });
+    toast('Cannot copy: the browser denied access; select the text instead', { tone: 'bad' });
     return false;
   }
 }

@@ -23,7 +23,7 @@ type Line = {
 export function Difference({ before, after }: { before: string; after: string }): VNode {
   const all = useMemo(() => compare(before, after), [before, after]);
   const [limit, setLimit] = useState(PAGE_LINES);
-  if (before === after) return <p class="muted">The values are equal.</p>;
+  if (before === after) return <p class="muted">The values are identical.</p>;
   return (
     <div class="difference" dir="ltr">
       {all.slice(0, limit).map((line) => (
@@ -64,7 +64,10 @@ function compare(before: string, after: string): Line[] {
     const head = index === 0 ? 0 : CONTEXT;
     const skipped = own.length - head - (index === parts.length - 1 ? 0 : CONTEXT);
     if (kind === 'same' && skipped > 1) {
-      lines.splice(head, skipped, { kind: 'skipped', text: formatCount(skipped, 'equal line') });
+      lines.splice(head, skipped, {
+        kind: 'skipped',
+        text: formatCount(skipped, 'unchanged line'),
+      });
     }
     return lines;
   });

@@ -17,7 +17,7 @@ export function LoginFields({ isRequired, prefersToken = false }: LoginFieldsPro
   return (
     <div class="stack" ref={ref}>
       {hasToken && (
-        <fieldset class="segmented" aria-label="Kind of login">
+        <fieldset class="segmented" aria-label="Login type">
           <button type="button" aria-pressed={!isToken} onClick={() => setToken(false)}>
             As a user
           </button>
@@ -57,8 +57,8 @@ export function LoginFields({ isRequired, prefersToken = false }: LoginFieldsPro
       )}
       <p class="muted small">
         {isToken
-          ? 'The content of the file that http.tokenFile names.'
-          : 'As with ZooKeeper’s digest scheme, any name and password are accepted. They give rights where an ACL has both, and the name is recorded as a claim.'}
+          ? 'The contents of the file set in http.tokenFile.'
+          : 'As with ZooKeeper’s digest scheme, any name and password are accepted. They grant access only where an ACL matches both, and the name is recorded as an unverified claim.'}
       </p>
     </div>
   );

@@ -67,11 +67,11 @@ export function Problem({ error, retry, hasLogin = true, onMoment }: ProblemProp
       {remedy !== null && <p class="muted">{marked(capitalized(remedy))}</p>}
       {hasPassword && hasCode(error, 'NO_AUTH') && (
         <p class="muted">
-          Your password may be wrong: a login accepts any, and only ACLs check it.
+          Your password may be wrong: login accepts any password, and only ACLs check it.
         </p>
       )}
       {me.value?.ignoresAddress && hasCode(error, 'NO_AUTH') && (
-        <p class="muted">An ACL for your address counts here only with http.ipAcls=true.</p>
+        <p class="muted">An ACL for your IP address applies here only with http.ipAcls=true.</p>
       )}
     </Notice>
   );
@@ -84,7 +84,7 @@ function TimeChoices({
 }: ApiTimeChoices & { readonly onChoose: (zxid: string) => void }): VNode {
   return (
     <Notice tone="bad">
-      <p>A server’s clock was wrong, so this time can mean {count} states. Choose one:</p>
+      <p>A server’s clock was wrong, so this time matches {count} states. Choose one:</p>
       {choices.map(({ zxid, wallMs, next }) => (
         <p key={zxid}>
           <button type="button" class="button small" onClick={() => onChoose(zxid)}>
@@ -149,7 +149,7 @@ export function Loading(): VNode {
 /** The striped band at the top of a screen that shows an earlier moment. It frames the page. */
 export function PastBand({ onLeave, children }: Children & { onLeave: () => void }): VNode {
   return (
-    <section class="past-band" aria-label="Earlier moment">
+    <section class="past-band" aria-label="Point in time">
       <div class="past-label">
         <Icon name="history" />
         <span>{children}</span>

@@ -31,7 +31,7 @@ export function NodeName({ name }: { readonly name: string }): VNode {
 export function User({ id }: { readonly id: string }): VNode {
   if (!id.startsWith('digest:')) return <Name text={id} />;
   return (
-    <span class="claim" title="The client has chosen this name; nothing has confirmed it">
+    <span class="claim" title="The client chose this name; it has not been verified">
       <Name text={id.slice('digest:'.length)} />
       <span class="sr-only"> claimed</span>
     </span>
@@ -42,7 +42,7 @@ export function User({ id }: { readonly id: string }): VNode {
 export function ClaimLegend(): VNode {
   return (
     <span class="claim-legend muted small">
-      A <span>dotted</span> name is the client’s own claim.
+      A <span>dotted</span> name is claimed by the client, not verified.
     </span>
   );
 }

@@ -4,7 +4,7 @@ import { Icon } from './icon.tsx';
 
 type ToastOptions = {
   readonly tone?: 'ok' | 'warn' | 'bad';
-  /** A next step, such as "Put back". */
+  /** A next step, such as "Restore". */
   readonly action?: { readonly label: string; readonly run: () => void };
 };
 type Toast = ToastOptions & { readonly message: ComponentChildren };

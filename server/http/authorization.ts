@@ -48,7 +48,7 @@ export type Refusal = {
 export const LOADING_DATA = 'the server is loading its data';
 
 const URL_ALONE = {
-  problem: 'a URL alone gets no names or data of znodes',
+  problem: 'SSRF protection: a plain URL request cannot read znode names or data',
   remedy: "add a header, as in curl -H 'Okapi-Request: 1'",
 } as const;
 

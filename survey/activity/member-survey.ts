@@ -117,7 +117,7 @@ export class MemberSurvey {
     const remedies = new Set([...this.#lacks.values()].map(({ remedy }) => remedy));
     if (remedies.size === 0 || missing.length === 0) return null;
     const words = [...this.#refusedWords].sort().join(', ');
-    if (words !== '') remedies.add(`for a part, add ${words} to 4lw.commands.whitelist`);
+    if (words !== '') remedies.add(`for a partial report, add ${words} to 4lw.commands.whitelist`);
     return { what: missing.join(', '), remedy: [...remedies].join('; ') };
   }
 

@@ -64,7 +64,7 @@ describe('three members', { skip }, () => {
 
     await t.test('a session ends only after the list of what it loses', async () => {
       await queue.first().getByTitle(`Session ${holderId}`).click();
-      const changes = session.getByRole('link', { name: 'Its changes' });
+      const changes = session.getByRole('link', { name: 'Show its changes' });
       assert.match((await changes.getAttribute('href'))!, new RegExp(`history.*=${holderId}$`));
       await press(session, 'End session');
       await dialog.getByText('It loses 1 ephemeral znode').waitFor();

@@ -113,7 +113,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await client.create('/live/a');
     await client.setData('/live/m', 'new');
     await value(page).getByText('new').waitFor();
-    await page.getByText('Rows will change when the pointer leaves').waitFor();
+    await page.getByText('Updates are paused while you hover').waitFor();
     assert.deepEqual(await row(page, 'm').boundingBox(), box);
     await value(page).hover();
     await row(page, 'a').waitFor();
@@ -149,7 +149,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await selected(page, 'n2999');
     await page.getByRole('tree').press('Home');
     await selected(page, '/');
-    await page.getByRole('link', { name: 'What is large?' }).click();
+    await page.getByRole('link', { name: 'Space usage' }).click();
     await page.getByRole('region', { name: 'Most children' }).getByText('2,000').waitFor();
   });
 
@@ -241,7 +241,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await client.delete('/shared');
     await page.getByLabel('Overwrite their change').check();
     await submit(page, 'Save');
-    await page.getByLabel('Create it again').check();
+    await page.getByLabel('Recreate it').check();
     await confirm(page, 'Save');
     assert.equal(await read('/shared'), '#a=10\nb=2\n');
   });
@@ -292,15 +292,15 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await button(pane, 'Delete').click();
     await confirm(page, 'Delete 3 znodes');
     assert.deepEqual(await client.getChildren('/from'), ['c']);
-    await button(page.locator('.toast'), 'Put back').click();
+    await button(page.locator('.toast'), 'Restore').click();
     await page.getByRole('dialog').locator('[type=submit]').click();
     await row(page, 'a-b').waitFor();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.equal(await read('/from/a/x'), '2');
 
     await button(page, 'Import').click();
-    await page.getByLabel('File of an export').setInputFiles(file);
-    await page.getByLabel('Path of its top').fill('/to');
+    await page.getByLabel('Export file').setInputFiles(file);
+    await page.getByLabel('Destination path').fill('/to');
     await page.getByText('fencing tokens can fall').waitFor();
     await page.getByText('Znodes: 4 new').waitFor();
     await confirm(page, 'Import');
@@ -324,7 +324,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
       await button(page, 'Copy to…').click();
       await page.getByRole('dialog').getByText('/far/queue').waitFor();
       assert(await button(page, 'Copy').isDisabled());
-      await page.getByLabel('Go on without the counters').check();
+      await page.getByLabel('Continue without the counters').check();
       await page.getByText('To copy: 4 znodes').waitFor();
       await confirm(page, 'Copy');
       assert.deepEqual([await read('/far/away/a/x'), await read('/far/away-copy/a/x')], ['2', '2']);
@@ -349,12 +349,12 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     await client.delete('/then/gone');
     const page = await open(t, `path=/then/gone&at=${zxidToString(czxid)}`);
     await value(page).getByText('old value').waitFor();
-    await page.getByText('This znode has been deleted since').waitFor();
+    await page.getByText('This znode has since been deleted').waitFor();
     await row(page, 'gone').locator('.gone').waitFor();
     assert.equal(await page.locator('.tree .gone').count(), 1);
     assert.equal(await page.getByRole('button', { name: /^(Edit|Delete|New znode)$/ }).count(), 0);
     await assertAccessible(page);
-    await button(page.locator('.notice'), 'Put back').click();
+    await button(page.locator('.notice'), 'Restore').click();
     await page.getByRole('dialog').getByLabel('User', { exact: true }).fill('ann');
     await page.getByRole('dialog').locator('[type=submit]').click();
     await button(page, 'Edit').waitFor();

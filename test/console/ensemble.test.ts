@@ -127,7 +127,9 @@ describe('three members', { skip }, () => {
 
     // A request that hangs causes no error.
     const orphan = await open(t, leader.sid);
-    const verdicts = orphan.getByText(/restart(ed)? now|tolerates|found nothing|^leader$|^Drain$/);
+    const verdicts = orphan.getByText(
+      /restart(ed)? now|tolerates|found no problems|^leader$|^Drain$/,
+    );
     await orphan.route('**/v1/ensemble', () => {});
     await verdict(orphan, /is unknown/);
     assert.deepEqual(await verdicts.allTextContents(), []);
@@ -171,12 +173,12 @@ test('a standalone server with the default configuration says what unlocks more'
     .getByText(/^To see .*tokenFile/)
     .first()
     .waitFor();
-  assert.equal(await page.getByRole('button', { name: 'Hand over' }).count(), 0);
+  assert.equal(await page.getByRole('button', { name: 'Transfer leadership' }).count(), 0);
 
   const dialog = page.getByRole('dialog');
   await press(page.getByRole('main'), 'Drain');
   await dialog.getByText('No other member is known to accept clients').waitFor();
-  await dialog.getByText('This needs the operator’s token').waitFor();
+  await dialog.getByText('This requires the operator token').waitFor();
   assert(await dialog.getByRole('button', { name: 'Drain anyway' }).isDisabled());
   assert.equal(await dialog.getByLabel('User').count(), 0, 'no login can help');
   await assertAccessible(page);

@@ -109,7 +109,7 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
 
     // The focus has returned to the button that opens the dialog.
     await page.keyboard.press('Enter');
-    await dialog.getByText('You have an operator’s rights.').waitFor();
+    await dialog.getByText('You have operator permissions.').waitFor();
     await dialog.getByRole('button', { name: 'Log out' }).click();
     await refusal.waitFor();
     await page.getByText('only for Ann').waitFor({ state: 'detached' });
@@ -165,7 +165,7 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
 
   test('says that its server is lost, and goes on when it returns', async (t) => {
     const page = await open(t, servers.url('#/data?path=/app/config'));
-    const banner = page.getByRole('alert').filter({ hasText: 'The server does not answer' });
+    const banner = page.getByRole('alert').filter({ hasText: 'The server is not responding' });
     await logInAs(page, 'ann');
     await page.getByRole('main').getByText('locks').waitFor();
     await page.locator('header .status:not(.info)').waitFor();
@@ -177,9 +177,9 @@ describe('the frame', { skip: skipWithoutChromium() }, () => {
 
     await servers.ensemble.start(1);
     await banner.waitFor({ state: 'detached' });
-    await page.getByText('Your login has ended').waitFor();
+    await page.getByText('You have been logged out').waitFor();
     await logInAs(page, 'ann');
-    await page.getByText('Your login has ended').waitFor({ state: 'detached' });
+    await page.getByText('You have been logged out').waitFor({ state: 'detached' });
     await (await servers.connect()).setData('/app/config', 'after the restart');
     await page.getByText('after the restart').first().waitFor();
   });

@@ -103,16 +103,16 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await page.reload();
     await row.getByRole('button', { expanded: true }).waitFor();
 
-    await row.getByRole('link', { name: 'Show the tree then' }).click();
-    await page.getByRole('region', { name: 'Earlier moment' }).waitFor();
+    await row.getByRole('link', { name: 'Show the tree at that time' }).click();
+    await page.getByRole('region', { name: 'Point in time' }).waitFor();
     await page.getByText('port=80').first().waitFor();
     await page.goBack();
 
-    await row.getByRole('button', { name: 'Put back' }).click();
+    await row.getByRole('button', { name: 'Restore', exact: true }).click();
     await page.getByText('create 4 znodes').waitFor();
     await page.getByText(/^okapi undo -s 127\.0\.0\.1:\d+ \/app\/config -r --row 0x/).waitFor();
     await assertAccessible(page);
-    await submit(page, 'Put back');
+    await submit(page, 'Restore');
     await page.getByText('Done: created 4 znodes.').waitFor();
     assert.deepEqual(await stateOf(paths), then);
     await rowOf(page, 'Created /app/config and 3 znodes below it').waitFor();
@@ -134,16 +134,16 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await row.getByRole('button', { expanded: false }).click();
     await row.getByRole('button', { name: 'Restore what is missing since' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('This restores only a part: /parts will lack 3 znodes').waitFor();
+    await dialog.getByText('This is a partial restore: /parts will lack 3 znodes').waitFor();
     await dialog.getByText('Stop the application first').waitFor();
     await assertAccessible(page);
-    await dialog.getByRole('button', { name: 'Plan the whole' }).click();
+    await dialog.getByRole('button', { name: 'Preview full restore' }).click();
     await dialog.getByText('create 5 znodes').waitFor();
     await dialog.getByRole('checkbox', { name: '/parts/item' }).click();
     await dialog.getByText('create 4 znodes').waitFor();
     const session = zxidToString(ann.session!.id);
     await dialog.getByText(`/parts --except ${session} --missing-since 0x`).waitFor();
-    await submit(page, 'Put back', 'bob');
+    await submit(page, 'Restore', 'bob');
     await page.getByText(`still missing: restart the client of session ${session}`).waitFor();
     assert.deepEqual(await stateOf(['/parts', '/parts/a', '/parts/b', '/parts/c']), then);
     assert.equal(await ann.exists('/parts/item'), null);
@@ -153,8 +153,8 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await ann.create('/gone', 'value');
     await ann.delete('/gone');
     const page = await open(t, servers.url('#/data?path=/gone'));
-    await page.getByRole('button', { name: 'Put back' }).click();
-    await submit(page, 'Put back', 'bob');
+    await page.getByRole('button', { name: 'Restore', exact: true }).click();
+    await submit(page, 'Restore', 'bob');
     await page.getByText('Done: created 1 znode.').waitFor();
     await ann.sync('/');
     assert.equal(String((await ann.getData('/gone')).data), 'value');
@@ -164,20 +164,22 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await ann.create('/guarded', 'one', { acl: READABLE });
     await ann.setData('/guarded', 'two');
     const page = await open(t, servers.url('#/history?path=/guarded'));
-    await rowOf(page, 'Changed /guarded').getByRole('button', { name: 'Put back' }).click();
-    await submit(page, 'Put back', 'eve');
+    await rowOf(page, 'Changed /guarded')
+      .getByRole('button', { name: 'Restore', exact: true })
+      .click();
+    await submit(page, 'Restore', 'eve');
     await page.getByText('an ACL does not permit setData of /guarded').waitFor();
     // The dialog keeps the plan that it has shown.
     await page.route('**/undo', async (route) => {
       await ann.setData('/guarded', 'three');
       await route.continue();
     });
-    await submit(page, 'Put back', 'ann');
+    await submit(page, 'Restore', 'ann');
     await page.getByText('have changed since the plan').waitFor();
     await page.getByText('/guarded: it was changed later.').waitFor();
     await page
       .getByRole('dialog')
-      .getByRole('button', { name: 'Put back', disabled: true })
+      .getByRole('button', { name: 'Restore', disabled: true })
       .waitFor();
     assert.equal(String((await ann.getData('/guarded')).data), 'three');
   });
@@ -205,7 +207,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     const zxid = zxidToString((await ann.exists('/period'))!.czxid);
     await Promise.all(Array.from({ length: 60 }, (_, i) => ann.setData('/period', String(i))));
     const page = await open(t, servers.url(`#/history?path=period/&unfold=1&row=${zxid}`));
-    const linked = page.getByRole('list', { name: 'The row of the link' });
+    const linked = page.getByRole('list', { name: 'Linked row' });
     await linked.getByText('Created /period').waitFor();
     await page.getByLabel('Since').fill('1h');
     await page.keyboard.press('Enter');
@@ -245,7 +247,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     await Promise.all(Array.from({ length: 1000 }, () => writer.setData('/', '')));
     await servers.ensemble.start(3);
     const page = await open(t, servers.url('#/history?path=/early', 3));
-    const note = page.locator('.history-gap', { hasText: 'no logs of the time before' });
+    const note = page.locator('.history-gap', { hasText: 'no logs from before' });
     const link = await note.getByRole('link').first().getAttribute('href');
     assert.equal(link, servers.url('#/history?path=/early'));
     assert.equal(await page.getByText('No changes').count(), 0);
@@ -255,7 +257,7 @@ describe('the history screen', { skip: skipWithoutChromium() }, () => {
     const plain = await startServers({ 'http.history': 'false' }, 1);
     t.after(() => plain.stop());
     const page = await open(t, plain.url('#/history'));
-    await page.getByText('History is switched off').waitFor();
+    await page.getByText('History is disabled').waitFor();
     assert.equal((await page.request.get(plain.url('../api/v1/rows?path=/'))).status(), 403);
   });
 });

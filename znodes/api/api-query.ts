@@ -127,7 +127,7 @@ export function parseMoment(text: ApiMoment): Moment {
   if (moment.kind === 'time') return { kind: 'time', wallMs: moment.ms };
   throw new ApiError(
     'BAD_REQUEST',
-    `${JSON.stringify(text)} is no moment: ${moment.why}`,
+    `${JSON.stringify(text)} is not a point in time: ${moment.why}`,
     moment.remedy,
   );
 }
@@ -177,7 +177,7 @@ function parseParameter(name: string, text: string): unknown {
     }
     case 'sort':
       if (['name', 'size', 'time', 'children'].includes(text)) return text;
-      throw invalid('it is no column', 'write name, size, time or children');
+      throw invalid('it is not a column', 'write name, size, time or children');
     case 'kinds': {
       const kinds = parseKinds(text);
       if (kinds === null) throw invalid('it has an unknown kind', `write some of ${KINDS}`);
@@ -189,11 +189,11 @@ function parseParameter(name: string, text: string): unknown {
     case 'ephemerals':
       if (['', 'true', '1'].includes(text)) return true;
       if (['false', '0'].includes(text)) return false;
-      throw invalid('it is no boolean', 'write true or false');
+      throw invalid('it is not a boolean', 'write true or false');
     case 'limit':
     case 'depth':
     case 'offset':
-      if (!/^\d{1,9}$/.test(text)) throw invalid('it is no whole number', 'write digits');
+      if (!/^\d{1,9}$/.test(text)) throw invalid('it is not a whole number', 'write digits');
       return Number(text);
     case 'of': {
       const txns = text.split(',').map(parseTxn);

@@ -24,7 +24,7 @@ export class AuthorFinder {
     const other = this.#past.isFiles ? '' : '; or add --from DATADIR';
     if (this.#remedy !== null) return `To see who it was: ${this.#remedy}${other}.`;
     if (this.#unasked.size === 0) return null;
-    return `Could not ask ${[...this.#unasked].join(', ')} for unknown clients.`;
+    return `Could not query ${[...this.#unasked].join(', ')} for unknown clients.`;
   }
 
   /** What makes the user an administrator; null unless a server has refused. */

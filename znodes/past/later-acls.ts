@@ -139,8 +139,9 @@ export class LaterAcls {
       return;
     throw new ApiError(
       'TOO_LARGE',
-      'cannot read so far back: too many znodes have got an ACL since then, and some deny you READ',
-      'name a smaller subtree or a later moment, or log in as a user that the ACLs name',
+      'cannot read that far back: too many znodes have been given an ACL since then, and some ' +
+        'deny you READ',
+      'name a smaller subtree or a later point in time, or log in as a user that the ACLs name',
     );
   }
 

@@ -127,7 +127,7 @@ export class VisitorRights implements PastRights {
           throw new ApiError(
             'IN_GAP',
             `cannot read ${node.path} at that time: it was deleted since, and its last ACL may be in a gap of the logs`,
-            'ask another member, or read the files with --from',
+            'query another member, or read the files with --from',
           );
         }
         yield { node, view };

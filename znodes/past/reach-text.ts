@@ -42,7 +42,7 @@ export function limitText(limitedBy: NonNullable<ApiReach['limitedBy']>): string
 /** Describes a gap, without a full stop. */
 export function gapText({ after, before, reason, file }: ApiGap, time: PastClock): string {
   const why = {
-    snapshot: 'the member received a snapshot in their place',
+    snapshot: 'the member received a snapshot instead',
     damaged: `${escapeUnprintable(file ?? 'a log')} is damaged`,
     missing: 'no log has them',
   }[reason];

@@ -46,8 +46,8 @@ export async function recentTimeline(
   const refusal = (): ApiError =>
     new ApiError(
       'BEFORE_REACH',
-      `cannot read the past before ${zxidToString(zxid)} (${isoUtcTime(wallMs)}): only administrators see ${limitText(limitedBy)}`,
-      'name a later moment, log in as an administrator (--token-file), or read the files with --from',
+      `cannot read the history before ${zxidToString(zxid)} (${isoUtcTime(wallMs)}): only administrators see ${limitText(limitedBy)}`,
+      'name a later point in time, log in as an administrator (--token-file), or read the files with --from',
     );
   return {
     reach: async () => reach,

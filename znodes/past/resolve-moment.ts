@@ -28,7 +28,7 @@ export async function resolveMoment(
     throw new ApiError(
       'BEFORE_REACH',
       `cannot find the state at ${withLocalTimes(query.at, time)}: the history reaches back to its first write, ${first}`,
-      'name a later moment',
+      'name a later point in time',
     );
   }
   return { at, reach };

@@ -80,7 +80,7 @@ export async function copySubtree(request: TreeRequest, body: unknown): Promise<
   const [isMove, isRecursive] = [fields.flag('move', false), fields.flag('recursive', true)];
   const failure = `cannot ${isMove ? 'move' : 'copy'} ${from}`;
   if (isMove && !isRecursive)
-    throw fields.invalid('recursive', 'a move takes the descendants along');
+    throw fields.invalid('recursive', 'a move always includes the descendants');
   if (isMove && isSystemPath(from))
     throw new ApiError('BAD_REQUEST', `${failure}: it belongs to the server`);
   if (isRecursive && isBelow(to, from)) {
@@ -163,7 +163,7 @@ function notesOf({ behind, otherKind, skipped }: CopyResult): string[] {
   return [
     ...behind.all.flatMap((it) => about(it, BEHIND_REASONS[it.reason])),
     ...about(otherKind, OTHER_KIND),
-    ...about(skipped.of('unreadable'), 'it may not be read, and keeps its value and counters'),
+    ...about(skipped.of('unreadable'), 'you cannot read it, so it keeps its value and counters'),
     ...about(skipped.of('keeper'), 'it belongs to ClickHouse Keeper, and is left out'),
     ...about(skipped.of('ownKeeper'), 'this server has a /keeper of its own, so it is left out'),
   ];
@@ -214,6 +214,6 @@ function obstacleError(path: string, why: CopyObstacle): ApiError {
     throw new ApiError('TOO_LARGE', problem, 'raise that limit, or remove the line from the file');
   }
   const problem = `cannot create ${path}: its ACL has a masked hash, which no password matches`;
-  const remedy = 'read it as a user with the permission ADMIN, or import it without ACLs';
+  const remedy = 'read it as a user with the ADMIN permission, or import it without ACLs';
   return new ApiError('BAD_REQUEST', problem, remedy, { path });
 }

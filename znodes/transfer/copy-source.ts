@@ -74,7 +74,7 @@ export class CopySource {
       ...(this.#changed === null || isMove
         ? []
         : [
-            `clients have written the source meanwhile, as at ${pathText(this.#changed)}, so the copy can lack their last changes and numbers; stop them before a copy that is to replace the source`,
+            `clients wrote to the source during the copy, for example at ${pathText(this.#changed)}, so the copy may lack their latest changes and sequence numbers; stop them before a copy that is to replace the source`,
           ]),
     ];
   }
@@ -106,7 +106,7 @@ export class CopySource {
 }
 
 export const UNKNOWN_KINDS: string =
-  'the server of the source does not show which znodes are containers or have a TTL, so all count as persistent; okapi export --from DATADIR reads that from its files';
+  'the source server does not show which znodes are containers or have a TTL, so all count as persistent; okapi export --from DATADIR reads that from its files';
 
 /**
  * Yields the znodes of a whole tree without stored copies of those in which ClickHouse Keeper

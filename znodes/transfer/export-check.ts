@@ -13,7 +13,7 @@ export type CheckedExport = ExportSummary & {
 };
 
 const NO_COUNTERS_NOTE =
-  'the file lacks counters, as exports of release 0.2.0 do: versions begin at 0, and numbers of deleted sequential children can be given again; export the znodes again if they still exist';
+  'the file lacks counters, as exports of release 0.2.0 do: versions begin at 0, and numbers of deleted sequential children can be reused; export the znodes again if they still exist';
 
 /** Memory of a parsed znode besides its path, data and ACL. */
 const NODE_BYTES = 400;

@@ -84,7 +84,7 @@ export async function* readLines(
         name,
         number + 1,
         'the line exceeds 8 MiB, which no znode needs',
-        'name a file of okapi export',
+        'name a file written by okapi export',
       );
     }
   }

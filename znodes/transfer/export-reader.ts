@@ -83,7 +83,7 @@ export async function* readExport(
     if (node !== null) yield node;
   }
   if (order === null)
-    throw new ExportError(`${name}: the file is empty`, 'name a file of okapi export');
+    throw new ExportError(`${name}: the file is empty`, 'name a file written by okapi export');
   if (deniedCount === null) {
     throw lineError(
       name,
@@ -158,7 +158,7 @@ function readHeader({ format, version, path }: Fields): string {
   if (format !== EXPORT_FORMAT) {
     throw new LineProblem(
       `the line is not the header of an export, {"format":"${EXPORT_FORMAT}",…}`,
-      'name a file of okapi export, with one object on each line',
+      'name a file written by okapi export, with one object on each line',
     );
   }
   if (version === EXPORT_VERSION) return readPath(path);

@@ -46,7 +46,7 @@ export type OnCopyStep = (step: CopyStep) => Promise<void> | void;
 const IN_PARTS = `This takes several transactions. ${STOP_APPLICATION}`;
 
 export const OTHER_KIND: string =
-  'it exists, and stays of another kind (persistent, container or TTL) than its original';
+  'it already exists, and keeps a type (persistent, container or TTL) that differs from the source';
 
 const NAMED_ZNODES = 10;
 /** Znodes by which a source can grow between the passes, besides doubling. */

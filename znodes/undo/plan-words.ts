@@ -16,11 +16,11 @@ export const REASONS: Readonly<Record<Reason, string>> = {
   ...BEHIND_REASONS,
   changedLater: 'it was changed later',
   deletedLater: 'it was deleted later',
-  hasChildren: 'it has children that stay',
+  hasChildren: 'it has children that remain',
   noParent: 'its parent is missing',
-  onlyCopy: 'it was moved here, and stays because not all of the move can be taken back',
+  onlyCopy: 'it was moved here, and stays because not all of the move can be reverted',
   unknownValue: 'its old value is older than the logs, or an ACL forbids reading it',
-  maskedAcl: 'the hashes in its old ACL are hidden without the permission ADMIN',
+  maskedAcl: 'the hashes in its old ACL are hidden without the ADMIN permission',
   hidden: 'its ACL forbids reading it',
   wasEphemeral: 'it was ephemeral, so only its client can create it',
   isEphemeral: 'it is ephemeral, and stays with its session',
@@ -28,17 +28,18 @@ export const REASONS: Readonly<Record<Reason, string>> = {
   system: 'it belongs to the server; okapi quota sets quotas',
   gone: 'it was deleted later, and needs no ACL',
   otherKind:
-    'it was made again as another kind (persistent, container or TTL), which stays while it has children or a newer value',
-  countersUnknown: 'the history lacks or hides its last counters, so numbers can be given again',
+    'it was recreated as another type (persistent, container or TTL), which is kept while it has children or a newer value',
+  countersUnknown: 'the history lacks or hides its last counters, so numbers can be reused',
   same: 'it exists again with its old value, and stays',
-  filled: 'it was made again, and gets its old value and ACL',
-  unfilled: 'it was made again, and stays without its old value, ACL, kind or version',
-  kept: 'it was made again, and keeps its newer value and ACL',
-  overwritten: 'it was made again, and loses its newer value and ACL',
-  deletedAgain: 'it was made and deleted again since, and returns as it was before that',
+  filled: 'it was recreated, and gets its old value and ACL',
+  unfilled: 'it was recreated, and does not get its old value, ACL, kind or version',
+  kept: 'it was recreated, and keeps its newer value and ACL',
+  overwritten: 'it was recreated, and loses its newer value and ACL',
+  deletedAgain:
+    'it has since been recreated and deleted again, and is restored as it was before that',
   severalValues:
-    'it was deleted more than once, and returns with its first value; okapi history shows the others',
-  heartbeat: 'a client keeps writing it, and whatever it has by then is lost',
+    'it was deleted more than once, and is restored with its first value; okapi history shows the others',
+  heartbeat: 'a client keeps writing to it, and its latest value will be lost',
 };
 
 const DIFFERENCES: Readonly<Record<Difference, string>> = {
@@ -64,9 +65,9 @@ const NAMED_CLIENTS = 3;
 export function caveats({ actions, kinds }: UndoPlan): string[] {
   return [
     actions.count > actions.of('delete').count &&
-      'Stat: zxids and times are new; versions and sequential numbers go on',
-    kinds.has('ttl') && 'TTL: the time to live begins again',
-    kinds.has('container') && 'containers: the server deletes those again that have no children',
+      'Stat: zxids and times are new; versions and sequential numbers continue',
+    kinds.has('ttl') && 'TTL: the time to live restarts',
+    kinds.has('container') && 'containers: the server deletes them again if they have no children',
   ].filter((it) => typeof it === 'string');
 }
 

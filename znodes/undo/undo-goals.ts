@@ -126,7 +126,7 @@ export async function planToMoment(
     throw new ApiError(
       'NO_NODE',
       `cannot undo ${ports.pathText(path)}: it did not exist then, and does not exist now`,
-      'check the path, or find another moment with okapi history',
+      'check the path, or find another point in time with okapi history',
     );
   };
   return { kind: 'moment', at, ...(await planGoals(fill, start, ports)) };

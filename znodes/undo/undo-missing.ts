@@ -27,7 +27,7 @@ export async function planMissing(asked: ApiMissingSince, ports: UndoPorts): Pro
   const until = asked.until ?? at.zxid;
   if (asked.until !== undefined) requireReached(until, reach, ports);
   if (compareHex(until, at.zxid) < 0) {
-    const problem = `cannot undo up to ${until}: it is before the moment, ${at.zxid}`;
+    const problem = `cannot undo up to ${until}: it is before the point in time, ${at.zxid}`;
     throw new ApiError('BAD_REQUEST', problem, 'name a later zxid, or none');
   }
   const selection = new Selection({ at: at.zxid, until, except });
@@ -90,7 +90,7 @@ async function requireExisted(
   throw new ApiError(
     'NO_NODE',
     `cannot undo ${ports.pathText(path)}: it did not exist then`,
-    'check the path, or find a moment before its delete with okapi history',
+    'check the path, or find a point in time before its delete with okapi history',
   );
 }
 

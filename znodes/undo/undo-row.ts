@@ -34,7 +34,7 @@ export class AmbiguousUndoError extends Error {
   readonly deletion: FoundRow;
 
   constructor(rows: { readonly last: FoundRow; readonly deletion: FoundRow }) {
-    super('the last row follows a delete that is not taken back');
+    super('the last row follows a delete that is not reverted');
     this.last = rows.last;
     this.deletion = rows.deletion;
   }
@@ -78,7 +78,7 @@ export async function planRow(
     throw new ApiError(
       'BAD_REQUEST',
       `${failure}: its last row is the last step of an undo, which is complete`,
-      'to take back that undo, name a moment before it with --to',
+      'to revert that undo, name a point in time before it with --to',
     );
   }
   const others = zxid === null ? await recentDeletes(path, row, reach, ports) : [];

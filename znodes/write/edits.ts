@@ -101,7 +101,7 @@ export class JsonFields {
   constructor(value: unknown, place: string, known: readonly string[]) {
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
     if (!isObject || Object.keys(value).some((name) => !known.includes(name))) {
-      const why = isObject ? 'has an unknown field' : 'is no object';
+      const why = isObject ? 'has an unknown field' : 'is not an object';
       throw new ApiError('BAD_REQUEST', `${place} ${why}`, `its fields are ${known.join(', ')}`);
     }
     this.#values = value as Record<string, unknown>;
@@ -185,7 +185,7 @@ export class JsonFields {
       const entry = { perms: fields.integer('perms', 0, Permission.ALL), id };
       if (fields.flag('isMasked', false) || isMaskedAcl([entry])) {
         const problem = `${place} has a masked hash, which no password matches`;
-        const remedy = 'read the ACL as a user with the permission ADMIN, or leave the entry out';
+        const remedy = 'read the ACL as a user with the ADMIN permission, or leave the entry out';
         throw new ApiError('BAD_REQUEST', problem, remedy);
       }
       // The mark of an interim ACL grants nothing, and has no hash.

@@ -248,7 +248,7 @@ export function countersError({ all, count }: Findings<BehindReason>): ApiError 
   const paths = all.flatMap(({ named }) => named);
   const more = count === 1 ? '' : ` (and ${count - 1} more)`;
   const problem = `cannot keep the counters of ${paths[0]}${more}: ${BEHIND_REASONS[all[0]!.reason]}`;
-  const remedy = '"counters": false goes on, and numbers can then be given twice';
+  const remedy = '"counters": false continues anyway, and numbers can then be reused';
   return new ApiError('COUNTERS', problem, remedy, { count, paths });
 }
 

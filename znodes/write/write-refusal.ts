@@ -62,14 +62,14 @@ async function presentOf(tree: TreePort, path: string): Promise<ApiNode | null> 
 }
 
 function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string, string | null] {
-  const again = 'look at its present state, and try again';
+  const again = 'check its current state, and try again';
   switch (code) {
     case ErrorCode.BADVERSION:
       return ['CONFLICT', 'the znode has changed since it was read', again];
     case ErrorCode.NONODE:
       return kind === 'create'
         ? ['NO_NODE', `${parentPath(path)} does not exist`, 'create the parents, too']
-        : ['CONFLICT', 'the znode does not exist any more', 'its history shows who deleted it'];
+        : ['CONFLICT', 'the znode no longer exists', 'its history shows who deleted it'];
     case ErrorCode.NODEEXISTS:
       return ['NODE_EXISTS', 'the znode exists', 'choose another name, or change its data'];
     case ErrorCode.NOTEMPTY:
@@ -112,7 +112,7 @@ function explain({ kind, path }: RefusedOp, code: number): [ApiErrorCode, string
       return [
         'REFUSED',
         'the znode belongs to the server, or a limit would be exceeded',
-        'see the log of the server',
+        'see the server log',
       ];
     case ErrorCode.SYSTEMERROR:
       return [

@@ -124,7 +124,7 @@ function hintsOfDynamicFile(file: string, text: string): EnsembleHints {
     const lines = [...config.servers.values()];
     if (lines.some(({ client }) => client !== null)) return { named: [], config };
     throw new CommandError(
-      `${file} does not tell the client port of server.${lines[0]?.id}; name the zoo.cfg with clientPort, or add ;2181 to the line`,
+      `${file} does not specify the client port of server.${lines[0]?.id}; name the zoo.cfg with clientPort, or add ;2181 to the line`,
     );
   } catch (error) {
     if (!(error instanceof QuorumConfigError)) throw error;

@@ -39,7 +39,11 @@ export class Admission {
     const endMs = this.#codes.get(hashOf(code)) ?? Number.NEGATIVE_INFINITY;
     this.#codes.delete(hashOf(code));
     if (endMs <= this.#ports.clock.monotonicMs()) {
-      throw new ApiError('UNAUTHENTICATED', 'this link was used before, or has expired', NEW_LINK);
+      throw new ApiError(
+        'UNAUTHENTICATED',
+        'this link has already been used or has expired',
+        NEW_LINK,
+      );
     }
     const ticket = this.#ports.newSecret();
     this.#tickets.add(hashOf(ticket));
@@ -51,7 +55,12 @@ export class Admission {
     if (ticket !== undefined && this.#tickets.has(hashOf(ticket))) return;
     // The details keep the page from asking for a password.
     const details = { logins: [] };
-    throw new ApiError('UNAUTHENTICATED', 'this console opens only by its link', NEW_LINK, details);
+    throw new ApiError(
+      'UNAUTHENTICATED',
+      'this console can be opened only through its link',
+      NEW_LINK,
+      details,
+    );
   }
 
   revoke(ticket: string): void {

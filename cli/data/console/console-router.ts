@@ -113,7 +113,7 @@ export class ConsoleRouter {
   async #logIn(body: unknown): Promise<ApiLogin> {
     const code = (body as { readonly code?: unknown } | null)?.code;
     if (typeof code !== 'string') {
-      const problem = 'cannot log in: okapi console has the credentials of its command line';
+      const problem = 'cannot log in: okapi console uses the credentials from its command line';
       throw new ApiError('BAD_REQUEST', problem, 'open the link that it prints');
     }
     const ticket = this.#parts.admission.redeem(code);

@@ -53,7 +53,7 @@ export class KeptSession {
     throw new ApiError(
       'UNAVAILABLE',
       `okapi console has no connection: ${this.#problem}`,
-      'it keeps trying; the page Ensemble shows the servers',
+      'it keeps trying; the Ensemble page shows the servers',
     );
   }
 

@@ -79,7 +79,7 @@ export class ServerConsole {
         if (!(error instanceof CommandError)) throw error;
         this.#avoid(address, SILENT_MS);
         if (method === 'GET') return null;
-        throw new ApiError('OUTCOME_UNKNOWN', error.message, 'see whether it was done');
+        throw new ApiError('OUTCOME_UNKNOWN', error.message, 'check whether it took effect');
       });
     if (reply === null) return null;
     const value = objectIn(reply.text);

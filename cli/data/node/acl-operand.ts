@@ -5,7 +5,7 @@ import { InvocationError } from '../../command/exit.ts';
 
 /** Describes what `parseAcl` reads. */
 export const ACL_FORM =
-  'as in x509:CN=app:cdrwa,world:anyone:r; auth gives all permissions to the own identities';
+  'as in x509:CN=app:cdrwa,world:anyone:r; auth gives all permissions to your identities';
 
 /**
  * Reads an ACL in the format of zkCli: entries `scheme:id:permissions`, separated by commas. An id

@@ -40,7 +40,7 @@ export async function openPastFiles(
   // A server writes a snapshot of its empty tree before any log.
   if (changesFrom === null && to.zxid.hi === 0 && to.zxid.lo === 0) {
     throw new CommandError(
-      `cannot read the past from ${place}: ${directories.logDir} has no transactions; if the logs are in a dataLogDir, name zoo.cfg, or add --log-dir`,
+      `cannot read the history from ${place}: ${directories.logDir} has no transactions; if the logs are in a dataLogDir, name zoo.cfg, or add --log-dir`,
     );
   }
   const reader = new AuthorReader(directories.snapDir, disk);

@@ -46,7 +46,7 @@ export function checkPromptLine([name = '', ...words]: readonly string[]): void 
   if (acl === undefined) return;
   if (name === 'create' && !/^[\w-]+:.*:/s.test(acl)) {
     throw new InvocationError(
-      `the line was not run: the word after the data is no ACL of the form scheme:id:permissions; ${QUOTES}`,
+      `the line was not run: the word after the data is not an ACL of the form scheme:id:permissions; ${QUOTES}`,
     );
   }
   if (!isReadAlike(acl, parseAcl(acl))) {

@@ -192,7 +192,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     tally.folded > 0 &&
       `Not shown: ${toPlural(tally.folded, 'row')} of ephemeral znodes; --ephemerals shows them.`,
     tally.anonymous > 0 && `Not shown: ${toPlural(tally.anonymous, 'row')} of unknown clients.`,
-    tally.hasRepeats && 'Undo takes back only the last of repeated changes; --unfold shows each.',
+    tally.hasRepeats && 'Undo reverts only the last of repeated changes; --unfold shows each.',
     isFiltered && tally.rows > 0 && 'Undo knows no filter: name one of these rows with --row.',
     authors.note,
     !tally.isCut && unread.length > 0 && `Could not ask ${unread.join(', ')} for older rows.`,

@@ -56,7 +56,7 @@ export function missingLines(missing: Missing, ports: Ports): string[] {
     lines.push(...sessionLines(excepted, ports, (it) => [deletedLine(it, ports)]));
     if (other.count > 0) heading('Other recent deletes, which this does not revert:');
     lines.push(...sessionLines(other, ports, offer));
-    if (emptied.count > 0) heading('Deleted with a value, and made again empty:');
+    if (emptied.count > 0) heading('Deleted with a value, and recreated empty:');
     lines.push(...sessionLines(emptied, ports, offer));
     if (ephemeral.count > 0) {
       heading(`${toPlural(ephemeral.count, 'ephemeral znode')} will be missing.`);

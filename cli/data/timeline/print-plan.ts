@@ -63,7 +63,7 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
       reason === undefined ? [] : [findingLine(goal.path, reason, style)];
   const path = safePath(proposal.path, style);
   if (planned.kind === 'row') {
-    heading(planned.isContinued ? 'Taking back the rest of (a part is restored):' : 'Taking back:');
+    heading(planned.isContinued ? 'Reverting the rest of (a part is restored):' : 'Reverting:');
     out.line(await rowText(planned.row, past, context));
   } else if (planned.kind === 'moment')
     say(`Returning ${path} and all below to ${pointText(planned.at, time)}.`);
@@ -74,7 +74,7 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
     );
   } else
     say(
-      `Bringing back what session ${planned.session} deleted in ${path} after ${pointText(planned.at, time)}.`,
+      `Restoring what session ${planned.session} deleted in ${path} after ${pointText(planned.at, time)}.`,
     );
   await list('Plan:', actionLines(plan, style), ({ verdict: { change } }) =>
     change ? changeLines(change, style) : [],
@@ -82,11 +82,11 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
   for (const line of deleterLines(proposal.deleters, { style, time, args })) out.line(line);
   await list('Written since:', findingLines(plan.live.all, style), each('live'));
   if (plan.live.of('unfilled').count > 0)
-    say('With --fill, the znodes that were made again empty get their old state.');
+    say('With --fill, the znodes that were recreated empty get their old state.');
   if (plan.live.of('kept').count > 0)
     say('With --overwrite, the old values replace the newer ones.');
-  await list('Cannot be taken back:', findingLines(plan.obstacles.all, style), each('obstacle'));
-  await list('Counters that would go back:', findingLines(plan.behind.all, style));
+  await list('Cannot be reverted:', findingLines(plan.obstacles.all, style), each('obstacle'));
+  await list('Counters that would decrease:', findingLines(plan.behind.all, style));
   await list('Not restored:', findingLines(plan.limits.all, style), each('limit'));
   const lost = caveats(plan).map((text) => `  ${text}`);
   if (plan.limits.count === 0) await list('Not restored:', lost);
@@ -95,7 +95,7 @@ export async function printPlan(proposal: Proposal, context: Context): Promise<P
     planned.kind === 'row' && (await printSurroundings({ ...proposal, planned }, context)).isPart;
   if (past.isFiles)
     say(
-      `The past is that of ${visibleLine(past.name)}, and the undo writes to ${visibleLine(proposal.servers)}.`,
+      `The history is from ${visibleLine(past.name)}, and the undo writes to ${visibleLine(proposal.servers)}.`,
     );
   say(reachText(planned.reach, { past, time }));
   for (const line of missingLines(proposal.missing, { style, time, args })) out.line(line);
@@ -137,17 +137,17 @@ async function printSurroundings(proposal: OfRowProposal, context: Context): Pro
   const say = (text: string): void => out.line(wrapped(text, style));
   if (!isBelow(row.path, path)) {
     say(
-      `The row reaches beyond ${pathText(path)}; --to ${addToHex(row.firstZxid, -1)} takes back only that subtree.`,
+      `The row reaches beyond ${pathText(path)}; --to ${addToHex(row.firstZxid, -1)} reverts only that subtree.`,
     );
   } else if (otherCount > 0) {
     say(
-      `The multi has ${toPlural(otherCount, 'more change')} of other znodes, which stay; okapi undo -r / --row ${row.lastZxid} takes back all of it.`,
+      `The multi has ${toPlural(otherCount, 'more change')} of other znodes, which stay; okapi undo -r / --row ${row.lastZxid} reverts all of it.`,
     );
   }
   if (mayBeCut(planned)) say(MAY_BE_CUT);
   if (larger !== undefined && missingCommand(proposal.missing, args) === undefined) {
     say(
-      `The row may be only a part of what its client did. This takes back the whole${larger.deletedBy ? '' : ', and all later changes'}:`,
+      `The row may be only a part of what its client did. This reverts all of it${larger.deletedBy ? '' : ', and all later changes'}:`,
     );
     out.line(`  ${wholeCommand(larger, args)}`);
   }

@@ -128,7 +128,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
     const offer = async (it: FoundRow): Promise<string> =>
       `${await rowText(it, past, context)}\n  ${rowCommand(it, args)}`;
     throw new CommandError(
-      `nothing was changed: the last row has made znodes again after a delete; choose what to take back.\nTo restore what was deleted:\n${await offer(error.deletion)}\nTo delete what was made since:\n${await offer(error.last)}`,
+      `nothing was changed: the last row recreated znodes after a delete; choose what to revert.\nTo restore what was deleted:\n${await offer(error.deletion)}\nTo delete what was made since:\n${await offer(error.last)}`,
     );
   });
   try {
@@ -262,7 +262,7 @@ function obstacleError({ planned }: Proposal): CommandError {
   const { reason } = all[0]!;
   const remedy = remedyFor(reason, planned);
   return new CommandError(
-    `nothing was changed: ${firstOf({ all, count: obstacles.count })} cannot be taken back: ${REASONS[reason]}; ${remedy}; --partial leaves such znodes out`,
+    `nothing was changed: ${firstOf({ all, count: obstacles.count })} cannot be reverted: ${REASONS[reason]}; ${remedy}; --partial leaves such znodes out`,
   );
 }
 
@@ -272,7 +272,7 @@ function remedyFor(reason: ObstacleReason, planned: Planned): string {
   if (reason === 'onlyCopy') return '--overwrite replaces newer values at the source of the move';
   if (planned.kind !== 'row') return 'try again';
   if (planned.undo.rules.move !== undefined) return 'okapi mv moves the subtree back as it is now';
-  return `--to ${addToHex(planned.row.firstZxid, -1)} takes back the later changes, too`;
+  return `--to ${addToHex(planned.row.firstZxid, -1)} reverts the later changes, too`;
 }
 
 function stopError({ failure, isUnchanged }: UndoStoppedError, repeat: string): CommandError {

@@ -85,7 +85,7 @@ export const PERSISTENT_OPTION: CommandOption = {
 
 /** What a command says after it has named znodes whose counters it cannot keep. */
 export const COUNTERS_REMEDY: string =
-  '--without-counters goes on; their sequential numbers and versions are then given again, and an application such as ClickHouse loses data';
+  '--without-counters continues anyway; their sequential numbers and versions are then reused, and an application such as ClickHouse loses data';
 
 export const COPY_OPTIONS: readonly CommandOption[] = [
   OVERWRITE_OPTION,

@@ -60,7 +60,7 @@ export async function openEnds(args: Arguments, context: Context): Promise<CopyE
   const toPath = isParent ? childPath(to.path, nameOf(from.path)) : to.path;
   for (const path of [from.path, toPath]) {
     const problem = validatePath(path);
-    if (problem !== null) throw new InvocationError(`${lineText(path)} is no path: ${problem}`);
+    if (problem !== null) throw new InvocationError(`${lineText(path)} is not a path: ${problem}`);
   }
   const open = async (target: Target) => {
     const client = await target.connect();

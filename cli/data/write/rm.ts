@@ -137,7 +137,7 @@ async function run(name: 'rm' | 'delete', args: Arguments, context: Context): Pr
     const names = subtrees.map(({ top }) => lineText(top)).join(', ');
     if (ephemeralCount > 0 && context.canAsk())
       context.out.error(
-        `warning: running clients own ${toPlural(ephemeralCount, 'ephemeral znode')} there, such as locks, which no undo brings back`,
+        `warning: running clients own ${toPlural(ephemeralCount, 'ephemeral znode')} there, such as locks, which undo cannot restore`,
       );
     await requireConsent(`Delete ${toPlural(count, 'znode')} in ${names}?`, args, context);
   }

@@ -162,7 +162,7 @@ function nextTarget(left: readonly Target[], ensemble: LearnedEnsemble): Target 
     const {
       state,
       probeResult = null,
-      problem = 'is no member any more',
+      problem = 'is no longer a member',
     } = serverOf(ensemble, id) ?? {};
     if (state !== 'serves' || probeResult === null)
       return whyNotRestarted(addressText(seen.address), problem);
@@ -198,7 +198,7 @@ async function untilReturned(
     const {
       state,
       probeResult = null,
-      problem: why = 'it is no member',
+      problem: why = 'it is not a member',
     } = serverOf(ensemble, id) ?? {};
     let problem = why;
     if (state === 'serves' && probeResult !== null) {

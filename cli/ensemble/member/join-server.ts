@@ -48,7 +48,7 @@ export const FORCE_OPTION: CommandOption = {
 const NO_AUTH = '--auth is missing or wrong; the last step needs --auth digest:super';
 
 const NOT_COMPARED =
-  'the new server or the leader does not tell all its settings; compare their zoo.cfg by hand';
+  'the new server or the leader does not report all its settings; compare their zoo.cfg by hand';
 
 /** Options of commands that add a server. */
 export const JOIN_OPTIONS: readonly CommandOption[] = [
@@ -289,7 +289,7 @@ function whyNotUpToDate(
   const zxid = factsOf(probeResult)?.zxid ?? null;
   // A leader without clients tells no zxid, but lists only learners that have its history.
   if (role === 'witness' || (wanted === null && listed !== undefined)) return null;
-  if (wanted === null || zxid === null) return 'no leader tells how far it is';
+  if (wanted === null || zxid === null) return 'no leader reports its progress';
   if (compareInt64(zxid, wanted) >= 0) return null;
   return `is ${toPlural(lagOf(zxid, wanted), 'transaction')} behind the leader`;
 }

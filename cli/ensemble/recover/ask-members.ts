@@ -115,7 +115,7 @@ async function askMember(
   const result = await probeLine(line, ensemble, ports);
   if (result.kind === 'silent') {
     throw new CommandError(
-      `cannot tell whether server ${id} has a leader: ${electionPlace} accepts connections, and does not reply (${result.reason}); check the settings of TLS and SASL between servers, or stop that server; if it is gone for good, add --lost ${id}`,
+      `cannot tell whether server ${id} has a leader: ${electionPlace} accepts connections, and does not reply (${result.reason}); check the settings of TLS and SASL between servers, or stop that server; if it is permanently gone, add --lost ${id}`,
     );
   }
   const told = result.kind === 'answered' ? answerIn(result.notification, id, place) : null;

@@ -157,7 +157,7 @@ export async function pendingRecovery(dataDir: string, ports: DiskPorts): Promis
   const plan = parseShaped((await ports.readText(`${folder}/${PLAN_FILE}`))?.text ?? '', PLAN);
   if (plan !== null) return plan;
   throw new CommandError(
-    `cannot complete an interrupted recovery: ${folder}/${PLAN_FILE} is missing or damaged; move version-2 back from any folder before-recovery-<time> of that run, remove ${folder}, and run the command again`,
+    `cannot complete an interrupted recovery: ${folder}/${PLAN_FILE} is missing or damaged; move version-2 back from any before-recovery-<time> directory of that run, remove ${folder}, and run the command again`,
   );
 }
 

@@ -302,8 +302,8 @@ function nextSteps(
     ...(ensemble.declared === null ? byHand : declared),
     '',
     expiresSessions
-      ? 'Clients can connect, also if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves. Start no earlier than one session timeout after the quorum was lost: until then, a client can still trust its lock.'
-      : 'Clients can connect, also if they have seen a later zxid, and continue their sessions.',
+      ? 'Clients can connect even if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves. Start no earlier than one session timeout after the quorum was lost: until then, a client can still trust its lock.'
+      : 'Clients can connect even if they have seen a later zxid, and continue their sessions.',
     'The new ensemble ignores servers with their previous data. Never start them so: together they could form the old ensemble again.',
   ];
 }

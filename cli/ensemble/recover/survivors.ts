@@ -177,7 +177,7 @@ function sorted(
   };
 }
 
-const UNTOLD = 'runs, but does not tell how new its data is; name a copy of its dataDir';
+const UNTOLD = 'runs, but does not report how new its data is; name a copy of its dataDir';
 
 function isEmpty(origin: HistoryOrigin | null): boolean {
   return origin !== null && !origin.hasZnodes;

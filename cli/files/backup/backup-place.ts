@@ -28,7 +28,7 @@ export async function openStore(place: string, ports: DiskPorts): Promise<Backup
   if (!isUrl(place)) return new FolderStore(withoutSlash(place), ports.disk);
   if (/^s3:/i.test(place)) return new BucketStore(await ports.openBucket(place));
   throw new InvocationError(
-    `${place.split(':')[0]}:// is not supported; name a folder or s3://bucket/prefix, and set AWS_ENDPOINT_URL for a store other than Amazon's`,
+    `${place.split(':')[0]}:// is not supported; name a directory or s3://bucket/prefix, and set AWS_ENDPOINT_URL for a store other than Amazon's`,
   );
 }
 

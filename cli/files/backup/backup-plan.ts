@@ -89,7 +89,7 @@ function checkIsOutside(source: DataSource, folder: string): void {
     const own = withoutSlash(dir);
     if (!withSlashes(`${folder}/`).startsWith(withSlashes(`${own}/`))) continue;
     throw new InvocationError(
-      `${folder} is within ${own}, a directory of the server; name a folder elsewhere, if possible on another disk`,
+      `${folder} is within ${own}, a directory of the server; name a directory elsewhere, if possible on another disk`,
     );
   }
 }

@@ -129,7 +129,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
 async function verify(args: Arguments, ports: DiskPorts): Promise<Exit> {
   if (args.optionalOperand(1) !== null) {
     throw new InvocationError(
-      '--verify takes only the backup folder or URL, as in okapi backup --verify /backup/zk1',
+      '--verify takes only the backup directory or URL, as in okapi backup --verify /backup/zk1',
     );
   }
   const store = await openStore(args.operand(0), ports);

@@ -58,6 +58,6 @@ export async function findDatedSource(
   if (version === null && (await newestZxidIn(place, disk)) !== null) return null;
   if (target.kind === 'newest')
     return { place: datedAfter(manifest, folders)?.path ?? place, ...ends };
-  if (version === null) throw refusal('--to selects no dated folder');
+  if (version === null) throw refusal('--to selects no dated directory');
   return { place, ...ends };
 }

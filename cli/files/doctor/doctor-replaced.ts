@@ -25,7 +25,7 @@ export async function examineReplaced(
     diagnosis.note({
       topic: 'replaced files',
       what: `${folder.path} (${age} old, ${size}) contains files that are no longer used${why}`,
-      remedy: `to restore them, run ${restoreCommand(folder)}; the server removes the folder after replacedRetainDays`,
+      remedy: `to restore them, run ${restoreCommand(folder)}; the server removes the directory after replacedRetainDays`,
     });
   }
 }

@@ -253,7 +253,7 @@ function checkPod(
   const mayBeAdded = id !== null && other === undefined && keys.get('reconfigEnabled') === 'true';
   if (own.length === 0 && !mayBeAdded) {
     throw new VariableError(
-      `${hostname} is no member: no server line names it; add its line on all members, or remove it. The Helm chart has at most nine members, and static ones change only by replicaCount`,
+      `${hostname} is not a member: no server line names it; add its line on all members, or remove it. The Helm chart has at most nine members, and static ones change only by replicaCount`,
     );
   }
   if (other !== undefined && !own.includes(other)) {

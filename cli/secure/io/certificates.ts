@@ -54,7 +54,7 @@ export async function issue(
   const signer = await signerOf(issuer);
   const expiresMs = Math.min(nowMs + days * DAY_MS, signer.endMs);
   if (expiresMs <= nowMs) {
-    throw new CommandError('cannot make a certificate: the authority has expired; use a new --dir');
+    throw new CommandError('cannot make a certificate: the CA has expired; use a new --dir');
   }
   const keys = await newKeys();
   const serial = newSerial();

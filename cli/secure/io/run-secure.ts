@@ -52,8 +52,8 @@ async function run(
   if (!existsSync(path.join(directory, AUTHORITY_FILE))) {
     if (plan !== setUp) {
       const remedy = existsSync(AUTHORITY_FILE)
-        ? 'add --dir . for this folder'
-        : 'name the folder that okapi secure has made with --dir';
+        ? 'add --dir . for this directory'
+        : 'name the directory that okapi secure created with --dir';
       throw new InvocationError(`there is no ${path.join(shown, AUTHORITY_FILE)}; ${remedy}`);
     }
     // A command line with a mistake leaves nothing behind.

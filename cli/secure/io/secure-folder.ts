@@ -86,7 +86,7 @@ export async function updateFolder(
       files.push({ file, action: hash === null ? 'made' : 'replaced' });
     } else if (before === null) {
       throw new CommandError(
-        `cannot make a new authority: ${path.join(directory, file)} exists without ${AUTHORITY_FILE}; put that file back, or use another --dir`,
+        `cannot make a new CA: ${path.join(directory, file)} exists without ${AUTHORITY_FILE}; restore that file, or use another --dir`,
       );
     } else if (written[file]?.at(-1) !== hashOf(text)) {
       const present = await readFile(path.join(directory, file), 'utf8');

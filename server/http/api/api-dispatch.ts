@@ -162,7 +162,7 @@ export class ApiDispatch {
     signal.throwIfAborted();
     const own = [...this.#listeners].filter((other) => other.address === address);
     if (own.length >= EVENT_STREAMS.perAddress || this.#listeners.size >= EVENT_STREAMS.total) {
-      throw new ApiError('BUSY', 'too many streams of events are open', 'close other consoles');
+      throw new ApiError('BUSY', 'too many event streams are open', 'close other consoles');
     }
     const listener = { address };
     this.#listeners.add(listener);
@@ -224,7 +224,7 @@ export class ApiDispatch {
     if (signal.aborted) return new ApiError('UNAVAILABLE', 'the connection is closed');
     const text = error instanceof Error ? error.stack : String(error);
     this.#ports.log.error({ path, error: text }, 'cannot answer an HTTP request');
-    return new ApiError('INTERNAL', 'internal error', 'see the log of the server');
+    return new ApiError('INTERNAL', 'internal error', 'see the server log');
   }
 }
 

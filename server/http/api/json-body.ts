@@ -82,7 +82,7 @@ export class JsonBodies {
       this.#heldBytes += length - held;
       held = length;
       if (this.#heldBytes > BODIES_IN_MEMORY * this.#maxBytes) {
-        refuse(new ApiError('BUSY', 'too many large changes are arriving', 'try again'));
+        refuse(new ApiError('BUSY', 'too many large changes are in progress', 'try again'));
       }
     }
     return Buffer.concat(chunks);

@@ -87,17 +87,17 @@ export function parseLogin(body: unknown): Login {
   const remedy = 'send {"user": …, "password": …}, {"token": …}, or all three';
   const invalid = (why: string): ApiError =>
     new ApiError('BAD_REQUEST', `cannot log in: ${why}`, remedy);
-  if (typeof body !== 'object' || body === null) throw invalid('the body is no object');
+  if (typeof body !== 'object' || body === null) throw invalid('the body is not an object');
   const { user, password, token, ...others } = body as Record<string, unknown>;
   const isText = (value: unknown): boolean => value === undefined || typeof value === 'string';
   if (Object.keys(others).length > 0 || ![user, password, token].every(isText)) {
-    throw invalid('a field is unknown, or is no text');
+    throw invalid('a field is unknown, or is not a string');
   }
   if (user === undefined && (token === undefined || password !== undefined)) {
     throw invalid('the user is missing');
   }
   if (typeof user === 'string' && !/^[^:\p{Cc}]{1,256}$/u.test(user)) {
-    const problem = 'cannot log in: the name of the user is invalid';
+    const problem = 'cannot log in: the user name is invalid';
     throw new ApiError('BAD_REQUEST', problem, 'use 1 to 256 printable characters without a colon');
   }
   const basic = Buffer.from(`${user}:${password ?? ''}`).toString('base64');

@@ -258,7 +258,7 @@ for (const lost of [/snapshot\.100000003/, /log\.100000004/]) {
     const [site, member] = [new Site(), new Member().write(3).snapshot().write(2)];
     await site.backUp(member);
     site.bucket.objects.delete(site.keys(lost)[0]!);
-    assert.match((await site.verify()).problems.join(), /is missing; put it back/);
+    assert.match((await site.verify()).problems.join(), /is missing; replace it/);
     const { problems, removed } = await site.backUp(member.write(1), KEEP_ONE);
     assert.match(problems.join(), lost);
     assert.deepEqual(removed, []);

@@ -51,7 +51,7 @@ async function ticketOf(
   await session.whenConnected();
   const address = session.endpoint;
   if (address === null) throw new CommandError('the connection was lost; try again');
-  const failure = `cannot read the past from ${addressText(address)}`;
+  const failure = `cannot read the history from ${addressText(address)}`;
   try {
     const ticket = await session.httpTicket();
     if (ticket !== null) return { address, ticket };

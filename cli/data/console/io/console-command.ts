@@ -163,7 +163,7 @@ async function firstSession(
   );
   const isStarting = answers.some((it) => it.kind === 'unavailable' && it.isStarting === true);
   if (isStarting && !answers.some(({ kind }) => kind === 'serves')) {
-    note('no server serves clients yet; the page Ensemble shows why');
+    note('no server serves clients yet; the Ensemble page shows why');
     return null;
   }
   try {

@@ -94,7 +94,7 @@ export async function openRoutes(
     chroot,
     findings: async () => ({
       findings: [],
-      hidden: { what: 'checks of the machines', remedy: 'run okapi doctor on each server' },
+      hidden: { what: 'machine checks', remedy: 'run okapi doctor on each server' },
     }),
   });
   const ensemble = new EnsembleApi(

@@ -55,7 +55,7 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
   const word = args.optionalOperand(1);
   const place = word === null ? null : resolvePath(word, context);
   const problem = validatePath(place ?? '/');
-  if (problem !== null) throw new InvocationError(`${lineText(place!)} is no path: ${problem}`);
+  if (problem !== null) throw new InvocationError(`${lineText(place!)} is not a path: ${problem}`);
   const name = file === null || file === '-' ? 'standard input' : lineText(file);
   const input = await openInput(file ?? '-', context);
   try {

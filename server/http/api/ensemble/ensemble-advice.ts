@@ -34,12 +34,12 @@ function memberFindings(
       'error',
       'members',
       `${server} ${problem}`,
-      'read its log; it continues by itself once the cause is fixed',
+      'read its log; it resumes automatically once the cause is fixed',
     );
   } else if (state !== 'serves') {
     const severity = rows.some((it) => it.state === 'serves') ? 'warning' : 'error';
     const remedy =
-      'start it if it does not run; otherwise read its log, and run okapi doctor there';
+      'start it if it is not running; otherwise read its log, and run okapi doctor there';
     add(severity, 'members', `${server} is ${state}: ${problem}`, remedy);
   }
   if (facts?.isDraining === true) {

@@ -139,6 +139,6 @@ function restartOf(
     return safe(`The other members keep the quorum${leads ? ', and one of them will lead' : ''}.`);
   }
   return ensemble.members.some((it) => it.state === 'serves')
-    ? unsafe('The other members are not known to be a quorum with the data.')
-    : unsafe('There is no quorum: start the members that do not run first.');
+    ? unsafe('The other members are not known to form a quorum that has the data.')
+    : unsafe('There is no quorum: start the stopped members first.');
 }

@@ -110,7 +110,7 @@ function leaderOf({ ensemble, rows }: Round): Member {
     // A leader without clients does not tell its version.
     return { ...member, isOkapi: member.isOkapi || (leader?.report ?? null) !== null };
   }
-  const remedy = 'try again when there is a quorum, or use the console of the leader';
+  const remedy = 'try again when there is a quorum, or use the leader’s console';
   throw new ApiError('UNAVAILABLE', 'no leader answers', remedy);
 }
 
@@ -120,7 +120,7 @@ async function run(
   proof: MemberProof,
 ): Promise<Reply> {
   if (!isOkapi)
-    throw new ApiError('NOT_SUPPORTED', `${name} is not a server of Okapi, and lacks this command`);
+    throw new ApiError('NOT_SUPPORTED', `${name} is not an Okapi server, and lacks this command`);
   const reply = await proof.send('POST', `/commands/${command}`, address);
   if (!('problem' in reply)) return reply;
   if (reply.isUnsent === true) throw new ApiError('REFUSED', reply.problem);

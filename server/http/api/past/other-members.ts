@@ -15,7 +15,7 @@ export function authorSources({ members, unreachable }: AskedMembers): OtherMemb
     const api = runnerApi(async function* (call: PastCall) {
       const reply = call.route === 'authors' ? await get(targetOf(call)) : null;
       const authors = reply === null ? null : authorsIn(reply);
-      if (authors === null) throw new ApiError('UNAVAILABLE', `${name} cannot be asked`);
+      if (authors === null) throw new ApiError('UNAVAILABLE', `${name} cannot be queried`);
       yield Buffer.from(JSON.stringify({ authors }));
     });
     return { name, api };

@@ -20,7 +20,7 @@ const TYPES = {
   fill: 'boolean',
 } as const;
 const FORMS =
-  'send {"path", "row"} with the lastZxid of a row, or {"path", "missingSince"} or {"path", "to"} with a moment';
+  'send {"path", "row"} with the lastZxid of a row, or {"path", "missingSince"} or {"path", "to"} with a point in time';
 const MAX_EXCEPTIONS = 100;
 
 type Fields = {
@@ -53,7 +53,7 @@ export function parseTarget(body: unknown): UndoTarget {
   if (row !== undefined && to === undefined) {
     const zxid = fromHex(row);
     if (zxid.hi < 0 || (zxid.hi === 0x7fff_ffff && zxid.lo === -1)) {
-      throw new ApiError('BAD_REQUEST', `${row} is no zxid of a row`, FORMS);
+      throw new ApiError('BAD_REQUEST', `${row} is not the zxid of a row`, FORMS);
     }
     // The root is never deleted, so its own rows lack the delete of its children.
     return {
@@ -119,7 +119,7 @@ function parseMissing(path: string, fields: Fields): UndoTarget {
 
 function fieldsOf(body: unknown, types: Readonly<Record<string, string>>): Record<string, unknown> {
   if (typeof body !== 'object' || body === null || Array.isArray(body)) {
-    throw new ApiError('BAD_REQUEST', 'the body is no object', FORMS);
+    throw new ApiError('BAD_REQUEST', 'the body is not an object', FORMS);
   }
   for (const [name, value] of Object.entries(body)) {
     if (Object.hasOwn(types, name) && typeof value === types[name]) continue;

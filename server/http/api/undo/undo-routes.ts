@@ -127,7 +127,7 @@ function scale(maxCount: number, verb: string): (bytes: number) => void {
     sum += bytes;
     if (count <= maxCount && sum <= MAX_BYTES) return;
     const limit = count > maxCount ? `${maxCount} znodes` : `${MAX_BYTES >> 20} MiB`;
-    const problem = `cannot ${verb} this in the console: it concerns more than ${limit}`;
+    const problem = `cannot ${verb} this in the console: it affects more than ${limit}`;
     throw new ApiError('TOO_LARGE', problem, 'use okapi undo, which has no such limit');
   };
 }
@@ -154,7 +154,8 @@ async function describe(checked: CheckedUndo, asked: UndoTarget): Promise<ApiUnd
   const others = firstZxid === lastZxid ? await countOthers(planned) : 0;
   if (others > 0) {
     notes.push(
-      `Other znodes: the multi has ${others} more of them, which stay; the history of / has all`,
+      `Other znodes: the multi has ${others} more of them, which are not reverted; the history ` +
+        'of / shows all',
     );
   }
   const at = { zxid: addToHex(firstZxid, -1), wallMs: firstWallMs };
@@ -176,7 +177,8 @@ function fingerprintOf(planned: Planned, asked: UndoTarget): string {
 }
 
 function outdatedError(): ApiError {
-  const problem = 'nothing was changed: the znodes, or your rights, have changed since the plan';
+  const problem =
+    'nothing was changed: the znodes, or your permissions, have changed since the plan';
   return new ApiError('CONFLICT', problem, 'check the new plan');
 }
 
@@ -187,7 +189,7 @@ function checkAgreed(
 ): void {
   const [first] = obstacles.all;
   if (first !== undefined && !agreed.partial) {
-    const problem = `nothing was changed: ${first.named[0]} cannot be taken back: ${REASONS[first.reason]}`;
+    const problem = `nothing was changed: ${first.named[0]} cannot be reverted: ${REASONS[first.reason]}`;
     throw new ApiError('CONFLICT', problem, 'with "partial", such znodes are left out');
   }
   if (forbidden !== null) {
@@ -233,7 +235,11 @@ function stopError({ failure, isUnchanged }: UndoStoppedError): ApiError {
   const ofAcl = code === 'NO_AUTH' ? ACL_REMEDY : null;
   return isUnchanged
     ? new ApiError(code, `nothing was changed: ${why}`, hasChanged ? 'check the new plan' : ofAcl)
-    : new ApiError(code, `the undo is incomplete: ${why}`, ofAcl ?? 'a new plan has the rest');
+    : new ApiError(
+        code,
+        `the undo is incomplete: ${why}`,
+        ofAcl ?? 'plan again to finish the rest',
+      );
 }
 
 /** Yields what `work` reports, and fails as it does. The work does not wait for a slow reader. */

@@ -34,7 +34,7 @@ const CASES: readonly {
   {
     reply: 'srvr is not executed because it is not in the whitelist.\n',
     names: ['zookeeper'],
-    reasons: [/does not tell whether it has other clients/],
+    reasons: [/does not report whether it has other clients/],
   },
 ];
 

@@ -42,7 +42,7 @@ test('a mistake on the command line is explained', () => {
     ['../a', /no host name or address/],
     ['10.0.0.256', /no host name or address/],
     ['3', /no host name or address/],
-    ['https://a', /no host with or without ports/],
+    ['https://a', /not a host with or without ports/],
     ['0.0.0.0', /by which others reach/],
     ['a:70000', /not between 1 and 65535/],
     ['a:1 a:1', /port 1 is used twice on a/],

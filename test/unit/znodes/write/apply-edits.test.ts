@@ -52,7 +52,7 @@ test('a recursive delete gives up after five plans if the subtree keeps growing'
 });
 
 test('a recursive delete of a missing znode is a conflict', async () => {
-  await assert.rejects(apply(new MemoryTree(), DELETE), /\/a: the znode does not exist any more/);
+  await assert.rejects(apply(new MemoryTree(), DELETE), /\/a: the znode no longer exists/);
 });
 
 test('a create succeeds if another client has created a parent meanwhile', async () => {

@@ -94,7 +94,7 @@ test('readHints explains what is missing when it cannot find the servers', async
   await assert.rejects(find({}), /zoo.cfg does not exist; name zoo.cfg, or servers as in/);
   await assert.rejects(
     find({ 'a.cfg': 'server.1=zk1:2888:3888' }, 'a.cfg'),
-    /a.cfg does not tell the client port of server.1; name the zoo.cfg with clientPort/,
+    /a.cfg does not specify the client port of server.1; name the zoo.cfg with clientPort/,
   );
   await assert.rejects(find({ 'a.cfg': 'server.1=zk1' }, 'a.cfg'), /a.cfg: server.1=zk1 is not/);
 });

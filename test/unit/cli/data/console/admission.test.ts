@@ -9,15 +9,15 @@ test('a code buys one ticket before it expires, and is no ticket itself', () => 
     newSecret: () => `secret-${count++}`,
   });
   const [used, late] = [admission.newCode(), admission.newCode()];
-  assert.throws(() => admission.check(used), /only by its link/);
-  assert.throws(() => admission.check(undefined), /only by its link/);
+  assert.throws(() => admission.check(used), /only through its link/);
+  assert.throws(() => admission.check(undefined), /only through its link/);
   nowMs = CODE_MINUTES * 60_000 - 1;
   const ticket = admission.redeem(used);
-  assert.throws(() => admission.redeem(used), /used before/);
-  assert.throws(() => admission.redeem(ticket), /used before/);
+  assert.throws(() => admission.redeem(used), /already been used/);
+  assert.throws(() => admission.redeem(ticket), /already been used/);
   nowMs += 1;
   assert.throws(() => admission.redeem(late), /expired/);
   admission.check(ticket);
   admission.revoke(ticket);
-  assert.throws(() => admission.check(ticket), /only by its link/);
+  assert.throws(() => admission.check(ticket), /only through its link/);
 });

@@ -115,7 +115,7 @@ test('the prompt refuses a line of which zkCli would drop a part', () => {
     assert.throws(() => check(`${name} a b c d`), /more words/);
   for (const [line, message] of [
     ['set /a {"pool": 50}', /in quotes/],
-    ['create /a {"pool": 50}', /no ACL.*in quotes/],
+    ['create /a {"pool": 50}', /not an ACL.*in quotes/],
     ['deleteall /my app', /in quotes/],
     ['ls /my app', /in quotes/],
     ['addauth digest bob:two words', /in quotes/],

@@ -44,7 +44,7 @@ describe('on a default installation', () => {
       assert.equal(history.out.match(/deleted/g)?.length, 1);
     }
     assertRun(await run('undo /a'), 1, /create {2}\/a\/b\/c[\s\S]*no terminal.*--yes/);
-    assertRun(await run('undo /a --dry-run --yes'), 0, /versions and sequential numbers go on/);
+    assertRun(await run('undo /a --dry-run --yes'), 0, /versions and sequential numbers continue/);
     assert.equal(await client.exists('/a'), null);
     assertRun(await run('undo /a/b --yes'), 0, /reaches beyond \/a\/b/);
     assert.deepEqual(await treeOf(client, '/a'), then);
@@ -107,7 +107,7 @@ describe('on a default installation', () => {
     assertRun(
       await run(hint, { confirm }),
       0,
-      /\/m\/beat: it was made again, and keeps[\s\S]*Done.*1 znode kept/,
+      /\/m\/beat: it was recreated, and keeps[\s\S]*Done.*1 znode kept/,
     );
     const texts = async () => (await treeOf(client, '/m')).map(([, data]) => data).join();
     assert.equal(await texts(), 'old,newer,old,old,stays');
@@ -266,7 +266,7 @@ describe('on a default installation', () => {
     const confirm = async () => (await client.setData('/hb', 'theirs')) !== null;
     for (let i = 0; i < 4; i++) await confirm();
     assertRun(await run(line, { confirm }), 1, /nothing was changed: \/hb has changed/);
-    assertRun(await run(line, { confirm }), 0, /\/hb: a client keeps writing it/);
+    assertRun(await run(line, { confirm }), 0, /\/hb: a client keeps writing to it/);
     assert.equal(await textOf(client, '/hb'), 'then');
   });
 
@@ -289,7 +289,7 @@ describe('on a default installation', () => {
     await client.create('/grown');
     const row = hexText(client.lastZxidSeen);
     await (await session(t, servers)).create('/grown/theirs');
-    assertRun(await run(`undo /grown --row ${row} --yes`), 1, /it has children that stay/);
+    assertRun(await run(`undo /grown --row ${row} --yes`), 1, /it has children that remain/);
   });
 
   test('an earlier row does not overwrite a later change', async (t) => {

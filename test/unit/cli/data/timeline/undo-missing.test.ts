@@ -99,7 +99,7 @@ test('a value that only the first attempt has deleted is reported', async (t) =>
   await deleteTree(second, '/v');
   const undo = await run('undo /v --yes');
   assertRun(undo, 0, /Done: created 2 znodes; 1 deleted value still missing/);
-  const rest = /made again empty:\n.*\n +okapi (.*) -s /.exec(undo.out)![1];
+  const rest = /recreated empty:\n.*\n +okapi (.*) -s /.exec(undo.out)![1];
   assertRun(await run(`${rest} --yes`), 0, /Done: changed 1 znode\.$/m);
   assertRun(await run('get /v/conf'), 0, /^\/v\/conf$/m);
 });

@@ -88,7 +88,7 @@ test('newServerFiles has the shared settings, names the secrets, and has all ser
   );
   assert.match(
     filesFor('zk4', { settings: {} }).remarks[0] ?? '',
-    /do not tell .* tickTime, initLimit/,
+    /do not report .* tickTime, initLimit/,
   );
 });
 

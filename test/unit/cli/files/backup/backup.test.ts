@@ -150,7 +150,7 @@ test('okapi backup fails when the history of the server has changed', async () =
   const run = await runOnSim(['backup', SOURCE, FOLDER], disk);
   assert.equal(run.exitCode, 1);
   assert.match(run.errors[0]!, /txn 0x\w+ of the server differs|the server does not have txn 0x/);
-  assert.match(run.errors[0]!, /back up to a new folder/);
+  assert.match(run.errors[0]!, /back up to a new directory/);
   await assertRestores(disk, FOLDER, server.history, server.last);
 });
 
@@ -302,12 +302,12 @@ test('okapi backup changes nothing when its arguments are invalid', async () => 
     [
       `${SOURCE} ${SOURCE}/backup`,
       2,
-      /is within \/server, a directory of the server; name a folder elsewhere/,
+      /is within \/server, a directory of the server; name a directory elsewhere/,
     ],
-    [`${SOURCE} /other`, 1, /\/other is not a backup folder: it is not empty/],
+    [`${SOURCE} /other`, 1, /\/other is not a backup directory: it is not empty/],
     [`${SOURCE} ${FOLDER} --keep 0`, 2, /--keep 0: the minimum is 1/],
     [`--verify ${FOLDER}`, 1, /is not a backup: it has no okapi-backup.json/],
-    [`--verify ${SOURCE} ${FOLDER}`, 2, /--verify takes only the backup folder/],
+    [`--verify ${SOURCE} ${FOLDER}`, 2, /--verify takes only the backup directory/],
   ];
   const before = disk.paths;
   for (const [args, exitCode, message] of cases) {

@@ -91,7 +91,7 @@ describe('dated folders', { skip: skipWithoutOkapi() }, () => {
 
   test('a restore takes the newer kind, and a wrong name lists both', async () => {
     const claim = await newClaim();
-    assert.match(await restore(claim, '--to=0x1'), /selects no dated folder/);
+    assert.match(await restore(claim, '--to=0x1'), /selects no dated directory/);
     await write();
     const [zxid] = /zxid 0x\w+/.exec(await backUp(claim, own))!;
     assert.match(await restore(claim), new RegExp(`restored ${zxid}\\b`));

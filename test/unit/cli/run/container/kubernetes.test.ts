@@ -78,8 +78,8 @@ test('a pod does not start without its server line, or with the number of anothe
       (_, at) => `server.${at + 1}=zk-${at}.zk-members:2888:3888;2181`,
     ).join(' '),
   });
-  await assert.rejects(planOf(lines(3), [], 'zk-3'), /zk-3 is no member/);
-  await assert.rejects(planOf(lines(1), ['data/myid: 2'], 'zk-1'), /zk-1 is no member/);
+  await assert.rejects(planOf(lines(3), [], 'zk-3'), /zk-3 is not a member/);
+  await assert.rejects(planOf(lines(1), ['data/myid: 2'], 'zk-1'), /zk-1 is not a member/);
   await assert.rejects(planOf(lines(3), ['data/myid: 1'], 'zk-1'), /server.1 is zk-0 and not zk-1/);
   await assert.rejects(
     planOf(lines(3), ['data/myid: 0'], 'zk-1'),

@@ -233,7 +233,7 @@ test('an action is sent only with a proof, and only to a server of Okapi that se
   const undrain = (server: string) => act(api, 'undrain', { server });
   assert.match(await undrain('zk1:2181'), /^NOT_ADMINISTRATOR .*; log in$/);
   state.proof = { key: 'token', send: () => assert.fail('the action was sent') };
-  assert.match(await undrain('zk1:2181'), /^NOT_SUPPORTED zk1:2181 is not a server of Okapi/);
+  assert.match(await undrain('zk1:2181'), /^NOT_SUPPORTED zk1:2181 is not an Okapi server/);
   assert.match(await undrain('zk3:2181'), /^REFUSED zk3:2181 does not serve: /);
 });
 

@@ -40,7 +40,7 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'stop',
-          'stop it, and wait until it has ended',
+          'stop a server and wait for it to exit',
           () => import('./run/control/io/run-control.ts'),
           SIGNALS,
         ),
@@ -52,40 +52,40 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'start-foreground',
-          'like server, for scripts of zkServer.sh',
+          'like server, for scripts that use zkServer.sh',
           () => import('./run/control/io/run-control.ts'),
         ),
         row(
           'service install',
-          'install a server as a service of systemd',
+          'install a server as a systemd service',
           () => import('./run/service/io/run-service.ts'),
           INSTALLATION,
         ),
         row(
           'service uninstall',
-          'remove such a service',
+          'remove the systemd service',
           () => import('./run/service/io/run-service.ts'),
           SYSTEMD,
         ),
         row(
           'service check',
-          'find another server that is in its way',
+          'check for a conflicting server',
           () => import('./run/service/io/run-service.ts'),
           SYSTEMD,
         ),
         row(
           'status',
-          'show whether a server, or a whole ensemble, serves clients',
+          'show whether a server or ensemble is serving clients',
           () => import('./ensemble/status/io/run-status.ts'),
         ),
         row(
           'log-level',
-          'show or change the level of a server’s log',
+          'show or change a server’s log level',
           () => import('./ensemble/maintenance/log-level.ts'),
         ),
         row(
           'doctor',
-          'check a configuration and its data before a start',
+          'check a configuration and its data before startup',
           () => import('./files/doctor/doctor.ts'),
         ),
       ],
@@ -97,7 +97,7 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         {
           name: 'shell',
-          summary: 'a prompt for these commands; runs scripts for zkCli',
+          summary: 'interactive shell; also runs zkCli scripts',
           load: async () =>
             (await import('./data/shell/io/run-shell.ts')).shellCommand(
               COMMAND_TABLE,
@@ -105,7 +105,7 @@ export const COMMAND_TABLE: CommandTable = {
             ),
         },
         row('ls', 'list the children of a znode', () => import('./data/node/ls.ts')),
-        row('tree', 'draw a subtree', () => import('./data/node/tree.ts')),
+        row('tree', 'print a subtree as a tree', () => import('./data/node/tree.ts')),
         {
           ...row('get', 'print the data of a znode', () => import('./data/node/get.ts')),
           aliases: ['cat'],
@@ -120,15 +120,15 @@ export const COMMAND_TABLE: CommandTable = {
         row('du', 'show which subtrees are large', () => import('./data/node/du.ts')),
         row(
           'diff',
-          'compare two subtrees, ensembles or moments',
+          'compare subtrees, ensembles or points in time',
           () => import('./data/node/diff.ts'),
         ),
-        row('export', 'print a subtree as lines of JSON', () => import('./data/node/export.ts')),
+        row('export', 'print a subtree as JSON Lines', () => import('./data/node/export.ts')),
         row('set', 'replace the data of a znode', () => import('./data/write/set.ts')),
         row('create', 'create a znode', () => import('./data/write/create.ts')),
         row(
           'rm',
-          'delete znodes; counts and asks before a subtree',
+          'delete znodes; prompts before deleting a subtree',
           () => import('./data/write/rm.ts'),
         ),
         row(
@@ -136,13 +136,17 @@ export const COMMAND_TABLE: CommandTable = {
           'change the data of a znode in an editor',
           () => import('./data/write/io/edit.ts'),
         ),
-        row('cp', 'copy znodes, also to another ensemble', () => import('./data/write/cp.ts')),
-        row('mv', 'move a subtree, also to another ensemble', () => import('./data/write/mv.ts')),
-        row('import', 'create the znodes of an export', () => import('./data/write/io/import.ts')),
+        row('cp', 'copy znodes within or between ensembles', () => import('./data/write/cp.ts')),
+        row('mv', 'move a subtree within or between ensembles', () => import('./data/write/mv.ts')),
+        row(
+          'import',
+          'create znodes from an export file',
+          () => import('./data/write/io/import.ts'),
+        ),
         row('watch', 'print changes as they happen', () => import('./data/write/io/watch.ts')),
         row(
           'wait',
-          'wait until a znode exists, is gone or changes',
+          'wait until a znode exists, is deleted or changes',
           () => import('./data/write/io/wait.ts'),
         ),
         row('acl', 'print or replace the ACLs of znodes', () => import('./data/write/acl.ts')),
@@ -152,7 +156,7 @@ export const COMMAND_TABLE: CommandTable = {
           'limit the znodes or bytes of a subtree',
           () => import('./data/write/quota.ts'),
         ),
-        row('quota delete', 'remove such limits', () => import('./data/write/quota.ts')),
+        row('quota delete', 'remove quota limits', () => import('./data/write/quota.ts')),
         row('delete', 'delete a znode, or a whole subtree', () => import('./data/write/rm.ts')),
         row(
           'auth explain',
@@ -162,7 +166,7 @@ export const COMMAND_TABLE: CommandTable = {
       ],
     },
     {
-      title: 'Go back in time',
+      title: 'View and revert changes',
       topic: 'data',
       isAboutData: true,
       commands: [
@@ -173,13 +177,13 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'undo',
-          'take back a change, or all changes since a time',
+          'revert a change, or all changes since a given time',
           () => import('./data/timeline/undo.ts'),
         ),
       ],
     },
     {
-      title: 'See what clients do',
+      title: 'Monitor clients',
       topic: 'data',
       isAboutData: true,
       commands: [
@@ -195,7 +199,7 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'blame',
-          'show who holds a lock, waits, watches, or wrote last',
+          'show lock holders, waiters, watchers and the last writer',
           () => import('./ensemble/activity/blame.ts'),
         ),
       ],
@@ -230,22 +234,22 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         row(
           'secure',
-          'make certificates, token and configuration for an ensemble',
+          'generate certificates, a token and configuration files',
           () => import('./secure/io/run-secure.ts'),
         ),
         row(
           'secure add-member',
-          'make the files of a further member',
+          'generate the files for an additional member',
           () => import('./secure/io/run-secure.ts'),
         ),
         row(
           'secure add-client',
-          'make the files of a client',
+          'generate the files for a client',
           () => import('./secure/io/run-secure.ts'),
         ),
         row(
           'secure renew',
-          'replace certificates before they expire',
+          'rotate certificates before they expire',
           () => import('./secure/io/run-secure.ts'),
         ),
         row(
@@ -261,17 +265,17 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         row(
           'handover',
-          'let another server lead, without a lost request',
+          'transfer leadership without losing requests',
           () => import('./ensemble/maintenance/handover.ts'),
         ),
         row(
           'drain',
-          'move the clients of a server to the others',
+          'move a server’s clients to the other members',
           () => import('./ensemble/maintenance/drain.ts'),
         ),
         row(
           'rebalance',
-          'distribute the clients evenly over the servers',
+          'distribute clients evenly across the servers',
           () => import('./ensemble/maintenance/rebalance.ts'),
         ),
       ],
@@ -282,12 +286,12 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         row(
           'member list',
-          'show the members, and how far behind they are',
+          'list the members and their replication lag',
           () => import('./ensemble/member/member-list.ts'),
         ),
         row(
           'member add',
-          'add a server, with a vote as soon as it has all data',
+          'add a server, which votes once it has caught up',
           () => import('./ensemble/member/member-add.ts'),
         ),
         row(
@@ -297,12 +301,12 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'member replace',
-          'replace a member by a new server',
+          'replace a member with a new server',
           () => import('./ensemble/member/member-replace.ts'),
         ),
         row(
           'member promote',
-          'give an observer a vote',
+          'promote an observer to a voter',
           () => import('./ensemble/member/member-promote.ts'),
         ),
       ],
@@ -313,28 +317,28 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         row(
           'backup',
-          'back up a server to a folder or to S3',
+          'back up a server to a directory or S3',
           () => import('./files/backup/backup.ts'),
         ),
         row(
           'restore',
-          'write a data directory as it was at a transaction or time',
+          'restore a data directory to a transaction or time',
           () => import('./files/backup/restore.ts'),
         ),
         row(
           'recover',
-          'form a new ensemble when the quorum is lost for good',
+          'form a new ensemble after permanent quorum loss',
           () => import('./ensemble/recover/recover.ts'),
         ),
       ],
     },
     {
-      title: 'Examine files of a server',
+      title: 'Inspect snapshots and transaction logs',
       topic: 'files',
       commands: [
         row(
           'snapshot summary',
-          'show what a snapshot contains, and what is large in it',
+          'summarize a snapshot’s contents and space usage',
           () => import('./files/snapshot/snapshot-summary.ts'),
         ),
         row(
@@ -349,7 +353,7 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'snapshot export',
-          'write a data directory that Apache ZooKeeper starts on',
+          'write a data directory for Apache ZooKeeper',
           () => import('./files/snapshot/snapshot-export.ts'),
         ),
         row(
@@ -364,27 +368,25 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'txnlog verify',
-          'check that a log is undamaged',
+          'check a log for corruption',
           () => import('./files/txnlog/txnlog-verify.ts'),
         ),
         row(
           'txnlog chop',
-          'write a copy of a log that ends at a zxid',
+          'write a copy of a log, truncated after a zxid',
           () => import('./files/txnlog/txnlog-chop.ts'),
         ),
       ],
     },
     {
-      title: 'Virtual addresses, from keepalived’s configuration',
+      title: 'Manage virtual IPs with a keepalived configuration',
       topic: 'vip',
       hasKeepalivedOptions: true,
       commands: [
-        row(
-          'vip',
-          'hold virtual addresses, as keepalived does',
-          () => import('./vip/io/run-vip.ts'),
-          { ...NETWORK, exceptWith: 't' },
-        ),
+        row('vip', 'hold virtual IPs, as keepalived does', () => import('./vip/io/run-vip.ts'), {
+          ...NETWORK,
+          exceptWith: 't',
+        }),
         row(
           'vip lint',
           'check a keepalived.conf, and who would hold each address',
@@ -392,23 +394,23 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'vip status',
-          'who holds each address, and the state of all machines',
+          'show address holders and the state of all machines',
           () => import('./vip/status.ts'),
         ),
         row(
           'vip history',
-          'the last changes of all machines, and their reasons',
+          'show recent state changes and their reasons',
           () => import('./vip/history.ts'),
         ),
         row('vip move', 'move addresses to another machine', () => import('./vip/move.ts')),
         row(
           'vip password',
-          'admit machines again after a restart with a new auth_pass',
+          'restore access after a restart with a new auth_pass',
           () => import('./vip/password.ts'),
         ),
         row(
           'vip install',
-          'install it as a service of systemd, in place of keepalived',
+          'install a systemd service that replaces keepalived',
           () => import('./vip/io/install-vip.ts'),
           INSTALLATION,
         ),
@@ -420,7 +422,7 @@ export const COMMAND_TABLE: CommandTable = {
         ),
         row(
           'vip witness',
-          'print an ensemble for two machines and a small third one',
+          'print the setup for two machines and a witness',
           () => import('./vip/witness.ts'),
         ),
       ],
@@ -431,18 +433,18 @@ export const COMMAND_TABLE: CommandTable = {
       commands: [
         row(
           'bench',
-          'measure a ZooKeeper server under load, or compare two',
+          'benchmark a ZooKeeper server, or compare two',
           () => import('./bench/io/run-bench.ts'),
         ),
         row(
           'completion',
-          'print a script that completes commands in a shell',
+          'print a shell completion script',
           () => import('./command/completion/io/completion.ts'),
         ),
         row('version', 'print the version', () => import('./command/io/version-command.ts')),
         row(
           'container-start',
-          'start a server from the variables of a container',
+          'start a server from a container’s environment',
           () => import('./run/container/io/container-process.ts'),
           IMAGE,
         ),
@@ -450,15 +452,15 @@ export const COMMAND_TABLE: CommandTable = {
     },
   ],
   overview: [
-    [['ls', 'tree', 'get', 'stat'], 'read znodes, of any ZooKeeper server'],
+    [['ls', 'tree', 'get', 'stat'], 'read znodes on any ZooKeeper server'],
     [['find', 'grep', 'du', 'diff'], 'search, measure and compare subtrees'],
     [['set', 'create', 'edit', 'rm'], 'change znodes'],
-    [['cp', 'mv', 'export', 'import'], 'copy subtrees, also between ensembles'],
-    [['watch', 'wait', 'acl', 'quota'], 'follow changes; set rights and limits'],
-    [['history', 'undo'], 'see who changed a znode, and take it back'],
+    [['cp', 'mv', 'export', 'import'], 'copy subtrees within or between ensembles'],
+    [['watch', 'wait', 'acl', 'quota'], 'watch changes; set permissions and limits'],
+    [['history', 'undo'], 'see who changed a znode, and revert it'],
     [['top', 'clients', 'blame'], 'see the load, the clients, and who holds a lock'],
-    [['shell'], 'a prompt for all these; runs scripts for zkCli'],
-    [['console'], 'the same in a browser'],
+    [['shell'], 'interactive shell; also runs zkCli scripts'],
+    [['console'], 'open the web console'],
     [['status'], 'show whether a server or an ensemble is healthy'],
     [['server', 'doctor'], 'run a server; check its configuration'],
   ],

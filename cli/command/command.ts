@@ -118,7 +118,7 @@ export type CommandTable = {
 export const JSON_OPTION: CommandOption = {
   name: 'json',
   value: null,
-  describe: 'print JSON, one object on each line',
+  describe: 'print JSON, one object per line',
 };
 
 /** Returns the rows of all sections. */

@@ -4,7 +4,7 @@ import { InvocationError } from './exit.ts';
 
 export const PATH_OPERAND: Operand = {
   name: 'path',
-  describe: 'path of the znode, as in /app/config',
+  describe: 'znode path, such as /app/config',
   isZnode: true,
 };
 
@@ -12,7 +12,7 @@ export const VERSION_OPTION: CommandOption = {
   name: 'version',
   value: 'number',
   isCount: true,
-  describe: 'only if the data has this version',
+  describe: 'only if the data version matches',
 };
 
 /** Returns a path operand without a slash at its end. @throws InvocationError */

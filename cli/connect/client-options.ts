@@ -9,7 +9,8 @@ export const CLIENT_OPTIONS: readonly CommandOption[] = [
     short: 's',
     value: 'host:port',
     describe:
-      'the servers, as in zk1:2181,zk2:2181/chroot; default $OKAPI_SERVER, or localhost:2181',
+      'connection string, such as zk1:2181,zk2:2181/chroot; default $OKAPI_SERVER, or ' +
+      'localhost:2181',
   },
   ...LOGIN_OPTIONS,
   CLIENT_CONFIGURATION,
@@ -22,11 +23,11 @@ export const SERVER_OPTIONS: readonly CommandOption[] = [
   {
     name: 'token-file',
     value: 'file',
-    describe: 'file with the token of the server; default $OKAPI_TOKEN',
+    describe: 'file containing the server’s token; default $OKAPI_TOKEN',
   },
 ];
 
 /** Text about the authorization of such commands. */
 export const NEEDS_AUTHORIZATION: string =
-  'It needs --token-file with the file that the server’s http.tokenFile names, or --auth with ' +
+  'It needs --token-file with the token from the server’s http.tokenFile, or --auth as ' +
   'the super user.';

@@ -4,23 +4,23 @@ import { DEFAULT_FILE } from './site.ts';
 export const vipCleanText: CommandText = {
   name: 'vip clean',
   description:
-    'Removes what a killed okapi vip has left in the kernel of this machine: first the virtual ' +
-    'addresses, then routes, the tables of nftables, and virtual servers. Run it before another ' +
-    'program, such as keepalived, is to serve the addresses; a new start of okapi vip does not ' +
-    'need it.\n\n' +
-    'The configuration names what has no mark in the kernel: the virtual servers of IPVS, and the ' +
-    'addresses if the tables are gone. Addresses without a limited lifetime stay, such as those ' +
-    'of static_ipaddress, and so does IPVS while keepalived runs. static_routes are removed.\n\n' +
-    'The exit code is 0 if nothing is left, and 1 if okapi vip runs or something cannot be ' +
+    'Removes the kernel state that a killed okapi vip left on this machine: first the virtual ' +
+    'IPs, then routes, nftables tables and virtual servers. Run it before another program, such ' +
+    'as keepalived, takes over the addresses. It is not needed before restarting okapi vip.\n\n' +
+    'The configuration identifies what is not tagged in the kernel: IPVS virtual servers, and ' +
+    'the addresses if the tables are gone. Addresses with an unlimited lifetime, such as those ' +
+    'in static_ipaddress, are kept, as is IPVS while keepalived is running. static_routes are ' +
+    'removed.\n\n' +
+    'The exit code is 0 if nothing is left, and 1 if okapi vip is running or something cannot be ' +
     'removed.',
   operands: [],
   options: [
     {
       name: 'f',
       value: 'file',
-      describe: `the configuration; default ${DEFAULT_FILE}, if it exists`,
+      describe: `configuration file; default ${DEFAULT_FILE}, if it exists`,
     },
-    { name: 'i', value: 'id', describe: 'the configuration id, for lines such as @ka1 priority 9' },
+    { name: 'i', value: 'id', describe: 'configuration ID, for lines such as @ka1 priority 9' },
   ],
-  examples: [['vip clean', 'after kill -9, when okapi vip is not to start again']],
+  examples: [['vip clean', 'after kill -9, if okapi vip will not be restarted']],
 };

@@ -10,9 +10,9 @@ export const vipHistory: Command = {
   text: {
     name: 'vip history',
     description:
-      'Lists the last changes of every machine, oldest first: when, which machine, which instance ' +
-      'or group, its new state, and why. Each machine keeps the last 50 changes of an instance. The ' +
-      'times are those of the machines’ own clocks.',
+      'Lists recent state changes on all machines, oldest first: time, machine, instance or ' +
+      'group, new state and reason. Each machine keeps the last 50 changes per instance. Times ' +
+      'come from each machine’s own clock.',
     operands: [],
     options: [...SITE_OPTIONS, JSON_OPTION],
     examples: [['vip history', 'why the addresses have moved']],

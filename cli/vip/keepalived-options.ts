@@ -15,7 +15,7 @@ type KeepalivedOption = {
   readonly text: string;
 };
 
-const ONE_PROCESS = 'it is one process';
+const ONE_PROCESS = 'it runs as a single process';
 const NO_SNMP = 'there is no SNMP agent; use @okapi metrics';
 const NO_LOG_FILE = 'it writes no log file; use standard output or -S';
 const FOR_DEBUGGING = 'it serves the internals of keepalived; remove it';
@@ -29,13 +29,13 @@ const OPTIONS: readonly KeepalivedOption[] = [
     'S log-facility=facility':
       'log to syslog, not to standard output: 0 to 7 for local0 to local7, user, daemon',
     'p pid=file': 'the pid file; default /run/keepalived.pid',
-    'l log-console': 'log to standard output, also with -S',
+    'l log-console': 'log to standard output, even with -S',
     'P vrrp': 'hold addresses only, without virtual servers',
     'C check': 'run virtual servers only, without addresses',
   }),
   ...rows('needless', {
     'n dont-fork': 'it always runs in the foreground',
-    'D log-detail': 'the log always has the details',
+    'D log-detail': 'the log is always detailed',
     'd dump-conf': 'see okapi vip lint',
     'R dont-respawn': 'it has no child process to respawn',
     'B no_bfd': 'it never runs BFD',

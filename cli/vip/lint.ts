@@ -22,15 +22,16 @@ export const vipLint: Command = {
   text: {
     name: 'vip lint',
     description:
-      'Reads a keepalived.conf as okapi vip and keepalived 2.2 do. Prints each mistake with its ' +
-      'file and line, what okapi vip does instead, what keepalived does, and the remedy. Then it ' +
-      'prints who would hold each address in normal times, if each machine fails, and if each ' +
-      'check fails.\n\n' +
-      'With the files of several machines, it also compares them; each machine is named after its ' +
-      'file. With one file, it also looks at this machine: interfaces, scripts and their ' +
-      'permissions, kernel settings, and whether nftables accepts the rules. The command changes nothing.\n\n' +
-      'The exit code is 0 if there are no mistakes, 1 if okapi vip runs in spite of them, and 2 if ' +
-      'it does not start.',
+      'Parses a keepalived.conf as okapi vip and keepalived 2.2 do. Prints each problem with its ' +
+      'file and line, how okapi vip and keepalived each handle it, and how to fix it. It then ' +
+      'shows which machine would hold each address in normal operation, if each machine fails, ' +
+      'and if each check fails.\n\n' +
+      'Given files from several machines, it also compares them; each machine is named after its ' +
+      'file. Given one file, it also inspects this machine: interfaces, scripts and their ' +
+      'permissions, kernel settings, and whether nftables accepts the rules. The command changes ' +
+      'nothing.\n\n' +
+      'The exit code is 0 if there are no problems, 1 if okapi vip would run despite them, and 2 ' +
+      'if it would not start.',
     operands: [
       {
         name: 'file',
@@ -43,19 +44,19 @@ export const vipLint: Command = {
       {
         name: 'ensemble',
         value: 'host:port',
-        describe: 'the ensemble, if it is given to okapi vip on its command line, too',
+        describe: 'the ensemble, if you also pass it to okapi vip on the command line',
       },
-      { name: 'f', value: 'file', describe: 'a configuration, as keepalived -t takes it' },
+      { name: 'f', value: 'file', describe: 'configuration file, as for keepalived -t' },
       {
         name: 'i',
         value: 'id',
-        describe: 'the configuration id, for lines such as @ka1 priority 9',
+        describe: 'configuration ID, for lines such as @ka1 priority 9',
       },
       JSON_OPTION,
     ],
     examples: [
       ['vip lint', 'the configuration of this machine'],
-      ['vip lint ka1.conf ka2.conf', 'those of two machines, compared'],
+      ['vip lint ka1.conf ka2.conf', 'compare the configurations of two machines'],
     ],
   },
   run,

@@ -21,21 +21,22 @@ export const vipMove: Command = {
     name: 'vip move',
     description:
       'Moves the addresses of an instance or a sync group to another machine, and waits until it ' +
-      'holds them. They stay there until that machine stops, fails or loses points by a check. ' +
-      'During the move, nobody answers for about a tenth of a second. If that machine is down ' +
-      'or in state fault, the holder keeps the addresses, and the exit code is 1.',
+      'holds them. They stay there until that machine stops, fails or loses priority because of ' +
+      'a check. During the move, the addresses are unreachable for about a tenth of a second. If ' +
+      'that machine is down or in the fault state, the holder keeps the addresses, and the exit ' +
+      'code is 1.',
     operands: [{ name: 'name', describe: 'an instance, a sync group, or one of their addresses' }],
     options: [
       {
         name: 'to',
         value: 'machine',
-        describe: 'the machine that takes them; default: the one with the highest priority',
+        describe: 'target machine; default: the one with the highest priority',
       },
       ...SITE_OPTIONS,
     ],
     examples: [
       ['vip move VI_1', 'before maintenance of the machine that holds it'],
-      ['vip move 10.0.0.100 --to ka2', 'to a certain machine'],
+      ['vip move 10.0.0.100 --to ka2', 'to a specific machine'],
     ],
   },
   run,

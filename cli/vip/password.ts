@@ -16,19 +16,19 @@ export const vipPassword: Command = {
   text: {
     name: 'vip password',
     description:
-      'Admits the machines to the ensemble again after all of them were restarted with a new ' +
-      'auth_pass. Then nobody knows the old one any more, and the log says that another auth_pass ' +
-      'protects the addresses. After a reload this command is not needed.',
+      'Restores the machines’ access to the ensemble after all of them were restarted with a new ' +
+      'auth_pass. In that case no machine knows the old password, and the log reports that ' +
+      'another auth_pass protects the addresses. This command is not needed after a reload.',
     operands: [
       {
         name: 'old',
-        describe: 'the auth_pass before the change; default: ask for it',
+        describe: 'the previous auth_pass; default: prompt for it',
         required: false,
       },
     ],
     options: SITE_OPTIONS,
     examples: [
-      ['vip password', 'asks for the old auth_pass; the new one stands in the configuration'],
+      ['vip password', 'prompts for the old auth_pass; reads the new one from the configuration'],
     ],
   },
   run,

@@ -16,7 +16,7 @@ export const SITE_OPTIONS: readonly CommandOption[] = [
   {
     name: 'f',
     value: 'file',
-    describe: `the configuration, which names the ensemble and has the passwords; default ${DEFAULT_FILE}`,
+    describe: `configuration file with the ensemble and passwords; default ${DEFAULT_FILE}`,
   },
   {
     name: 'ensemble',

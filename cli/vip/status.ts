@@ -18,10 +18,10 @@ export const vipStatus: Command = {
   text: {
     name: 'vip status',
     description:
-      'Prints who holds each virtual address, since when and why, and the state of every machine ' +
-      'with its priority and what is wrong there: failed checks, and mistakes in its configuration. ' +
-      'Virtual servers follow with their real servers, as the holder of the address sees them. ' +
-      'It works on any machine that has the configuration.\n\n' +
+      'Prints which machine holds each virtual IP, since when and why, and the state of every ' +
+      'machine with its priority and problems: failed checks and configuration errors. It then ' +
+      'lists virtual servers and their real servers, as seen by the address holder. It works on ' +
+      'any machine that has the configuration.\n\n' +
       'The exit code is 0 if every address is held, and 1 if one is not.',
     operands: [],
     options: [...SITE_OPTIONS, JSON_OPTION],

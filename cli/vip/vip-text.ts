@@ -6,15 +6,15 @@ import { DEFAULT_FILE } from './site.ts';
 export const vipText: CommandText = {
   name: 'vip',
   description:
-    'Runs in the foreground and does what keepalived does with the same keepalived.conf: one of ' +
-    'several machines answers for each virtual address. A lease in an ensemble of Okapi or Apache ' +
-    'ZooKeeper decides which, and the kernel silences a machine whose lease has ended.\n\n' +
-    'It needs root, or the capabilities CAP_NET_ADMIN and CAP_NET_RAW; nftables; and for quick ' +
-    'announcements arping. SIGHUP reads the configuration again; SIGTERM hands the addresses ' +
-    'over and ends.',
+    'Runs in the foreground as a keepalived replacement, with the same keepalived.conf: one of ' +
+    'several machines holds each virtual IP (VIP). A lease in an Okapi or Apache ZooKeeper ' +
+    'ensemble determines which, and the kernel fences a machine whose lease has expired.\n\n' +
+    'It requires root or the CAP_NET_ADMIN and CAP_NET_RAW capabilities, nftables, and arping ' +
+    'for fast announcements. SIGHUP reloads the configuration; SIGTERM hands over the addresses ' +
+    'and exits.',
   operands: [],
   options: [
-    { name: 'f', value: 'file', describe: `the configuration; default ${DEFAULT_FILE}` },
+    { name: 'f', value: 'file', describe: `configuration file; default ${DEFAULT_FILE}` },
     {
       name: 'ensemble',
       value: 'host:port',
@@ -26,11 +26,13 @@ export const vipText: CommandText = {
       value: 'id',
       describe: 'the name of this machine, also for lines such as @ka1 priority 9',
     },
-    { name: 't', value: null, describe: 'only check the configuration, as okapi vip lint' },
+    { name: 't', value: null, describe: 'only check the configuration, like okapi vip lint' },
     {
       name: 'dry-run',
       value: null,
-      describe: 'only try what a start needs: configuration, nftables, writes to the ensemble',
+      describe:
+        'only test the startup requirements: configuration, nftables, and write access to the ' +
+        'ensemble',
     },
     ...KEEPALIVED_OPTIONS,
   ],

@@ -36,29 +36,29 @@ export const vipWitness: Command = {
   text: {
     name: 'vip witness',
     description:
-      'Two machines alone cannot know which of them is cut off. Therefore a third, small one takes ' +
-      'part in the ensemble, and holds no address: the witness. This command prints what sets up ' +
-      'each of the three: zoo.cfg and the units of systemd, as commands for a shell. It changes ' +
-      'nothing.\n\n' +
-      'The commands start the servers. When all three run, run okapi vip install on the two ' +
-      'machines, on the backup first: it takes the place of keepalived.\n\n' +
-      `Clients and servers must log in with a secret. The commands for the first machine make ${SECRET_FILE}; ` +
-      'copy it to the other two before you set them up. okapi vip and its commands log in by ' +
-      `${VIP_CLIENT_FILE}.\n\n` +
-      `A firewall must admit TCP ${QUORUM_PORT} and ${ELECTION_PORT} among the three, and TCP ${CLIENT_PORT} (with TLS: ` +
-      `${SECURE_CLIENT_PORT}) from the two machines to all three. on_ensemble_loss ask_peers needs UDP ` +
-      `${PEER_PORT} between the two.\n\n` +
-      'This witness is a full server with data, unlike one that the key witness of zoo.cfg ' +
-      'names. It has the highest id, so it wins an election among servers with equal data. ' +
-      'While it leads, the loss of one of the other two needs no election. Okapi must be ' +
-      'installed in the same place on all three.\n\n' +
-      'With --client-configuration, all connections use TLS, also those between the servers. Each ' +
-      'machine needs that file, its own key store with a certificate for its host, and the trust ' +
-      'store, all in the same places. The user okapi must be able to read the stores.',
+      'In a network partition, two machines alone cannot tell which of them is isolated. A small ' +
+      'third machine, the witness, therefore joins the ensemble but holds no address. This ' +
+      'command prints shell commands that set up zoo.cfg and the systemd units on each of the ' +
+      'three. It changes nothing itself.\n\n' +
+      'The printed commands start the servers. When all three are running, run okapi vip install ' +
+      'on the two main machines, the backup first, to replace keepalived.\n\n' +
+      'Clients and servers must authenticate with a shared secret. The commands for the first ' +
+      `machine create ${SECRET_FILE}; copy it to the other two before you set them up. okapi vip ` +
+      `and its subcommands log in using ${VIP_CLIENT_FILE}.\n\n` +
+      `Firewalls must allow TCP ${QUORUM_PORT} and ${ELECTION_PORT} among the three, and TCP ` +
+      `${CLIENT_PORT} (with TLS: ${SECURE_CLIENT_PORT}) from the two main machines to all three. ` +
+      `on_ensemble_loss ask_peers needs UDP ${PEER_PORT} between the two.\n\n` +
+      'This witness is a full server with data, unlike one configured with the witness key in ' +
+      'zoo.cfg. It has the highest ID, so it wins an election among servers with the same data. ' +
+      'While it is the leader, losing one of the other two causes no election. Okapi must be ' +
+      'installed at the same path on all three.\n\n' +
+      'With --client-configuration, all connections use TLS, including those between servers. ' +
+      'Each machine needs that file, its own key store with a certificate for its host, and the ' +
+      'trust store, all at the same paths. The okapi user must be able to read the stores.',
     operands: [
       {
         name: 'host',
-        describe: 'names or addresses of the two machines, and last of the witness',
+        describe: 'names or addresses of the two machines, followed by the witness',
         isRepeated: true,
       },
     ],
@@ -67,9 +67,10 @@ export const vipWitness: Command = {
       {
         name: 'client-configuration',
         value: 'file',
-        describe: 'use TLS with the stores that this file names; default: plain text, and a secret',
+        describe:
+          'use TLS with the stores set in this file; default: plaintext with a shared secret',
       },
-      { name: 'open', value: null, describe: 'without TLS, admit every client and server' },
+      { name: 'open', value: null, describe: 'without TLS, accept any client or server' },
     ],
     examples: [
       ['vip witness ka1 ka2 w1', 'see what each machine needs'],

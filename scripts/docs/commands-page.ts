@@ -1,7 +1,33 @@
 /** Renders docs/reference/cli.md from the table of commands. */
 
-import { type CommandEntry, optionHeading, usageOf } from '../../cli/command/command.ts';
+import {
+  type CommandEntry,
+  type CommandOption,
+  dashed,
+  JSON_OPTION,
+  optionHeading,
+  usageOf,
+} from '../../cli/command/command.ts';
 import { COMMAND_TABLE } from '../../cli/command-table.ts';
+import { CLIENT_OPTIONS, SERVER_OPTIONS } from '../../cli/connect/client-options.ts';
+import { TREE_OPTIONS } from '../../cli/data/node/open-tree.ts';
+import { SECOND_TARGET_OPTIONS } from '../../cli/data/node/second-target.ts';
+import { SITE_OPTIONS } from '../../cli/vip/site.ts';
+
+type OptionGroup = { readonly title: string; readonly options: readonly CommandOption[] };
+
+/**
+ * Options that the page describes once. They are matched by identity, so an option of the same name
+ * with another meaning stays in its command's table.
+ */
+const GROUPS: readonly OptionGroup[] = [
+  { title: 'Connection', options: without(CLIENT_OPTIONS, [JSON_OPTION]) },
+  { title: 'Operator token', options: without(SERVER_OPTIONS, CLIENT_OPTIONS) },
+  { title: 'History', options: without(TREE_OPTIONS, CLIENT_OPTIONS) },
+  { title: 'Second ensemble', options: SECOND_TARGET_OPTIONS },
+  { title: 'VIP configuration', options: without(SITE_OPTIONS, CLIENT_OPTIONS) },
+  { title: 'JSON output', options: [JSON_OPTION] },
+];
 
 const INTRODUCTION = `# Commands
 
@@ -14,56 +40,57 @@ others, and \`okapi <command> --help\` describes one. In a clone without \`npm l
 | Exit code | Meaning |
 | --- | --- |
 | 0 | success |
-| 1 | the command found damage or differences, or could not do what it was asked to |
+| 1 | the command failed, or found corruption or differences |
 | 2 | the command line or the configuration is invalid |
 
-Commands that read files accept those of Apache ZooKeeper 3.4 to 3.9 and those of Okapi, also while
-a server runs. Commands on znodes work with any ZooKeeper server, but \`watch\` needs 3.6 or later.
-They wait for up to 10 s while the ensemble elects a leader. With \`--json\` a command prints one JSON
-object a line. An argument that begins with a dash stands after \`--\`.
+File commands read the files of Okapi and of Apache ZooKeeper 3.4 to 3.9, even while a server is
+running. Znode commands work with any ZooKeeper server (\`watch\` needs 3.6 or later), and wait up to
+10 s for a leader election to finish. Put \`--\` before an argument that begins with a dash.
 
 \`okapi server\` has [further exit codes](server.md#signals-and-exit-codes).
 
-## The same in all commands
+## Conventions
 
-- **Servers** are named by \`-s\` (\`--server\`), else by \`OKAPI_SERVER\`, else by the client
-  configuration; the default is \`localhost:2181\`. \`cp\`, \`mv\` and \`diff\` take a path on another
-  ensemble as \`zk2:2181/app\` or \`zk://zk2/app\`. They send your login there only with
-  \`--same-login\`; \`--to-auth\` gives another one.
+- **Servers** are taken from \`-s\` (\`--server\`), then \`OKAPI_SERVER\`, then the client configuration;
+  the default is \`localhost:2181\`. \`cp\`, \`mv\` and \`diff\` accept a path on another ensemble as
+  \`zk2:2181/app\` or \`zk://zk2/app\`. They send your credentials there only with \`--same-login\`; use
+  \`--to-auth\` to give different ones.
 - **Times** are an age (\`90s\`, \`1h30m\`, \`2d\`), a local time (\`14:05\`, \`"yesterday 14:05"\`), ISO 8601
   (local unless it has a zone), milliseconds since 1970, or a zxid with \`0x\`.
 - **Short options** can be grouped, as in \`ls -lR\`.
-- **A terminal** gets tables that fit, local times, and names that are quoted for a shell. Control
-  characters and marks that reorder text are escaped, as in \`\\u001b\`. **A pipe** gets plain lines,
-  times in UTC, and from \`get\` the exact bytes.
-- **Walks** over a subtree keep up to 500 requests in flight. They skip znodes that are deleted
-  meanwhile. If a znode may not be read, \`find\`, \`du\` and the other reading commands name it,
-  continue, and end with exit code 1.
-- \`okapi completion\` lets bash, zsh and fish complete commands, options and paths.
+- **On a terminal,** tables fit the width, times are local, and names are quoted for the shell.
+  Control characters and bidirectional text marks are escaped, as in \`\\u001b\`.
+- **In a pipe,** output is plain lines, times are in UTC, and \`get\` writes the exact bytes.
+- **Subtree traversals** keep up to 500 requests in flight, and skip znodes that are deleted
+  concurrently. If you lack permission to read a znode, \`find\`, \`du\` and the other read commands
+  report it, continue, and exit with code 1.
+- **Tab completion** of commands, options and paths is set up by \`okapi completion\`.
 
 ## Logging in
 
-No password has to stand on a command line, where \`ps\` shows it. The first of these applies:
+You never need to put a password on the command line, where \`ps\` would show it. Credentials are
+taken from the first of these sources that is set:
 
 | Source | Sessions and HTTP | HTTP only |
 | --- | --- | --- |
-| option | \`--auth digest:bob\` asks for the password; \`--auth-file FILE\` | \`--token-file FILE\` |
+| option | \`--auth digest:bob\` prompts for the password; \`--auth-file FILE\` | \`--token-file FILE\` |
 | variable | \`OKAPI_AUTH=digest:bob:password\` | \`OKAPI_TOKEN\` |
 | client configuration | \`okapi.authFile=FILE\` | \`okapi.tokenFile=FILE\` |
 
 - The file has one line: \`digest:user:password\`, or \`sasl:user:password\` for [SASL](../sasl.md).
-- The section \`Client\` of a JAAS file logs in by SASL, too. \`java.security.auth.login.config\` names
-  the file: after \`-D\`, in the client configuration, or in \`CLIENT_JVMFLAGS\`.
-- \`--auth kerberos\` logs in with the tickets of \`kinit\`, and \`--keytab FILE\` with a keytab.
-- \`okapi.servers=zk1:2281,zk2:2281\` in the client configuration is the default of \`--server\`.
-  Relative paths of these keys begin at the folder of that file.
-- \`--auth digest:user:password\` works, too. The command removes it from the process list, but other
-  users can see it while Node.js starts, and it stays in the history of the shell.
+- The \`Client\` section of a JAAS file also provides SASL credentials. Set its path in
+  \`java.security.auth.login.config\`: with \`-D\`, in the client configuration, or in
+  \`CLIENT_JVMFLAGS\`.
+- \`--auth kerberos\` uses the \`kinit\` ticket cache, and \`--keytab FILE\` uses a keytab.
+- \`okapi.servers=zk1:2281,zk2:2281\` in the client configuration sets the default for \`--server\`.
+  Relative paths in \`okapi.*\` keys are resolved against that file's directory.
+- \`--auth digest:user:password\` also works. The command removes it from the process list, but other
+  users can see it while Node.js starts, and it stays in your shell history.
 
 ## Connections with TLS
 
-Commands that connect to [servers with TLS](../tls.md) take the file that
-\`zkCli.sh -client-configuration\` takes:
+Commands that connect to [servers with TLS](../tls.md) accept the same file as
+\`zkCli.sh -client-configuration\`:
 
 \`\`\`
 # client.cfg
@@ -74,26 +101,32 @@ zookeeper.ssl.keyStore.passwordPath=/etc/okapi/client.password
 \`\`\`
 
 \`okapi get /app --server zk1:2281 --client-configuration client.cfg\` then connects to the
-\`secureClientPort\` of the server. The variable \`OKAPI_CLIENT_CONFIGURATION\` names the file for all
-commands.
+server's \`secureClientPort\`. Set \`OKAPI_CLIENT_CONFIGURATION\` to use the file for all commands.
 
-- The key store is needed for servers with \`ssl.clientAuth=need\`, which is the default. Without a
-  trust store, the public authorities that Node.js knows are trusted.
+- The key store is required for mTLS (\`ssl.clientAuth=need\`, the server default). Without a trust
+  store, the public CAs known to Node.js are trusted.
 - The stores can be JKS, PKCS #12 or PEM files.
-- The certificate of a server must contain the name that the command connects to, unless the file
-  says \`zookeeper.ssl.hostnameVerification=false\`.
-- \`okapi status zoo.cfg\` asks all members at the \`secureClientPort\` of that file.
-- \`okapi doctor\`, \`okapi recover\` and the health check of the image need no such file. If the
-  \`zoo.cfg\` of the server has no \`clientPort\`, they use its key store. The server answers them if
-  its trust store accepts its own certificate.
-- \`okapi vip\` runs for longer than its certificate is valid. When the files of the stores change, it
-  uses the new ones for new connections. \`okapi vip install\` writes the option into the service;
-  the paths in the file must then be absolute.
+- The server certificate must contain the name that the command connects to, unless the file sets
+  \`zookeeper.ssl.hostnameVerification=false\`.
+- \`okapi status zoo.cfg\` queries all members on that file's \`secureClientPort\`.
+- \`okapi doctor\`, \`okapi recover\` and the image's health check need no client configuration. If the
+  server's \`zoo.cfg\` has no \`clientPort\`, they use its key store, so the server's trust store must
+  accept its own certificate.
+- \`okapi vip\` supports certificate rotation: when the store files change, it uses them for new
+  connections. \`okapi vip install\` writes \`--client-configuration\` into the systemd unit, so
+  the paths in the file must be absolute.
 `;
 
 /** Resolves with the text of the whole page. */
 export async function commandsPage(): Promise<string> {
-  const parts = [INTRODUCTION];
+  const parts = [
+    INTRODUCTION,
+    '## Shared options\n',
+    'Each command links to the groups of options that it accepts.\n',
+  ];
+  for (const { title, options } of GROUPS) {
+    parts.push(`### ${title}\n`, ...table('Option', options.map(optionRow)));
+  }
   for (const { title, commands } of COMMAND_TABLE.sections) {
     parts.push(`## ${title}\n`);
     for (const command of commands) parts.push(await section(command));
@@ -116,23 +149,55 @@ async function section({ name, load }: CommandEntry): Promise<string> {
   ];
   const rows = [
     ...text.operands.map((it) => [`\`${it.name}\``, it.describe]),
-    ...options.map((option) => [
-      `\`${optionHeading(option)}\``,
-      option.choices === undefined
-        ? option.describe
-        : `${option.describe}: ${option.choices.join(', ')}`,
-    ]),
+    ...without(
+      options,
+      GROUPS.flatMap((it) => it.options),
+    ).map(optionRow),
   ];
-  if (rows.length > 0) {
-    lines.push('| Argument or option | Meaning |', '| --- | --- |');
-    lines.push(...rows.map((row) => `| ${row.map(cell).join(' | ')} |`), '');
-  }
+  if (rows.length > 0) lines.push(...table('Argument or option', rows));
+  const links = GROUPS.flatMap((group) => groupLink(group, options) ?? []);
+  if (links.length > 0) lines.push(`Shared options: ${links.join(',\n')}.`, '');
   if (text.examples.length > 0) {
     lines.push('```');
     for (const [command, what] of text.examples) lines.push(`# ${what}`, `okapi ${command}`);
     lines.push('```', '');
   }
   return lines.join('\n');
+}
+
+/** Returns null if a command takes none of the options. Lists them if it takes only some. */
+function groupLink(
+  { title, options }: OptionGroup,
+  taken: readonly CommandOption[],
+): string | null {
+  const names = options.filter((it) => taken.includes(it)).map((it) => `\`${dashed(it.name)}\``);
+  if (names.length === 0) return null;
+  const link = `[${title}](#${title.toLowerCase().replaceAll(' ', '-')})`;
+  return names.length === options.length ? link : `${link}\n(only ${names.join(', ')})`;
+}
+
+function without(
+  options: readonly CommandOption[],
+  others: readonly CommandOption[],
+): CommandOption[] {
+  return options.filter((it) => !others.includes(it));
+}
+
+function optionRow(option: CommandOption): string[] {
+  const { describe, choices } = option;
+  return [
+    `\`${optionHeading(option)}\``,
+    choices === undefined ? describe : `${describe}: ${choices.join(', ')}`,
+  ];
+}
+
+function table(heading: string, rows: readonly (readonly string[])[]): string[] {
+  return [
+    `| ${heading} | Meaning |`,
+    '| --- | --- |',
+    ...rows.map((row) => `| ${row.map(cell).join(' | ')} |`),
+    '',
+  ];
 }
 
 function cell(text: string): string {

@@ -252,7 +252,7 @@ describe('the data screen', { skip: skipWithoutChromium() }, () => {
     const page = await open(t, 'path=/t');
     const table = page.getByRole('table');
     const shows = (text: RegExp) => table.filter({ hasText: text }).waitFor();
-    await shows(/nine.*a=1 b=1.*may not be read/);
+    await shows(/nine.*a=1 b=1.*no read permission/);
     await button(table, 'Size').click();
     await shows(/a=1 b=1.*nine/);
     await client.create('/t/11', 'new');

@@ -3,6 +3,8 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
+import { dashed, entriesOf } from '../../cli/command/command.ts';
+import { COMMAND_TABLE } from '../../cli/command-table.ts';
 import { findKey, KEY_NAMES } from '../../config/keys/keys.ts';
 import { withSlashes } from '../../lib/file-path.ts';
 import { GENERATED_PAGES } from '../../scripts/docs/pages.ts';
@@ -211,10 +213,13 @@ test('the keys of zoo.cfg that the pages name exist', async () => {
 });
 
 test('the commands and options that the pages name exist', async () => {
-  // The first test of this file compares docs/reference/cli.md with the commands.
-  const reference = await readFile(path.join(REPOSITORY, 'docs/reference/cli.md'), 'utf8');
-  const [common = '', ...sections] = reference.split(/^### okapi /m);
-  const commands = new Map(sections.map((text) => [text.slice(0, text.indexOf('\n')), text]));
+  const commands = new Map<string, Set<string>>();
+  for (const { name, load } of entriesOf(COMMAND_TABLE)) {
+    const { options, examples } = (await load()).text;
+    // An example can pass options to another program.
+    const shown = examples.flatMap(([line]) => line.match(/--[a-z-]+/g) ?? []);
+    commands.set(name, new Set(['--help', ...options.map((it) => dashed(it.name)), ...shown]));
+  }
   const groups = new Set([...commands.keys()].map((it) => /^(\S+) /.exec(it)?.[1]));
   const invocation =
     /(?:^|\$ |sudo |do |&& |\) | {2})okapi ([a-z][a-z-]*)(?: ([a-z]+)\b)?([^|;#'&]*)/g;
@@ -222,10 +227,9 @@ test('the commands and options that the pages name exist', async () => {
   for (const { name, code } of await readCode()) {
     for (const [, first = '', second, rest = ''] of code.matchAll(invocation)) {
       if (first === 'help' || (second === undefined && groups.has(first) && rest === '')) continue;
-      const section = commands.get(`${first} ${second}`) ?? commands.get(first);
+      const known = commands.get(`${first} ${second}`) ?? commands.get(first);
       const options = [...rest.matchAll(/ (--[a-z-]+)/g)].map(([, option = '']) => option);
-      const known = new Set(`${common} ${section}`.match(/--[a-z-]+/g));
-      if (section === undefined || !options.every((it) => known.has(it))) {
+      if (known === undefined || !options.every((it) => known.has(it))) {
         unknown.push(`${name}: ${code}`);
       }
     }

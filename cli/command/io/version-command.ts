@@ -5,7 +5,7 @@ import { Exit } from '../exit.ts';
 export const version: Command = {
   text: {
     name: 'version',
-    description: 'Prints the version of Okapi, and the version that it reports to clients.',
+    description: 'Prints the Okapi version, and the version that it reports to clients.',
     operands: [],
     acceptsMoreOperands: true,
     options: [],

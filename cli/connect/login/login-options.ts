@@ -6,16 +6,16 @@ export const LOGIN_OPTIONS: readonly CommandOption[] = [
     name: 'auth',
     value: 'scheme:user',
     describe:
-      'log in as digest:user or sasl:user, and ask for the password; or as kerberos[:principal]',
+      'log in as digest:user or sasl:user (prompts for the password), or as kerberos[:principal]',
   },
   {
     name: 'keytab',
     value: 'file',
-    describe: 'log in by Kerberos with this keytab, and not with the tickets of kinit',
+    describe: 'log in with this Kerberos keytab instead of the kinit ticket cache',
   },
   {
     name: 'auth-file',
     value: 'file',
-    describe: 'log in with the line of this file, as in digest:user:password; default $OKAPI_AUTH',
+    describe: 'read credentials, such as digest:user:password, from this file; default $OKAPI_AUTH',
   },
 ];

@@ -5,5 +5,6 @@ export const CLIENT_CONFIGURATION: CommandOption = {
   name: 'client-configuration',
   value: 'file',
   describe:
-    'file with TLS as for zkCli.sh, servers and credentials; default $OKAPI_CLIENT_CONFIGURATION',
+    'file with TLS settings (zkCli.sh format), servers and credentials; default ' +
+    '$OKAPI_CLIENT_CONFIGURATION',
 };

@@ -33,15 +33,15 @@ export const diff: Command = {
   text: {
     name: 'diff',
     description:
-      'Compares the names, data and ACLs of two subtrees, which can be on two ensembles. With ' +
-      '--at, the first one is read as it was then, and the second one defaults to the same path ' +
-      'now. A line that begins with - has a znode of the first subtree only, + of the second one ' +
-      'only, and ~ one that differs.\n\n' +
-      'To check a copy, add --counters. A znode then also differs if the second has a lower ' +
-      'counter (next sequential number, version or aversion), or another kind. Without it, such ' +
-      'znodes only get a warning.\n\n' +
-      'The exit code is 0 if they are equal, and 1 if they differ. It is also 1, with a message ' +
-      'on standard error, if the comparison fails or is partial.',
+      'Compares the names, data and ACLs of two subtrees, which can be on different ensembles. ' +
+      'With --at, the first is read as of that time, and the second defaults to the current ' +
+      'state of the same path. In the output, - marks a znode that is only in the first subtree, ' +
+      '+ one that is only in the second, and ~ one that differs.\n\n' +
+      'To verify a copy, add --counters. A znode then also differs if the second has a lower ' +
+      'counter (next sequence number, version or aversion) or a different type. Without the ' +
+      'option, these cause only a warning.\n\n' +
+      'The exit code is 0 if the subtrees are equal, and 1 if they differ. It is also 1, with a ' +
+      'message on standard error, if the comparison fails or is incomplete.',
     operands: [
       { name: 'path', describe: `the first subtree, ${ADDRESS_FORM}`, isZnode: true },
       { name: 'other', describe: 'the second subtree', isZnode: true, required: false },
@@ -49,7 +49,7 @@ export const diff: Command = {
     options: [
       { name: 'brief', short: 'q', value: null, describe: 'print only the paths' },
       { name: 'ignore-acl', value: null, describe: 'do not compare ACLs' },
-      { name: 'counters', value: null, describe: 'also compare counters and kinds' },
+      { name: 'counters', value: null, describe: 'also compare counters and znode types' },
       ALWAYS_RECURSIVE,
       ...TREE_OPTIONS,
       ...SECOND_TARGET_OPTIONS,
@@ -57,7 +57,7 @@ export const diff: Command = {
     examples: [
       ['diff /app/staging /app/live', 'two subtrees'],
       ['diff /app --at 1h', 'what has changed in the last hour'],
-      ['diff --counters /app zk2:2181/app', 'with a copy on another ensemble'],
+      ['diff --counters /app zk2:2181/app', 'verify a copy on another ensemble'],
     ],
   },
   run,

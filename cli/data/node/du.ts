@@ -14,9 +14,9 @@ export const du: Command = {
   text: {
     name: 'du',
     description:
-      'Prints the bytes of data and the number of znodes in the subtree of each child, and last ' +
-      'the total. A terminal shows the 20 largest. A pipe gets all, as bytes, znodes and path, ' +
-      'separated by tabs.',
+      'Prints the data size and znode count of each child’s subtree, followed by the total. On a ' +
+      'terminal, it shows the 20 largest. In a pipe, it prints all of them as tab-separated ' +
+      'bytes, znodes and path.',
     operands: [SUBTREE_OPERAND],
     options: [
       {
@@ -24,7 +24,7 @@ export const du: Command = {
         short: 'd',
         value: 'levels',
         isCount: true,
-        describe: 'print subtrees down to this level; default 1, and 0 for the total alone',
+        describe: 'print subtrees down to this depth; default 1, or 0 for the total only',
       },
       {
         name: 'top',
@@ -37,13 +37,13 @@ export const du: Command = {
         name: 'sort',
         value: 'key',
         choices: ['bytes', 'znodes'],
-        describe: 'print the largest first, by',
+        describe: 'sort in descending order by',
       },
       ...TREE_OPTIONS,
     ],
     examples: [
-      ['du', 'what is large'],
-      ['du /app -d 3 --sort znodes', 'where most znodes are'],
+      ['du', 'find the largest subtrees'],
+      ['du /app -d 3 --sort znodes', 'find the subtrees with the most znodes'],
     ],
   },
   run,

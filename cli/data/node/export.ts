@@ -20,11 +20,13 @@ export const exportTree: Command = {
   text: {
     name: 'export',
     description:
-      'Prints a subtree with its data, ACLs and counters as lines of JSON, which okapi import reads. The ' +
-      'first line has the version of the format, and the last one the number of znodes. Ephemeral ' +
-      'znodes, containers and TTLs are marked; Apache ZooKeeper shows the last two only with --from.\n\n' +
-      'Clients can change the subtree while it is read; okapi backup copies a consistent state. ' +
-      'The hash of a digest in an ACL needs the permission to administer its znode.',
+      'Prints a subtree with its data, ACLs and counters as JSON Lines, for okapi import. The ' +
+      'first line contains the format version, and the last the znode count. Ephemeral, ' +
+      'container and TTL znodes are marked; with Apache ZooKeeper, the last two are detected ' +
+      'only with --from.\n\n' +
+      'An export is not a consistent snapshot: clients can change the subtree while it is read. ' +
+      'Use okapi backup for a consistent copy. Exporting the digest hashes in an ACL requires ' +
+      'the ADMIN permission on the znode.',
     operands: [SUBTREE_OPERAND],
     options: TREE_OPTIONS,
     examples: [['export /app > app.jsonl', 'save a subtree']],

@@ -10,20 +10,28 @@ import { globPattern, regularExpression } from './patterns.ts';
 import type { WalkEntry } from './read-tree.ts';
 
 export const FIND_OPTIONS: readonly CommandOption[] = [
-  { name: 'name', value: 'pattern', describe: 'the name matches this pattern with *, ? and […]' },
-  { name: 'iname', value: 'pattern', describe: 'like --name, in upper or lower case' },
-  { name: 'regex', value: 'expression', describe: 'a part of the path matches this expression' },
+  { name: 'name', value: 'pattern', describe: 'the name matches this glob pattern (*, ? and […])' },
+  { name: 'iname', value: 'pattern', describe: 'like --name, but case-insensitive' },
+  {
+    name: 'regex',
+    value: 'expression',
+    describe: 'part of the path matches this regular expression',
+  },
   {
     name: 'type',
     value: 'kind',
     choices: ['ephemeral', 'persistent'],
-    describe: 'the kind of znode',
+    describe: 'znode type',
   },
   { name: 'owner', value: 'session', describe: 'ephemeral znodes of this session' },
-  { name: 'size', value: 'bytes', describe: 'data of this size; +10k is more, --size=-1M is less' },
-  { name: 'empty', value: null, describe: 'neither data nor children' },
-  { name: 'since', value: 'time', describe: `data last written then or later, ${MOMENT_FORM}` },
-  { name: 'until', value: 'time', describe: 'data last written then or earlier' },
+  { name: 'size', value: 'bytes', describe: 'data size; +10k means larger, --size=-1M smaller' },
+  { name: 'empty', value: null, describe: 'no data and no children' },
+  {
+    name: 'since',
+    value: 'time',
+    describe: `data last written at or after this time, ${MOMENT_FORM}`,
+  },
+  { name: 'until', value: 'time', describe: 'data last written at or before this time' },
 ];
 
 /**

@@ -14,19 +14,24 @@ export const find: Command = {
   text: {
     name: 'find',
     description:
-      'Prints the paths of the znodes in a subtree that fulfil all conditions. The options can ' +
-      'have one dash, as in -name. okapi grep searches the data.',
+      'Prints the paths of the znodes in a subtree that match all conditions. Options also ' +
+      'accept a single dash, as in -name. To search data, use okapi grep.',
     operands: [SUBTREE_OPERAND],
     options: [
       ...FIND_OPTIONS,
-      { name: 'maxdepth', value: 'levels', isCount: true, describe: 'only this many levels' },
+      {
+        name: 'maxdepth',
+        value: 'levels',
+        isCount: true,
+        describe: 'descend at most this many levels',
+      },
       ...TREE_OPTIONS,
     ],
     examples: [
       ["find /app --name 'lock-*'", 'by name'],
       ['find --size +100k', 'large values'],
       ['find /app --since 1h', 'data that was written in the last hour'],
-      ['find --type ephemeral', 'all that sessions own'],
+      ['find --type ephemeral', 'all ephemeral znodes'],
     ],
   },
   run,

@@ -18,17 +18,17 @@ export const grep: Command = {
   text: {
     name: 'grep',
     description:
-      'Searches the data of subtrees, and prints each matching line after the path of its znode. ' +
-      'A terminal shows the part of a long line that matches. Values in gzip are ' +
-      `opened, up to ${MAX_OPENED_BYTES >> 20} MiB each; other compression is not.\n\n` +
+      'Searches the data in subtrees, and prints each matching line after its znode path. On a ' +
+      'terminal, long lines are trimmed to the matching part. Gzip values are decompressed, up ' +
+      `to ${MAX_OPENED_BYTES >> 20} MiB each; other formats are not.\n\n` +
       'The exit code is 0 if a line matches, and 1 if none does. It is also 1, with a message on ' +
-      'standard error, if the search fails or is partial.',
+      'standard error, if the search fails or is incomplete.',
     operands: [
       { name: 'pattern', describe: 'a regular expression, as for grep -E' },
       { ...SUBTREE_OPERAND, isRepeated: true },
     ],
     options: [
-      { name: 'ignore-case', short: 'i', value: null, describe: 'match upper and lower case' },
+      { name: 'ignore-case', short: 'i', value: null, describe: 'match case-insensitively' },
       {
         name: 'fixed-strings',
         short: 'F',
@@ -40,11 +40,11 @@ export const grep: Command = {
         name: 'extended-regexp',
         short: 'E',
         value: null,
-        describe: 'the pattern is an expression, which is the default',
+        describe: 'the pattern is a regular expression (default)',
       },
       { name: 'word-regexp', short: 'w', value: null, describe: 'match whole words only' },
       { name: 'files-with-matches', short: 'l', value: null, describe: 'print only the paths' },
-      { name: 'line-number', short: 'n', value: null, describe: 'print the numbers of the lines' },
+      { name: 'line-number', short: 'n', value: null, describe: 'print line numbers' },
       {
         name: 'quiet',
         short: 'q',

@@ -18,8 +18,8 @@ export const ls: Command = {
   text: {
     name: 'ls',
     description:
-      'Prints the children of a znode in alphabetical order, one on each line. On a terminal, ' +
-      'names are quoted where a shell needs that.',
+      'Prints the children of a znode in alphabetical order, one per line. On a terminal, names ' +
+      'are quoted for the shell where necessary.',
     operands: [SUBTREE_OPERAND],
     options: [
       {
@@ -32,7 +32,7 @@ export const ls: Command = {
         name: 'long',
         short: 'l',
         value: null,
-        describe: 'print size, version, children and time of each',
+        describe: 'also print size, version, child count and time',
       },
       ...TREE_OPTIONS,
     ],

@@ -9,7 +9,7 @@ import { FROM_OPTIONS, momentOption, TOKEN_OPTION } from '../past/past-options.t
 
 /** Options of every command that calls {@link openTree}. */
 export const TREE_OPTIONS: readonly CommandOption[] = [
-  { name: 'at', value: 'time', describe: `read the past, ${MOMENT_FORM}` },
+  { name: 'at', value: 'time', describe: `read the state at a point in time, ${MOMENT_FORM}` },
   ...FROM_OPTIONS,
   TOKEN_OPTION,
   ...CLIENT_OPTIONS,

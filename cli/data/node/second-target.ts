@@ -16,7 +16,7 @@ const LOGIN_NAMES = ['auth', 'auth-file', 'keytab'] as const;
 /** Options that {@link openSecondTarget} reads. */
 export const SECOND_TARGET_OPTIONS: readonly CommandOption[] = [
   { name: 'to-server', value: 'host:port', describe: 'like --server, for the second operand' },
-  { name: 'same-login', value: null, describe: 'send the login to another ensemble, too' },
+  { name: 'same-login', value: null, describe: 'also send your credentials to the other ensemble' },
   { name: 'to-auth', value: 'scheme:user', describe: 'like --auth, for the second operand' },
   { name: 'to-auth-file', value: 'file', describe: 'like --auth-file, for the second operand' },
   { name: 'to-keytab', value: 'file', describe: 'like --keytab, for the second operand' },

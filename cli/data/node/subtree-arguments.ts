@@ -5,7 +5,7 @@ import { resolvePath } from '../../command/znode-path.ts';
 /** Operand of the commands that read a subtree. */
 export const SUBTREE_OPERAND: Operand = {
   name: 'path',
-  describe: 'path of the znode; default /',
+  describe: 'znode path; default /',
   required: false,
   isZnode: true,
 };
@@ -15,7 +15,7 @@ export const ALWAYS_RECURSIVE: CommandOption = {
   name: 'recursive',
   short: 'rR',
   value: null,
-  describe: 'include the descendants, which is the default',
+  describe: 'include descendants (default)',
 };
 
 /** Returns the path of {@link SUBTREE_OPERAND}. @throws InvocationError */

@@ -18,7 +18,7 @@ import { TreeVisit } from './visit-tree.ts';
 export const tree: Command = {
   text: {
     name: 'tree',
-    description: 'Draws a znode and its descendants.',
+    description: 'Prints a znode and its descendants as a tree.',
     operands: [SUBTREE_OPERAND],
     options: [
       {
@@ -26,7 +26,7 @@ export const tree: Command = {
         short: 'Ld',
         value: 'levels',
         isCount: true,
-        describe: 'only this many levels',
+        describe: 'descend at most this many levels',
       },
       { name: 'data', value: null, describe: 'print the data beside each name' },
       ...TREE_OPTIONS,

@@ -11,7 +11,7 @@ export const FROM_OPTIONS: readonly CommandOption[] = [
   {
     name: 'from',
     value: 'place',
-    describe: 'read the past from a data directory (also Apache’s), a zoo.cfg or a backup',
+    describe: 'read history from a data directory (Okapi’s or Apache’s), a zoo.cfg or a backup',
   },
   {
     name: 'log-dir',
@@ -25,7 +25,7 @@ export const TOKEN_OPTION: CommandOption = {
   name: 'token-file',
   value: 'file',
   describe:
-    'file with the token of the servers, for authors and the older past; default $OKAPI_TOKEN',
+    'file containing the servers’ token, to see authors and older history; default $OKAPI_TOKEN',
 };
 
 /** Returns an option that names a moment; null if it is absent. @throws InvocationError */

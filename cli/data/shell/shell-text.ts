@@ -13,18 +13,18 @@ const OPTIONS: readonly CommandOption[] = [
   {
     name: 'waitforconnection',
     value: null,
-    describe: 'wait for a server for up to the session timeout, before the first command',
+    describe: 'wait up to the session timeout for a connection before the first command',
   },
 ];
 
 export const SHELL_TEXT: CommandText = {
   name: 'shell',
   description:
-    'On a terminal: a prompt with a working directory, history and completion, at which the ' +
-    'commands on data and those of zkCli run in one session. help lists them.\n\n' +
-    'With a command, or with commands on standard input, it runs scripts for zkCli.sh unchanged, ' +
-    'with the output and the exit codes of zkCli 3.9.7. Options stand before the command, and ' +
-    'can have one dash, as in -server.',
+    'On a terminal, opens an interactive shell with a working directory, history and completion. ' +
+    'Okapi’s data commands and zkCli commands run in one session; help lists them.\n\n' +
+    'Given a command, or commands on standard input, it runs zkCli.sh scripts unchanged, with ' +
+    'the output and exit codes of zkCli 3.9.7. Options go before the command, and also accept a ' +
+    'single dash, as in -server.',
   operands: [
     {
       name: 'command',
@@ -36,9 +36,9 @@ export const SHELL_TEXT: CommandText = {
   options: OPTIONS,
   separateOperands,
   examples: [
-    ['shell -s zk1:2181', 'open a prompt'],
+    ['shell -s zk1:2181', 'open an interactive shell'],
     ['shell -server zk1:2181 ls /', 'run one command, as zkCli.sh does'],
-    ['shell -server zk1:2181 < script.txt', 'run a script for zkCli.sh'],
+    ['shell -server zk1:2181 < script.txt', 'run a zkCli.sh script'],
   ],
 };
 

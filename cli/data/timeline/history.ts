@@ -37,15 +37,15 @@ export const history: Command = {
     name: 'history',
     description:
       'Shows when a znode was changed, by whom, and how, newest first. A multi, a move, or a ' +
-      'recursive delete or change of ACLs is one row. On a terminal, repeated changes of a ' +
-      'znode by one session are folded. The last line says how far back the logs reach.\n\n' +
-      'To see an old value, you need READ permission in both the ACL of that time and the ' +
-      'current ACL. An ACL in between can hide the value, too. Authors, and changes older ' +
-      'than history.retainHours, are shown only to an administrator, or with --from. A digest ' +
-      'user is only the name that the client has claimed.',
+      'recursive delete or ACL change is one row. On a terminal, repeated changes to a znode by ' +
+      'one session are folded into one row. The last line shows how far back the logs reach.\n\n' +
+      'To see an old value, you need READ permission in both the ACL at that time and the ' +
+      'current ACL. An ACL in between can hide the value, too. Authors, and changes older than ' +
+      'history.retainHours, are shown only to an administrator, or with --from. A digest user ' +
+      'name is claimed by the client, not verified.',
     operands: [PATH_OPERAND],
     options: [
-      { name: 'recursive', short: 'rR', value: null, describe: 'with all znodes below it' },
+      { name: 'recursive', short: 'rR', value: null, describe: 'include descendants' },
       { name: 'since', value: 'time', describe: `only later changes, ${MOMENT_FORM}` },
       {
         name: 'limit',
@@ -54,18 +54,18 @@ export const history: Command = {
         isCount: true,
         describe: `number of rows; default all, or ${TERMINAL_ROWS} on a terminal without --since`,
       },
-      { name: 'kind', value: 'kinds', describe: `only rows with such changes: some of ${KINDS}` },
+      { name: 'kind', value: 'kinds', describe: `only these kinds of change: any of ${KINDS}` },
       {
         name: 'author',
         value: 'who',
-        describe: 'only the rows of a user, an address or a session (0x…)',
+        describe: 'only changes by this user, address or session (0x…)',
       },
-      { name: 'unfold', value: null, describe: 'show each of the repeated changes of a znode' },
+      { name: 'unfold', value: null, describe: 'show repeated changes to a znode individually' },
       {
         name: 'fold',
         value: null,
         conflicts: 'unfold',
-        describe: 'fold them also in a pipe or JSON',
+        describe: 'fold repeated changes even in a pipe or JSON',
       },
       { name: 'ephemerals', value: null, describe: 'also show ephemeral znodes below the path' },
       ...FROM_OPTIONS,
@@ -73,9 +73,9 @@ export const history: Command = {
       ...CLIENT_OPTIONS,
     ],
     examples: [
-      ['history /app/config', 'who has changed or deleted it'],
+      ['history /app/config', 'who changed or deleted it'],
       ['history -r /app --since 14:00', 'all changes in a subtree'],
-      ['history -r / --kind delete,acl --author bob', 'the deletes and new ACLs of one user'],
+      ['history -r / --kind delete,acl --author bob', 'one user’s deletes and ACL changes'],
       ['history /app --from /var/lib/zookeeper', 'from files, without a server'],
     ],
   },

@@ -18,44 +18,44 @@ export const TARGET_OPTIONS: readonly CommandOption[] = [
     name: 'missing-since',
     value: 'time',
     conflicts: 'to',
-    describe: `restore what existed then and is missing now, ${MOMENT_FORM}`,
+    describe: `restore what existed at this time and is missing now, ${MOMENT_FORM}`,
   },
   {
     name: 'except',
     value: 'what',
     isRepeatable: true,
     implies: 'missing-since',
-    describe: 'with --missing-since: leave out the deletes of a session 0x…, or a subtree /…',
+    describe: 'with --missing-since: exclude deletes by a session (0x…) or in a subtree (/…)',
   },
   {
     name: 'fill',
     value: null,
     implies: 'missing-since',
-    describe: 'with --missing-since: znodes that were made again empty get their old state',
+    describe: 'with --missing-since: restore the old state of znodes that were recreated empty',
   },
   {
     name: 'to',
     value: 'time',
     conflicts: 'row',
-    describe: 'revert all changes in the subtree since then; it deletes newer znodes',
+    describe: 'revert all changes in the subtree since this time; deletes newer znodes',
   },
-  { name: 'recursive', short: 'rR', value: null, describe: 'the last row of history -r' },
+  { name: 'recursive', short: 'rR', value: null, describe: 'revert the last row of history -r' },
   {
     name: 'row',
     value: 'zxid',
-    describe: 'the row with this zxid, and not the last one',
+    describe: 'revert the row with this zxid instead of the last one',
   },
   {
     name: 'deleted-by',
     value: 'session',
     implies: 'to',
-    describe: 'with --to: only bring back what this session has deleted since',
+    describe: 'with --to: restore only what this session has deleted since',
   },
   {
     name: 'until',
     value: 'zxid',
     describe:
-      'with --deleted-by: the last delete that counts; with --missing-since: the last create',
+      'with --deleted-by: the last delete to include; with --missing-since: the last create',
   },
 ];
 

@@ -57,32 +57,32 @@ export const undo: Command = {
   text: {
     name: 'undo',
     description:
-      'With --missing-since, restores the znodes that existed then and are missing now. With ' +
-      '--to, returns the subtree to its state at that time. Otherwise it reverts the last row of ' +
-      'okapi history. Data, ACLs and counters return. It first shows its plan and what will ' +
-      'still be missing, and asks for confirmation. Stop the application first: one that sees ' +
-      'only a part of its tree may delete its own data.\n\n' +
-      'An undo is a new write with your own permissions, in one multi if possible. The undo ' +
-      'of a delete keeps the new value of a znode that a client has created again, unless ' +
-      '--overwrite is given. Undo stops before it would overwrite a change made after the ' +
-      'plan. With --to or --overwrite there is one exception: a znode that a client keeps ' +
-      'writing, which the plan names. An interrupted undo can be repeated. With --from it ' +
-      'also works on Apache ZooKeeper.',
+      'With --missing-since, restores the znodes that existed at that time and are missing now. ' +
+      'With --to, rolls the subtree back to that time. Otherwise, reverts the last row of okapi ' +
+      'history. Data, ACLs and counters are restored. The command first shows its plan and what ' +
+      'will still be missing, and asks for confirmation. Stop the application first: if it sees ' +
+      'only part of its tree, it may delete its own data.\n\n' +
+      'An undo is a new write with your permissions, in a single multi if possible. Undoing a ' +
+      'delete keeps the new value of a znode that a client has recreated, unless --overwrite is ' +
+      'given. Undo stops rather than overwrite a change made after the plan. The one exception, ' +
+      'with --to or --overwrite, is a znode that a client keeps writing to; the plan lists ' +
+      'these. An interrupted undo can be run again. With --from, it also works on Apache ' +
+      'ZooKeeper.',
     operands: [PATH_OPERAND],
     options: [
       ...TARGET_OPTIONS,
       {
         name: 'overwrite',
         value: null,
-        describe: 'replace the newer values of znodes that clients have made again',
+        describe: 'replace the newer values of znodes that clients have recreated',
       },
       WITHOUT_COUNTERS_OPTION,
       YES_OPTION,
-      { name: 'dry-run', value: null, describe: 'show the whole plan, and change nothing' },
+      { name: 'dry-run', value: null, describe: 'show the full plan without changing anything' },
       {
         name: 'partial',
         value: null,
-        describe: 'leave out znodes that were changed later, or whose values are unknown',
+        describe: 'skip znodes that were changed later, or whose values are unknown',
       },
       MAX_BYTES_OPTION,
       ...FROM_OPTIONS,
@@ -91,7 +91,7 @@ export const undo: Command = {
     ],
     examples: [
       ['undo /app --missing-since 14:05', 'restore what has been deleted since'],
-      ['undo /app/config', 'revert its last change, or its delete'],
+      ['undo /app/config', 'revert its last change or deletion'],
       ['undo /app --to 1h', 'the subtree as it was an hour ago'],
       ['undo /app --to 2d --from /backup/zk1', 'the same, from a backup'],
     ],

@@ -20,10 +20,10 @@ export const acl: Command = {
   text: {
     name: 'acl',
     description:
-      'Prints the ACLs of znodes, or replaces them. The permissions are c (create children), d ' +
-      '(delete children), r (read), w (write) and a (change the ACL). Children inherit nothing.\n\n' +
-      'An id of digest is a user and the hash of the password. On a terminal, the command warns ' +
-      'of an ACL that may lock you out. In okapi shell, it asks first.',
+      'Prints or replaces the ACLs of znodes. The permissions are c (create children), d (delete ' +
+      'children), r (read), w (write) and a (change the ACL). ACLs are not inherited.\n\n' +
+      'A digest ID consists of a user name and a password hash. On a terminal, the command warns ' +
+      'about an ACL that may lock you out. In okapi shell, it asks for confirmation.',
     operands: [{ ...PATH_OPERAND, isRepeated: true }],
     options: [
       { name: 'set', value: 'acl', describe: `the new ACL, ${ACL_FORM}` },
@@ -31,7 +31,7 @@ export const acl: Command = {
         name: 'recursive',
         short: 'rR',
         value: null,
-        describe: 'of all descendants, too; --set spares /zookeeper',
+        describe: 'include descendants; --set skips /zookeeper',
       },
       YES_OPTION,
       ...CLIENT_OPTIONS,

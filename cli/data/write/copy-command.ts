@@ -49,13 +49,13 @@ export type CopyRules = {
 export const OVERWRITE_OPTION: CommandOption = {
   name: 'overwrite',
   value: null,
-  describe: 'replace data and ACL of znodes that exist and differ',
+  describe: 'replace the data and ACL of existing znodes that differ',
 };
 
 export const DRY_RUN_OPTION: CommandOption = {
   name: 'dry-run',
   value: null,
-  describe: 'print what would be written, and change nothing',
+  describe: 'print what would be written without changing anything',
 };
 
 export const NEW_ACL_OPTION: CommandOption = {
@@ -68,19 +68,19 @@ export const MAX_BYTES_OPTION: CommandOption = {
   name: 'max-bytes',
   value: 'bytes',
   isCount: true,
-  describe: 'limit of a multi, for servers with a jute.maxbuffer below the default',
+  describe: 'maximum size of a multi, for servers with a jute.maxbuffer below the default',
 };
 
 export const WITHOUT_COUNTERS_OPTION: CommandOption = {
   name: 'without-counters',
   value: null,
-  describe: 'go on where sequential numbers and versions cannot be kept',
+  describe: 'continue even if sequence numbers and versions cannot be preserved',
 };
 
 export const PERSISTENT_OPTION: CommandOption = {
   name: 'persistent',
   value: null,
-  describe: 'make containers and znodes with a TTL persistent',
+  describe: 'convert container and TTL znodes to persistent znodes',
 };
 
 /** What a command says after it has named znodes whose counters it cannot keep. */
@@ -93,7 +93,7 @@ export const COPY_OPTIONS: readonly CommandOption[] = [
     name: 'skip-existing',
     value: null,
     conflicts: 'overwrite',
-    describe: 'leave znodes that exist and differ as they are',
+    describe: 'skip existing znodes that differ',
   },
   NEW_ACL_OPTION,
   WITHOUT_COUNTERS_OPTION,

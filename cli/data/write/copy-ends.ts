@@ -37,7 +37,7 @@ export const END_OPERANDS: readonly Operand[] = [
   { name: 'source', describe: `the znode, ${ADDRESS_FORM}`, isZnode: true },
   {
     name: 'destination',
-    describe: 'its new path, in the same form; with a slash at the end, its new parent',
+    describe: 'its new path, in the same form; with a trailing slash, its new parent',
     isZnode: true,
   },
 ];

@@ -11,17 +11,17 @@ export const cp: Command = {
   text: {
     name: 'cp',
     description:
-      'Copies a znode or a subtree with data, ACLs and counters, also to another ensemble. It first compares ' +
-      'source and destination, and writes nothing if a znode there differs, or if the source ' +
-      'cannot be read completely. Equal znodes stay untouched, so an interrupted copy can be ' +
-      'repeated.\n\n' +
-      'Sequential numbers and versions continue where those of the source are. If the destination ' +
-      'cannot keep them, cp names the znodes and writes nothing. Ephemeral znodes are named and ' +
-      'skipped. A destination on another ensemble gets the login only with ' +
-      '--same-login; a --to-… option gives it its own.',
+      'Copies a znode or subtree with its data, ACLs and counters, within an ensemble or to ' +
+      'another one. It first compares source and destination, and writes nothing if a ' +
+      'destination znode differs or the source cannot be read completely. Identical znodes are ' +
+      'left untouched, so an interrupted copy can be run again.\n\n' +
+      'Sequence numbers and versions continue from their values in the source. If the ' +
+      'destination cannot preserve them, cp lists the affected znodes and writes nothing. ' +
+      'Ephemeral znodes are reported and skipped. Your credentials are sent to another ensemble ' +
+      'only with --same-login; use the --to-… options to give different ones.',
     operands: END_OPERANDS,
     options: [
-      { name: 'recursive', short: 'rR', value: null, describe: 'copy the descendants, too' },
+      { name: 'recursive', short: 'rR', value: null, describe: 'also copy descendants' },
       ...COPY_OPTIONS,
       ...DESTINATION_OPTIONS,
       ...CLIENT_OPTIONS,
@@ -29,7 +29,7 @@ export const cp: Command = {
     examples: [
       ['cp /app/config /app/config.old', 'one znode'],
       ['cp -r /app zk2:2181/app', 'a subtree to another ensemble'],
-      ['cp -r /app zk2:2181/app --to-auth digest:eve', 'with another login there'],
+      ['cp -r /app zk2:2181/app --to-auth digest:eve', 'with different credentials there'],
     ],
   },
   run,

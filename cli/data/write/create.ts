@@ -26,7 +26,7 @@ export const create: Command = {
     name: 'create',
     description:
       'Creates a persistent znode and prints its path. Without --acl, all clients can read and ' +
-      'change the znode. The ACL of its parent decides who can delete it.',
+      'change the znode. The parent’s ACL determines who can delete it.',
     operands: [
       PATH_OPERAND,
       {
@@ -36,8 +36,8 @@ export const create: Command = {
       },
     ],
     options: [
-      { name: 'parents', short: 'p', value: null, describe: 'create missing parents, too' },
-      { name: 'sequential', value: null, describe: 'let the server append a sequence number' },
+      { name: 'parents', short: 'p', value: null, describe: 'create missing parents' },
+      { name: 'sequential', value: null, describe: 'append a sequence number to the name' },
       { name: 'acl', value: 'acl', describe: `its ACL, and that of new parents, ${ACL_FORM}` },
       ...CLIENT_OPTIONS,
     ],

@@ -28,12 +28,12 @@ export const mv: Command = {
   text: {
     name: 'mv',
     description:
-      'Moves a znode with its descendants, data, ACLs and counters, also to another ensemble. Within one ' +
-      'ensemble, a subtree of up to 1 MB moves in one multi. Otherwise mv copies all znodes first, ' +
-      'and deletes none that has changed since.\n\n' +
-      'The destination must not exist, unless --overwrite is given, which also continues an ' +
-      'interrupted move. A subtree with ephemeral znodes is not moved. A ' +
-      'destination on another ensemble gets the login only with --same-login.',
+      'Moves a znode with its descendants, data, ACLs and counters, within an ensemble or to ' +
+      'another one. Within an ensemble, a move of up to 1 MB is a single multi. Otherwise, mv ' +
+      'copies all znodes first, and does not delete any that have changed since.\n\n' +
+      'The destination must not exist unless --overwrite is given, which also resumes an ' +
+      'interrupted move. A subtree with ephemeral znodes cannot be moved. Your credentials are ' +
+      'sent to another ensemble only with --same-login.',
     operands: END_OPERANDS,
     options: [
       OVERWRITE_OPTION,

@@ -39,14 +39,14 @@ export const quota: Command = {
   text: {
     name: 'quota',
     description:
-      'Prints limits and usage of the quotas on, above and below a znode. okapi quota set and ' +
-      'okapi quota delete change them. They are the quotas of setquota, listquota and delquota of ' +
-      'zkCli.',
-    operands: [{ ...PATH_OPERAND, describe: 'path of the znode; default /', required: false }],
+      'Prints the limits and usage of quotas on, above and below a znode. Change them with okapi ' +
+      'quota set and okapi quota delete. These are the same quotas that zkCli manages with ' +
+      'setquota, listquota and delquota.',
+    operands: [{ ...PATH_OPERAND, describe: 'znode path; default /', required: false }],
     options: CLIENT_OPTIONS,
     examples: [
       ['quota', 'all quotas'],
-      ['quota /app', 'those that concern /app'],
+      ['quota /app', 'quotas that affect /app'],
     ],
   },
   run: show,
@@ -56,9 +56,9 @@ export const quotaSet: Command = {
   text: {
     name: 'quota set',
     description:
-      'Sets limits for a subtree; its other limits stay. The count includes the znode itself. A ' +
-      'server logs writes beyond a soft limit, and refuses writes beyond a hard limit, both only ' +
-      'with enforceQuota=true. Quotas cannot be nested.',
+      'Sets limits for a subtree; its other limits are unchanged. The count includes the znode ' +
+      'itself. A server logs writes beyond a soft limit, and rejects writes beyond a hard limit, ' +
+      'both only with enforceQuota=true. Quotas cannot be nested.',
     operands: [PATH_OPERAND],
     options: [
       ...LIMITS.map(({ name, short, what }) =>

@@ -26,8 +26,8 @@ export const rm: Command = {
     description:
       'Deletes znodes. With -r it first counts their descendants, and on a terminal asks for ' +
       'confirmation. It deletes only the znodes that it has counted. If the server keeps a ' +
-      'history, rm -r then prints the command that brings them back.\n\n' +
-      'rm -r / spares /zookeeper, and needs --yes without a terminal.',
+      'history, rm -r then prints the command that restores them.\n\n' +
+      'rm -r / skips /zookeeper, and needs --yes without a terminal.',
     operands: [{ ...PATH_OPERAND, isRepeated: true }],
     options: [
       {
@@ -35,13 +35,13 @@ export const rm: Command = {
         short: 'rR',
         value: null,
         conflicts: 'version',
-        describe: 'delete the descendants, too',
+        describe: 'also delete descendants',
       },
       {
         name: 'force',
         short: 'f',
         value: null,
-        describe: 'ignore missing znodes, and do not ask, except for /',
+        describe: 'ignore missing znodes and never prompt, except for /',
       },
       YES_OPTION,
       VERSION_OPTION,
@@ -59,9 +59,9 @@ export const deleteNode: Command = {
   text: {
     name: 'delete',
     description:
-      'Deletes a znode that has no children. With --recursive it deletes the descendants first, so ' +
-      'that other clients can see a part of a large subtree. Unlike rm, it never asks, and prints ' +
-      'nothing.',
+      'Deletes a znode that has no children. With --recursive it deletes the descendants first, ' +
+      'so other clients may see a large subtree partially deleted. Unlike rm, it never prompts ' +
+      'and prints nothing.',
     operands: [PATH_OPERAND],
     options: [
       {
@@ -69,7 +69,7 @@ export const deleteNode: Command = {
         short: 'rR',
         value: null,
         conflicts: 'version',
-        describe: 'delete its descendants, too',
+        describe: 'also delete descendants',
       },
       VERSION_OPTION,
       ...CLIENT_OPTIONS,

@@ -17,7 +17,7 @@ export const set: Command = {
     options: [VERSION_OPTION, ...CLIENT_OPTIONS],
     examples: [
       ['set /hello world', 'text'],
-      ['set /app/config - < config.xml', 'the content of a file'],
+      ['set /app/config - < config.xml', 'read the data from a file'],
       ['set /hello world --version 3', 'fails if the version is no longer 3'],
       ['set /limit -- -5', 'data that begins with a dash'],
     ],

@@ -26,15 +26,16 @@ export const blame: Command = {
   text: {
     name: 'blame',
     description:
-      'Shows who holds a lock and who waits for it, in order; who watches a znode; and who has ' +
-      'written it last, whichever member these clients use. A lock is a znode whose children ' +
-      'have the names of a known recipe, as in the locks and elections of Curator and kazoo. Other ' +
-      `ephemeral znodes are listed with their owners.\n\n${NEEDS_PROOF}`,
+      'Shows which clients use a path, across all members: who holds a lock and who is waiting ' +
+      'for it, in order; who watches the znode; and who wrote it last. A znode counts as a lock ' +
+      'if its children follow the naming of a known recipe, such as the Curator and kazoo locks ' +
+      'and elections. Other ephemeral znodes are listed with their owners.\n\n' +
+      `${NEEDS_PROOF}`,
     operands: [PATH_OPERAND],
     options: SERVER_OPTIONS,
     examples: [
-      ['blame /locks/report --token-file token', 'who holds it, and who waits'],
-      ['blame /app/config --json', 'who watches it, and who has written it'],
+      ['blame /locks/report --token-file token', 'the holder and waiters'],
+      ['blame /app/config --json', 'the watchers and last writer'],
     ],
   },
   run,

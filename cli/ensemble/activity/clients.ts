@@ -24,14 +24,15 @@ export const clients: Command = {
   text: {
     name: 'clients',
     description:
-      'Lists the sessions that are connected to the members of an ensemble, the busiest first: ' +
-      'address, users, ephemeral znodes, watches, and the requests of the next second, with ' +
-      `pings. A member that does not answer is named on standard error.\n\n${NEEDS_PROOF}`,
+      'Lists the sessions connected to all ensemble members, busiest first: address, users, ' +
+      'ephemeral znodes, watches, and requests (including pings) sampled over one second. ' +
+      'Members that do not respond are reported on standard error.\n\n' +
+      `${NEEDS_PROOF}`,
     operands: [],
     options: SERVER_OPTIONS,
     examples: [
-      ['clients -s zk1 --token-file token', 'all sessions of the ensemble of zk1'],
-      ['clients | grep 10.0.0.7', 'those of one machine'],
+      ['clients -s zk1 --token-file token', 'all sessions in zk1’s ensemble'],
+      ['clients | grep 10.0.0.7', 'sessions from one machine'],
     ],
   },
   run,

@@ -15,9 +15,9 @@ type SurveyedTarget = Pick<Target, 'connectString' | 'auth' | 'http' | 'servers'
 
 /** Describes what the commands that use a survey need. */
 export const NEEDS_PROOF: string =
-  'The full report needs Okapi’s servers, and --token-file with the file that their ' +
-  'http.tokenFile names, or --auth with the super user. Otherwise the command shows what the ' +
-  'four-letter words in 4lw.commands.whitelist tell, and one line says what is missing.';
+  'The full report requires Okapi servers, and either --token-file with the token from their ' +
+  'http.tokenFile or --auth as the super user. Otherwise, the command shows what the four-letter ' +
+  'words in 4lw.commands.whitelist provide, and notes what is missing.';
 
 const GIVE_PROOF = 'pass --token-file, or --auth digest:super';
 

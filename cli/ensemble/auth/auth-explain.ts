@@ -33,17 +33,20 @@ export const authExplain: Command = {
   text: {
     name: 'auth explain',
     description:
-      'Shows which operations on a znode are granted or denied to the given credentials, and names ' +
-      'the ACL entry or setting that decides each. It needs no permission, changes nothing, and ' +
-      'shows an ACL only if these credentials may read it. The exit code is 0 whatever is denied.' +
-      '\n\n' +
-      'With --session it explains for a client that is connected to one of the servers. That needs ' +
-      'Okapi, and the token or the super user.' +
-      '\n\n' +
-      'With Apache ZooKeeper 3.7 or later it infers what it can, and says what is unknown.',
+      'Shows which operations on a znode are granted or denied to the given credentials, and the ' +
+      'ACL entry or setting responsible for each. It needs no permissions, changes nothing, and ' +
+      'shows an ACL only if these credentials can read it. The exit code is 0 even if operations ' +
+      'are denied.\n\n' +
+      'With --session, it explains the access of a client connected to one of the servers. This ' +
+      'requires Okapi servers, and the token or super user credentials.\n\n' +
+      'With Apache ZooKeeper 3.7 or later, it infers what it can and reports what is unknown.',
     operands: [PATH_OPERAND],
     options: [
-      { name: 'session', value: 'id', describe: 'explain for this session, as in 0x100a3f20000' },
+      {
+        name: 'session',
+        value: 'id',
+        describe: 'explain this session’s access, as in 0x100a3f20000',
+      },
       ...SERVER_OPTIONS,
     ],
     examples: [

@@ -18,11 +18,12 @@ export const drain: Command = {
   text: {
     name: 'drain',
     description:
-      'Moves the clients of a member to the other members, for instance before work on its machine. ' +
-      'It accepts no new clients, and closes the connections step by step, each when the client has ' +
-      'no pending request. The sessions continue on the other servers. This lasts until --undo or the ' +
-      `next start. Clients that know only this server lose their connection.\n\n${NEEDS_AUTHORIZATION}\n\n` +
-      'A member that is stopped does the same within a second.',
+      'Moves a member’s clients to the other members, for example before maintenance. The member ' +
+      'stops accepting new clients and gradually closes its connections, each when it has no ' +
+      'pending request. Sessions continue on the other servers. The member stays drained until ' +
+      '--undo or a restart. Clients that know only this server lose their connection.\n\n' +
+      `${NEEDS_AUTHORIZATION}\n\n` +
+      'During a graceful shutdown, a member drains itself within a second.',
     operands: [],
     options: [
       ...SERVER_OPTIONS,
@@ -30,7 +31,7 @@ export const drain: Command = {
         name: 'seconds',
         value: 'count',
         isCount: true,
-        describe: 'time in which the clients leave; default 10',
+        describe: 'period over which clients are disconnected; default 10',
       },
       { name: 'undo', value: null, describe: 'accept clients again' },
     ],

@@ -9,12 +9,13 @@ export const handover: Command = {
   text: {
     name: 'handover',
     description:
-      'Makes another member of an ensemble the leader. Clients stay connected, and their ' +
-      'requests wait during the change, usually for less than 100 ms. Clients of observers ' +
-      'behind observerMasterPort connect again. If an Apache server votes, an election ' +
-      'decides who leads instead, all clients connect again, and --to is refused.\n\n' +
+      'Transfers leadership to another ensemble member. Clients stay connected, and their ' +
+      'requests are delayed during the transfer, usually by less than 100 ms. Clients of ' +
+      'observers behind observerMasterPort reconnect. If any voter is an Apache server, a leader ' +
+      'election is held instead, all clients reconnect, and --to is rejected.\n\n' +
       `${NEEDS_AUTHORIZATION}\n\n` +
-      'A leader that is stopped hands over by itself, if all voters are Okapi servers.',
+      'During a graceful shutdown, a leader transfers leadership automatically if all voters are ' +
+      'Okapi servers.',
     operands: [],
     options: [
       ...SERVER_OPTIONS,
@@ -22,12 +23,12 @@ export const handover: Command = {
         name: 'to',
         value: 'id',
         isCount: true,
-        describe: 'the next leader, as in server.ID; default any voter',
+        describe: 'ID of the new leader, from its server.ID line; default: any voter',
       },
     ],
     examples: [
-      ['handover --server zk1 --token-file token', 'let any other server lead'],
-      ['handover --server zk1 --token-file token --to 2', 'let server.2 lead'],
+      ['handover --server zk1 --token-file token', 'transfer leadership to any other voter'],
+      ['handover --server zk1 --token-file token --to 2', 'make server.2 the leader'],
     ],
   },
   run,

@@ -10,10 +10,9 @@ export const logLevel: Command = {
   text: {
     name: 'log-level',
     description:
-      'Prints the level of a server’s log, or changes it until the next start. A change needs ' +
-      '--token-file with the file that the server’s http.tokenFile names, or --auth with the super ' +
-      'user. On the machine of the server, the signal SIGUSR2 switches between debug and the level ' +
-      'of the start.',
+      'Prints a server’s log level, or changes it until the next restart. Changing it requires ' +
+      '--token-file with the token from the server’s http.tokenFile, or --auth as the super ' +
+      'user. On the server’s machine, SIGUSR2 toggles between debug and the startup level.',
     operands: [
       {
         name: 'level',
@@ -23,8 +22,8 @@ export const logLevel: Command = {
     ],
     options: SERVER_OPTIONS,
     examples: [
-      ['log-level', 'print the level of the server on this machine'],
-      ['log-level debug --server zk1:2181 --auth digest:super', 'log more'],
+      ['log-level', 'print the local server’s log level'],
+      ['log-level debug --server zk1:2181 --auth digest:super', 'enable debug logging'],
     ],
   },
   run,

@@ -11,10 +11,11 @@ export const rebalance: Command = {
   text: {
     name: 'rebalance',
     description:
-      'Distributes the clients of an ensemble evenly over its members, for instance after restarts. ' +
-      'Members with more clients than the average close some connections, within 5 s and each when ' +
-      'the client has no pending request. Differences of up to 10 % remain. With rebalanceClients=true ' +
-      `in zoo.cfg, the leader does this after each start of a member.\n\n${NEEDS_AUTHORIZATION}`,
+      'Distributes clients evenly across the ensemble members, for example after restarts. ' +
+      'Members with more clients than average close some connections within 5 s, each when it ' +
+      'has no pending request. Imbalances of up to 10% are left alone. With ' +
+      'rebalanceClients=true in zoo.cfg, the leader does this whenever a member starts.\n\n' +
+      `${NEEDS_AUTHORIZATION}`,
     operands: [],
     options: SERVER_OPTIONS,
     examples: [['rebalance --server zk1 --token-file token', 'distribute the clients evenly']],

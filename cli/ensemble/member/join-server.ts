@@ -41,7 +41,7 @@ export const WAIT_OPTION: CommandOption = {
 export const FORCE_OPTION: CommandOption = {
   name: 'force',
   value: null,
-  describe: 'also if the server differs from the leader in a setting that must be equal',
+  describe: 'proceed even if a setting that must match the leader’s differs',
 };
 
 /** Printed before the wait, because the error would follow only after it. */
@@ -55,25 +55,26 @@ export const JOIN_OPTIONS: readonly CommandOption[] = [
   {
     name: 'admit',
     value: null,
-    describe: 'list the server as an observer before it connects, as members with Kerberos demand',
+    describe:
+      'register the server as an observer before it connects; required if members use Kerberos',
   },
   {
     name: 'id',
     value: 'number',
     isCount: true,
-    describe: 'id of the new server; default: the next one',
+    describe: 'ID of the new server; default: the next ID',
   },
   {
     name: 'write',
     value: 'zoo.cfg',
     describe:
-      'on the new machine: write zoo.cfg and myid, and end. Start the server, and run the command again without this option',
+      'on the new machine: write zoo.cfg and myid, then exit. Start the server, and run the command again without this option',
   },
   {
     name: 'data-dir',
     value: 'directory',
     describe:
-      'dataDir of the new server; default: that of the other members, or one beside it on the host of a member',
+      'dataDir of the new server; default: the same as the other members’, or a sibling directory if it shares a member’s host',
   },
   WAIT_OPTION,
   FORCE_OPTION,

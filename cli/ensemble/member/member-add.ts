@@ -13,20 +13,23 @@ export const memberAdd: Command = {
   text: {
     name: 'member add',
     description:
-      'Adds a server to a running ensemble of Okapi or Apache ZooKeeper. If the server does not run ' +
-      'yet, the command prints what to run on its machine, and waits. The server joins without a ' +
-      'vote, and gets it when the leader confirms that it follows, and it has all data. It is ' +
-      'refused if it differs from the leader in a setting that must be equal.\n\n' +
+      'Adds a server to a running Okapi or Apache ZooKeeper ensemble. If the server is not ' +
+      'running yet, the command prints what to run on its machine, and waits. The server joins ' +
+      'without a vote, and becomes a voter once it has caught up and the leader confirms that it ' +
+      'is following. It is rejected if a setting that must match the leader’s differs.\n\n' +
       'The ensemble needs reconfigEnabled=true. If the command is interrupted, run it again.',
     operands: [ADDRESS_WORD],
     options: [
-      { name: 'observer', value: null, describe: 'the server stays an observer, without a vote' },
+      { name: 'observer', value: null, describe: 'keep the server as a non-voting observer' },
       ...JOIN_OPTIONS,
       ...CLIENT_OPTIONS,
     ],
     examples: [
-      ['member add zk4 --server zk1 --auth digest:super', 'with the ports of the others'],
-      ["member add 'zk4:2888:3888;2181' --id 7 --server zk1", 'with these ports and this id'],
+      [
+        'member add zk4 --server zk1 --auth digest:super',
+        'use the same ports as the other members',
+      ],
+      ["member add 'zk4:2888:3888;2181' --id 7 --server zk1", 'with explicit ports and ID'],
       ['member add zk4 --server zk1 --write /etc/okapi/zoo.cfg', 'prepare the new machine'],
     ],
   },

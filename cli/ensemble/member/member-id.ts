@@ -6,7 +6,7 @@ import { CommandError, InvocationError } from '../../command/exit.ts';
 
 export const ID_WORD: Operand = {
   name: 'id',
-  describe: 'id of the member, as okapi member list shows it',
+  describe: 'member ID, as shown by okapi member list',
 };
 
 /** Returns the id in an operand. @throws InvocationError */

@@ -26,12 +26,12 @@ export const memberList: Command = {
   text: {
     name: 'member list',
     description:
-      'Lists the members of an ensemble: id, address with the ports for the other members and for ' +
-      'elections, address for clients, role, and what the server does now. The column lag is the ' +
-      'number of transactions that it is behind the leader.',
+      'Lists the ensemble members: ID, address with quorum and election ports, client address, ' +
+      'role and current state. The lag column shows how many transactions a member is behind the ' +
+      'leader.',
     operands: [],
     options: CLIENT_OPTIONS,
-    examples: [['member list --server zk1', 'the ensemble of zk1']],
+    examples: [['member list --server zk1', 'the members of zk1’s ensemble']],
   },
   run,
 };

@@ -11,10 +11,10 @@ import { Steps } from './steps.ts';
 export const memberPromote: Command = {
   text: {
     name: 'member promote',
-    description: 'Gives an observer a vote, as soon as it has all data.',
+    description: 'Promotes an observer to a voter once it has caught up.',
     operands: [ID_WORD],
     options: [WAIT_OPTION, FORCE_OPTION, ...CLIENT_OPTIONS],
-    examples: [['member promote 4 --server zk1 --auth digest:super', 'server 4 votes']],
+    examples: [['member promote 4 --server zk1 --auth digest:super', 'make server 4 a voter']],
   },
   run,
 };

@@ -13,13 +13,18 @@ export const memberRemove: Command = {
   text: {
     name: 'member remove',
     description:
-      'Removes members from a running ensemble, several in one step. The command is rejected if ' +
-      'the remaining voters would have no quorum, or would no longer tolerate a failure.\n\n' +
-      'A removed server still follows, without a vote, until you stop it. If the command is ' +
-      'interrupted, run it again.',
+      'Removes one or more members from a running ensemble in a single step. The command is ' +
+      'rejected if the remaining voters would have no quorum, or would no longer tolerate a ' +
+      'failure.\n\n' +
+      'A removed server keeps following the leader, without a vote, until you stop it. If the ' +
+      'command is interrupted, run it again.',
     operands: [{ ...ID_WORD, isRepeated: true }],
     options: [
-      { name: 'force', value: null, describe: 'also if the others then tolerate no failure' },
+      {
+        name: 'force',
+        value: null,
+        describe: 'proceed even if the remaining members cannot tolerate a failure',
+      },
       ...CLIENT_OPTIONS,
     ],
     examples: [

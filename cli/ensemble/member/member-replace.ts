@@ -23,18 +23,18 @@ export const memberReplace: Command = {
   text: {
     name: 'member replace',
     description:
-      'Replaces a member by a new server, as okapi member add adds one. When the new server has all ' +
-      'data, one change gives it the role of the old one, and removes that. The old server need not ' +
-      'run.\n\n' +
-      'With --id and the id of the old server, the new one takes over its id. The old server is ' +
-      'then removed first, and the command waits until you have stopped it. Until the new one ' +
-      'votes, the ensemble has one voter less.\n\n' +
+      'Replaces a member with a new server, which joins as with okapi member add. Once the new ' +
+      'server has caught up, a single reconfiguration gives it the old server’s role and removes ' +
+      'the old server, which need not be running.\n\n' +
+      'To reuse the old server’s ID, pass it with --id. The old server is then removed first, ' +
+      'and the command waits until you have stopped it. Until the new server is a voter, the ' +
+      'ensemble has one voter fewer.\n\n' +
       'If the command is interrupted, run it again.',
     operands: [ID_WORD, ADDRESS_WORD],
     options: [...JOIN_OPTIONS, ...CLIENT_OPTIONS],
     examples: [
       ['member replace 3 zk4 --server zk1 --auth digest:super', 'a new machine'],
-      ['member replace 3 zk4 --id 3 --server zk1', 'the same id at another address'],
+      ['member replace 3 zk4 --id 3 --server zk1', 'the same ID at another address'],
     ],
   },
   run,

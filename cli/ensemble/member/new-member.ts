@@ -11,7 +11,7 @@ const MAX_ID = 255;
 export const ADDRESS_WORD = {
   name: 'address',
   describe:
-    "the new server: zk4, with the ports of the other members, or 'zk4:2888:3888;2181', or a line 'server.4=…'",
+    "the new server: zk4 (same ports as the other members), 'zk4:2888:3888;2181', or a 'server.4=…' line",
 } as const;
 
 /**

@@ -34,14 +34,15 @@ export const recover: Command = {
   text: {
     name: 'recover',
     description:
-      'Forms a new ensemble when the quorum is lost for good: so many servers have lost their data ' +
-      'that the others cannot elect a leader. Start all servers first that still have theirs.\n\n' +
-      'Run the command on the machine of a stopped survivor. It asks the other members at their ' +
-      'election ports, and refuses if one has a leader. It shows who has the newest data and what ' +
-      'may be lost, and asks for confirmation. Then this server is the only member of a new ' +
-      'ensemble, to which okapi member add adds others; with declaredSize, they join by ' +
-      'themselves. All previous files stay in folders ' +
-      'before-recovery-<time>. An interrupted command can be repeated.',
+      'Forms a new ensemble after permanent quorum loss, when so many servers have lost their ' +
+      'data that the rest cannot elect a leader. First start all servers that still have their ' +
+      'data.\n\n' +
+      'Run the command on the machine of a stopped survivor. It queries the other members on ' +
+      'their election ports, and refuses to continue if any has a leader. It shows which has the ' +
+      'newest data and what may be lost, and asks for confirmation. This server then becomes the ' +
+      'only member of a new ensemble. Add others with okapi member add; with declaredSize, they ' +
+      'join automatically. All previous files are kept in before-recovery-<time> directories. If ' +
+      'the command is interrupted, run it again.',
     operands: [
       { name: 'zoo.cfg', describe: 'the configuration of the survivor on this machine' },
       {
@@ -58,13 +59,14 @@ export const recover: Command = {
         name: 'lost',
         value: 'ids',
         isRepeatable: true,
-        describe: 'do not ask these servers: they are gone, and another program has their address',
+        describe:
+          'do not query these servers: they are gone, and another program uses their address',
       },
       JSON_OPTION,
     ],
     examples: [
-      ['recover /etc/zookeeper/conf/zoo.cfg', 'ask the other members, and compare'],
-      ['recover zoo.cfg /mnt/zk3/data', 'also consider the disk of a broken machine'],
+      ['recover /etc/zookeeper/conf/zoo.cfg', 'query the other members and compare their data'],
+      ['recover zoo.cfg /mnt/zk3/data', 'also consider the disk of a failed machine'],
     ],
   },
   run,

@@ -67,7 +67,7 @@ async function sourceFrom(args: Arguments, ports: DiskPorts): Promise<DataSource
   if (args.optionalOperand(1) === null) {
     if (dataLogDir === null && (ofNetwork !== undefined || isUrl(place))) return null;
     throw new InvocationError(
-      '<folder> is missing; name a source and a destination, as in okapi backup zoo.cfg /backup/zk1, or okapi backup --server zk1 /backup/zk1',
+      '<directory> is missing; name a source and a destination, as in okapi backup zoo.cfg /backup/zk1, or okapi backup --server zk1 /backup/zk1',
     );
   }
   if (ofNetwork !== undefined) {

@@ -31,20 +31,24 @@ export const backup: Command = {
   text: {
     name: 'backup',
     description:
-      'Copies what is new to a folder or to S3: snapshots, and all transactions since the last ' +
-      'run. Run it regularly, or with --every. okapi restore restores the state after any of these ' +
-      'transactions. A server that is empty, behind, or of another ensemble changes nothing.\n\n' +
-      'The source is the data directory of Okapi or Apache ZooKeeper, running or stopped; or, ' +
-      `with --server, a running Okapi ensemble. ${NEEDS_AUTHORIZATION.replace('It', 'That')}\n\n` +
-      'For S3, credentials, region and endpoint come from the usual AWS variables and profiles.',
+      'Makes an incremental backup to a directory or S3: snapshots, and all transactions since ' +
+      'the last run. Run it on a schedule, or with --every. okapi restore can restore the state ' +
+      'after any of these transactions (point-in-time recovery). If the server is empty, behind, ' +
+      'or in another ensemble, the backup is left unchanged.\n\n' +
+      'The source is the data directory of a running or stopped Okapi or Apache ZooKeeper server ' +
+      'or, with --server, a running Okapi ensemble. ' +
+      `${NEEDS_AUTHORIZATION.replace('It', 'That')}\n\n` +
+      'For S3, the credentials, region and endpoint come from the standard AWS environment ' +
+      'variables and profiles.',
     operands: [
       {
         name: 'data',
-        describe: `${DATA_SOURCE_WORD}; with --server or --verify, the backup folder or URL`,
+        describe: `${DATA_SOURCE_WORD}; with --server or --verify, the backup directory or URL`,
       },
       {
-        name: 'folder',
-        describe: 'the backup folder, which is created if it does not exist, or s3://bucket/prefix',
+        name: 'directory',
+        describe:
+          'the backup directory, which is created if it does not exist, or s3://bucket/prefix',
         required: false,
       },
     ],
@@ -54,13 +58,14 @@ export const backup: Command = {
         value: 'count',
         isCount: true,
         describe:
-          'keep only this number of the newest snapshots, and all txns after the oldest of them',
+          'keep only this many of the newest snapshots, and all transactions after the oldest of ' +
+          'them',
       },
       {
         name: 'keep-days',
         value: 'days',
         isCount: true,
-        describe: 'keep only the files that are needed to restore any state of this number of days',
+        describe: 'keep only the files needed to restore to any point within this many days',
       },
       {
         name: 'every',
@@ -76,24 +81,24 @@ export const backup: Command = {
       {
         name: 'verify',
         value: null,
-        describe: 'check all files of a backup, restore it in memory, and copy nothing',
+        describe: 'check all files of a backup and restore it in memory, without copying anything',
       },
       {
         name: 'snapshots-only',
         value: null,
-        describe: 'with --server: store one snapshot for each run, and no txns',
+        describe: 'with --server: store one snapshot per run, and no transactions',
       },
       {
         name: 'max-age',
         value: 'seconds',
         isCount: true,
         describe:
-          'age from which the metrics show the backup as stale, or 0 for never; default: unchanged, or with --every three intervals and at least 60',
+          'age at which metrics report the backup as stale, or 0 for never; default: unchanged, or with --every, three intervals and at least 60',
       },
       {
         name: 'metrics-file',
         value: 'file',
-        describe: 'also write these metrics to a file, for the textfile collector of node_exporter',
+        describe: 'also write these metrics to a file, for the node_exporter textfile collector',
       },
       ...SERVER_OPTIONS,
     ],

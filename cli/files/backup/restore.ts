@@ -28,18 +28,20 @@ export const restore: Command = {
   text: {
     name: 'restore',
     description:
-      'Writes a new data directory with the state after one transaction, from a backup or from ' +
-      'another data directory. The state is checked against the digest in the log. The result is ' +
-      'one snapshot file, on which Okapi and Apache ZooKeeper start. No existing file is changed.' +
-      '\n\nA restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
-      'and zxids jump ahead. Versions and sequential numbers issued after the restored state can ' +
-      'repeat.\n\nIn an ensemble, stop all servers, restore the same state on each of them, and ' +
-      'only then start them. Let one session timeout pass between stop and start: until then, ' +
-      'a client can still trust its lock.',
+      'Writes a new data directory with the state after a given transaction, from a backup or ' +
+      'another data directory (point-in-time recovery). The state is verified against the digest ' +
+      'in the log. The result is a single snapshot file that both Okapi and Apache ZooKeeper can ' +
+      'start from. No existing file is changed.\n\n' +
+      'A restore starts a new history: all sessions expire, their ephemeral znodes are removed, ' +
+      'and zxids jump ahead. Versions and sequence numbers issued after the restored state can ' +
+      'be reused.\n\n' +
+      'In an ensemble, stop all servers, restore the same state on each, and only then start ' +
+      'them. Wait one session timeout between stopping and starting: until then, a client may ' +
+      'still believe that it holds a lock.',
     operands: [
       {
         name: 'backup',
-        describe: `the backup folder or s3://bucket/prefix; a folder version-2/replaced-<time>; or ${DATA_SOURCE_WORD}`,
+        describe: `the backup directory or s3://bucket/prefix; a version-2/replaced-<time> directory; or ${DATA_SOURCE_WORD}`,
       },
       {
         name: 'directory',
@@ -52,7 +54,7 @@ export const restore: Command = {
         name: 'to',
         value: 'zxid|time',
         describe:
-          'restore the state after this txn, or at this time, as in 1h, "2d ago", 14:05 or ISO 8601 (2d alone is a zxid here); default: the newest state',
+          'restore the state after this transaction, or at this time, as in 1h, "2d ago", 14:05 or ISO 8601 (2d alone is a zxid here); default: the newest state',
       },
       {
         name: 'path',
@@ -63,7 +65,8 @@ export const restore: Command = {
         name: 'myid',
         value: 'id',
         isCount: true,
-        describe: 'write this server id; default: that in <directory>, or else that in the backup',
+        describe:
+          'write this server ID; default: the one in <directory>, or else the one in the backup',
       },
       {
         name: 'once',
@@ -75,13 +78,13 @@ export const restore: Command = {
         name: 'server',
         value: 'host:port',
         describe:
-          'with --once: the members of the new ensemble; if they have a quorum already, leave <directory> empty for their data. No myid is written',
+          'with --once: the members of the new ensemble; if they already have a quorum, leave <directory> empty to synchronize from them. No myid is written',
       },
       {
         name: 'join',
         value: null,
         describe:
-          'with --once: leave an empty <directory> for the data of another member, which restores; with --server, exit with 3 while they have no quorum',
+          'with --once: leave an empty <directory> to synchronize from the member that restores; with --server, exit with 3 while those members have no quorum',
       },
       CLIENT_CONFIGURATION,
       {
@@ -89,7 +92,7 @@ export const restore: Command = {
         value: 'epoch',
         isCount: true,
         describe:
-          'also jump past this epoch, of an earlier restore or recovery that the backup does not contain',
+          'also jump past this epoch, from an earlier restore or recovery that the backup does not contain',
       },
       {
         name: 'exact',
@@ -118,7 +121,10 @@ export const restore: Command = {
       ['restore /backup/zk1 /var/lib/zookeeper-new', 'newest state of a backup'],
       ['restore /backup/zk1 /var/lib/zookeeper --myid 2', 'the same, for member 2'],
       ['restore /backup/zk1 /tmp/then --to 2026-03-01T12:00:00Z', 'state at noon (UTC)'],
-      ['restore /backup/zk1 /tmp/app --to 0x10000a3b --path /app', 'a subtree, after this txn'],
+      [
+        'restore /backup/zk1 /tmp/app --to 0x10000a3b --path /app',
+        'a subtree, after this transaction',
+      ],
       [
         'restore data/version-2/replaced-20261218T041530Z /tmp/before',
         'files that a leader has replaced',

@@ -28,13 +28,13 @@ export const doctor: Command = {
   text: {
     name: 'doctor',
     description:
-      'Checks whether a server can start with a configuration and its data. Prints what the server ' +
-      'would load, skip, truncate or delete, and how much memory and disk space it needs. The data ' +
-      'can be that of Okapi or of Apache ZooKeeper 3.4 to 3.9, and its server can be running. The ' +
-      'command does not change the data. For a member of an ensemble, it also compares the settings ' +
-      'that must be equal with those of the members that run, and tries TLS with them. It lists ' +
-      'what is open to everybody, and what is more open than with Apache ZooKeeper.\n\n' +
-      'Run it as the user of the server. The exit code is 1 if the start would fail, or if there is ' +
+      'Checks whether a server can start with a configuration and its data. Prints what the ' +
+      'server would load, skip, truncate or delete, and how much memory and disk space it needs. ' +
+      'The data can be from Okapi or Apache ZooKeeper 3.4 to 3.9, and its server can be running. ' +
+      'The command does not change the data. For an ensemble member, it also checks the settings ' +
+      'that must match against the running members, and tests TLS connections to them. It lists ' +
+      'what is open to everyone, and what is more open than with Apache ZooKeeper.\n\n' +
+      'Run it as the server’s user. The exit code is 1 if the start would fail, or if there is ' +
       'an error to fix first.',
     operands: [
       {

@@ -21,11 +21,11 @@ export const snapshotCompare: Command = {
   text: {
     name: 'snapshot compare',
     description:
-      'Compares two snapshots, or the data of two servers. Prints the znodes and sessions that only ' +
-      'one of them has, and for the others the differences in data, ACL, owner, versions, zxids and ' +
-      'times. The order of znodes, the numbers of ACL lists and the compression do not matter. The ' +
+      'Compares two snapshots, or the data of two servers. Prints the znodes and sessions that ' +
+      'only one of them has, and for the others the differences in data, ACL, owner, versions, ' +
+      'zxids and times. The order of znodes, ACL list numbering and compression are ignored. The ' +
       'exit code is 0 if there are no differences, otherwise 1.\n\n' +
-      'Of two files, only A is kept in memory.',
+      'When comparing two files, only A is kept in memory.',
     operands: [
       { ...SNAPSHOT_WORD, name: 'A' },
       { ...SNAPSHOT_WORD, name: 'B' },

@@ -20,12 +20,12 @@ export const snapshotDump: Command = {
   text: {
     name: 'snapshot dump',
     description:
-      'Prints the sessions and znodes of a snapshot, one on each line, with the Stat, and with the ' +
-      'ACL unless it is open to everyone. The snapshot can be of Okapi or of Apache ZooKeeper 3.4 to ' +
-      '3.9, plain, gz or snappy. Of a data directory the command prints the state that a server ' +
-      'would load; the server can be running.\n\n' +
-      'cversion is the stored value, the number of children ever created. The exit code is 1 if the ' +
-      'snapshot is damaged or its digest does not match its znodes.',
+      'Prints the sessions and znodes of a snapshot, one per line, with the Stat, and with the ' +
+      'ACL unless it is open to everyone. The snapshot can be from Okapi or Apache ZooKeeper 3.4 ' +
+      'to 3.9, plain, gz or snappy. For a data directory, the command prints the state that a ' +
+      'server would load; the server can be running.\n\n' +
+      'cversion is the stored value, the number of children ever created. The exit code is 1 if ' +
+      'the snapshot is corrupt or its digest does not match its znodes.',
     operands: [SNAPSHOT_WORD],
     options: [
       {

@@ -22,10 +22,11 @@ export const snapshotSave: Command = {
   text: {
     name: 'snapshot save',
     description:
-      'Copies the present state of a running Okapi server over the network into a new data ' +
-      'directory. It reads the copy again, and verifies its checksums and its digest. Of several ' +
-      'servers, it takes the first that has a quorum. okapi restore accepts the directory as a ' +
-      `backup.\n\n${NEEDS_AUTHORIZATION}`,
+      'Copies the current state of a running Okapi server over the network into a new data ' +
+      'directory. It reads the copy back to verify its checksums and digest. Given several ' +
+      'servers, it uses the first that has a quorum. okapi restore accepts the directory as a ' +
+      'backup.\n\n' +
+      `${NEEDS_AUTHORIZATION}`,
     operands: [
       { name: 'directory', describe: 'the new data directory; it must be empty or not exist' },
     ],

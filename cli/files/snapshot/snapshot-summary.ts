@@ -18,7 +18,7 @@ export const snapshotSummary: Command = {
     description:
       'Counts the znodes, sessions and ACL lists of a snapshot, and checks its digest. Lists the ' +
       'largest znodes, the znodes with the most children, and the size of each subtree. The exit ' +
-      'code is 1 if the snapshot is damaged or its digest does not match its znodes.',
+      'code is 1 if the snapshot is corrupt or its digest does not match its znodes.',
     operands: [SNAPSHOT_WORD],
     options: [
       { name: 'path', value: 'path', describe: 'count only this znode and its descendants' },
@@ -26,13 +26,13 @@ export const snapshotSummary: Command = {
         name: 'depth',
         value: 'n',
         isCount: true,
-        describe: 'number of levels in the table of subtrees, default 1',
+        describe: 'depth of the subtree table; default 1',
       },
       {
         name: 'limit',
         value: 'n',
         isCount: true,
-        describe: 'maximum number of rows of a table, default 10',
+        describe: 'maximum rows per table; default 10',
       },
       JSON_OPTION,
     ],

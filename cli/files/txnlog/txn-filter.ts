@@ -23,12 +23,12 @@ export type TxnFilter = {
 };
 
 export const FILTER_OPTIONS: readonly CommandOption[] = [
-  { name: 'from', value: 'zxid', describe: 'only txns from this zxid on' },
-  { name: 'to', value: 'zxid', describe: 'only txns up to this zxid' },
-  { name: 'since', value: 'time', describe: `only txns from this time on, ${MOMENT_FORM}` },
-  { name: 'until', value: 'time', describe: 'only txns up to this time' },
-  { name: 'path', value: 'path', describe: 'only txns on this znode or its descendants' },
-  { name: 'session', value: 'id', describe: 'only txns of this session' },
+  { name: 'from', value: 'zxid', describe: 'only transactions from this zxid on' },
+  { name: 'to', value: 'zxid', describe: 'only transactions up to this zxid' },
+  { name: 'since', value: 'time', describe: `only transactions from this time on, ${MOMENT_FORM}` },
+  { name: 'until', value: 'time', describe: 'only transactions up to this time' },
+  { name: 'path', value: 'path', describe: 'only transactions on this znode or its descendants' },
+  { name: 'session', value: 'id', describe: 'only transactions of this session' },
   { name: 'type', value: 'names', describe: 'only these types, as in create,multi,error' },
 ];
 

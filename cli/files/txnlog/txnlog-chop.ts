@@ -22,19 +22,20 @@ export const txnlogChop: Command = {
   text: {
     name: 'txnlog chop',
     description:
-      'Writes a copy of a log that ends with the txn of a given zxid, which the log must contain. ' +
-      'The original does not change, unless you use --in-place; then the command keeps a copy of ' +
-      'it.\n\n' +
-      'Servers ignore the new file under its default name. To use it, replace the log with it, and ' +
-      'remove later logs, later snapshots and the checkpoint. --in-place fails while an Okapi server ' +
-      'is running. Apache ZooKeeper does not lock its directory: stop it yourself.',
+      'Writes a copy of a transaction log, truncated after a given zxid, which the log must ' +
+      'contain. The original is unchanged unless you use --in-place, which keeps a backup ' +
+      'copy.\n\n' +
+      'Servers ignore the new file under its default name. To use it, replace the log with it, ' +
+      'and remove later logs, later snapshots and the checkpoint. --in-place fails while an ' +
+      'Okapi server is running. Apache ZooKeeper does not lock its directory, so make sure that ' +
+      'it is stopped.',
     operands: [{ name: 'log', describe: 'a log file' }],
     options: [
       {
         name: 'after',
         value: 'zxid',
         required: true,
-        describe: 'the last txn to keep, as in 0x100000001; required',
+        describe: 'the last transaction to keep, as in 0x100000001; required',
       },
       {
         name: 'out',

@@ -18,9 +18,9 @@ export const txnlogDump: Command = {
   text: {
     name: 'txnlog dump',
     description:
-      'Prints the txns of logs of Okapi or Apache ZooKeeper 3.4 to 3.9, one on each line: time, ' +
-      'zxid, session, cxid, type and changes. A server can be writing to the log. The exit code is 1 ' +
-      'if a log is damaged.',
+      'Prints the transactions in Okapi or Apache ZooKeeper 3.4 to 3.9 transaction logs ' +
+      '(write-ahead logs), one per line: time, zxid, session, cxid, type and changes. It is safe ' +
+      'to run while a server is writing to the log. The exit code is 1 if a log is corrupt.',
     operands: [LOG_WORD],
     options: [
       ...FILTER_OPTIONS,

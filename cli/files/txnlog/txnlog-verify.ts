@@ -14,15 +14,16 @@ export const txnlogVerify: Command = {
   text: {
     name: 'txnlog verify',
     description:
-      'Checks the header of each log file, the checksum of each txn, that each txn can be decoded, ' +
-      'and that no zxid is missing. An incomplete write at the end of a log is normal after a crash. ' +
-      'The exit code is 1 if there are problems, which are printed with their remedies.',
+      'Checks the header of each log file, the checksum of each transaction, that each ' +
+      'transaction can be decoded, and that no zxid is missing. An incomplete write at the end ' +
+      'of a log is normal after a crash. The exit code is 1 if there are problems, each of which ' +
+      'is printed with a suggested fix.',
     operands: [LOG_WORD],
     options: [JSON_OPTION],
     examples: [
       ['txnlog verify zoo.cfg', 'all logs of a server'],
       ['txnlog verify log.100000001', 'one file'],
-      ['txnlog verify /backup/log --json', 'for other programs'],
+      ['txnlog verify /backup/log --json', 'machine-readable output'],
     ],
   },
   run,

@@ -4,10 +4,10 @@ import type { CommandText } from '../../command/command.ts';
 export const containerStartText: CommandText = {
   name: 'container-start',
   description:
-    'Starts the server of a container from the environment variables of the official zookeeper ' +
-    'image, of Bitnami’s or of Confluent’s. It writes zoo.cfg and myid unless they exist, and ' +
-    'runs the server as an unprivileged user. The image calls this command; docs/containers.md ' +
-    'lists the variables.',
+    'Starts a server in a container, configured by the environment variables of the official ' +
+    'zookeeper image or the Bitnami or Confluent image. It writes zoo.cfg and myid unless they ' +
+    'exist, and runs the server as an unprivileged user. The image calls this command; ' +
+    'docs/containers.md lists the variables.',
   operands: [
     {
       name: 'zoo.cfg',
@@ -21,23 +21,28 @@ export const containerStartText: CommandText = {
     {
       name: 'draft',
       value: null,
-      describe: 'only write the official image’s zoo.cfg; a start replaces it unless it is edited',
+      describe: 'only write the official image’s zoo.cfg; it is replaced at startup unless edited',
     },
     {
       name: 'node-options',
       value: null,
-      describe: 'only print the options of Node.js for the memory of this container',
+      describe: 'only print the Node.js options for this container’s memory',
     },
     {
       name: 'status',
       value: null,
-      describe: 'only print the mode of its server; the exit code is 0 if that serves clients',
+      describe: 'only print the server’s mode; exit with 0 if it is serving clients',
     },
-    { name: 'live', value: null, describe: 'the same, but 0 if the server answers at all' },
+    {
+      name: 'live',
+      value: null,
+      describe: 'like --status, but exit with 0 if the server responds at all',
+    },
     {
       name: 'health',
       value: null,
-      describe: 'the same, but 0 if the server has loaded its data, also without a quorum',
+      describe:
+        'like --status, but exit with 0 if the server has loaded its data, even without a quorum',
     },
   ],
   examples: [],

@@ -5,7 +5,7 @@ const CONFIG_OPERAND: Operand = {
   name: 'zoo.cfg',
   describe:
     'path of the configuration file, or its name in $ZOOCFGDIR, else in the current directory, ' +
-    'conf/ of the archive, /etc/okapi or /etc/zookeeper/conf; default $ZOOCFG or zoo.cfg',
+    'the archive’s conf/, /etc/okapi or /etc/zookeeper/conf; default $ZOOCFG or zoo.cfg',
   required: false,
 };
 
@@ -19,40 +19,41 @@ export const startText: CommandText = {
   name: 'start',
   description:
     'Starts a server in the background, like zkServer.sh start. The command returns when the ' +
-    'server has loaded its data; if the start fails, it prints the reason, and the exit code is ' +
-    'not 0.\n\n' +
-    'The process id is in zookeeper_server.pid in dataDir, or in $ZOOPIDFILE. The log is appended ' +
-    'to zookeeper_server.out in dataDir, or to zookeeper-$USER-server-$HOSTNAME.out in ' +
-    '$ZOO_LOG_DIR or in logs/ of the archive. These variables can also be assigned in ' +
-    'zookeeper-env.sh or java.env.',
+    'server has loaded its data; if startup fails, it prints the reason and exits with a nonzero ' +
+    'code.\n\n' +
+    'The process ID is written to zookeeper_server.pid in dataDir, or to $ZOOPIDFILE. The log is ' +
+    'appended to zookeeper_server.out in dataDir, or to zookeeper-$USER-server-$HOSTNAME.out in ' +
+    '$ZOO_LOG_DIR or in the archive’s logs/. These variables can also be set in zookeeper-env.sh ' +
+    'or java.env.',
   operands: [CONFIG_OPERAND],
   options: [KEY_OPTION],
   examples: [
-    ['start', 'with the zoo.cfg of this machine'],
-    ['start /etc/zookeeper/conf/zoo.cfg', 'with another one'],
+    ['start', 'with the default zoo.cfg'],
+    ['start /etc/zookeeper/conf/zoo.cfg', 'with a specific file'],
   ],
 };
 
 export const stopText: CommandText = {
   name: 'stop',
   description:
-    'Stops the server that okapi start or zkServer.sh start has started with this configuration, ' +
-    'and returns when its process has ended. The exit code is 0 if no server runs.',
+    'Stops the server that was started with this configuration by okapi start or zkServer.sh ' +
+    'start, and waits for its process to exit. The exit code is also 0 if no server is running.',
   operands: [CONFIG_OPERAND],
   options: [],
-  examples: [['stop', 'the server with the zoo.cfg of this machine']],
+  examples: [['stop', 'the server with the default zoo.cfg']],
 };
 
 export const restartText: CommandText = {
   name: 'restart',
   description:
-    'Stops the server, if it runs, and starts it again. See okapi start.\n\n' +
-    'With --rolling, it restarts members of an ensemble one at a time, the leader last. The ' +
-    'operand names them: a list of servers, as in zk1,zk2:2182, or a zoo.cfg. Each must prove its ' +
-    'id, and is restarted only if the others remain a quorum. It must follow the leader again ' +
-    'before the next one is restarted. If it does not, the others are left as they are.\n\n' +
-    'The command of --with restarts one member. It runs in a shell on this machine, with the ' +
-    'member’s values in the place of {host}, {port} and {id}.',
+    'Stops the server if it is running, and starts it again. See okapi start.\n\n' +
+    'With --rolling, it performs a rolling restart: one ensemble member at a time, the leader ' +
+    'last. Give the members as a list, such as zk1,zk2:2182, or as a zoo.cfg. Each must confirm ' +
+    'its ID, and is restarted only if the others still form a quorum. It must rejoin the ' +
+    'ensemble before the next one is restarted. If it does not, the remaining members are not ' +
+    'restarted.\n\n' +
+    'The --with command restarts one member. It runs in a local shell, with {host}, {port} and ' +
+    '{id} replaced by the member’s values.',
   usage: [
     'restart [zoo.cfg] [-D <key=value>]',
     'restart --rolling <servers> --with <command> [options]',
@@ -60,25 +61,28 @@ export const restartText: CommandText = {
   operands: [CONFIG_OPERAND],
   options: [
     KEY_OPTION,
-    { name: 'rolling', value: null, describe: 'restart members of an ensemble' },
-    { name: 'all', value: null, describe: 'with --rolling: also the members that are not named' },
+    { name: 'rolling', value: null, describe: 'restart ensemble members one at a time' },
+    { name: 'all', value: null, describe: 'with --rolling: include members that are not listed' },
     { name: 'with', value: 'command', describe: 'command that restarts one member' },
     {
       name: 'timeout',
       value: 'seconds',
       isCount: true,
-      describe: 'time that a member has to serve again; default 300',
+      describe: 'how long to wait for each member to resume serving; default 300',
     },
     CLIENT_CONFIGURATION,
   ],
   examples: [
-    ['restart', 'the server with the zoo.cfg of this machine'],
+    ['restart', 'the server with the default zoo.cfg'],
     [
       "restart --rolling zk1,zk2,zk3 --with 'ssh {host} sudo systemctl restart okapi'",
-      'services of systemd',
+      'systemd services',
     ],
     ["restart --rolling zk1,zk2,zk3 --with 'ssh {host} docker restart zookeeper'", 'containers'],
-    ["restart --rolling zk1,zk2,zk3 --with 'ssh {host} okapi restart'", 'servers of okapi start'],
+    [
+      "restart --rolling zk1,zk2,zk3 --with 'ssh {host} okapi restart'",
+      'servers started with okapi start',
+    ],
   ],
 };
 
@@ -88,5 +92,5 @@ export const startForegroundText: CommandText = {
     'Runs a server in the foreground, like okapi server, and finds zoo.cfg like okapi start.',
   operands: [CONFIG_OPERAND],
   options: [KEY_OPTION],
-  examples: [['start-foreground', 'with the zoo.cfg of this machine']],
+  examples: [['start-foreground', 'with the default zoo.cfg']],
 };

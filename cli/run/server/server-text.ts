@@ -6,9 +6,9 @@ export const serverText: CommandText = {
     'Runs a server in the foreground until it receives SIGTERM or SIGINT. Without arguments, the ' +
     'server listens on port 2181 and keeps its data in ./data. zoo.cfg.example explains the ' +
     'configuration file.\n\n' +
-    'With --temporary it runs a server or an ensemble to try, on 127.0.0.1 and in a temporary ' +
-    'directory, and removes both at Ctrl-C. It prints a line that makes the commands in another ' +
-    'terminal use these servers, as their super user.',
+    'With --temporary, it runs a throwaway server or ensemble, on 127.0.0.1 and in a temporary ' +
+    'directory, and removes both on Ctrl-C. It prints a line that you can paste into another ' +
+    'terminal to use these servers as the super user.',
   usage: [
     'server [zoo.cfg] [options]',
     'server <port> <dataDir> [tickTime [maxClientCnxns]] [options]',
@@ -25,16 +25,16 @@ export const serverText: CommandText = {
     {
       name: 'log',
       value: 'format',
-      describe: 'format of the log; default: text on a terminal, otherwise json',
+      describe: 'log format; default: text on a terminal, otherwise json',
       choices: ['json', 'text'],
     },
-    { name: 'temporary', value: null, describe: 'run servers to try, and remove them at the end' },
+    { name: 'temporary', value: null, describe: 'run throwaway servers, and remove them on exit' },
     {
       name: 'members',
       value: 'count',
       isCount: true,
       implies: 'temporary',
-      describe: 'with --temporary: an ensemble of 1 to 9 members, and no standalone server',
+      describe: 'with --temporary: an ensemble of 1 to 9 members instead of a standalone server',
     },
     {
       name: 'first-port',
@@ -46,7 +46,7 @@ export const serverText: CommandText = {
   ],
   examples: [
     ['server', 'test server; connect with zkCli.sh -server localhost:2181'],
-    ['server --temporary --members 3', 'an ensemble to try'],
+    ['server --temporary --members 3', 'a throwaway ensemble'],
     ['server /etc/zookeeper/conf/zoo.cfg', 'replaces zkServer.sh start-foreground'],
     ['server -Djute.maxbuffer=4194304 zoo.cfg', 'allow znodes of up to 4 MiB'],
     ['server 2182 /var/lib/okapi 2000', 'port, dataDir and tickTime instead of a file'],

@@ -3,21 +3,21 @@ import type { CommandOption, CommandText } from '../../command/command.ts';
 const NAME_OPTION: CommandOption = {
   name: 'name',
   value: 'unit',
-  describe: 'name of the unit, if several servers run on this machine; default okapi',
+  describe: 'unit name, if several servers run on this machine; default okapi',
 };
 
 export const serviceInstallText: CommandText = {
   name: 'service install',
   description:
-    'Installs a server as a service of systemd, and starts it. The server starts at boot, and again ' +
-    'after a crash, but not with an invalid configuration. First the command runs okapi doctor as ' +
-    'the user of the service. If that finds an error, nothing is installed.\n\n' +
-    'systemctl start returns when the server serves clients. A member of an ensemble that finds no ' +
-    'leader for 30 seconds counts as started, too.',
+    'Installs a server as a systemd service, and starts it. The server starts at boot and ' +
+    'restarts after a crash, but not if its configuration is invalid. The command first runs ' +
+    'okapi doctor as the service user, and installs nothing if that finds an error.\n\n' +
+    'systemctl start returns when the server is serving clients. An ensemble member that finds ' +
+    'no leader for 30 seconds also counts as started.',
   operands: [
     {
       name: 'zoo.cfg',
-      describe: 'the configuration file, which is found like that of okapi start',
+      describe: 'the configuration file, located as for okapi start',
       required: false,
     },
   ],
@@ -28,32 +28,32 @@ export const serviceInstallText: CommandText = {
       describe: 'user that runs the server; default: the owner of dataDir',
     },
     NAME_OPTION,
-    { name: 'print', value: null, describe: 'print the unit, and change nothing' },
+    { name: 'print', value: null, describe: 'print the unit without changing anything' },
   ],
   examples: [
-    ['service install /etc/zookeeper/conf/zoo.cfg', 'install and start the service okapi'],
-    ['service install zoo.cfg --user zookeeper --print', 'see the unit first'],
+    ['service install /etc/zookeeper/conf/zoo.cfg', 'install and start the okapi service'],
+    ['service install zoo.cfg --user zookeeper --print', 'preview the unit'],
   ],
 };
 
 export const serviceUninstallText: CommandText = {
   name: 'service uninstall',
   description:
-    'Stops a service that okapi service install has installed, and removes its unit. The data and ' +
-    'the configuration stay. If okapi vip install has replaced keepalived with the service, ' +
-    'keepalived runs again.',
+    'Stops a service installed by okapi service install, and removes its unit. Data and ' +
+    'configuration are kept. If the service replaced keepalived (okapi vip install), keepalived ' +
+    'is started again.',
   operands: [],
   options: [NAME_OPTION],
-  examples: [['service uninstall', 'remove the service okapi']],
+  examples: [['service uninstall', 'remove the okapi service']],
 };
 
 export const serviceCheckText: CommandText = {
   name: 'service check',
   description:
-    'Prints a line and exits with 1 if a process listens on a client port of a configuration, or ' +
-    'if a server is known to use its data. Otherwise it prints nothing. The unit of the Debian ' +
-    'package runs this before each start.',
+    'Prints a message and exits with 1 if a process is listening on a configured client port, or ' +
+    'if a server is known to be using the data. Otherwise it prints nothing. The Debian ' +
+    'package’s unit runs this before each start.',
   operands: serviceInstallText.operands,
   options: [],
-  examples: [['service check /etc/okapi/zoo.cfg', 'is another server in the way?']],
+  examples: [['service check /etc/okapi/zoo.cfg', 'check for a conflicting server']],
 };

@@ -8,9 +8,9 @@ export const completion: Command = {
   text: {
     name: 'completion',
     description:
-      'Prints a script with which a shell completes commands, options, and the paths of ' +
-      'znodes on the servers that -s or OKAPI_SERVER names. The script calls okapi, which must be ' +
-      'in the PATH.',
+      'Prints a shell completion script for commands, options and znode paths. Paths are read ' +
+      'from the servers given by -s or OKAPI_SERVER. The script calls okapi, which must be in ' +
+      'the PATH.',
     operands: [{ name: 'shell', describe: SHELLS.join(', ') }],
     options: [],
     examples: [

@@ -30,26 +30,27 @@ export const consoleCommand: Command = {
   text: {
     name: 'console',
     description:
-      'Serves the web console on 127.0.0.1 until Ctrl-C, and opens it in a browser. It works as a ' +
-      'client with the credentials of this command, so also with TLS, SASL, one forwarded port, ' +
-      'and Apache ZooKeeper. Apache ZooKeeper has a history only with --from.\n\n' +
-      `The printed link works once, within ${CODE_MINUTES} minutes; Enter prints a new one. ` +
-      'Without a link, other users of this machine see nothing. $BROWSER names the browser.',
+      'Serves the web console on 127.0.0.1 until Ctrl-C, and opens it in a browser. It connects ' +
+      'as a client with this command’s credentials, so it works with TLS, SASL, a single ' +
+      'forwarded port, and Apache ZooKeeper. With Apache ZooKeeper, history requires --from.\n\n' +
+      `The printed link can be used once, within ${CODE_MINUTES} minutes; press Enter for a new ` +
+      'one. Other users of this machine have no access without a link. $BROWSER selects the ' +
+      'browser.',
     operands: [],
     options: [
       {
         name: 'port',
         value: 'number',
         isCount: true,
-        describe: 'port of the console on 127.0.0.1; default: a free one',
+        describe: 'port to listen on at 127.0.0.1; default: any free port',
       },
-      { name: 'read-only', value: null, describe: 'refuse every change' },
-      { name: 'no-open', value: null, describe: 'print the link, and open no browser' },
+      { name: 'read-only', value: null, describe: 'reject all changes' },
+      { name: 'no-open', value: null, describe: 'print the link without opening a browser' },
       ...FROM_OPTIONS,
       ...SERVER_OPTIONS.filter((option) => option !== JSON_OPTION),
     ],
     examples: [
-      ['console -s zk1 --auth digest:bob', 'see and change what bob may'],
+      ['console -s zk1 --auth digest:bob', 'browse and edit with bob’s permissions'],
       ['console --read-only --from /var/lib/zookeeper', 'Apache ZooKeeper, with its history'],
     ],
   },

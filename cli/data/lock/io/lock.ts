@@ -40,28 +40,29 @@ const OPTIONS: readonly CommandOption[] = [
     short: 'n',
     value: null,
     conflicts: 'timeout',
-    describe: 'fail if the lock is not free',
+    describe: 'fail instead of waiting if the lock is held',
   },
   {
     name: 'timeout',
     short: 'w',
     value: 'duration',
-    describe: 'fail if the lock is not free within this time after connecting, as in 10, 0.5 or 5m',
+    describe:
+      'fail if the lock is not acquired within this time after connecting, as in 10, 0.5 or 5m',
   },
   {
     name: 'conflict-exit-code',
     short: 'E',
     value: 'number',
     isCount: true,
-    describe: 'the exit code of these two failures; default 1. With 0 they print nothing',
+    describe: 'exit code for these two failures; default 1. With 0, nothing is printed',
   },
-  { name: 'shared', value: null, describe: 'share the lock with others that have this option' },
+  { name: 'shared', value: null, describe: 'take a shared (read) lock' },
   {
     name: 'exclusive',
     short: 'x',
     value: null,
     conflicts: 'shared',
-    describe: 'do not share it; the default',
+    describe: 'take an exclusive lock (default)',
   },
   {
     name: 'close',
@@ -72,12 +73,13 @@ const OPTIONS: readonly CommandOption[] = [
   {
     name: 'lock-delay',
     value: 'duration',
-    describe: 'keep the lock free for this time if it is lost, and not released',
+    describe:
+      'if the lock is lost rather than released, keep others from acquiring it for this long',
   },
   {
     name: 'session-timeout',
     value: 'duration',
-    describe: 'the lock outlasts a machine that has failed by this time; default 30s',
+    describe: 'how long the lock stays held after this machine fails; default 30s',
   },
   ...CLIENT_OPTIONS.filter((it) => it !== JSON_OPTION),
 ];
@@ -87,28 +89,29 @@ export const lock: Command = {
     name: 'lock',
     usage: ['lock <path> [options] -- <command> [arguments…]'],
     description:
-      'Waits for a lock, runs a command, and releases the lock when the command and all ' +
-      'processes that it has started have ended, as ' +
-      'flock does on one machine. The command gets standard input, the terminal, the signals of ' +
-      'this process, and the variables OKAPI_FENCING_TOKEN, a number that grows with each ' +
-      'holder, and OKAPI_LOCK_SEQUENCER, the znode of this holder.\n\n' +
-      'If the servers stop confirming the session, the command and its descendants get SIGTERM, ' +
-      'and an eighth of the session timeout later SIGKILL, before the session can expire. They ' +
-      'also get SIGKILL if this process is killed, or is stopped for that long. If the machine ' +
-      'is suspended, or an operator deletes the znode or ends the session, another process can ' +
-      'have the lock before they end; only the token protects against that.\n\n' +
-      'The exit code is that of the command, or 128 plus the signal that has ended it; 1 if the ' +
-      'lock was not acquired; 75 if it was lost; 126 if the command cannot be run, and 127 if it ' +
-      'is not found.',
+      'Acquires a distributed lock, runs a command, and releases the lock when the command and ' +
+      'all processes it started have exited, like flock on a single machine. The command ' +
+      'receives standard input, the terminal, signals sent to this process, and two environment ' +
+      'variables: OKAPI_FENCING_TOKEN, a number that increases with each holder, and ' +
+      'OKAPI_LOCK_SEQUENCER, this holder’s znode.\n\n' +
+      'If the servers stop confirming the session, the command and its descendants receive ' +
+      'SIGTERM, then SIGKILL an eighth of the session timeout later, before the session can ' +
+      'expire. They also receive SIGKILL if this process is killed, or is stopped for that long. ' +
+      'If the machine is suspended, or an operator deletes the znode or ends the session, ' +
+      'another process can acquire the lock before they exit; only the fencing token protects ' +
+      'against that.\n\n' +
+      'The exit code is the command’s, or 128 plus the number of the signal that terminated it; ' +
+      '1 if the lock was not acquired; 75 if it was lost; 126 if the command cannot be run; and ' +
+      '127 if it is not found.',
     operands: [
-      { ...PATH_OPERAND, describe: 'path of the lock, as in /locks/report; it is created' },
+      { ...PATH_OPERAND, describe: 'lock path, such as /locks/report; created if missing' },
       { name: 'command', describe: 'the program and its arguments', isRepeated: true },
     ],
     options: OPTIONS,
     separateOperands,
     examples: [
       ['lock /locks/migrate -- ./migrate.sh --all', 'one machine at a time'],
-      ['lock -n -E 0 /locks/report -- make report', 'in a crontab: skip it if it is running'],
+      ['lock -n -E 0 /locks/report -- make report', 'in a crontab: skip if already running'],
       ['lock --shared -w 1m /locks/data -- ./read.sh', 'many readers, but no writer'],
     ],
   },

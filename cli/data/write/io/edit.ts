@@ -29,14 +29,14 @@ export const edit: Command = {
   text: {
     name: 'edit',
     description:
-      'Opens the data of a znode in $VISUAL or $EDITOR, which can have arguments, and stores ' +
+      'Opens the data of a znode in $VISUAL or $EDITOR, which can include arguments, and stores ' +
       'what you save. If the data had no final newline, one that the editor adds is removed. ' +
-      'Data in gzip is decompressed for the editor, and compressed again.\n\n' +
-      'If another client has changed or replaced the znode meanwhile, edit stores nothing, ' +
-      'and names the file that has your text. Only you can read that file.',
+      'Gzip data is decompressed for the editor, and compressed again.\n\n' +
+      'If another client has changed or replaced the znode in the meantime, edit stores nothing, ' +
+      'and prints the path of a file containing your text. Only you can read that file.',
     operands: [PATH_OPERAND],
     options: CLIENT_OPTIONS,
-    examples: [['edit /app/config', 'change a line without overwriting a colleague']],
+    examples: [['edit /app/config', 'edit without overwriting a concurrent change']],
   },
   run,
 };

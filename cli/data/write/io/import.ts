@@ -22,24 +22,25 @@ export const importNodes: Command = {
   text: {
     name: 'import',
     description:
-      'Creates the znodes of a file of okapi export, with data, ACLs and counters, and missing parents. It ' +
-      'first checks the whole file and compares it with the server, and writes nothing if the file ' +
-      'is damaged or a znode there differs. Equal znodes stay untouched, so an interrupted import ' +
-      'can be repeated. It deletes nothing. Ephemeral znodes are named and skipped.\n\n' +
-      'The file can be in UTF-8 or UTF-16, with any line ends.',
+      'Creates znodes from an okapi export file, with their data, ACLs, counters and any missing ' +
+      'parents. It first validates the whole file and compares it with the server, and writes ' +
+      'nothing if the file is corrupt or an existing znode differs. Identical znodes are left ' +
+      'untouched, so an interrupted import can be run again. Nothing is deleted. Ephemeral ' +
+      'znodes are reported and skipped.\n\n' +
+      'The file can be UTF-8 or UTF-16, with any line endings.',
     operands: [
-      { name: 'file', describe: 'the export; default -, which is standard input', required: false },
+      { name: 'file', describe: 'the export file; default - (standard input)', required: false },
       {
         name: 'path',
-        describe: 'where to put the exported znode; default: where it was',
+        describe: 'destination of the exported znode; default: its original path',
         required: false,
         isZnode: true,
       },
     ],
     options: [...COPY_OPTIONS, ...CLIENT_OPTIONS],
     examples: [
-      ['import app.jsonl', 'create the znodes where they were'],
-      ['import app.jsonl /staging/app', 'create them in another place'],
+      ['import app.jsonl', 'create the znodes at their original paths'],
+      ['import app.jsonl /staging/app', 'create them at another path'],
       ['import app.jsonl --overwrite --dry-run', 'print what would be created or replaced'],
     ],
   },

@@ -24,12 +24,12 @@ export const wait: Command = {
   text: {
     name: 'wait',
     description:
-      'Waits until a znode exists, is gone, or changes, also across restarts of the servers. Exit ' +
-      'code 0 means that this has happened, and 1 that the time is over. With --timeout it also ' +
-      'waits for a server that is not yet running.',
+      'Waits until a znode exists, is deleted or changes, even across server restarts. The exit ' +
+      'code is 0 if the condition is met, and 1 on timeout. With --timeout, it also waits for a ' +
+      'server that is not running yet.',
     operands: [PATH_OPERAND],
     options: [
-      { name: 'exists', value: null, describe: 'until the znode exists; the default' },
+      { name: 'exists', value: null, describe: 'until the znode exists (default)' },
       { name: 'gone', value: null, describe: 'until it does not exist' },
       {
         name: 'changed',
@@ -40,13 +40,13 @@ export const wait: Command = {
         name: 'timeout',
         short: 't',
         value: 'duration',
-        describe: 'fail after this time, as in 30s or 5m; 0 looks once',
+        describe: 'fail after this time, as in 30s or 5m; 0 checks once',
       },
       ...CLIENT_OPTIONS,
     ],
     examples: [
       ['wait /app/ready --timeout 1m', 'in a script, before a program starts'],
-      ['wait /app/leader --gone', 'until the holder has given up'],
+      ['wait /app/leader --gone', 'until the holder releases it'],
     ],
   },
   endsProcess: true,

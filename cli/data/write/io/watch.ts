@@ -24,39 +24,39 @@ export const watch: Command = {
   text: {
     name: 'watch',
     description:
-      'Prints a line for each change of a znode until Ctrl-C: created, changed, deleted, or ' +
-      'children if a child was created or deleted. The znode need not exist. The server must ' +
-      'be Okapi, or Apache ZooKeeper 3.6 or later.\n\n' +
-      'Servers do not report changes of ACLs, or changes of znodes that you may not read. ' +
-      'Events are also lost while the connection is down. A line "gap" then gives the time in ' +
-      'which events may be missing.',
+      'Prints a line for each change to a znode until Ctrl-C: created, changed, deleted, or ' +
+      'children if a child was created or deleted. The znode need not exist. The server must be ' +
+      'Okapi, or Apache ZooKeeper 3.6 or later.\n\n' +
+      'Servers do not report ACL changes, or changes to znodes that you cannot read. Events are ' +
+      'also lost while the connection is down. A "gap" line then shows the interval in which ' +
+      'events may be missing.',
     operands: [PATH_OPERAND],
     options: [
-      { name: 'recursive', short: 'rR', value: null, describe: 'watch all descendants, too' },
+      { name: 'recursive', short: 'rR', value: null, describe: 'also watch all descendants' },
       {
         name: 'data',
         short: 'd',
         value: null,
-        describe: 'print the data, as read after the event; it can be newer',
+        describe: 'print the data, which is read after the event and may be newer',
       },
       {
         name: 'count',
         short: 'n',
         value: 'number',
         isCount: true,
-        describe: 'end after so many events',
+        describe: 'exit after this many events',
       },
       {
         name: 'timeout',
         short: 't',
         value: 'duration',
-        describe: 'end after this time, as in 30s or 5m',
+        describe: 'exit after this time, as in 30s or 5m',
       },
       ...CLIENT_OPTIONS,
     ],
     examples: [
       ['watch /app/config --data', 'each change, with the data'],
-      ['watch -r /app --json', 'a subtree, for a program'],
+      ['watch -r /app --json', 'a subtree, in machine-readable form'],
     ],
   },
   endsProcess: true,

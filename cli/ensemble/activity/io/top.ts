@@ -19,30 +19,31 @@ export const top: Command = {
   text: {
     name: 'top',
     description:
-      'Shows the requests per second of all members, and their busiest paths and clients. On a ' +
-      'terminal it fills the screen until q or Ctrl-C. In a pipe, and with --once or --json, it ' +
-      'measures for a second and prints one report. The column last min has the requests of the ' +
-      `last minute. Its own requests do not count.\n\n${NEEDS_PROOF}`,
+      'Shows requests per second for all members, and their busiest paths and clients. On a ' +
+      'terminal, it runs full-screen until you press q or Ctrl-C. In a pipe, or with --once or ' +
+      '--json, it samples for one second and prints one report. The "last min" column counts ' +
+      'requests in the last minute. The command’s own requests are excluded.\n\n' +
+      `${NEEDS_PROOF}`,
     operands: [],
     options: [
-      { name: 'once', value: null, describe: 'print one report, also on a terminal' },
+      { name: 'once', value: null, describe: 'print one report, even on a terminal' },
       {
         name: 'interval',
         value: 'seconds',
         isCount: true,
-        describe: `time over which rates are measured; default ${DEFAULT_SECONDS} on a screen, otherwise ${FIRST_SECONDS}`,
+        describe: `sampling interval; default ${DEFAULT_SECONDS} in full-screen mode, otherwise ${FIRST_SECONDS}`,
       },
       {
         name: 'limit',
         value: 'count',
         isCount: true,
-        describe: `most paths and clients; default ${DEFAULT_LIMIT}, or what fits the screen`,
+        describe: `maximum number of paths and clients; default ${DEFAULT_LIMIT}, or what fits the screen`,
       },
       ...SERVER_OPTIONS,
     ],
     examples: [
-      ['top -s zk1 --token-file token', 'watch the ensemble of zk1'],
-      ['top --interval 10 --json', 'the rates of the next ten seconds'],
+      ['top -s zk1 --token-file token', 'monitor zk1’s ensemble'],
+      ['top --interval 10 --json', 'sample for ten seconds'],
     ],
   },
   // A question to a member that hangs must not delay the end.

@@ -35,7 +35,7 @@ test('an option for something that the agent lacks is accepted, and named', asyn
     const { args } = await parseOkapi(['vip', ...options.split(' ')]);
     assert.deepEqual(missingOptionLines(args), [
       'keepalived’s option --snmp (-x) has no effect: there is no SNMP agent; use @okapi metrics',
-      'keepalived’s option --vrrp_pid (-r) has no effect: it is one process; use the pid file of -p',
+      'keepalived’s option --vrrp_pid (-r) has no effect: it runs as a single process; use the pid file of -p',
     ]);
   }
 });

@@ -22,7 +22,7 @@ test('only the holder of a link gets anything, and --read-only changes nothing',
   assert.match(await run.outcome('login', { code: 'guess' }), /^401 /);
   assert.match(await run.outcome('login', { user: 'bob', password: 'pw' }), /^400 /);
   await run.logIn();
-  assert.match(await run.outcome('login', { code: hash.slice(6) }), /^401 .*used before/);
+  assert.match(await run.outcome('login', { code: hash.slice(6) }), /^401 .*already been used/);
 
   const ask = (headers: Record<string, string>): Promise<string> =>
     new Promise((resolve, reject) => {

@@ -298,7 +298,7 @@ test('okapi backup changes nothing when its arguments are invalid', async () => 
   disk.putFile('/other/version-2/log.1', Buffer.from('x'));
   await drive(disk, disk.makeDirectory('/other/version-2'));
   const cases: readonly [args: string, exitCode: number, message: RegExp][] = [
-    [`${SOURCE}`, 2, /<folder> is missing/],
+    [`${SOURCE}`, 2, /<directory> is missing/],
     [
       `${SOURCE} ${SOURCE}/backup`,
       2,

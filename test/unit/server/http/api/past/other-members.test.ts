@@ -13,12 +13,12 @@ test('a member whose reply has no valid authors counts as unavailable', async ()
     ...['<html>', '{}', '{"authors":[{"users":1}]}'].map((text) => ({ status: 200, text })),
   ];
   for (const reply of replies) {
-    await assert.rejects(apiOf(async () => reply).authors([]), /zk2 cannot be asked/);
+    await assert.rejects(apiOf(async () => reply).authors([]), /zk2 cannot be queried/);
   }
 });
 
 test('another member is never asked for znodes, whose ACLs it would misjudge', async () => {
   const api = apiOf(() => assert.fail('the member was asked'));
-  await assert.rejects(api.node({ path: '/a' }), /zk2 cannot be asked/);
-  await assert.rejects(api.children({ path: '/a' }), /zk2 cannot be asked/);
+  await assert.rejects(api.node({ path: '/a' }), /zk2 cannot be queried/);
+  await assert.rejects(api.children({ path: '/a' }), /zk2 cannot be queried/);
 });

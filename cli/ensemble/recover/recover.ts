@@ -294,6 +294,7 @@ function nextSteps(
         `  okapi member add 'server.${it.id}=${formatServerLine(it)}' --server ${shellWord(server)} --auth digest:super`,
     ),
     `If they keep their previous zoo.cfg, write ${CHANGEABLE.join(' and ')} into it.`,
+    'To create the super user, or to give a client port, see "Quorum loss" in docs/ensembles.md.',
   ];
   const declared = [
     'Start it first. Then start the other declared servers without their version-2, in dataDir and dataLogDir; they join by themselves.',
@@ -306,6 +307,6 @@ function nextSteps(
     expiresSessions
       ? 'Clients can connect even if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves. Start no earlier than one session timeout after the quorum was lost: until then, a client can still trust its lock.'
       : 'Clients can connect even if they have seen a later zxid, and continue their sessions.',
-    'The new ensemble ignores servers with their previous data. Never start them so: together they could form the old ensemble again.',
+    'The new ensemble ignores servers with their previous data. Never start them with it: together they could form the old ensemble again.',
   ];
 }

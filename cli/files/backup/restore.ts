@@ -324,7 +324,7 @@ function historyLines(history: NewHistory): readonly string[] {
   return [
     `a new history starts at ${hexText(history.zxid)} (epoch ${history.epoch}): ${sessions} expired, ${ephemerals} removed`,
     'in an ensemble, every member must show this zxid; restore all of them before you start one',
-    'start no earlier than one session timeout (by default at most 40 s) after the last old server has stopped: until then, a client that has not reconnected can still trust its lock',
+    'start no earlier than one session timeout (at most maxSessionTimeout: by default 20 ticks, or 60 s if tickTime is not set) after the last old server has stopped: until then, a client that has not reconnected can still trust its lock',
   ];
 }
 

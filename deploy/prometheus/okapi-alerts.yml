@@ -4,7 +4,7 @@
 #     - job_name: okapi
 #       static_configs: [{ targets: ['zk1:2181', 'zk2:2181', 'zk3:2181'] }]
 #
-# Each description says what to do.
+# The annotation `runbook` is the path of the alert's entry in Okapi's manual.
 groups:
   - name: okapi
     rules:
@@ -15,47 +15,53 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot be scraped'
           description: >-
-            The process has ended, hangs, or cannot be reached. Read the end of its log, and start it
-            again. An ensemble of three serves its clients without one server, but not without two.
+            The process has exited, hangs or is unreachable. Read the end of its log, and start it
+            again. An ensemble of three tolerates the loss of one server, but not of two.
+          runbook: docs/troubleshooting.md#missing-member
 
       - alert: OkapiNotServing
         expr: sum by (instance) (okapi_role{job="okapi"}) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} accepts no clients'
+          summary: '{{ $labels.instance }} is not serving clients'
           description: >-
-            The server loads its data, or has no leader. Check that more than half of the voters run, and that they reach
-            each other on the quorum port and the election port. /readyz?verbose has the reason.
+            The server is loading its data, or has no leader. Check that a majority of the voters is
+            running, and that they reach each other on the quorum and election ports.
+            /readyz?verbose has the reason.
+          runbook: docs/troubleshooting.md#no-quorum
 
       - alert: OkapiVoterMissing
         expr: synced_followers{job="okapi"} < quorum_size{job="okapi"} - 1
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'A voter does not follow the leader {{ $labels.instance }}'
+          summary: 'A voter is not following the leader {{ $labels.instance }}'
           description: >-
-            The ensemble tolerates one failure less. `okapi status` names the server. Start it, or read
-            its log if it runs.
+            Fault tolerance is reduced. `okapi status --all` names the member. Start it, or read its
+            log if it is running.
+          runbook: docs/troubleshooting.md#missing-member
 
       - alert: OkapiDeclaredSizePending
         expr: okapi_declared_size_pending{job="okapi"} > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The ensemble of {{ $labels.instance }} does not reach its declared size'
+          summary: 'The ensemble of {{ $labels.instance }} has not reached its declared size'
           description: >-
-            A change of the members is stuck, or the server cannot read the size. `okapi status --all`
-            says what the ensemble waits for, and what to do.
+            A membership change is stuck, or the server cannot read the size. `okapi status --all`
+            prints what the ensemble is waiting for, and what to do.
+          runbook: docs/troubleshooting.md#missing-member
 
       - alert: OkapiElections
         expr: increase(looking_count{job="okapi"}[15m]) > 2
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has looked for a leader several times'
+          summary: '{{ $labels.instance }} has had repeated leader elections'
           description: >-
-            Clients wait during each election. The log has the reason: lost connections, a slow disk, or
-            pauses of a server. Correct that, or increase syncLimit.
+            Clients wait during each election. The log has the cause: lost connections, a slow disk
+            or server pauses. Fix that, or raise syncLimit.
+          runbook: docs/troubleshooting.md#frequent-elections
 
       - alert: OkapiDiskFull
         expr: okapi_disk_usable_bytes{job="okapi"} <= 0
@@ -63,27 +69,31 @@ groups:
         annotations:
           summary: 'The disk of {{ $labels.instance }} is full: clients cannot add data'
           description: >-
-            Free disk space or enlarge the disk; the server continues by itself. Do not delete logs by
-            hand. Backups and files of other programs on the same disk are the usual reason.
+            Free disk space or enlarge the volume; the server resumes automatically. Do not delete
+            transaction logs by hand. The usual cause is backups or other files on the same disk.
+          runbook: docs/troubleshooting.md#full-disk
 
       - alert: OkapiDiskFillsSoon
         expr: okapi_disk_seconds_left{job="okapi"} < 24 * 3600
         for: 30m
         labels: { severity: warning }
         annotations:
-          summary: 'The disk of {{ $labels.instance }} is full in {{ $value | humanizeDuration }}'
+          summary: 'The disk of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}'
           description: >-
-            Enlarge the disk, or find out what grows: `okapi doctor` compares logs and snapshots with
-            autopurge.snapRetainCount.
+            Enlarge the volume, or find out what is growing: `okapi doctor` compares logs and
+            snapshots with autopurge.snapRetainCount.
+          runbook: docs/troubleshooting.md#full-disk
 
       - alert: OkapiLogWaits
         expr: txn_log_held_time_ms{job="okapi"} > 0
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} cannot write its log, and acknowledges no writes'
+          summary: '{{ $labels.instance }} cannot write its transaction log'
           description: >-
-            The disk is stalled or full, or no file descriptor is free; the log says which. Repair the
-            volume, free disk space, or increase the limit of open files; the server continues by itself.
+            It acknowledges no writes. The disk is hung or full, or file descriptors are exhausted;
+            the log reports which. Repair the volume, free disk space or raise the file descriptor
+            limit.
+          runbook: docs/troubleshooting.md#hung-disk
 
       - alert: OkapiWritesStalled
         expr: okapi_commit_wait_seconds{job="okapi"} > 10
@@ -91,18 +101,20 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has a leader, but its writes are not committed'
           description: >-
-            The quorum needs a voter that acknowledges nothing. `okapi status` names it. Repair its disk
-            or its network, or start a voter that is missing.
+            The quorum depends on a voter that is not acknowledging writes. `okapi status --all`
+            names it. Repair its disk or network, or start a missing voter.
+          runbook: docs/troubleshooting.md#hung-disk
 
       - alert: OkapiMemoryLow
         expr: okapi_memory_usable_bytes{job="okapi"} <= 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'Memory of {{ $labels.instance }} is low: clients cannot add data'
+          summary: '{{ $labels.instance }} is low on memory: clients cannot add data'
           description: >-
-            Delete znodes that nobody needs, or give the server more memory: the limit of the container,
-            or that of the heap (NODE_OPTIONS=--max-old-space-size).
+            Delete unused znodes, or raise the container memory limit or the heap limit
+            (NODE_OPTIONS=--max-old-space-size).
+          runbook: docs/troubleshooting.md#low-memory
 
       - alert: OkapiSlowDisk
         expr: >-
@@ -111,10 +123,11 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Writing the log of {{ $labels.instance }} takes {{ $value | humanizeDuration }}'
+          summary: 'The p99 fsync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}'
           description: >-
-            Every write of a client waits for this. Give dataLogDir a disk of its own, and look for
-            other programs that write to it.
+            Every write waits for an fsync. Give dataLogDir a dedicated disk, and look for other
+            programs that write to it.
+          runbook: docs/troubleshooting.md#slow-requests
 
       - alert: OkapiPauses
         # Prometheus 3 stores le="1" as le="1.0"; after an upgrade, there are both series.
@@ -126,8 +139,9 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has paused for more than a second'
           description: >-
-            Sessions expire if pauses become longer. Look for a lack of processor time (limits of the
-            container, other programs), swapping, or a virtual machine that was moved.
+            Longer pauses can expire sessions. Look for CPU throttling or contention, swapping, or a
+            live migration of the virtual machine.
+          runbook: docs/troubleshooting.md#slow-requests
 
       - alert: OkapiCheckpointOld
         expr: okapi_checkpoint_age_seconds{job="okapi"} > 3600
@@ -136,8 +150,9 @@ groups:
         annotations:
           summary: 'The last checkpoint of {{ $labels.instance }} is more than an hour old'
           description: >-
-            Old logs cannot be removed, and a restart takes longer. The log says why checkpoints fail;
-            usually it is the disk.
+            Old transaction logs cannot be purged, and a restart takes longer. The log reports why
+            checkpoints fail; the usual cause is the disk.
+          runbook: docs/troubleshooting.md#checkpoint-failures
 
       - alert: OkapiNearSizeLimit
         expr: >-
@@ -147,9 +162,10 @@ groups:
         annotations:
           summary: 'The largest {{ $labels.kind }} of {{ $labels.instance }} is near jute.maxbuffer'
           description: >-
-            Above the limit, the server rejects requests, and Java clients lose their connection with
-            every reply. Store less in a znode or below it, or increase jute.maxbuffer of all servers and
-            clients. `okapi doctor` lists such znodes.
+            Above the limit, the server rejects requests, and Java clients disconnect on each such
+            reply. Store less data or fewer children, or raise jute.maxbuffer on all servers and
+            clients. `okapi doctor` lists the znodes.
+          runbook: docs/troubleshooting.md#oversized-requests
 
       - alert: OkapiRequestTooLong
         # The increase of long_request_count would miss requests before the first scrape.
@@ -158,9 +174,11 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has rejected a request of {{ $value | humanize1024 }}B'
           description: >-
-            It was too large. Its client may only have seen a lost connection, and an S3Queue of ClickHouse
-            inserts its rows again. A warning in the log names the cause and the remedy. Usually: store less
-            in a znode, divide a multi, or increase jute.maxbuffer of all servers and clients.
+            The request was too large. The client may have seen only a connection loss, and
+            ClickHouse's S3Queue inserts its rows again. A warning in the log has the remedy.
+            Usually: store less in the znode, split the multi, or raise jute.maxbuffer on all
+            servers and clients.
+          runbook: docs/troubleshooting.md#oversized-requests
 
       - alert: OkapiZxidRollover
         expr: okapi_zxid_remaining{job="okapi"} < 1e8
@@ -168,8 +186,9 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has {{ $value | humanize }} transactions until a new epoch'
           description: >-
-            The ensemble then elects a leader, which interrupts clients for a moment. To choose the time,
-            restart the leader.
+            The ensemble then holds a leader election, which briefly interrupts clients. To choose
+            the time, run `okapi handover` or restart the leader.
+          runbook: docs/troubleshooting.md#zxid-rollover
 
       - alert: OkapiConnectionsRejected
         expr: increase(connection_rejected{job="okapi"}[5m]) > 0
@@ -177,18 +196,20 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has rejected connections'
           description: >-
-            An address has more connections than maxClientCnxns, or the server more than maxCnxns; a
-            warning in the log names client and limit. Look for a client that does not close its
-            sessions (`cons`), or increase the limit.
+            An address has reached maxClientCnxns, or the server maxCnxns; a warning in the log
+            names the client and the limit. Look for a client that leaks sessions (`okapi clients`),
+            or raise the limit.
+          runbook: docs/troubleshooting.md#rejected-connections
 
       - alert: OkapiFileDescriptors
         expr: process_open_fds{job="okapi"} / process_max_fds{job="okapi"} > 0.8
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} uses most of its file descriptors'
+          summary: '{{ $labels.instance }} is running out of file descriptors'
           description: >-
-            Without a free one, the server accepts no clients. Increase the limit of open files
+            When they are exhausted, the server accepts no new clients. Raise the limit
             (LimitNOFILE, ulimit -n), and restart the server.
+          runbook: docs/troubleshooting.md#rejected-connections
 
       - alert: OkapiCertificateExpires
         expr: okapi_certificate_remaining_days{job="okapi"} < 21
@@ -196,8 +217,9 @@ groups:
         annotations:
           summary: 'The certificate {{ $labels.subject }} of {{ $labels.instance }} expires soon'
           description: >-
-            Afterwards, clients or other members cannot connect. Replace the key store, and restart the
-            server unless client.certReload or sslQuorumReloadCertFiles is set.
+            Once it expires, clients or other members cannot connect. Replace the key store, and
+            restart the server unless client.certReload or sslQuorumReloadCertFiles is set.
+          runbook: docs/troubleshooting.md#expired-certificate
 
       - alert: OkapiRevocationListExpires
         # Less than a week, and less than a quarter of what a new list had.
@@ -206,10 +228,11 @@ groups:
           max_over_time(okapi_revocation_list_remaining_days{job="okapi"}[30d]) / 4, 0.02), 7)
         labels: { severity: warning }
         annotations:
-          summary: 'A revocation list of {{ $labels.instance }} expires soon'
+          summary: 'A certificate revocation list (CRL) of {{ $labels.instance }} expires soon'
           description: >-
-            Without a valid list, the server rejects all certificates of that authority. Issue a new list,
-            and put it into crl.location, or check that the server reaches the distribution point.
+            Without a valid CRL, the server rejects all certificates of that CA. Put a new CRL into
+            crl.location, or check that the server reaches the distribution point.
+          runbook: docs/troubleshooting.md#expired-certificate
 
       - alert: OkapiKerberosTicketEnds
         # A member replaces a ticket when a fifth of its life is left.
@@ -219,13 +242,14 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} gets no new Kerberos ticket for another member'
+          summary: '{{ $labels.instance }} cannot renew its Kerberos ticket for another member'
           description: >-
             Without a ticket, it cannot connect to that member in the next election. Its log has the
-            cause; check the KDC and the keytab. Restart no member until then.
+            cause; check the KDC and the keytab. Do not restart any member until this is fixed.
+          runbook: docs/troubleshooting.md#authentication-failures
 
       - alert: OkapiBackupStale
-        # A job reports to one member. The newest report counts, also if that member is down or has
+        # A job reports to one member. The newest report counts, even if that member is down or has
         # lost its disk since. The limit is that of the newest report that has one. 120 s allow for
         # the scrape interval.
         expr: >-
@@ -240,15 +264,16 @@ groups:
         annotations:
           summary: 'The backup {{ $labels.destination }} is stale'
           description: >-
-            `okapi backup` fails, or does not run. Read its output, and start it again. If this backup
-            is no longer wanted, retire it as docs/monitoring.md describes.
+            `okapi backup` is failing or not running. Read its output, and start it again. If this
+            destination is obsolete, retire it: docs/monitoring.md#backups.
+          runbook: docs/troubleshooting.md#stale-backup
 
       - alert: OkapiDataDiffers
         expr: digest_mismatches_count{job="okapi"} > 0
         labels: { severity: critical }
         annotations:
-          summary: 'The data of {{ $labels.instance }} differs from that of its leader'
+          summary: 'The data of {{ $labels.instance }} has diverged from the leader'
           description: >-
-            Two servers have made different data of the same transactions. Keep copies of the data
-            directories of both, report it, and then replace the data of this server with an empty
-            directory, so that it receives the data of the leader.
+            The same transactions produced different data on two servers. Keep copies of both data
+            directories, and report it as a bug. Then rebuild this member from the leader.
+          runbook: docs/troubleshooting.md#diverged-member

@@ -1,7 +1,7 @@
 import { commandsPage } from './commands-page.ts';
 import { configurationPage } from './configuration-page.ts';
 import { httpPage } from './http-page.ts';
-import { monitoringPage } from './monitoring-page.ts';
+import { metricsPage } from './metrics-page.ts';
 
 /** The pages of docs/ that are generated from the code, and what renders them. */
 export const GENERATED_PAGES: readonly (readonly [
@@ -11,5 +11,5 @@ export const GENERATED_PAGES: readonly (readonly [
   ['reference/configuration.md', configurationPage],
   ['reference/cli.md', commandsPage],
   ['reference/http.md', httpPage],
-  ['monitoring.md', monitoringPage],
+  ['reference/metrics.md', metricsPage],
 ];

@@ -1,6 +1,6 @@
 import type { Counter, Gauge, Registry } from 'prom-client';
 
-/** Default metrics that cost too much. docs/monitoring.md names their replacements. */
+/** Default metrics that cost too much. docs/reference/metrics.md names their replacements. */
 const OMITTED: readonly string[] = [
   // They list every socket: 8 ms for 10,000.
   ...['handles', 'handles_total', 'resources', 'resources_total'].map(

@@ -1,13 +1,13 @@
 /**
  * Meaning of each metric of `mntr` that Apache ZooKeeper does not have. `npm run docs` writes this
- * list into docs/monitoring.md.
+ * list into docs/reference/metrics.md.
  */
 export const OWN_DESCRIPTIONS: Readonly<Record<string, string>> = {
   disk_free_bytes: 'Free space of the disk that is nearest to its low-water mark.',
   disk_low_water_bytes: 'Free space below which clients cannot add data.',
   disk_low_refused_count: 'Writes that were rejected because the disk was almost full.',
   keeper_flags_announced: 'With clickhouse.enabled: 1 if the feature flags are announced, else 0.',
-  memory_limit_bytes: 'Memory of the container, the machine or the heap.',
+  memory_limit_bytes: 'Memory limit of the container, the machine or the heap.',
   memory_available_bytes: 'Memory that is available below this limit.',
   memory_low_water_bytes: 'Available memory below which clients cannot add data.',
   memory_low_refused_count: 'Writes that were rejected because memory was low.',
@@ -24,13 +24,12 @@ export const OWN_DESCRIPTIONS: Readonly<Record<string, string>> = {
     'Requests that were rejected for their size, such as those above `jute.maxbuffer`.',
   slow_reader_disconnect_count: 'Clients that were disconnected because they did not read replies.',
   stalled_request_count: 'Clients that were disconnected because they stalled in a long request.',
-  request_budget_used_bytes: 'Size of the requests that are arriving or wait for their commit.',
+  request_budget_used_bytes: 'Size of the requests that are being received or waiting to commit.',
   backpressure_wait_count: 'Requests that have waited until earlier ones were committed.',
   backpressured_connections: 'Connections that are not read until earlier requests are committed.',
-  socket_thread_count: 'Socket threads that run; 0 if the main thread serves the clients.',
-  available_processor_count:
-    'Processors that the server could use at its start, by affinity and CPU quota.',
-  log_lines_dropped_count: 'Log lines that standard output did not accept.',
+  socket_thread_count: 'Running socket threads; 0 if the main thread serves the clients.',
+  available_processor_count: 'CPUs available to the server at startup, by affinity and CPU quota.',
+  log_lines_dropped_count: 'Log lines dropped because standard output did not accept them.',
 };
 
 /** Help texts of `/metrics`. A metric without an entry shows its name. */

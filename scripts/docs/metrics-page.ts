@@ -4,11 +4,11 @@ import { OWN_DESCRIPTIONS } from '../../server/metrics/descriptions.ts';
 import { ServerMetrics } from '../../server/metrics/server-metrics.ts';
 import { DOCS } from './docs-folder.ts';
 
-const PAGE = path.join(DOCS, 'monitoring.md');
+const PAGE = path.join(DOCS, 'reference/metrics.md');
 const MARK = '<!-- npm run docs writes this table from server/metrics/descriptions.ts. -->\n\n';
 
-/** Returns docs/monitoring.md with a current table of Okapi's own metrics of `mntr`. */
-export function monitoringPage(): string {
+/** Returns docs/reference/metrics.md with a current table of Okapi's own metrics of `mntr`. */
+export function metricsPage(): string {
   const metrics = [...new ServerMetrics().registry.metrics()];
   const rows = Object.entries(OWN_DESCRIPTIONS).map(([name, meaning]) => {
     const isSummary = metrics.some((it) => it.name === name && it.type === 'summary');

@@ -5,10 +5,10 @@
  */
 
 /**
- * A read or write through which a session has seen a version of a node. ProbeResults are in the
+ * A read or write through which a session has seen a version of a node. Observations are in the
  * order of the replies.
  */
-export type ProbeResult = {
+export type Observation = {
   readonly session: string;
   readonly path: string;
   readonly version: number;
@@ -23,10 +23,10 @@ export type ProbeResult = {
 type Versions = { readonly txns: Map<number, number>; last: number };
 
 /** Returns a description of each step back. */
-export function findStepsBack(probeResults: readonly ProbeResult[]): string[] {
+export function findStepsBack(observations: readonly Observation[]): string[] {
   const problems: string[] = [];
   const nodes = new Map<string, Versions>();
-  for (const { path, version, mzxid } of probeResults) {
+  for (const { path, version, mzxid } of observations) {
     const node = nodes.get(path) ?? { txns: new Map<number, number>(), last: version };
     nodes.set(path, node);
     const known = node.txns.get(version);
@@ -36,9 +36,9 @@ export function findStepsBack(probeResults: readonly ProbeResult[]): string[] {
     node.txns.set(version, mzxid);
     node.last = Math.max(node.last, version);
   }
-  const seen = new Map<string, ProbeResult>();
-  for (const probeResult of probeResults) {
-    const { session, path, version, mzxid } = probeResult;
+  const seen = new Map<string, Observation>();
+  for (const observation of observations) {
+    const { session, path, version, mzxid } = observation;
     const latest = seen.get(session);
     const end = nextTxn(nodes.get(path)!, version);
     if (latest !== undefined && end !== null && end <= latest.mzxid) {
@@ -47,7 +47,7 @@ export function findStepsBack(probeResults: readonly ProbeResult[]): string[] {
           `which was over with ${hex(end)}`,
       );
     }
-    if (latest === undefined || mzxid > latest.mzxid) seen.set(session, probeResult);
+    if (latest === undefined || mzxid > latest.mzxid) seen.set(session, observation);
   }
   return problems;
 }

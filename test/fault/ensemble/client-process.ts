@@ -146,7 +146,7 @@ async function main(options: ClientOptions): Promise<void> {
       ...registers.flatMap(({ operations }) => operations),
       ...(await readEverywhere(options)),
     ],
-    probeResults: registers.flatMap(({ probeResults }) => probeResults),
+    observations: registers.flatMap(({ observations }) => observations),
     guardedWrites: locks.flatMap(({ writes }) => writes),
     lost,
   };

@@ -1,4 +1,4 @@
-import type { ProbeResult } from '../../support/session-order.ts';
+import type { Observation } from '../../support/session-order.ts';
 import type { GuardedWrite } from './lock-client.ts';
 import type { RegisterOperation } from './register-client.ts';
 
@@ -41,7 +41,7 @@ export type ClientMessage =
 /** Results of a process of clients. */
 export type ClientReport = {
   readonly operations: readonly RegisterOperation[];
-  readonly probeResults: readonly ProbeResult[];
+  readonly observations: readonly Observation[];
   readonly guardedWrites: readonly GuardedWrite[];
   /** Sessions that were lost, or whose ephemeral node was lost. */
   readonly lost: readonly string[];

@@ -128,7 +128,7 @@ async function sufferAll(
 }
 
 function checkReport(t: TestContext, report: ClientReport): void {
-  const { operations, probeResults, guardedWrites, lost } = report;
+  const { operations, observations, guardedWrites, lost } = report;
   const unanswered = operations.filter(({ completedMs }) => completedMs === null).length;
   t.diagnostic(
     `${operations.length} operations on registers, ${unanswered} without an answer, ` +
@@ -139,7 +139,7 @@ function checkReport(t: TestContext, report: ClientReport): void {
     const contradiction = findContradiction(own, { value: '', version: 0 });
     if (contradiction !== null) assert.fail(`${path}: ${contradictionText(contradiction)}`);
   }
-  assert.deepEqual(findStepsBack(probeResults).slice(0, 5), []);
+  assert.deepEqual(findStepsBack(observations).slice(0, 5), []);
   assert.deepEqual(findDoubleHolders(guardedWrites), []);
   assert.deepEqual(lost, [], 'sessions that were lost, or their ephemeral nodes');
   // The number is small for busy machines, but large enough for a meaningful result.

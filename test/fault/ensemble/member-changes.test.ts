@@ -177,13 +177,13 @@ function longestWaitMs({ operations }: ClientReport, fromMs: number, toMs: numbe
   return Math.round(longest);
 }
 
-function check({ operations, probeResults, guardedWrites, lost }: ClientReport): void {
+function check({ operations, observations, guardedWrites, lost }: ClientReport): void {
   for (const znode of PATHS.registers) {
     const own = operations.filter((operation) => operation.path === znode);
     const contradiction = findContradiction(own, { value: '', version: 0 });
     if (contradiction !== null) assert.fail(`${znode}: ${contradictionText(contradiction)}`);
   }
-  assert.deepEqual(findStepsBack(probeResults).slice(0, 5), []);
+  assert.deepEqual(findStepsBack(observations).slice(0, 5), []);
   assert.deepEqual(findDoubleHolders(guardedWrites), []);
   assert.deepEqual(lost, [], 'sessions that were lost, or their ephemeral nodes');
 }

@@ -5,7 +5,7 @@ import { isZkError } from '../../../client/zk-error.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import type { Operation, Step } from '../../support/linearizability.ts';
 import type { Random } from '../../support/random.ts';
-import type { ProbeResult } from '../../support/session-order.ts';
+import type { Observation } from '../../support/session-order.ts';
 
 /** An operation on one of several registers. */
 export type RegisterOperation = Operation & { readonly path: string };
@@ -18,7 +18,7 @@ export function sharedClockMs(): number {
 /** Reads and writes a few znodes, one request after the other, and records the replies. */
 export class RegisterClient {
   readonly operations: RegisterOperation[] = [];
-  readonly probeResults: ProbeResult[] = [];
+  readonly observations: Observation[] = [];
   readonly #client: OkapiClient;
   readonly #name: string;
   readonly #paths: readonly string[];
@@ -114,6 +114,6 @@ export class RegisterClient {
   #saw(path: string, { version, mzxid }: NodeStat): void {
     this.#versions.set(path, version);
     const txn = mzxid.hi * 0x1_0000_0000 + (mzxid.lo >>> 0);
-    this.probeResults.push({ session: this.#name, path, version, mzxid: txn });
+    this.observations.push({ session: this.#name, path, version, mzxid: txn });
   }
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findStepsBack, type ProbeResult } from '../../support/session-order.ts';
+import { findStepsBack, type Observation } from '../../support/session-order.ts';
 
-function seen(session: string, path: string, version: number, mzxid: number): ProbeResult {
+function seen(session: string, path: string, version: number, mzxid: number): Observation {
   return { session, path, version, mzxid };
 }
 

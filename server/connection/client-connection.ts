@@ -495,7 +495,16 @@ export class ClientConnection
     this.sessionSinceMs = this.#context.clock.monotonicMs();
     this.#context.host.sessionOpened(this, this.#wantsNewSession);
     this.#answerConnect(session.timeoutMs, session.id, passwd);
-    this.resumeFor(PauseReason.SESSION);
+    if (session.pendingWriteCount === 0) this.resumeFor(PauseReason.SESSION);
+  }
+
+  writesSettled(): void {
+    if (this.#state === 'open') this.resumeFor(PauseReason.SESSION);
+  }
+
+  /** Whether it waits for the reply to its handshake, or for writes of an earlier connection. */
+  get awaitsSession(): boolean {
+    return this.#input.isPausedFor(PauseReason.SESSION);
   }
 
   /** Rejects the session. The client treats it as expired. */

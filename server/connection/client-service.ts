@@ -303,7 +303,7 @@ export class ClientService implements ConnectionHost {
     }
     for (const connection of [...this.#connections]) {
       if (reason === 'election' && connection.deferHandshake()) continue;
-      if (!connection.queue.isEmpty || connection.isConnecting) connection.closeAfterReplies();
+      if (!connection.queue.isEmpty || connection.awaitsSession) connection.closeAfterReplies();
     }
     if (reason === 'election') server?.onMode(null);
   }
@@ -421,8 +421,8 @@ export class ClientService implements ConnectionHost {
       this.#parts.sessionLog.closed(connection, sessionEndOf(connection, service));
     }
     if (service !== null) {
-      service.pipeline.forget(connection);
       service.sessions.detach(connection);
+      service.pipeline.forget(connection);
       this.#watchRemovals.add([service.watches, connection]);
       service.admission.onConnectionClosed(connection);
     }

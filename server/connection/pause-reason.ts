@@ -1,6 +1,6 @@
 /** Reasons for which a connection is not read, as bits. It is read while no bit is set. */
 export const PauseReason = {
-  /** The session is being opened. */
+  /** The session is being opened, or has pending writes of an earlier connection. */
   SESSION: 1,
   /** Too many requests are in the pipeline. */
   OUTSTANDING: 2,

@@ -212,10 +212,11 @@ export class RequestPipeline {
    * a client. Never resolves if the role ends before that.
    */
   sync(): Promise<void> {
-    return new Promise((resolve) => this.#sync(resolve));
+    return new Promise((resolve) => this.afterSync(resolve));
   }
 
-  #sync(done: () => void): void {
+  /** As `sync`, but calls `done` before any later transaction is applied. */
+  afterSync(done: () => void): void {
     const { confirmsSyncs, clock, writes } = this.#parts;
     if (!confirmsSyncs) {
       done();
@@ -248,7 +249,7 @@ export class RequestPipeline {
       return;
     }
     // Otherwise, clients that write and leave would have no limit.
-    this.#sync(() => {
+    this.afterSync(() => {
       const nowMs = this.#parts.clock.monotonicMs();
       this.window.commit(forwardedBytes, nowMs);
       this.#parts.owner.onRequestDone(null, forwardedBytes, nowMs);

@@ -76,8 +76,14 @@ export interface SessionConnection extends Requester {
    * client does not count.
    */
   readonly hasWaitingRequests: boolean;
-  /** Replies to the waiting handshake. */
+  /**
+   * Replies to the waiting handshake. If the session has pending writes, requests wait for
+   * `writesSettled` (CommitProcessor), because a client reads to learn their outcome. A lock recipe
+   * that missed its znode would create a second one, and wait behind the first forever.
+   */
   sessionOpened(session: Session, password: Uint8Array): void;
+  /** Called when the session has no pending write any more. */
+  writesSettled(): void;
   /** Replies to the waiting handshake that the session has expired. */
   sessionRefused(): void;
   /** Reads no more requests, because the session is about to end. */
@@ -119,6 +125,11 @@ export class Session {
   isLocal = false;
   /** Connection of the client to this server; null if there is none. */
   connection: SessionConnection | null = null;
+  /**
+   * Writes that can still take effect, as far as this server knows. A learner counts only those of
+   * a closed connection, all as one.
+   */
+  pendingWriteCount = 0;
   /** Position in the `ExpiryQueue`, which alone changes it. */
   expiresAtMs = 0;
   /** Monotonic time in ms until which no leader can expire the session; see `session-lease.ts`. */

@@ -6,6 +6,7 @@ import { writeCreateSessionTxn } from '../../protocol/generated/txn.ts';
 import { int64Key } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import type { LearnerRequest, TouchedSession } from '../../protocol/quorum-bodies.ts';
+import type { RequestPipeline } from '../request/pipeline.ts';
 import { Session, type SessionConnection } from '../request/request.ts';
 import { HANDSHAKE_STUCK, type HandshakeParts, MAX_WAITING_RESUMES } from './handshake.ts';
 import { LearnerLease } from './learner-lease.ts';
@@ -53,7 +54,8 @@ export class LearnerSessions implements Sessions {
   readonly lease: LearnerLease;
   readonly #parts: LearnerSessionsParts;
   readonly #creations = new PendingCreations();
-  /** Sessions whose clients are connected to this server, or are connecting. */
+  #pipeline!: RequestPipeline;
+  /** Sessions whose clients are connected to this server, are connecting, or have left writes. */
   readonly #sessions = new Map<string, Session>();
   /** Questions to the leader by session, oldest first. Only the last has an open connection. */
   readonly #revalidations = new Map<string, Revalidation[]>();
@@ -90,7 +92,8 @@ export class LearnerSessions implements Sessions {
     return this.#parts.local?.places ?? null;
   }
 
-  start(): void {
+  start(pipeline: RequestPipeline): void {
+    this.#pipeline = pipeline;
     this.#parts.local?.start();
     this.lease.ask();
   }
@@ -149,7 +152,19 @@ export class LearnerSessions implements Sessions {
     const { session } = connection;
     if (session === null || session.connection !== connection) return;
     session.connection = null;
-    if (!session.isLocal) this.#sessions.delete(session.key);
+    if (!connection.queue.isEmpty) {
+      session.pendingWriteCount = 1;
+      // The leader answers a sync behind the commits of all that was forwarded before it.
+      this.#pipeline.afterSync(() => this.#onWritesSettled(session));
+    }
+    if (session.pendingWriteCount === 0) this.#sessions.delete(session.key);
+  }
+
+  #onWritesSettled(before: Session): void {
+    const session = this.#sessions.get(before.key) ?? before;
+    session.pendingWriteCount = 0;
+    if (session.connection === null) this.#sessions.delete(session.key);
+    else session.connection.writesSettled();
   }
 
   connectionOf(sessionId: Int64): SessionConnection | null {
@@ -203,6 +218,7 @@ export class LearnerSessions implements Sessions {
     }
     const session = new Session(id, timeoutMs);
     session.reportedMs = askedMs;
+    session.pendingWriteCount = this.#sessions.get(key)?.pendingWriteCount ?? 0;
     this.#attach(session, connection);
     connection.sessionOpened(session, sessionPassword(id));
   }

@@ -35,7 +35,10 @@ export interface Sessions extends SessionEvents {
   touch(session: Session, nowMs: number): void;
   /** Extends `leaseEndMs` of a connected client's session as far as this server knows it. */
   renewLease(session: Session): void;
-  /** Called when the connection was closed. The session continues until it expires. */
+  /**
+   * Called when the connection was closed, with its requests still queued. The session continues
+   * until it expires.
+   */
   detach(connection: SessionConnection): void;
   /** Returns the connection of a session; null if its client is not connected to this server. */
   connectionOf(sessionId: Int64): SessionConnection | null;

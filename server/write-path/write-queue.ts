@@ -75,6 +75,12 @@ export class WriteQueue implements WritePath {
   }
 
   submit(request: Request, pipeline: RequestPipeline): void {
+    const { session } = request.origin;
+    if (session !== null && request.type !== OpCode.sync) session.pendingWriteCount += 1;
+    this.#pass(request, pipeline);
+  }
+
+  #pass(request: Request, pipeline: RequestPipeline): void {
     // A sync waits only for the writes that are already proposed.
     if (this.isBusy && request.type !== OpCode.sync) this.#defer(request, pipeline);
     else if (this.#isLong(request)) this.#beginSteps(request);
@@ -100,7 +106,7 @@ export class WriteQueue implements WritePath {
 
   #defer(request: Request, pipeline: RequestPipeline): void {
     request.isDeferred = true;
-    this.whenIdle(() => this.submit(request, pipeline));
+    this.whenIdle(() => this.#pass(request, pipeline));
   }
 
   #isLong({ type, start, end, origin }: Request): boolean {

@@ -119,7 +119,10 @@ export class LeaderService {
     assert(txn !== null && result !== null, 'a transaction must be applied before its reply');
     this.#metrics.commitCount.add(1);
     this.#pending.applied(request.zxid);
+    const { session } = request.origin;
+    if (session !== null) session.pendingWriteCount -= 1;
     this.service.pipeline.committed(txn, result, request);
+    if (session?.pendingWriteCount === 0) session.connection?.writesSettled();
     this.writes.onCommitted();
   }
 

@@ -143,13 +143,13 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.#check(client, () => this.life.onNoAnswer(client));
   }
 
-  onSent(_client: SimClient, request: SentRequest): void {
+  onSent(client: SimClient, request: SentRequest): void {
     if (request.operation.kind === 'close') {
       this.life.onClosing(request.sessionId);
       this.owners.onClosing(request.sessionId);
     }
     this.order.onSent(request);
-    this.writes.onSent(request);
+    this.writes.onSent(request, this.#probeOfName(client.server)?.service ?? null);
   }
 
   onAnswer(client: SimClient, request: SentRequest, answer: Answer): void {
@@ -161,11 +161,14 @@ export class EnsembleCheckers implements MemberObserver, ClientObserver {
     this.#check(client, () => {
       this.flags.onAnswer(client, request, answer);
       this.order.onAnswer(request, answer);
+      this.writes.onAnswer(request, probe?.service ?? null);
       this.watches.onAnswer(client, request, answer);
     });
   }
 
-  onLost(): void {}
+  onLost(_client: SimClient, request: SentRequest): void {
+    this.writes.onLost(request);
+  }
 
   onEvent(client: SimClient, event: { readonly type: number; readonly path: string }): void {
     this.#check(client, () => this.watches.onEvent(client, event));

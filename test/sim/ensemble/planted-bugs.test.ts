@@ -386,6 +386,21 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     profile: QUIET,
     seeds: 20,
   },
+  'resume a session while its writes are pending': {
+    sabotage: (peer) => {
+      onServe(peer, ({ sessions }) => {
+        const detach = sessions.detach.bind(sessions);
+        sessions.detach = (connection) => {
+          detach(connection);
+          if (connection.session !== null) connection.session.pendingWriteCount = 0;
+        };
+      });
+    },
+    properties: ['RepliesFollowWrites'],
+    profile: { ...SAME_MEMBERS, faults: ['slow disk'], clientCount: 5, movesPermille: 100 },
+    seeds: 40,
+    firstSeed: 13,
+  },
   'accept writes from a server that the client has left': {
     sabotage: (peer) => {
       onServe(peer, ({ sessions }) => {

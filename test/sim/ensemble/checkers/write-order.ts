@@ -7,17 +7,37 @@ import type { SentRequest } from '../sim-client.ts';
 /**
  * Checks that the writes of a session take effect in the order in which the client has sent them,
  * also those whose connection was lost. A write that waits on a server that the client has left
- * must not follow those that it has sent to another server since.
+ * must not follow those that it has sent to another server since. Nor may a write take effect after
+ * its server has answered the session on a later connection, unless that server lost its leader.
  */
 export class WriteOrder {
   /** Number of each write, by its data, which is unique. */
   readonly #sent = new Map<string, number>();
   /** Number of the last write of each session that took effect. */
   readonly #last = new Map<string, number>();
+  /** The service of the server to which each write was sent, by its data. */
+  readonly #services = new Map<string, object | null>();
+  /** Data of the writes without a reply, by session. */
+  readonly #lost = new Map<string, string[]>();
+  /** Data of the lost writes that can no longer take effect. */
+  readonly #settled = new Set<string>();
 
-  onSent({ operation }: SentRequest): void {
+  onSent({ operation }: SentRequest, service: object | null): void {
     if (operation.kind !== 'create' && operation.kind !== 'setData') return;
     this.#sent.set(operation.data, this.#sent.size);
+    this.#services.set(operation.data, service);
+  }
+
+  onLost({ operation, sessionId }: SentRequest): void {
+    if (operation.kind !== 'create' && operation.kind !== 'setData') return;
+    const session = sessionOf(sessionId);
+    this.#lost.set(session, [...(this.#lost.get(session) ?? []), operation.data]);
+  }
+
+  onAnswer({ sessionId }: SentRequest, service: object | null): void {
+    for (const data of this.#lost.get(sessionOf(sessionId)) ?? []) {
+      if (service !== null && this.#services.get(data) === service) this.#settled.add(data);
+    }
   }
 
   onCommitted(txn: Txn): void {
@@ -30,6 +50,12 @@ export class WriteOrder {
       throw new Violation(
         'WritesKeepTheirOrder',
         `${data} of session ${session} takes effect late`,
+      );
+    }
+    if (this.#settled.has(data)) {
+      throw new Violation(
+        'RepliesFollowWrites',
+        `a reply to session ${session} has passed ${data}`,
       );
     }
     this.#last.set(session, number);

@@ -16,6 +16,8 @@ COPY storage ./storage
 COPY election ./election
 COPY znodes ./znodes
 COPY backup ./backup
+COPY config ./config
+COPY survey ./survey
 COPY server ./server
 COPY client ./client
 COPY failover ./failover

@@ -23,7 +23,7 @@ import { dataDirectories } from '../storage/files/data-directories.ts';
 import type { DataTreeOptions } from '../storage/tree/data-tree.ts';
 import { ROOT_SLOT } from '../storage/tree/memory/znode-store.ts';
 import { listeningPort } from '../survey/member-report.ts';
-import { LimitedLog } from './admin/limited-log.ts';
+import { limitedLog } from './admin/limited-log.ts';
 import { LongNodeLog } from './admin/long-node-log.ts';
 import type { Environment } from './admin/server-status.ts';
 import type { AuditOutput } from './audit/audit-event.ts';
@@ -203,7 +203,7 @@ export class QuorumPeer {
     });
     this.#memory = this.#makeMemoryGuard();
     // For what clients can cause.
-    const clientLog = new LimitedLog(log, clock);
+    const clientLog = limitedLog(log, clock);
     const providers = authenticationProviders(config, metrics);
     this.#access = new AccessControl({ skipAcl: config.skipAcl }, providers);
     const { audit } = ports;

@@ -36,7 +36,7 @@ import { ConnectionStats } from './connection-stats.ts';
 import type { EventEncoder } from './event-encoder.ts';
 import { LateReplies } from './late-replies.ts';
 import { PauseReason } from './pause-reason.ts';
-import { REFUSALS, type Refusal, type RefusalFacts, type RefusalLog } from './refusal-log.ts';
+import { REFUSALS, type Refusal, type RefusalFacts, type WarnOfRefusal } from './refusal-log.ts';
 import { ReplyOutput, type SlabPool } from './reply-output.ts';
 import type { RequestBudget, Sender } from './request-budget.ts';
 import { HEAD_BYTES, readRequestHead } from './request-head.ts';
@@ -159,7 +159,7 @@ export type ConnectionContext = {
   readonly limits: ConnectionLimits;
   readonly clock: Clock;
   readonly log: Log;
-  readonly refusals: RefusalLog;
+  readonly warnOfRefusal: WarnOfRefusal;
   readonly shares: ShareScheduler;
   readonly slabs: SlabPool;
   /** Memory for long requests. */
@@ -824,11 +824,11 @@ export class ClientConnection
   }
 
   #warn(refusal: Refusal, facts: RefusalFacts): void {
-    const { refusals, access } = this.#context;
+    const { warnOfRefusal, access } = this.#context;
     const session = this.hasSession
       ? { session: this.sessionHex, users: access.usersOf(this.ids) }
       : {};
-    refusals.warn(refusal, this.transport.remoteAddress, {
+    warnOfRefusal(refusal, this.transport.remoteAddress, {
       client: this.remote,
       ...session,
       ...facts,

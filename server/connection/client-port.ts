@@ -13,7 +13,7 @@ import { ClientListener } from './client-listener.ts';
 import { ClientService, type ClientServiceParts } from './client-service.ts';
 import { EventEncoder } from './event-encoder.ts';
 import { clientsWithin } from './open-file-limit.ts';
-import { RefusalLog } from './refusal-log.ts';
+import { refusalLog } from './refusal-log.ts';
 import { SlabPool } from './reply-output.ts';
 import { SessionLog } from './session-log.ts';
 import { ShareScheduler } from './share-scheduler.ts';
@@ -114,7 +114,7 @@ export class ClientPort {
       },
       clock,
       log,
-      refusals: new RefusalLog(log, clock),
+      warnOfRefusal: refusalLog(log, clock),
       shares: new ShareScheduler(clock),
       slabs: new SlabPool({ slabBytes: SLAB_BYTES, maxFree: MAX_FREE_SLABS }),
       requestBuffers: new BufferPool(MAX_FREE_REQUEST_BYTES),

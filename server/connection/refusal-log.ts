@@ -1,4 +1,5 @@
 import type { Log } from '../../lib/log.ts';
+import { RepeatLimit } from '../../lib/repeat-limit.ts';
 import type { Clock } from '../ports.ts';
 import type { RequestHead } from './request-head.ts';
 
@@ -60,53 +61,24 @@ const INTERVAL_MS = 10_000;
 /** Largest number of lines about one cause in an interval. */
 const MAX_LINES = 10;
 
-type Interval = { startMs: number; readonly keys: Set<string>; skipped: number };
+/** @param address of the client, without its port */
+export type WarnOfRefusal = (refusal: Refusal, address: string, facts: RefusalFacts) => void;
 
 /**
  * Warns of refusals that only the server can explain. Their clients try again at once, so an
  * interval has one line for each address, operation and path. The next line of the cause has the
  * number of those that were skipped.
  */
-export class RefusalLog {
-  readonly #log: Log;
-  readonly #clock: Clock;
-  readonly #intervals = new Map<Refusal, Interval>();
-
-  constructor(log: Log, clock: Clock) {
-    this.#log = log;
-    this.#clock = clock;
-  }
-
-  /** @param address of the client, without its port */
-  warn(refusal: Refusal, address: string, facts: RefusalFacts): void {
-    const interval = this.#intervalOf(refusal);
-    const { keys, skipped } = interval;
-    const key = `${address} ${facts.operation} ${facts.path}`;
-    if (keys.has(key) || keys.size >= MAX_LINES) {
-      interval.skipped += 1;
-      return;
-    }
-    keys.add(key);
-    interval.skipped = 0;
+export function refusalLog(log: Log, clock: Clock): WarnOfRefusal {
+  const limit = new RepeatLimit({ intervalMs: INTERVAL_MS, maxCount: MAX_LINES });
+  return (refusal, address, facts) => {
+    const variant = `${address} ${facts.operation} ${facts.path}`;
+    const skipped = limit.admit(refusal, clock.monotonicMs(), variant);
+    if (skipped === null) return;
     const { reason, remedy } = REFUSALS[refusal];
-    this.#log.warn(
-      { ...facts, ...(skipped === 0 ? {} : { skipped }) },
+    log.warn(
+      { ...facts, ...(skipped > 0 && { skipped }) },
       `client disconnected: ${reason}; ${remedy}`,
     );
-  }
-
-  #intervalOf(refusal: Refusal): Interval {
-    const nowMs = this.#clock.monotonicMs();
-    const interval = this.#intervals.get(refusal) ?? {
-      startMs: nowMs,
-      keys: new Set(),
-      skipped: 0,
-    };
-    this.#intervals.set(refusal, interval);
-    if (nowMs - interval.startMs >= INTERVAL_MS) {
-      interval.startMs = nowMs;
-      interval.keys.clear();
-    }
-    return interval;
-  }
+  };
 }

@@ -9,7 +9,7 @@ import { FileDisk } from '../../storage/io/file-disk.ts';
 import { LmdbCheckpointStore } from '../../storage/io/lmdb-checkpoint-store.ts';
 import { NodeGzip } from '../../storage/io/snapshot-gzip.ts';
 import { type FirstRun, recordFirstRun } from '../../storage/timeline/first-run.ts';
-import { LimitedLog } from '../admin/limited-log.ts';
+import { limitedLog } from '../admin/limited-log.ts';
 import type { Environment } from '../admin/server-status.ts';
 import type { AuditEvent } from '../audit/audit-event.ts';
 import { createPeer } from '../create-peer.ts';
@@ -110,7 +110,7 @@ export async function startServer(
   const { log, output } = serverLog;
   const clock: Clock = new ServingClock(() => sockets.whenRead());
   // Log for what clients can cause.
-  const clientLog = new LimitedLog(log, clock);
+  const clientLog = limitedLog(log, clock);
   const disk = new FileDisk();
   const checkpoints = new LmdbCheckpointStore(checkpointDirectory(config.dataDir));
   const facts = new ProcessFacts(version);

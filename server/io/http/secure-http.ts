@@ -6,7 +6,7 @@ import { openTls } from '../../../lib/io/open-tls.ts';
 import { TlsAcceptor } from '../../../lib/io/tls-acceptor.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
-import { LimitedLog } from '../../admin/limited-log.ts';
+import { limitedLog } from '../../admin/limited-log.ts';
 import { SystemClock } from '../system-clock.ts';
 
 export type SecureHttpOptions = {
@@ -36,7 +36,7 @@ export type SecureHttp = {
 export async function secureHttp(server: Server, options: SecureHttpOptions): Promise<SecureHttp> {
   const { tls, log, onPlainText, onContext } = options;
   // Log for what clients can cause.
-  const clientLog = new LimitedLog(log, new SystemClock());
+  const clientLog = limitedLog(log, new SystemClock());
   let acceptor: TlsAcceptor | null = null;
   const { context, endWatch } = await openTls(tls, {
     onChange: (changed) => {

@@ -8,7 +8,7 @@ import { memoryBytes } from '../../../storage/io/memory-size.ts';
 import type { FirstRun } from '../../../storage/timeline/first-run.ts';
 import { ApiError } from '../../../znodes/api/api-error.ts';
 import type { Horizon } from '../../../znodes/past/recent-timeline.ts';
-import { LimitedLog } from '../../admin/limited-log.ts';
+import { limitedLog } from '../../admin/limited-log.ts';
 import type { LogLevelControl } from '../../admin/log-level.ts';
 import { schemesOf } from '../../auth/providers.ts';
 import type { ApiHandlers } from '../../http/api/api-handler.ts';
@@ -58,7 +58,7 @@ export async function startHttp(
 ): Promise<HttpPort> {
   const clock = new SystemClock();
   // Log for what clients can cause.
-  const clientLog = new LimitedLog(log, clock);
+  const clientLog = limitedLog(log, clock);
   const past = pastThread(config, clientLog, async () => ({
     sinceMs: clock.wallMs() - http.pastHours * HOUR_MS,
     firstRun: await forConsole.firstRun(),

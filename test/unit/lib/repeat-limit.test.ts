@@ -27,3 +27,18 @@ test('no more keys are remembered than told, the latest ones', () => {
     [false, false, true],
   );
 });
+
+test('RepeatLimit passes each variant once, up to maxCount, and counts the skipped ones', () => {
+  const limit = new RepeatLimit({ intervalMs: 100, maxCount: 2 });
+  for (const [nowMs, variant, result] of [
+    [0, 'a', 0],
+    [1, 'a', null],
+    [2, 'b', 1],
+    [3, 'c', null],
+    [99, 'd', null],
+    [100, 'a', 2],
+    [101, 'c', 0],
+  ] as const) {
+    assert.equal(limit.admit('key', nowMs, variant), result, `at ${nowMs} ms`);
+  }
+});

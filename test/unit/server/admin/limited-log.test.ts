@@ -1,13 +1,13 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { LimitedLog } from '../../../../server/admin/limited-log.ts';
+import { limitedLog } from '../../../../server/admin/limited-log.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
 
-test('LimitedLog passes 100 lines of a message in a second, and then the number of skipped ones', () => {
+test('limitedLog passes 100 lines of a message in a second, and then the number of skipped ones', () => {
   const lines = new SimLog();
   const clock = new SimClock();
-  const log = new LimitedLog(lines, clock);
+  const log = limitedLog(lines, clock);
   for (let count = 0; count < 150; count += 1) log.warn({ count }, 'rejected');
   log.info({}, 'other');
   equal(lines.matching('rejected').length, 100);

@@ -52,10 +52,42 @@ export function* prepareMulti(
 }
 
 /**
- * Replaces the transaction in preparation by a failed multi that has one operation for each of the
- * request. For multis whose operations can become several.
+ * Prepares a multi whose operations can each become several operations of the transaction. The
+ * caller completes the pending changes.
+ *
+ * @param prepare returns the last operation that it has written, in steps if there can be many
+ * @throws as `prepareMulti`
  */
-export function* writeFailure(
+export function* prepareExpandingMulti(
+  context: PrepareContext,
+  requests: Iterable<WriteRequest>,
+  prepare: (request: WriteRequest) => Prepared | Generator<void, Prepared>,
+): Generator<void, EncodedOp> {
+  const { txn } = context;
+  const multi = txn.beginList(OpCode.multi);
+  let yieldedCount = 0;
+  let index = 0;
+  for (const request of requests) {
+    txn.beginOp();
+    const result = prepare(request);
+    const prepared =
+      typeof result === 'object' && Symbol.iterator in result ? yield* result : result;
+    if (isRefused(prepared))
+      return yield* writeFailure(context, requests, { index, code: prepared });
+    txn.endOp(prepared);
+    index += 1;
+    if (txn.opCount - yieldedCount < OPS_PER_STEP) continue;
+    yieldedCount = txn.opCount;
+    yield;
+  }
+  return multi;
+}
+
+/**
+ * Replaces the transaction in preparation by a failed multi that has one operation for each of the
+ * request.
+ */
+function* writeFailure(
   { txn, pending }: PrepareContext,
   requests: Iterable<WriteRequest>,
   failure: { readonly index: number; readonly code: ErrorCode },

@@ -2,7 +2,6 @@ import type { JuteReader } from 'jute-ts';
 import { viewOf } from '../../../lib/view-of.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { int64ToHex } from '../../../protocol/int64.ts';
-import { OPS_PER_STEP } from '../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
 import { encodePath, parentOf, pathText } from '../../../protocol/path-bytes.ts';
 import { Permission } from '../../../protocol/permission.ts';
@@ -13,7 +12,7 @@ import type { EncodedOp } from '../../../storage/txn/encoded-txn.ts';
 import { TurnBudget } from '../../turn-budgets.ts';
 import { prepareCreate } from './create.ts';
 import { writeDelete } from './delete.ts';
-import { prepareOp, writeFailure, writesOf } from './multi.ts';
+import { prepareExpandingMulti, prepareOp, writesOf } from './multi.ts';
 import { listedBytes, type NodeState } from './node-state.ts';
 import {
   checkSession,
@@ -53,20 +52,13 @@ export function* prepareRaisingMulti(
   origin: WriteOrigin,
 ): Generator<void, Prepared> {
   const requests = writesOf(reader, acls, OpCode.raisingMulti);
-  const { txn, pending } = context;
-  const multi = txn.beginList(OpCode.multi);
   const creates: LastCreates = new Map();
-  let index = 0;
-  for (const request of requests) {
-    txn.beginOp();
-    const prepared = prepareRaisingOp(context, request, origin, creates);
-    if (isRefused(prepared))
-      return yield* writeFailure(context, requests, { index, code: prepared });
-    txn.endOp(prepared);
-    if (isCreate(prepared.type)) creates.set(prepared.knownParent, prepared);
-    if (++index % OPS_PER_STEP === 0) yield;
-  }
-  while (!pending.complete(TurnBudget.DIGESTS)) yield;
+  const multi = yield* prepareExpandingMulti(context, requests, (request) => {
+    const op = prepareRaisingOp(context, request, origin, creates);
+    if (!isRefused(op) && isCreate(op.type)) creates.set(op.knownParent, op);
+    return op;
+  });
+  while (!context.pending.complete(TurnBudget.DIGESTS)) yield;
   return multi;
 }
 

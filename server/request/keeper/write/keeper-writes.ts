@@ -7,12 +7,11 @@
  *   whatever changes nothing     check, within a multi
  */
 import type { JuteReader } from 'jute-ts';
-import { OPS_PER_STEP } from '../../../../protocol/multi-codec.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import type { RecentAcl } from '../../../../protocol/recent-acl.ts';
 import { readKeeperRequest, type WriteRequest } from '../../../../protocol/write-request.ts';
 import { TurnBudget } from '../../../turn-budgets.ts';
-import { prepareOp, writeFailure, writesOf } from '../../write/multi.ts';
+import { prepareExpandingMulti, prepareOp, writesOf } from '../../write/multi.ts';
 import {
   isRefused,
   type PrepareContext,
@@ -41,36 +40,14 @@ export function* prepareKeeperWrite(
   const { reader, acls } = body;
   const prepared =
     type === OpCode.keeperMulti
-      ? yield* prepareAll(context, writesOf(reader, acls, type), origin)
+      ? yield* prepareExpandingMulti(context, writesOf(reader, acls, type), (request) =>
+          request.type === OpCode.removeRecursive
+            ? prepareRemoveRecursive(context, request, origin)
+            : prepareSimple(context, request, origin),
+        )
       : yield* prepareAlone(context, readKeeperRequest(reader, type, acls), origin);
   if (!isRefused(prepared)) while (!context.pending.complete(TurnBudget.DIGESTS)) yield;
   return prepared;
-}
-
-function* prepareAll(
-  context: PrepareContext,
-  requests: Iterable<WriteRequest>,
-  origin: WriteOrigin,
-): Generator<void, Prepared> {
-  const { txn } = context;
-  const multi = txn.beginList(OpCode.multi);
-  let yieldedCount = 0;
-  let index = 0;
-  for (const request of requests) {
-    txn.beginOp();
-    const prepared =
-      request.type === OpCode.removeRecursive
-        ? yield* prepareRemoveRecursive(context, request, origin)
-        : prepareSimple(context, request, origin);
-    if (isRefused(prepared))
-      return yield* writeFailure(context, requests, { index, code: prepared });
-    txn.endOp(prepared);
-    index += 1;
-    if (txn.opCount - yieldedCount < OPS_PER_STEP) continue;
-    yieldedCount = txn.opCount;
-    yield;
-  }
-  return multi;
 }
 
 function* prepareAlone(

@@ -57,8 +57,3 @@ export function remedyFor(reason: string): string | null {
   const found = REMEDIES.find((each) => each.reason.test(reason));
   return found === undefined ? OTHER_REMEDY : found.remedy;
 }
-
-/** Returns the reason of an error. The messages of OpenSSL also contain places in its source. */
-export function tlsReason(error: Error): string {
-  return (error as { readonly reason?: string }).reason ?? error.message;
-}

@@ -4,6 +4,7 @@ import { PeerVerifier } from '../../lib/io/peer-verifier.ts';
 import type { Distrust } from '../../lib/tls/certificate-rules.ts';
 import { splitLists } from '../../lib/tls/revocation-list.ts';
 import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
+import { tlsReason } from '../../lib/tls/tls-reason.ts';
 import { isBytes } from '../argument-checks.ts';
 import type { Endpoint } from '../connect-string.ts';
 import { explainTlsError, type TlsError } from '../tls-failure.ts';
@@ -126,8 +127,7 @@ class TlsSockets implements Sockets {
         ...(pfx === undefined ? {} : { pfx: Buffer.from(pfx) }),
       });
     } catch (cause) {
-      const { reason, message } = cause as TlsError;
-      const text = `the options for TLS are invalid: ${reason ?? message}; ${CONTENT_NOT_PATH}`;
+      const text = `the options for TLS are invalid: ${tlsReason(cause as Error)}; ${CONTENT_NOT_PATH}`;
       throw new TlsOptionsError(text, { cause });
     }
   }

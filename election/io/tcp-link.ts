@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { setBytes } from '../../lib/copy-bytes.ts';
+import { tlsReason } from '../../lib/tls/tls-reason.ts';
 import type { Link, LinkEvents } from '../ports.ts';
-import { tlsReason } from '../tls-remedy.ts';
 
 /**
  * Idle time before TCP keep-alive probes, in ms. They close a connection whose other side has

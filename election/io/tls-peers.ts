@@ -6,10 +6,11 @@ import { type AcceptedTls, TlsAcceptor } from '../../lib/io/tls-acceptor.ts';
 import { RepeatLimit } from '../../lib/repeat-limit.ts';
 import { type NameRules, whyOtherServer } from '../../lib/tls/certificate-names.ts';
 import { SINGLE_HANDSHAKE } from '../../lib/tls/single-handshake.ts';
+import { tlsReason } from '../../lib/tls/tls-reason.ts';
 import { type TlsContext, toClientContext } from '../../lib/tls/tls-settings.ts';
 import { formatEndpoint } from '../../protocol/election-handshake.ts';
 import type { Trace } from '../ports.ts';
-import { remedyFor, tlsReason } from '../tls-remedy.ts';
+import { remedyFor } from '../tls-remedy.ts';
 
 /** How the servers of an ensemble use TLS among themselves. */
 export type PeerTlsOptions = AcceptedTls &

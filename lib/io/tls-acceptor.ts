@@ -4,6 +4,7 @@ import { createSecureContext, createServer, type Server, type TLSSocket } from '
 import { ConnectionQuota, type ConnectionQuotaLimits } from '../connection-quota.ts';
 import { toPem } from '../tls/pem.ts';
 import { SINGLE_HANDSHAKE } from '../tls/single-handshake.ts';
+import { tlsReason } from '../tls/tls-reason.ts';
 import type { TlsContext } from '../tls/tls-settings.ts';
 import { MAY_USE_INTERNALS } from './node-internals.ts';
 import { notTrusted, PeerVerifier } from './peer-verifier.ts';
@@ -269,9 +270,8 @@ function endpointsOf({ remoteAddress, remotePort, localAddress, localPort }: Soc
 }
 
 function reasonOf(error: Error): string {
-  // The other messages of OpenSSL begin with the number of a thread, and places in its source.
-  const { reason, code } = error as NodeJS.ErrnoException & { readonly reason?: string };
-  return reason ?? (code === 'ECONNRESET' ? 'it has closed the connection' : error.message);
+  const isReset = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
+  return isReset ? 'it has closed the connection' : tlsReason(error);
 }
 
 function ignore(): void {}

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { Duplex } from 'node:stream';
 import { connect, createSecureContext, createServer, type TLSSocket } from 'node:tls';
 import type { CertificateUse, Distrust } from '../tls/certificate-rules.ts';
+import { tlsReason } from '../tls/tls-reason.ts';
 import { type TlsContext, toClientContext } from '../tls/tls-settings.ts';
 import { PeerVerifier } from './peer-verifier.ts';
 import { useContext } from './tls-acceptor.ts';
@@ -59,8 +60,7 @@ async function shakeHands(context: TlsContext, ca: string[] = []): Promise<Trial
       client: await judge(accepted, 'client'),
     };
   } catch (error) {
-    const { reason, message } = error as Error & { readonly reason?: string };
-    return { kind: 'failed', reason: reason ?? message };
+    return { kind: 'failed', reason: tlsReason(error as Error) };
   } finally {
     dialled.destroy();
     far.destroy();

@@ -10,6 +10,9 @@ import {
   used,
 } from './key.ts';
 
+/** Default of `learnerQueueLimitInKb`, if the machine has enough memory. */
+export const LEARNER_QUEUE_BYTES: number = 128 << 20;
+
 const packetLog = later('the log of packets');
 const testHooks = later('hooks for tests');
 
@@ -83,7 +86,7 @@ export const QUORUM_KEYS: readonly ConfigKey[] = [
   own('rebalanceClients', boolean(false), 'rebalance client connections 10 s after a member joins'),
   own(
     'learnerQueueLimitInKb',
-    integer(131_072, { min: 1, max: Number.MAX_SAFE_INTEGER / 1024 }),
+    integer(LEARNER_QUEUE_BYTES / 1024, { min: 1, max: Number.MAX_SAFE_INTEGER / 1024 }),
     'send queue size in KiB above which a follower is disconnected, unless the quorum needs it; the default is lower with less than 1 GiB of memory',
   ),
   notApplicable(

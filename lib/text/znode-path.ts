@@ -12,3 +12,8 @@ export function isBelow(path: string, prefix: string): boolean {
 export function childPath(parent: string, name: string): string {
   return parent === '/' ? `/${name}` : `${parent}/${name}`;
 }
+
+/** Returns the child of the root that is, or is above, a path. */
+export function highestOf(path: string): string {
+  return path.split('/', 2).join('/');
+}

@@ -1,5 +1,6 @@
 /** Finds the subtree and the state with which the result of an undo is compared. */
 
+import { highestOf } from '../../lib/text/znode-path.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { commonAncestor } from '../../storage/timeline/rows.ts';
 import type { ApiPoint, ApiReach, Hex } from '../api/api-types.ts';
@@ -67,7 +68,7 @@ async function deletedNear(row: FoundRow): Promise<string[]> {
   const { source, session, whole, firstWallMs, lastWallMs } = row;
   if (row.cause !== 'client') return [];
   const paths = whole === undefined ? [] : [whole.path];
-  const path = row.path.split('/', 2).join('/');
+  const path = highestOf(row.path);
   if (path === row.path) return paths;
   const query = { path, recursive: true, session, kinds: ['delete'], limit: 1000 } as const;
   for (const side of [

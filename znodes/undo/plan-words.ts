@@ -1,5 +1,6 @@
 /** What a plan of an undo says in words, on a terminal and in the console. */
 import { escapeUnprintable } from '../../lib/client-text.ts';
+import { toPlural } from '../../lib/text/quantities.ts';
 import { MAX_PAUSE_MS } from '../../storage/timeline/rows.ts';
 import type { Finding } from '../tree/findings.ts';
 import type { BehindReason } from '../write/raising.ts';
@@ -89,8 +90,6 @@ export function missingTexts(missing: Missing, pathText: (path: string) => strin
   const doubts = missing.unchecked.map((why) => `more can be missing: ${why}`);
   if (!('lost' in missing)) return doubts;
   const { path, lost, ephemeral, excepted, other, emptied } = missing;
-  const counted = ({ count }: { readonly count: number }, noun: string): string =>
-    `${String(count).replace(/\B(?=(\d{3})+$)/g, ',')} ${noun}${count > 1 ? 's' : ''}`;
   const clients = ephemeral.sessions
     .slice(0, NAMED_CLIENTS)
     .map(
@@ -100,12 +99,14 @@ export function missingTexts(missing: Missing, pathText: (path: string) => strin
   const more = ephemeral.sessionCount - clients.length;
   const restart = `restart the client${ephemeral.sessionCount > 1 ? 's' : ''} of ${clients.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
   return [
-    lost.count > 0 && `only a part: ${counted(lost, 'znode')} still missing in ${pathText(path)}`,
-    ephemeral.count > 0 && `${counted(ephemeral, 'ephemeral znode')} still missing: ${restart}`,
-    excepted.count > 0 && `${counted(excepted, 'znode')} left out as asked`,
-    other.count > 0 && `${counted(other, 'other recently deleted znode')} not restored`,
+    lost.count > 0 &&
+      `only a part: ${toPlural(lost.count, 'znode')} still missing in ${pathText(path)}`,
+    ephemeral.count > 0 &&
+      `${toPlural(ephemeral.count, 'ephemeral znode')} still missing: ${restart}`,
+    excepted.count > 0 && `${toPlural(excepted.count, 'znode')} left out as asked`,
+    other.count > 0 && `${toPlural(other.count, 'other recently deleted znode')} not restored`,
     emptied.count > 0 &&
-      `${counted(emptied, 'deleted value')} still missing in znodes that were made again`,
+      `${toPlural(emptied.count, 'deleted value')} still missing in znodes that were made again`,
     ...doubts,
   ].filter((it) => typeof it === 'string');
 }

@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import { LEARNER_QUEUE_BYTES } from '../../../config/keys/keys-quorum.ts';
 import { newEpochId } from '../../../election/history-origin.ts';
 import type { Listener } from '../../../election/ports.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
@@ -46,9 +47,6 @@ import { Resignation } from './resignation.ts';
 
 /** Largest number of connections on the quorum port, including those of observers. */
 const MAX_LEARNERS = 1000;
-
-/** Default of `learnerQueueLimitInKb`, if the machine has enough memory. */
-const LEARNER_QUEUE_BYTES = 128 << 20;
 
 /** Shortest time between two PINGs in ms, however short sessions can be. */
 const MIN_PING_INTERVAL_MS = 10;

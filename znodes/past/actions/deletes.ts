@@ -1,4 +1,4 @@
-import { isBelow } from '../../../lib/text/znode-path.ts';
+import { highestOf, isBelow } from '../../../lib/text/znode-path.ts';
 import { equalInt64, int64Key } from '../../../protocol/int64.ts';
 import { parentPath, ROOT_PATH } from '../../../protocol/path.ts';
 import { ancestorsOf } from '../../../storage/timeline/old-values.ts';
@@ -231,9 +231,4 @@ export class Deletes {
     }
     return path;
   }
-}
-
-/** Returns the child of the root that is, or is above, a path. */
-function highestOf(path: string): string {
-  return path.split('/', 2).join('/');
 }

@@ -4,9 +4,9 @@
 
 import { ErrorCode } from '../../protocol/error-code.ts';
 import { OpCode } from '../../protocol/op-code.ts';
+import { ANSWER_TIMEOUT_MS, WireClient } from '../support/wire-client.ts';
 import { isEvent } from './decode.ts';
 import type { Address } from './server-pair.ts';
-import { ANSWER_TIMEOUT_MS, WireClient } from './wire-client.ts';
 
 const REPLY_HEADER_BYTES = 16;
 

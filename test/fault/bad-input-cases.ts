@@ -1,5 +1,5 @@
 import { OpCode } from '../../protocol/op-code.ts';
-import { bytesOf, connectRequest, frame, request } from './bad-input-raw-client.ts';
+import { bytesOf, connectRequest, frame, request } from './raw-frames.ts';
 
 /** Invalid bytes of a client, and the reaction of Apache ZooKeeper. */
 export type BadInput = {

@@ -10,8 +10,9 @@ import { OpCode } from '../../protocol/op-code.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { Random } from '../support/random.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
-import { bytesOf, connectRequest, frame, RawClient, request } from './bad-input-raw-client.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
+import { bytesOf, connectRequest, frame, request } from './raw-frames.ts';
 
 const SEED = Number(process.env['OKAPI_FUZZ_SEED'] ?? 1);
 const CONNECTIONS = Number(process.env['OKAPI_FUZZ_CONNECTIONS'] ?? 600);
@@ -145,7 +146,7 @@ function randomBytes(random: Random, length: number): Buffer {
  * handshake.
  */
 async function offend(port: number, random: Random): Promise<void> {
-  const client = await RawClient.open(port);
+  const client = await WireClient.open({ port });
   const kind = random.below(10);
   if (kind === 0) client.send(randomBytes(random, 1 + random.below(3000)));
   else client.send(frame(kind === 1 ? mutated(random, connectRequest()) : connectRequest()));
@@ -161,8 +162,8 @@ async function offend(port: number, random: Random): Promise<void> {
   client.send(ping);
   // The server replies, closes the connection, or waits for the rest of a frame after a wrong
   // length.
-  await Promise.race([client.until(() => client.received.length > 0), delay(200)]);
-  client.close();
+  await Promise.race([client.expect(() => client.totalBytes > 0), delay(200)]);
+  client.disconnect('fin');
 }
 
 test(`okapi server keeps serving other clients when it receives random and mutated frames, seed ${SEED}`, {

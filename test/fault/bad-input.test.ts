@@ -6,9 +6,10 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { OpCode } from '../../protocol/op-code.ts';
 import { TARGETS } from '../support/targets.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { type BadInput, BEFORE_THE_HANDSHAKE, WITH_A_SESSION } from './bad-input-cases.ts';
-import { connectRequest, frame, RawClient, request } from './bad-input-raw-client.ts';
 import { Witness } from './bad-input-witness.ts';
+import { connectRequest, frame, openSession, request } from './raw-frames.ts';
 
 const PING_XID = -2;
 
@@ -17,25 +18,27 @@ const NO_SESSION = ['00000000', '00000000', '0'.repeat(16), '00000010', '0'.repe
   '',
 );
 
-async function answerTo(client: RawClient, input: BadInput): Promise<string> {
+async function answerTo(client: WireClient, input: BadInput): Promise<string> {
   client.send(input.bytes);
   client.send(frame(request(PING_XID, OpCode.ping)));
   // A reply may arrive before the close that belongs to it, so the test waits for the expected
   // result.
   const mustClose = input.answer.endsWith('closed');
-  await client.until(() => !mustClose && client.replies().some(({ xid }) => xid === PING_XID));
-  const replies = client.replies().filter(({ xid }) => xid !== PING_XID);
-  client.close();
-  return [
-    ...replies.map(({ xid, err }) => `${xid}:${err}`),
-    client.closed ? 'closed' : 'open',
-  ].join(' ');
+  const isPing = (reply: Buffer): boolean => reply.readInt32BE(0) === PING_XID;
+  await client.expect(() => !mustClose && client.peek().some(isPing));
+  const { frames, closed } = client.take();
+  client.disconnect('fin');
+  // ReplyHeader = xid, zxid, err
+  const replies = frames
+    .filter((it) => !isPing(it))
+    .map((it) => `${it.readInt32BE(0)}:${it.readInt32BE(12)}`);
+  return [...replies, closed ? 'closed' : 'open'].join(' ');
 }
 
 async function eachInputIsAnswered(
   t: TestContext,
   inputs: readonly BadInput[],
-  open: () => Promise<RawClient>,
+  open: () => Promise<WireClient>,
 ): Promise<void> {
   for (const input of inputs) {
     await t.test(input.name, async () => {
@@ -50,7 +53,7 @@ for (const target of TARGETS) {
   }, async (t) => {
     const { port } = await target.start(t);
     const witness = await Witness.start(port);
-    await eachInputIsAnswered(t, BEFORE_THE_HANDSHAKE, () => RawClient.open(port));
+    await eachInputIsAnswered(t, BEFORE_THE_HANDSHAKE, () => WireClient.open({ port }));
     await witness.stop();
   });
 
@@ -59,7 +62,7 @@ for (const target of TARGETS) {
   }, async (t) => {
     const { port } = await target.start(t);
     const witness = await Witness.start(port, '/node');
-    await eachInputIsAnswered(t, WITH_A_SESSION, () => RawClient.openSession(port));
+    await eachInputIsAnswered(t, WITH_A_SESSION, () => openSession(port));
     await witness.stop();
   });
 
@@ -72,13 +75,13 @@ for (const target of TARGETS) {
     const witness = await Witness.start(port);
     const whole = frame(connectRequest());
     const halves = [0, 1, 3, 4, 5, 20, whole.length - 1].map((length) => whole.subarray(0, length));
-    const clients = await Promise.all(halves.map(() => RawClient.open(port)));
+    const clients = await Promise.all(halves.map(() => WireClient.open({ port })));
     clients.forEach((client, i) => {
       client.send(halves[i] as Buffer);
     });
-    await Promise.all(clients.map((client) => client.until(() => false)));
+    await Promise.all(clients.map((client) => client.expect(() => false)));
     assert.deepEqual(
-      clients.map(({ received }) => received.length),
+      clients.map(({ totalBytes }) => totalBytes),
       halves.map(() => 0),
     );
     await witness.stop();
@@ -86,7 +89,7 @@ for (const target of TARGETS) {
 
   test(`${target.name} accepts unusual but valid handshakes`, { skip: target.skip }, async (t) => {
     const { port } = await target.start(t);
-    const inPieces = await RawClient.open(port);
+    const inPieces = await WireClient.open({ port });
     for (const byte of frame(connectRequest({ timeoutMs: 5_000 }))) inPieces.send(Buffer.of(byte));
     const odd = [
       // Any version is accepted, and the timeout is limited to the range of the server (1 to 10 s
@@ -115,19 +118,19 @@ for (const target of TARGETS) {
       },
     ];
     for (const { bytes, timeoutMs, closes } of odd) {
-      const client = await RawClient.open(port);
+      const client = await WireClient.open({ port });
       client.send(frame(bytes));
-      await client.until(() => !closes && client.frames().length > 0);
-      const answer = client.frames()[0];
+      await client.expect(() => !closes && client.peek().length > 0);
+      const answer = client.peek()[0];
       assert.ok(answer !== undefined);
       assert.equal(answer.readInt32BE(0), 0, 'the protocol version');
       assert.equal(answer.readInt32BE(4), timeoutMs);
       assert.equal(client.closed, closes);
       if (closes) assert.equal(answer.toString('hex'), NO_SESSION);
-      client.close();
+      client.disconnect('fin');
     }
-    await inPieces.until(() => inPieces.frames().length > 0);
-    assert.equal(inPieces.frames()[0]?.readInt32BE(4), 5_000);
-    inPieces.close();
+    await inPieces.expect(() => inPieces.peek().length > 0);
+    assert.equal(inPieces.peek()[0]?.readInt32BE(4), 5_000);
+    inPieces.disconnect('fin');
   });
 }

@@ -13,9 +13,9 @@ import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { USUAL_THREADS } from '../support/socket-threads.ts';
 import { makeTempDir } from '../support/temp-dir.ts';
 import { until } from '../support/until.ts';
-import { RawClient } from './bad-input-raw-client.ts';
 import { failingFiles } from './failing-files.ts';
 import { MemoryCgroup } from './memory-cgroup.ts';
+import { openSession } from './raw-frames.ts';
 
 const skip = MemoryCgroup.skip || enterLoopbackOnly();
 
@@ -103,15 +103,15 @@ for (const socketThreads of ['0', String(USUAL_THREADS)]) {
     const port = leader.ports.client;
     const request = new RequestEncoder().setData(1, BURST_PATH, Buffer.alloc(1_000_000));
     const stalled = await Promise.all(
-      Array.from({ length: 100 }, () => RawClient.openSession(port, 120_000)),
+      Array.from({ length: 100 }, () => openSession(port, 120_000)),
     );
     t.after(() => {
-      for (const client of stalled) client.close();
+      for (const client of stalled) client.disconnect('fin');
     });
     for (const client of stalled) client.send(request.subarray(0, -1));
     await until(async () => (await metric(port, 'zk_stalled_request_count')) > 0);
     await burst([port], { writeCount: 20, dataBytes: 1_000_000 });
-    for (const client of stalled) client.close();
+    for (const client of stalled) client.disconnect('fin');
     await until(async () => (await metric(port, 'zk_request_budget_used_bytes')) === 0);
   });
 }

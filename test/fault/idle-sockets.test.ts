@@ -9,8 +9,9 @@ import { metric } from '../support/metric.ts';
 import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
-import { RawClient } from './bad-input-raw-client.ts';
+import { WireClient } from '../support/wire-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
+import { openSession } from './raw-frames.ts';
 
 const SOCKETS = 10_000;
 /** With fewer sockets the test has no meaning. */
@@ -44,11 +45,11 @@ async function start(
 async function openMany(
   t: TestContext,
   count: number,
-  open: (index: number) => Promise<RawClient>,
-): Promise<RawClient[]> {
-  const clients: RawClient[] = [];
+  open: (index: number) => Promise<WireClient>,
+): Promise<WireClient[]> {
+  const clients: WireClient[] = [];
   t.after(() => {
-    for (const client of clients) client.close();
+    for (const client of clients) client.disconnect('fin');
   });
   while (clients.length < count) {
     const batch = Array.from({ length: Math.min(AT_ONCE, count - clients.length) }, (_, i) =>
@@ -71,7 +72,7 @@ test('okapi server serves other clients when ten thousand connections are idle',
   const witness = await Witness.start(server.port);
   const before = await residentBytes(server.pid);
   const clients = await openMany(t, count, (i) =>
-    i % 2 === 0 ? RawClient.open(server.port) : RawClient.openSession(server.port, 300_000),
+    i % 2 === 0 ? WireClient.open({ port: server.port }) : openSession(server.port, 300_000),
   );
   // Plus the witness and the connection that sends the query.
   // A socket thread may not have accepted the last silent connections yet.
@@ -82,7 +83,7 @@ test('okapi server serves other clients when ten thousand connections are idle',
   const grown = (await residentBytes(server.pid)) - before;
   const requestsSoFar = witness.requestCount;
   assert.equal(clients.filter(({ closed }) => closed).length, 0);
-  for (const client of clients) client.close();
+  for (const client of clients) client.disconnect('fin');
   await witness.stop();
   t.diagnostic(
     `${count} sockets cost ${grown >> 20} MiB, ${Math.round(grown / count)} bytes each; the healthy client: ` +
@@ -96,8 +97,8 @@ test('okapi server closes all connections without a handshake in time', {
 }, async (t) => {
   const server = await start(t, { 'nio.sessionlessCnxnTimeout': '1000' });
   const witness = await Witness.start(server.port);
-  const clients = await openMany(t, LEAST_SOCKETS, () => RawClient.open(server.port));
-  await Promise.all(clients.map((client) => client.until(() => false)));
+  const clients = await openMany(t, LEAST_SOCKETS, () => WireClient.open({ port: server.port }));
+  await Promise.all(clients.map((client) => client.expect(() => false)));
   assert.equal(await metric(server.port, 'zk_num_alive_connections'), 2);
   await witness.stop();
 });

@@ -25,9 +25,10 @@ import { skipWithoutOkapi, startOkapi } from '../support/okapi-server.ts';
 import { makeTempDir, type TempDir } from '../support/temp-dir.ts';
 import type { TestServer } from '../support/test-server.ts';
 import { until } from '../support/until.ts';
-import { bytesOf, frame, PATIENCE_MS, RawClient, request } from './bad-input-raw-client.ts';
+import { ANSWER_TIMEOUT_MS, type WireClient } from '../support/wire-client.ts';
 import { residentBytes, Witness } from './bad-input-witness.ts';
 import { failingFiles } from './failing-files.ts';
+import { bytesOf, frame, openSession, request } from './raw-frames.ts';
 
 const BIG_BYTES = 900_000;
 /** Length, ReplyHeader, length of the data, data, Stat. */
@@ -112,8 +113,8 @@ class Scene {
     return new Scene(server, security, witness);
   }
 
-  openSession(timeoutMs: number): Promise<RawClient> {
-    return RawClient.openSession(this.server.port, timeoutMs, this.#security);
+  openSession(timeoutMs: number): Promise<WireClient> {
+    return openSession(this.server.port, timeoutMs, this.#security);
   }
 
   /** Fails unless the healthy client was served. */
@@ -142,8 +143,8 @@ class Scene {
  * Waits until the server has closed the connection of a client that does not read, and so does not
  * notice it immediately.
  */
-async function untilDisconnected(client: RawClient): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+async function untilDisconnected(client: WireClient): Promise<void> {
+  const deadline = performance.now() + ANSWER_TIMEOUT_MS;
   while (!client.closed) {
     assert.ok(performance.now() < deadline, 'the server keeps a client that does not read');
     // Only a client that writes learns that the connection is closed.
@@ -206,7 +207,7 @@ for (const { name, usesTls, skip } of SECURITIES) {
     // because of silence.
     const watcher = await scene.openSession(LONG_SESSION_MS);
     watcher.send(frame(request(1, OpCode.addWatch, watch)));
-    await watcher.until(() => watcher.replies().length === 1);
+    await watcher.expect(() => watcher.peek().length === 1);
     watcher.socket.pause();
     const changes = Array.from({ length: 3000 }, () => owner.setData(longPath, null));
     await Promise.all(changes);
@@ -230,18 +231,18 @@ for (const { name, usesTls, skip } of SECURITIES) {
     }
     // 54 MB, with a pause after each part.
     let receivedBytes = 0;
-    client.socket.removeAllListeners('data');
     client.socket.on('data', (chunk) => {
+      client.take();
       receivedBytes += chunk.length;
       client.socket.pause();
       setTimeout(() => client.socket.resume(), 2);
     });
     for (let count = 1; count <= requests; count += 1) {
-      await client.until(() => receivedBytes >= count * BIG_REPLY_BYTES);
+      await client.expect(() => receivedBytes >= count * BIG_REPLY_BYTES);
     }
     assert.equal(receivedBytes, requests * BIG_REPLY_BYTES);
     assert.equal(await scene.metric('zk_slow_reader_disconnect_count'), 0);
-    client.close();
+    client.disconnect('fin');
     await owner.close();
     await scene.end();
   });
@@ -253,7 +254,7 @@ class Flood {
   /** Resolves when all requests are sent. */
   readonly sent: Promise<void>;
 
-  constructor(client: RawClient, readsReplies: boolean) {
+  constructor(client: WireClient, readsReplies: boolean) {
     client.socket.removeAllListeners('data');
     if (readsReplies) client.socket.resume();
     else client.socket.pause();
@@ -327,7 +328,7 @@ for (const { name, usesTls, skip } of SECURITIES) {
     const grownBytes = (await residentBytes(scene.server.pid)) - beforeBytes;
     t.diagnostic(`the server grew by ${grownBytes >> 20} MiB`);
     assert.ok(grownBytes < FLOOD_GROWTH_LIMIT_BYTES, `the server grew by ${grownBytes >> 20} MiB`);
-    for (const client of clients) client.close();
+    for (const client of clients) client.disconnect('fin');
     await owner.close();
     await scene.end();
   });
@@ -348,7 +349,7 @@ for (const { name, usesTls, skip } of SECURITIES) {
       client.send(Buffer.alloc(700_000));
     }
     // No more bytes arrive, so the sessions expire.
-    await Promise.all(clients.map((client) => client.until(() => false)));
+    await Promise.all(clients.map((client) => client.expect(() => false)));
     // The healthy client, and the connection that asks.
     await until(
       async () => (await scene.metric('zk_num_alive_connections')) === 2,

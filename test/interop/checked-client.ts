@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { JuteReader, JuteWriter } from 'jute-ts';
-import { writeConnectRequest } from '../../protocol/client-codec.ts';
 import { ErrorCode } from '../../protocol/error-code.ts';
-import { FrameReader } from '../../protocol/framing.ts';
 import { readStat } from '../../protocol/generated/data.ts';
 import { readWatcherEvent } from '../../protocol/generated/proto.ts';
 import { int64ToNumber } from '../../protocol/int64.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { Xid } from '../../protocol/watch-event.ts';
+import { openSession } from '../fault/raw-frames.ts';
 import type { Random } from '../support/random.ts';
+import type { WireClient } from '../support/wire-client.ts';
 import { create, type Operation, read, remove, setData } from '../vectors/requests.ts';
 
 const PATHS: readonly string[] = Array.from({ length: 6 }, (_, index) => `/node-${index}`);
@@ -29,52 +27,25 @@ type Sent = {
 /** A client with random requests that checks every reply. */
 export class CheckedClient {
   eventCount = 0;
-  readonly #socket: Socket;
+  readonly #wire: WireClient;
   readonly #random: Random;
   readonly #name: string;
-  readonly #frames = new FrameReader(1 << 20);
   readonly #sent: Sent[] = [];
   #lastXid = 0;
   #lastZxid = 0;
-  #hasSession = false;
-  #problem: Error | null = null;
-  /** Called after something was received, or the connection was closed. */
-  #onChange = (): void => {};
   /** The mzxid with which this client has last seen a node; NOTHING if there was none. */
   readonly #seen = new Map<string, number>();
   /** The same for nodes with a data watch, when it was set. */
   readonly #watched = new Map<string, number>();
 
   static async connect(port: number, random: Random, name: string): Promise<CheckedClient> {
-    const client = new CheckedClient(connect({ port, host: '127.0.0.1' }), random, name);
-    const writer = new JuteWriter().reset(Buffer.alloc(64), 4);
-    const none = { hi: 0, lo: 0 };
-    writeConnectRequest(writer, {
-      protocolVersion: 0,
-      lastZxidSeen: none,
-      timeOut: 30_000,
-      sessionId: none,
-      passwd: Buffer.alloc(16),
-      readOnly: false,
-    });
-    client.#write(writer);
-    await client.#until(() => client.#hasSession);
-    return client;
+    return new CheckedClient(await openSession(port, 30_000), random, name);
   }
 
-  private constructor(socket: Socket, random: Random, name: string) {
-    this.#socket = socket.setNoDelay(true);
+  private constructor(wire: WireClient, random: Random, name: string) {
+    this.#wire = wire;
     this.#random = random;
     this.#name = name;
-    socket.on('data', (chunk) => {
-      try {
-        this.#onData(chunk);
-      } catch (error) {
-        this.#problem ??= error as Error;
-      }
-      this.#onChange();
-    });
-    socket.on('close', () => this.#onChange());
   }
 
   /** Sends batches of requests, each when the last one has replies or a little earlier. */
@@ -87,21 +58,20 @@ export class CheckedClient {
       for (let i = random.below(MAX_BATCH); i >= 0; i--) this.#request(writer);
       const bytes = writer.buffer.subarray(0, writer.offset);
       const cut = random.chance(20) ? random.below(bytes.length) : bytes.length;
-      this.#socket.write(bytes.subarray(0, cut));
+      this.#wire.send(bytes.subarray(0, cut));
       if (cut === bytes.length) continue;
       await nextTurn();
-      this.#socket.write(bytes.subarray(cut));
+      this.#wire.send(bytes.subarray(cut));
     }
     await this.#until(() => this.#sent.length === 0);
   }
 
   async close(): Promise<void> {
-    const closed = once(this.#socket, 'close');
     this.#send(new JuteWriter().reset(Buffer.alloc(64)), '', {
       op: OpCode.closeSession,
       write() {},
     });
-    await closed;
+    await this.#wire.expect(() => false);
   }
 
   #request(writer: JuteWriter): void {
@@ -134,34 +104,16 @@ export class CheckedClient {
 
   #send(writer: JuteWriter, path: string, operation: Operation): void {
     this.#append(writer, path, operation);
-    this.#socket.write(writer.buffer.subarray(0, writer.offset));
+    this.#wire.send(writer.buffer.subarray(0, writer.offset));
   }
 
-  /** Sends a frame, before which there is space for its length. */
-  #write({ buffer, offset }: JuteWriter): void {
-    buffer.writeInt32BE(offset - 4, 0);
-    this.#socket.write(buffer.subarray(0, offset));
-  }
-
+  /** Checks the frames that arrive, until a condition holds. */
   async #until(isTrue: () => boolean): Promise<void> {
-    while (!isTrue()) {
-      if (this.#problem !== null) throw this.#problem;
-      assert.ok(!this.#socket.destroyed, `${this.#name}: disconnected`);
-      await new Promise<void>((resolve) => {
-        this.#onChange = resolve;
-      });
-    }
-    if (this.#problem !== null) throw this.#problem;
-  }
-
-  #onData(chunk: Buffer): void {
-    const frames = this.#frames;
-    frames.push(chunk);
-    while (frames.next() === 'frame') {
-      const reader = new JuteReader().reset(frames.buffer, frames.start, frames.end);
-      if (this.#hasSession) this.#onFrame(reader);
-      this.#hasSession = true;
-    }
+    await this.#wire.expect(() => {
+      for (const bytes of this.#wire.take().frames) this.#onFrame(new JuteReader().reset(bytes));
+      return isTrue();
+    });
+    assert.ok(!this.#wire.closed, `${this.#name}: disconnected`);
   }
 
   #onFrame(reader: JuteReader): void {

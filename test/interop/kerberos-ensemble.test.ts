@@ -9,7 +9,6 @@ import { KERBEROS_MODULE } from '../../lib/kerberos/login-options.ts';
 import { CreateMode } from '../../protocol/create-mode.ts';
 import { OpCode } from '../../protocol/op-code.ts';
 import { AuthStatus, encodeAuthMessage } from '../../protocol/quorum-auth.ts';
-import { WireClient } from '../differential/wire-client.ts';
 import { handshakeFrame, requestFrame } from '../sim/network-client.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { Ensemble, type MemberPlan } from '../support/ensemble.ts';
@@ -19,6 +18,7 @@ import { OKAPI_MAIN } from '../support/okapi-server.ts';
 import { runProgram } from '../support/program.ts';
 import { Random } from '../support/random.ts';
 import { until } from '../support/until.ts';
+import { WireClient } from '../support/wire-client.ts';
 
 const REQUIRED = {
   'quorum.auth.enableSasl': 'true',

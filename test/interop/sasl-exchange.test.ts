@@ -6,10 +6,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type DigestFacts, digestResponse } from '../../lib/sasl/digest-md5/digest-response.ts';
 import { OpCode } from '../../protocol/op-code.ts';
-import { WireClient } from '../differential/wire-client.ts';
 import { handshakeFrame, ReceivedFrames, requestFrame } from '../sim/network-client.ts';
 import { SASL_TARGETS, startWithSasl, USERS, writeJaasFile } from '../support/sasl-servers.ts';
 import type { TestServer } from '../support/test-server.ts';
+import { WireClient } from '../support/wire-client.ts';
 
 const CHALLENGE =
   /^realm="zk-sasl-md5",nonce="([A-Za-z0-9+/]{40})",charset=utf-8,algorithm=md5-sess$/;

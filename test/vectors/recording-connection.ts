@@ -1,6 +1,6 @@
 import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
 import { type Int64, JuteWriter } from 'jute-ts';
+import { WireClient } from '../support/wire-client.ts';
 import type { ClientExchange } from './client-vectors.ts';
 
 /** A request to be sent; `write` writes the body behind the header, and nothing if it is absent. */
@@ -27,31 +27,21 @@ export type Handshake = {
 };
 
 const ZERO: Int64 = { hi: 0, lo: 0 };
-const ANSWER_TIMEOUT_MS = 10_000;
 
 /** A connection to a server that writes down every frame of both directions. */
 export class RecordingConnection {
   readonly #name: string;
   readonly #exchanges: ClientExchange[];
-  readonly #socket: Socket;
-  #pending: Buffer = Buffer.alloc(0);
-  #frames: Buffer[] = [];
-  #isClosed = false;
-  #wake: () => void = () => {};
+  readonly #wire: Promise<WireClient>;
+  /** Frames that belong to no exchange yet. */
+  readonly #frames: Buffer[] = [];
   #xid = 0;
 
   /** Frames go to `exchanges`, in the order in which they are answered. */
   constructor(name: string, port: number, exchanges: ClientExchange[]) {
     this.#name = name;
     this.#exchanges = exchanges;
-    this.#socket = connect(port, '127.0.0.1');
-    this.#socket.on('data', (chunk) => this.#onData(chunk));
-    // A connection that the server resets is a connection that it closed.
-    this.#socket.on('error', () => {});
-    this.#socket.on('close', () => {
-      this.#isClosed = true;
-      this.#wake();
-    });
+    this.#wire = WireClient.open({ port });
   }
 
   /**
@@ -94,10 +84,10 @@ export class RecordingConnection {
 
   /** Cuts the connection without a word, as a client does that dies. */
   async cut(): Promise<void> {
-    if (this.#isClosed)
-      throw new Error(`${this.#name}: the server has closed the connection before`);
-    const closed = once(this.#socket, 'close');
-    this.#socket.destroy();
+    const wire = await this.#wire;
+    if (wire.closed) throw new Error(`${this.#name}: the server has closed the connection before`);
+    const closed = once(wire.socket, 'close');
+    wire.disconnect('fin');
     await closed;
   }
 
@@ -115,20 +105,22 @@ export class RecordingConnection {
     const { name, op, malformed, closes, isAnswered } = facts;
     const prefix = Buffer.alloc(4);
     prefix.writeInt32BE(frame.length);
-    this.#socket.write(Buffer.concat([prefix, frame]));
+    const wire = await this.#wire;
+    wire.send(Buffer.concat([prefix, frame]));
     const received: Buffer[] = [];
     if (isAnswered) {
       for (;;) {
-        await this.#until(name, () => this.#frames.length > 0 || this.#isClosed);
+        await wire.until(() => this.#frames.length + wire.peek().length > 0);
+        this.#frames.push(...wire.take().frames);
         const next = this.#frames.shift();
-        if (next === undefined) throw new Error(`${name}: the server closed without an answer`);
+        if (next === undefined) throw new Error(`${name}: the server has not answered`);
         received.push(next);
         if (isReply(next)) break;
       }
     }
     if (closes) {
-      await this.#until(name, () => this.#isClosed);
-      received.push(...this.#frames.splice(0));
+      if (!(await wire.until(() => false))) throw new Error(`${name}: the connection stays open`);
+      received.push(...this.#frames.splice(0), ...wire.take().frames);
     }
     this.#exchanges.push({
       name,
@@ -140,33 +132,6 @@ export class RecordingConnection {
       closed: closes,
     });
     return received;
-  }
-
-  /** Waits for what `#onData` or the end of the socket bring about. */
-  async #until(name: string, condition: () => boolean): Promise<void> {
-    while (!condition()) {
-      await new Promise<void>((resolve, reject) => {
-        const timer = setTimeout(
-          () => reject(new Error(`${name}: no answer after ${ANSWER_TIMEOUT_MS} ms`)),
-          ANSWER_TIMEOUT_MS,
-        );
-        this.#wake = () => {
-          clearTimeout(timer);
-          resolve();
-        };
-      });
-    }
-  }
-
-  #onData(chunk: Buffer): void {
-    this.#pending = Buffer.concat([this.#pending, chunk]);
-    while (this.#pending.length >= 4) {
-      const end = 4 + this.#pending.readInt32BE(0);
-      if (this.#pending.length < end) break;
-      this.#frames.push(this.#pending.subarray(4, end));
-      this.#pending = this.#pending.subarray(end);
-    }
-    this.#wake();
   }
 }
 

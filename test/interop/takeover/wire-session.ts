@@ -2,12 +2,12 @@
  * A session at the level of frames that keeps hundreds of requests in flight, and returns replies
  * as bytes.
  */
-import { connect, type Socket } from 'node:net';
 import { type Int64, JuteReader } from 'jute-ts';
 import { readConnectResponse, writeConnectRequest } from '../../../protocol/client-codec.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 import { INT64_ZERO } from '../../../protocol/int64.ts';
 import { OpCode } from '../../../protocol/op-code.ts';
+import { WireClient } from '../../support/wire-client.ts';
 import { auth, type Body, frame, requestFrame } from './requests.ts';
 
 /** Credentials that resume the session on another server. */
@@ -54,22 +54,19 @@ type Waiting = {
 };
 
 export class WireSession {
-  readonly #socket: Socket;
+  readonly #wire: WireClient;
   readonly #waiting: Waiting[] = [];
   /** Requests of this turn, which are sent in one write. */
   #gathered: Buffer[] = [];
-  #received: Buffer = Buffer.alloc(0);
   #nextXid = 1;
-  #isLost = false;
   #identity: SessionIdentity = NEW_SESSION;
 
-  private constructor(socket: Socket) {
-    this.#socket = socket;
-    socket.setNoDelay(true);
-    socket.on('data', (chunk) => this.#onData(chunk));
-    // Every error of the connection is followed by 'close'.
-    socket.on('error', () => undefined);
-    socket.on('close', () => this.#onLost());
+  private constructor(wire: WireClient) {
+    this.#wire = wire;
+    wire.onChange = () => {
+      for (const bytes of wire.take().frames) this.#onFrame(bytes);
+      if (wire.closed) this.#onLost();
+    };
   }
 
   /**
@@ -81,15 +78,7 @@ export class WireSession {
     address: Address,
     identity: SessionIdentity = NEW_SESSION,
   ): Promise<WireSession> {
-    const socket = await new Promise<Socket>((resolve, reject) => {
-      const opened = connect({ host: address.host, port: address.port });
-      opened.once('error', reject);
-      opened.once('connect', () => {
-        opened.off('error', reject);
-        resolve(opened);
-      });
-    });
-    const session = new WireSession(socket);
+    const session = new WireSession(await WireClient.open(address));
     await session.#shakeHands(identity);
     return session;
   }
@@ -113,13 +102,12 @@ export class WireSession {
   /** Closes the session. Its ephemerals are deleted when this resolves. */
   async close(): Promise<void> {
     await this.get({ op: OpCode.closeSession, what: 'closeSession', write: () => undefined });
-    this.#socket.destroy();
+    this.disconnect();
   }
 
   /** Closes the connection. The session stays open. */
   disconnect(): void {
-    this.#socket.destroy();
-    this.#onLost();
+    this.#wire.disconnect('fin');
   }
 
   async #shakeHands(identity: SessionIdentity): Promise<void> {
@@ -146,7 +134,7 @@ export class WireSession {
   }
 
   #send(bytes: Buffer): Promise<Reply> {
-    if (this.#isLost) return Promise.reject(new ConnectionLostError('the connection is lost'));
+    if (this.#wire.closed) return Promise.reject(new ConnectionLostError('the connection is lost'));
     return new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject });
       this.#write(bytes);
@@ -159,20 +147,8 @@ export class WireSession {
   }
 
   #flush(): void {
-    if (!this.#isLost) this.#socket.write(Buffer.concat(this.#gathered));
+    this.#wire.send(Buffer.concat(this.#gathered));
     this.#gathered = [];
-  }
-
-  #onData(chunk: Buffer): void {
-    const bytes = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
-    let at = 0;
-    while (bytes.length - at >= 4) {
-      const end = at + 4 + bytes.readInt32BE(at);
-      if (end > bytes.length) break;
-      this.#onFrame(bytes.subarray(at + 4, end));
-      at = end;
-    }
-    this.#received = bytes.subarray(at);
   }
 
   #onFrame(bytes: Buffer): void {
@@ -187,7 +163,6 @@ export class WireSession {
   }
 
   #onLost(): void {
-    this.#isLost = true;
     const error = new ConnectionLostError('the connection ended before the answer came');
     for (const { reject } of this.#waiting.splice(0)) reject(error);
   }

@@ -2,7 +2,10 @@
  * A connection at wire level: it writes bytes and records every frame in order. No retry, no
  * cleverness.
  */
+
+import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import * as tls from 'node:tls';
 
 /** What arrived on a connection since it was last asked. */
 export type Arrived = {
@@ -24,15 +27,18 @@ export type Arrived = {
 export const ANSWER_TIMEOUT_MS = 20_000;
 
 export class WireClient {
-  readonly #socket: Socket;
+  readonly socket: Socket;
+  /** Called after bytes have arrived, or the connection was closed. */
+  onChange: (() => void) | undefined;
   #received: Buffer = Buffer.alloc(0);
   #frames: Buffer[] = [];
   #totalFrames = 0;
+  #totalBytes = 0;
   #closed = false;
   #wake: (() => void) | undefined;
 
   private constructor(socket: Socket) {
-    this.#socket = socket;
+    this.socket = socket;
     socket.setNoDelay(true);
     socket.on('data', (chunk) => this.#onData(chunk));
     // A reset is a close like any other: see Arrived.closed.
@@ -41,16 +47,18 @@ export class WireClient {
     socket.on('close', () => this.#onClose());
   }
 
-  /** Resolves when the TCP connection is there; rejects if there is no server. */
-  static open(target: { readonly host: string; readonly port: number }): Promise<WireClient> {
-    return new Promise((resolve, reject) => {
-      const socket = connect({ host: target.host, port: target.port });
-      socket.once('error', reject);
-      socket.once('connect', () => {
-        socket.off('error', reject);
-        resolve(new WireClient(socket));
-      });
-    });
+  /**
+   * Resolves when the connection is there; rejects if there is no server.
+   *
+   * @param security settings of TLS; absent for plain text
+   */
+  static async open(
+    { host = '127.0.0.1', port }: { readonly host?: string; readonly port: number },
+    security?: tls.ConnectionOptions,
+  ): Promise<WireClient> {
+    const socket = security ? tls.connect({ ...security, host, port }) : connect({ host, port });
+    await once(socket, security ? 'secureConnect' : 'connect');
+    return new WireClient(socket);
   }
 
   get closed(): boolean {
@@ -62,6 +70,16 @@ export class WireClient {
     return this.#totalFrames;
   }
 
+  /** Bytes that arrived since the connection was opened, in whole frames or not. */
+  get totalBytes(): number {
+    return this.#totalBytes;
+  }
+
+  /** Writes bytes, unless the connection is closed. */
+  send(bytes: Uint8Array): void {
+    if (!this.#closed) this.socket.write(bytes);
+  }
+
   /**
    * Writes bytes in `pieces` writes, each in a turn of its own so that they become TCP segments of
    * their own.
@@ -71,19 +89,19 @@ export class WireClient {
     for (let at = 0; at < bytes.length; at += size) {
       if (at > 0) await nextTurn();
       if (this.#closed) return;
-      this.#socket.write(bytes.subarray(at, at + size));
+      this.socket.write(bytes.subarray(at, at + size));
     }
   }
 
   /** Sends FIN; what the server still says is recorded. */
   finish(): void {
-    this.#socket.end();
+    this.socket.end();
   }
 
   /** Ends the connection from our side; nothing is recorded any more. */
   disconnect(how: 'fin' | 'rst'): void {
-    if (how === 'rst') this.#socket.resetAndDestroy();
-    else this.#socket.destroy();
+    if (how === 'rst') this.socket.resetAndDestroy();
+    else this.socket.destroy();
     this.#onClose();
   }
 
@@ -118,7 +136,15 @@ export class WireClient {
     return true;
   }
 
+  /** Like `until`, but rejects after the time limit. */
+  async expect(condition: () => boolean): Promise<void> {
+    if (await this.until(condition)) return;
+    const got = [...this.#frames, this.#received].map((bytes) => bytes.toString('hex', 0, 100));
+    throw new Error(`neither an answer nor a close; got ${got.join(' ')}`);
+  }
+
   #onData(chunk: Buffer): void {
+    this.#totalBytes += chunk.length;
     const bytes = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk]);
     let at = 0;
     while (bytes.length - at >= 4) {
@@ -134,11 +160,12 @@ export class WireClient {
 
   #onClose(): void {
     this.#closed = true;
-    this.#socket.destroy();
+    this.socket.destroy();
     this.#wakeUp();
   }
 
   #wakeUp(): void {
+    this.onChange?.();
     const wake = this.#wake;
     this.#wake = undefined;
     wake?.();

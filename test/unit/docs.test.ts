@@ -94,6 +94,12 @@ test('README.md names every page of docs/', async () => {
   assert.deepEqual(missing, []);
 });
 
+test('the task guides have at most 50,000 words', async () => {
+  const guides = (await readPages()).filter(({ name }) => path.posix.dirname(name) === 'docs');
+  const count = guides.flatMap(({ text }) => text.split(/\s+/)).length;
+  assert.ok(count > 0 && count <= 50_000, `${count} words; move details to docs/reference/`);
+});
+
 test('the text of the pages wraps', async () => {
   const long: string[] = [];
   for (const { name, text } of await readPages()) {

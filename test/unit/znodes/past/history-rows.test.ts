@@ -93,7 +93,7 @@ test('authors are found on other members, and a member that was not asked is nam
   );
   assert.equal(finder.note, null);
   assert.equal((await finder.find(rows.slice(2))).size, 0);
-  assert.match(String(finder.note), /Could not ask down:2181/);
+  assert.match(String(finder.note), /Could not query down:2181/);
 });
 
 /** Reads one page, and returns its rows as numbers. */

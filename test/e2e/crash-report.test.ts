@@ -58,7 +58,7 @@ for (const [kind, fault] of [
 ]) {
   test(`${kind} bug in a command names the source file and line`, async () => {
     const preload = `const { parse } = JSON;
-      JSON.parse = (text) => (text.includes('"workspaces"') && (${fault})(), parse(text));`;
+      JSON.parse = (text) => (/at okapiVersion/.test(Error().stack) && (${fault})(), parse(text));`;
     assertPointsAt(await reportOf(preload, 'version'), /JSON\.parse/);
   });
 }

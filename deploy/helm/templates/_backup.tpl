@@ -133,6 +133,7 @@ expr: {{ printf "absent(okapi_backup_max_age_seconds{%s} > 0)" (last .) | quote 
 for: {{ $backup.every | default (include "okapi.interval" $backup.schedule) | add 1800 }}s
 labels: { severity: critical }
 annotations:
-  summary: No member knows of a backup
+  summary: No member reports a backup
+  runbook: docs/troubleshooting.md#stale-backup
   description: {{ ternary "Upgrade without the values of restore" (print "Read the log of " $backup.name) $backup.isSuspended }}.
 {{- end }}

@@ -150,6 +150,7 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
   }
   const { zxid, current } = await untilUpToDate(joining, context);
   checkSettings(id, current, context);
+  steps.remarks(wideningOf(own, current));
   // The wait can have been long, and the server may have turned out to be a witness.
   const remarks = judge(joining, current);
   steps.show('upToDate', { id, zxid: hexText(zxid) }, `server ${id} is up to date`);
@@ -172,6 +173,16 @@ function judge({ config, own, leaving }: Joining, learned: LearnedEnsemble): rea
   const { refusal, remarks } = judgeChange(config, after, statesOf(learned, toServerId(own.id)));
   if (refusal !== null) throw new CommandError(refusal);
   return remarks;
+}
+
+/** Returns a remark if the line, which replaces `clientPortAddress`, opens further addresses. */
+function wideningOf({ id, client }: ServerLine, learned: LearnedEnsemble): readonly string[] {
+  const addresses = serverOf(learned, id)?.probeResult?.report?.addresses;
+  const host = addresses?.find((it) => it.id === id)?.plain?.host ?? null;
+  if (host === null || host === '0.0.0.0' || host === '::' || client?.host !== null) return [];
+  return [
+    `server ${id} accepted clients only at ${host}, but its new line opens port ${client.port} on all addresses; to keep the restriction, write ;ADDRESS:PORT in the line`,
+  ];
 }
 
 /** Returns whether a server that has proven nothing runs at the address of this one. */

@@ -3,7 +3,7 @@ import { isWitness } from '../../../config/read-witnesses.ts';
 import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import { formatServerLine } from '../../../election/server-line.ts';
+import { bracketed, formatServerLine, type ServerLine } from '../../../election/server-line.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
@@ -287,14 +287,14 @@ function nextSteps(
   const server = client === null ? 'HOST:PORT' : formatEndpoint({ host, port: client.port });
   const files = [...(kept.configFile === null ? [] : [kept.configFile]), ...kept.directories];
   const byHand = [
+    'Adding members needs the super user; if you have none, first see "Quorum loss" in docs/ensembles.md.',
     'Start it, and add the others, one by one, each with an empty dataDir:',
     `  okapi start ${shellWord(place)}`,
     ...others.map(
       (it) =>
-        `  okapi member add 'server.${it.id}=${formatServerLine(it)}' --server ${shellWord(server)} --auth digest:super`,
+        `  okapi member add 'server.${it.id}=${formatServerLine(it)}${clientPartOf(it, own, client)}' --server ${shellWord(server)} --auth digest:super`,
     ),
     `If they keep their previous zoo.cfg, write ${CHANGEABLE.join(' and ')} into it.`,
-    'To create the super user, or to give a client port, see "Quorum loss" in docs/ensembles.md.',
   ];
   const declared = [
     'Start it first. Then start the other declared servers without their version-2, in dataDir and dataLogDir; they join by themselves.',
@@ -309,4 +309,20 @@ function nextSteps(
       : 'Clients can connect even if they have seen a later zxid, and continue their sessions.',
     'The new ensemble ignores servers with their previous data. Never start them with it: together they could form the old ensemble again.',
   ];
+}
+
+/**
+ * Returns what the line of a member lacks for `member add`, which would wait at port 2181 and open
+ * it on all addresses. Capitals stand for what does not follow from the survivor's own settings.
+ */
+function clientPartOf(
+  other: ServerLine,
+  own: ServerLine,
+  client: ReturnType<typeof clientPlaceOf>,
+): string {
+  if (other.client !== null || client?.tls !== null) return '';
+  const [host, ownHost] = [other.addresses[0]!.host, own.addresses[0]!.host];
+  const port = host === ownHost ? 'PORT' : client.port;
+  if (client.host === null || ['0.0.0.0', '::'].includes(client.host)) return `;${port}`;
+  return `;${client.host === ownHost ? bracketed(host) : 'ADDRESS'}:${port}`;
 }

@@ -21,6 +21,7 @@ export type ModelServer = {
   isWitness: boolean;
   settings: SettingValues;
   withholdsKeeperFlags?: true;
+  clientPortAddress?: string;
   startedMs: number;
   receivedCount: number;
 };
@@ -175,7 +176,11 @@ function reportOf(server: ModelServer): MemberReport {
     witnesses: ensemble.servers.filter((it) => it.isWitness).map((it) => it.id),
     addresses: ensemble.servers
       .filter(({ state }) => state === 'up')
-      .map((it) => ({ id: it.id, plain: { host: null, port: it.address.port }, secure: null })),
+      .map((it) => ({
+        id: it.id,
+        plain: { host: it.clientPortAddress ?? null, port: it.address.port },
+        secure: null,
+      })),
     learners: (mode === 'leader' ? ensemble.learners : []).map((it) => ({
       id: it.id,
       isObserver: ensemble.roleOf(it) === 'observer',

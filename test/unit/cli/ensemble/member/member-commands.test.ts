@@ -222,6 +222,18 @@ test('a server that differs in a critical setting is added only with --force', a
   assert.match(await site.run('member add new --force'), /^note: initLimit is 20 on server 4/m);
 });
 
+test('member add says so if the line lifts the clientPortAddress of the new server', async () => {
+  for (const [bound, operand, isLifted] of [
+    ['new', 'new', true],
+    ['new', 'new;new:2181', false],
+    ['0.0.0.0', 'new', false],
+  ] as const) {
+    const site = new Site('okapi');
+    site.ensemble.add(4, NEW).clientPortAddress = bound;
+    assert.equal(/on all addresses/.test(await site.run(`member add ${operand}`)), isLifted);
+  }
+});
+
 test('no change leaves an ensemble with witnesses only, or silently with one copy', async () => {
   const site = new Site('okapi', linesOf(1, 2, 3, 4, 5));
   for (const id of [3, 4, 5]) site.ensemble.server(id).isWitness = true;

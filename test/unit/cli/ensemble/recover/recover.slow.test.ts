@@ -163,3 +163,19 @@ test('recover refuses while an election port is open and does not reply, unless 
   assert.equal((await runOkapiTool(['recover', file, '--lost', 'three'])).exitCode, 2);
   assert.equal((await runOkapiTool(['recover', file, '--yes', '--lost', '3'])).exitCode, 0);
 });
+
+test('the commands that recover prints keep clientPort and clientPortAddress', async (t) => {
+  const port = await freePort();
+  for (const [setting, ...expected] of [
+    ['', 'PORT', `${port}`],
+    ['clientPortAddress=127.0.0.1', '127.0.0.1:PORT', `localhost:${port}`],
+    ['clientPortAddress=localhost', 'ADDRESS:PORT', `ADDRESS:${port}`],
+  ]) {
+    const { file, text } = await makeSurvivor(t);
+    const lines = text.replace(/;.*/g, '').replace('.3=127.0.0.1', '.3=localhost');
+    await writeFile(file, `${lines}clientPort=${port}\n${setting}\n`);
+    const { out } = await runOkapiTool(['recover', file, '--yes']);
+    const parts = out.flatMap((line) => /member add '.*;(.*?)'/.exec(line)?.[1] ?? []);
+    assert.deepEqual(parts, expected);
+  }
+});

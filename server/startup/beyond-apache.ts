@@ -64,11 +64,11 @@ function ofLogins(config: Config): Addition[] {
   }
   const tls = ensemble?.tls;
   if (tls?.checksAddresses !== true || tls.clientAuth === 'none') return found;
-  const withHost = "servers whose certificates have a member's host in place of their address";
+  const withHost = "servers whose certificates name a member's host instead of their IP address";
   if (tls.acceptsAnyMember) {
     add(`${withHost}, from anywhere`, memberPorts, 'ssl.quorum.allowAnyMemberAddress=false');
   } else if (tls.looksUpNames) {
-    add(`${withHost}, from its machine`, memberPorts, 'ssl.quorum.allowReverseDnsLookup=false');
+    add(`${withHost}, from that host`, memberPorts, 'ssl.quorum.allowReverseDnsLookup=false');
   }
   if (tls.acceptsOwnIssuer) {
     const what = 'members with a certificate of okapi secure, if it is trusted, from anywhere';

@@ -105,7 +105,8 @@ function checkKeyStore(where: string, { deadlines, keyCount, nowMs }: Usable): r
   const found = deadlines.certificates.flatMap(({ subject, endMs }) => {
     if (endMs - nowMs >= WARNING_DAYS * MS_PER_DAY) return [];
     const what = `the certificate ${where} ${describeEnd(endMs - nowMs)} (${subject})`;
-    return finding('warning', TOPIC, what, 'renew it');
+    const remedy = 'renew it, as described under "Expired certificate" in docs/troubleshooting.md';
+    return finding('warning', TOPIC, what, remedy);
   });
   const [own] = deadlines.certificates;
   if (keyCount === 1 || own === undefined) return found;

@@ -193,7 +193,9 @@ async function run(args: Arguments, context: Context): Promise<Exit> {
       `Not shown: ${toPlural(tally.folded, 'row')} of ephemeral znodes; --ephemerals shows them.`,
     tally.anonymous > 0 && `Not shown: ${toPlural(tally.anonymous, 'row')} of unknown clients.`,
     tally.hasRepeats && 'Undo reverts only the last of repeated changes; --unfold shows each.',
-    isFiltered && tally.rows > 0 && 'Undo knows no filter: name one of these rows with --row.',
+    isFiltered &&
+      tally.rows > 0 &&
+      'Undo ignores these filters: select one of these rows with --row.',
     authors.note,
     !tally.isCut && unread.length > 0 && `Could not ask ${unread.join(', ')} for older rows.`,
     reachText(reach, { past, time }),

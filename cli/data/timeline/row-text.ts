@@ -69,7 +69,7 @@ export function rowLines(
     ...notes,
     ...(whole
       ? [
-          `${INDENT}It may be a part. For the whole: ${visibleLine(wholeCommand(whole, ports.args))}`,
+          `${INDENT}It may be a part of a larger change. For the whole: ${visibleLine(wholeCommand(whole, ports.args))}`,
         ]
       : []),
     ...details,

@@ -79,7 +79,9 @@ export function hintsOf({ identities, decisions }: AccessReport): string[] {
   const isHidden = decisions.some(({ cause, granted }) => cause === 'hiddenAcl' && !granted);
   const hints = isHidden ? ['Reading an ACL needs the permission read or admin on its znode.'] : [];
   if (isHidden && identities.some(({ scheme }) => scheme === 'digest')) {
-    hints.push('Check the digest password: the server accepts a wrong one, as another identity.');
+    hints.push(
+      'Check the digest password, unless it works on other znodes: the server accepts a wrong one, as another identity.',
+    );
   }
   const byAcl = ['noEntry', 'otherPassword', 'hiddenAcl'];
   if (decisions.some(({ cause, granted }) => granted === false && byAcl.includes(cause))) {

@@ -2,7 +2,7 @@ import type { Int64 } from 'jute-ts';
 import { isCriticalSetting } from '../../../config/shared-settings.ts';
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import type { ServerLine } from '../../../election/server-line.ts';
+import { listenHost, type ServerLine } from '../../../election/server-line.ts';
 import { toPlural } from '../../../lib/text/quantities.ts';
 import { compareInt64, INT64_ZERO } from '../../../protocol/int64.ts';
 import { differenceText } from '../../../survey/difference-text.ts';
@@ -178,8 +178,8 @@ function judge({ config, own, leaving }: Joining, learned: LearnedEnsemble): rea
 /** Returns a remark if the line, which replaces `clientPortAddress`, opens further addresses. */
 function wideningOf({ id, client }: ServerLine, learned: LearnedEnsemble): readonly string[] {
   const addresses = serverOf(learned, id)?.probeResult?.report?.addresses;
-  const host = addresses?.find((it) => it.id === id)?.plain?.host ?? null;
-  if (host === null || host === '0.0.0.0' || host === '::' || client?.host !== null) return [];
+  const host = listenHost(addresses?.find((it) => it.id === id)?.plain?.host ?? '');
+  if (host === null || client?.host !== null) return [];
   return [
     `server ${id} accepted clients only at ${host}, but its new line opens port ${client.port} on all addresses; to keep the restriction, write ;ADDRESS:PORT in the line`,
   ];

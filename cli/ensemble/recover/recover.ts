@@ -3,7 +3,12 @@ import { isWitness } from '../../../config/read-witnesses.ts';
 import { withSaslUsers } from '../../../config/sasl/sasl-users.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import { bracketed, formatServerLine, type ServerLine } from '../../../election/server-line.ts';
+import {
+  bracketed,
+  formatServerLine,
+  listenHost,
+  type ServerLine,
+} from '../../../election/server-line.ts';
 import { toCountText } from '../../../lib/text/quantities.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
 import { formatEndpoint } from '../../../protocol/election-handshake.ts';
@@ -323,6 +328,6 @@ function clientPartOf(
   if (other.client !== null || client?.tls !== null) return '';
   const [host, ownHost] = [other.addresses[0]!.host, own.addresses[0]!.host];
   const port = host === ownHost ? 'PORT' : client.port;
-  if (client.host === null || ['0.0.0.0', '::'].includes(client.host)) return `;${port}`;
+  if (listenHost(client.host ?? '') === null) return `;${port}`;
   return `;${client.host === ownHost ? bracketed(host) : 'ADDRESS'}:${port}`;
 }

@@ -39,7 +39,7 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   used(
     'DigestAuthenticationProvider.superDigest',
     text(),
-    'user:hash of the superuser, who bypasses all ACLs',
+    'user:hash of the super user, who bypasses all ACLs',
     {
       protects: false,
       secret: true,
@@ -53,11 +53,11 @@ export const SECURITY_KEYS: readonly ConfigKey[] = [
   used(
     'X509AuthenticationProvider.superUser',
     text(),
-    'certificate subject of the superuser, who bypasses all ACLs',
+    'certificate subject of the super user, who bypasses all ACLs',
     { protects: false },
   ),
-  used('superUser', text(), 'SASL superuser, who bypasses all ACLs', { protects: false }),
-  used('superUser.N', text(), 'additional SASL superusers', {
+  used('superUser', text(), 'SASL super user, who bypasses all ACLs', { protects: false }),
+  used('superUser.N', text(), 'additional SASL super users', {
     protects: false,
     family: /^superUser\./,
   }),

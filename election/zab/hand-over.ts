@@ -65,7 +65,10 @@ export class HandOver {
     return learners.containsQuorum(learners.votersThat(({ state }) => state === 'active'));
   }
 
-  /** Whether a learner has let its clients wait. Further requests come from observers behind it. */
+  /**
+   * Whether a learner has let its clients wait. Further requests are its own syncs, or come from
+   * observers behind it.
+   */
   defers(learner: LearnerHandler): boolean {
     return this.#isPreparing && (this.#answers.get(learner) ?? null) !== null;
   }

@@ -59,10 +59,10 @@ type Fact =
   | readonly [path: string, kind: 'now']
   | readonly [path: string, kind: 'hidden']
   | readonly [path: string, kind: 'several']
-  | readonly [path: string, kind: ProbeResult | 'above', numbers: Numbers];
+  | readonly [path: string, kind: SeenWhen | 'above', numbers: Numbers];
 
 /** When counters were seen: at some time, just before the delete, or before a later delete. */
-export type ProbeResult = 'once' | 'last' | 'again';
+export type SeenWhen = 'once' | 'last' | 'again';
 
 const UNKNOWN: Stored = ['unknown', 'unknown', 'unknown', [null, null, null]];
 const PERSISTENT = { kind: 'persistent' } as const;
@@ -137,7 +137,7 @@ export class Goals {
   }
 
   /** Adds counters that a znode has had. Call it after the znode itself was added. */
-  async addCounters(path: string, when: ProbeResult, counters: SeenCounters): Promise<void> {
+  async addCounters(path: string, when: SeenWhen, counters: SeenCounters): Promise<void> {
     if (!this.mayWant(path)) return;
     const numbers = toNumbers(counters);
     // A znode can have been created and deleted a million times.

@@ -28,7 +28,7 @@ import type { FoundRow } from '../past/whole-rows.ts';
 import { unlessDenied } from '../past/whole-rows.ts';
 import { countersOf, NO_COUNTERS } from '../tree/counters.ts';
 import { walkIfPresent } from '../tree/tree-walk.ts';
-import type { GoalPorts, ProbeResult } from './goals.ts';
+import type { GoalPorts, SeenWhen } from './goals.ts';
 import { Goals } from './goals.ts';
 import type { Agreed, Undo } from './judge-tree.ts';
 import type { UndoPlan } from './undo-plan.ts';
@@ -102,7 +102,7 @@ export type Start = {
   readonly takesLastValues?: boolean;
 };
 
-type CounterScope = ApiScope & { readonly when: ProbeResult };
+type CounterScope = ApiScope & { readonly when: SeenWhen };
 
 /** Ancestors that are read one by one. More are taken from one export, if they branch. */
 const FEW_ANCESTORS = 4;
@@ -408,7 +408,7 @@ export async function addCountersAfterFiles(
 async function addCountersAt(
   goals: Goals,
   lines: AsyncIterable<ApiNode | ApiDenied>,
-  when: ProbeResult,
+  when: SeenWhen,
 ): Promise<void> {
   for await (const it of lines)
     if (it.kind === 'node') await goals.addCounters(it.path, when, countersOf(it.stat));

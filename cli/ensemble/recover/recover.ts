@@ -293,13 +293,13 @@ function nextSteps(
   const files = [...(kept.configFile === null ? [] : [kept.configFile]), ...kept.directories];
   const byHand = [
     'Adding members needs the super user; if you have none, first see "Quorum loss" in docs/ensembles.md.',
-    'Start it, and add the others, one by one, each with an empty dataDir:',
+    'Start this server. Then start and add the others, one by one, each with only myid in its dataDir:',
     `  okapi start ${shellWord(place)}`,
     ...others.map(
       (it) =>
         `  okapi member add 'server.${it.id}=${formatServerLine(it)}${clientPartOf(it, own, client)}' --server ${shellWord(server)} --auth digest:super`,
     ),
-    `If they keep their previous zoo.cfg, write ${CHANGEABLE.join(' and ')} into it.`,
+    `If they keep their previous zoo.cfg, write ${CHANGEABLE.join(' and ')} into it, and the same super user.`,
   ];
   const declared = [
     'Start it first. Then start the other declared servers without their version-2, in dataDir and dataLogDir; they join by themselves.',
@@ -307,10 +307,15 @@ function nextSteps(
   return [
     `Server ${own.id} is the only member of a new ensemble. The previous files are in ${files.join(' and ')}.`,
     '',
+    ...(expiresSessions
+      ? [
+          'Start no earlier than one session timeout after the quorum was lost: until then, a client can still trust its lock.',
+        ]
+      : []),
     ...(ensemble.declared === null ? byHand : declared),
     '',
     expiresSessions
-      ? 'Clients can connect even if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves. Start no earlier than one session timeout after the quorum was lost: until then, a client can still trust its lock.'
+      ? 'Clients can connect even if they have seen a later zxid. Their sessions have expired, so that they read everything again; restart clients that open no new session by themselves.'
       : 'Clients can connect even if they have seen a later zxid, and continue their sessions.',
     'The new ensemble ignores servers with their previous data. Never start them with it: together they could form the old ensemble again.',
   ];

@@ -37,6 +37,11 @@ export type SettingDifference = {
 
 export const SUPER_DIGEST = 'DigestAuthenticationProvider.superDigest';
 
+/**
+ * Only an explicit key allows backups where the AdminServer is restricted; its default does not.
+ */
+const EXPLICIT_BACKUPS = 'admin.snapshot.enabled=true';
+
 type Row = readonly [key: string, omitted: string | null, read: (config: Config) => unknown];
 
 const CRITICAL: readonly Row[] = [
@@ -157,6 +162,14 @@ const PORTS_FOR_CLIENTS: readonly Row[] = [
   ['admin.serverAddress', '', ofHttp((it) => reachOf(it.admin))],
   ['admin.forceHttps', 'false', ofHttp((it) => it.adminTls?.acceptsPlainText === false)],
   ['admin.needClientAuth', 'false', ofHttp((it) => it.adminTls?.clientAuth === 'need')],
+  [
+    EXPLICIT_BACKUPS,
+    '',
+    ({ http }) => {
+      if (!http?.snapshotEnabled || http.adminRestriction === null) return undefined;
+      return http.isSnapshotKeySet ? HIDDEN : '';
+    },
+  ],
   ['metricsProvider.httpHost', '', ofHttp((it) => reachOf(it.metrics))],
   ['readonlymode.enabled', 'false', (it) => it.readOnlyModeEnabled],
 ];

@@ -142,6 +142,19 @@ test('a server with the written file has the value of its members for each share
   );
 });
 
+test('a new member is told to allow backups exactly if the restricted members do', () => {
+  const remarksWith = (line: string) => {
+    const text = `dataDir=/d\nclientPort=2181\nadmin.enableServer=false\n${line}`;
+    const { config } = parseConfig(text, { file: 'zoo.cfg', systemProperties: new Map() });
+    return filesFor('zk4', { settings: sharedSettingsOf(config) }).remarks;
+  };
+  assert.deepEqual(remarksWith(''), []);
+  assert.deepEqual(remarksWith('admin.snapshot.enabled=false'), []);
+  assert.deepEqual(remarksWith('admin.snapshot.enabled=true'), [
+    'copy admin.snapshot.enabled=true from the zoo.cfg of a member',
+  ]);
+});
+
 test('on the host of a member, the new server gets a directory that no member has', () => {
   const { dataDir, fileName } = filesFor('ZK3:1:2;3', {
     memberDirs: ['/data/zk', '/data/okapi-4'],

@@ -147,11 +147,7 @@ test('parseCommandLine returns the reason and the matching help when a command l
     ],
     ['backup zoo.cfg --keep', '--keep needs a value: --keep <count>', helpOf('backup')],
     ['backup a b --keep 1 --keep 2', '--keep is given twice', helpOf('backup')],
-    [
-      'get',
-      'okapi get <path>: <path> is missing: path of the znode, as in /app/config',
-      helpOf('get'),
-    ],
+    ['get', 'okapi get <path>: <path> is missing: znode path, such as /app/config', helpOf('get')],
     [
       'txnlog dumb',
       'unknown command: txnlog dumb; did you mean okapi txnlog dump?',

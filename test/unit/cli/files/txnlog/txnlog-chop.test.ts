@@ -72,7 +72,7 @@ test('okapi txnlog chop changes nothing when its arguments are invalid', async (
   const place = path.dirname(log);
   await writeFile(path.join(place, 'taken'), '');
   const cases: readonly [args: string, exitCode: number, message: RegExp][] = [
-    ['%/log.1', 2, /--after <zxid> is missing: the last txn to keep/],
+    ['%/log.1', 2, /--after <zxid> is missing: the last transaction to keep/],
     ['%/log.1 --after 0x3 --in-place --out x', 2, /exclude each other; omit one of them/],
     ['%/log.1 --after 0x9', 1, /log\.1 does not contain zxid 0x9: it has 0x1 to 0x6/],
     ['%/log.1 --after 0x3 --out %/taken', 1, /it already exists; name another one/],

@@ -173,7 +173,7 @@ export function saysItServes(seen: ProbeResult): boolean {
 /** Judges servers of which no ensemble is known. */
 function judgeServers(servers: readonly ProbeResult[]): Verdict {
   if (servers.length === 0) {
-    const text = `${NO_QUORUM}; no server tells its members.`;
+    const text = `${NO_QUORUM}; no server reports its members.`;
     return {
       exitCode: StatusExit.NO_QUORUM,
       toleratedFailureCount: null,
@@ -215,7 +215,7 @@ function severalText(
   const absent = `${missing.length} of ${counted(count, 'member')} ${isOrAre(missing)} missing: ${missing.join(', ')}`;
   if (missing.length === count && !mayCommit) return `${NO_QUORUM}; ${absent}.`;
   const unknown =
-    'It is unknown how many failures the ensemble tolerates, because no server tells its members';
+    'It is unknown how many failures the ensemble tolerates, because no server reports its members';
   return `${unknown}${missing.length === 0 ? '' : `; ${absent}`}.`;
 }
 

@@ -75,7 +75,7 @@ export type ServerDifference = SettingDifference & {
 
 /** An ensemble, as its servers prove it at one moment. */
 export type LearnedEnsemble = {
-  /** Null if no server tells its members, and no file does. */
+  /** Null if no server reports its members, and no file does. */
   readonly config: QuorumConfig | null;
   /** One for each line of `config`, by ascending id. */
   readonly members: readonly KnownServer[];

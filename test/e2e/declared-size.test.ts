@@ -121,7 +121,7 @@ test('the status counts the real members, and says what they wait for', { skip }
   const servers = await DeclaredServers.make(t);
   const nobody = await runOkapi(['status', servers.configFile(1)]);
   assert.equal(nobody.exitCode, 4);
-  assert.match(nobody.stdout, /no server tells its members\.\n$/);
+  assert.match(nobody.stdout, /no server reports its members\.\n$/);
 
   await servers.declare(2);
   servers.start(1);

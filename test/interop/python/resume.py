@@ -22,7 +22,6 @@ logging.basicConfig(level=logging.CRITICAL)
 
 SESSION_SECONDS = 40
 PATIENCE = 60
-NAME = "a lock that another session holds is not taken after a reconnect"
 
 
 def connected(hosts):
@@ -36,6 +35,15 @@ def wait_for_pending_request(client):
     while not re.search("^Outstanding: [1-9]", client.command(b"srvr"), re.MULTILINE):
         if time.monotonic() > deadline:
             raise AssertionError("the request has not reached the server")
+
+
+def wait_until_sent(client, request):
+    """The server does not read it, and so does not count it, while an earlier write is pending."""
+    deadline = time.monotonic() + PATIENCE
+    while not (client._pending or request.ready()):
+        if time.monotonic() > deadline:
+            raise AssertionError("the request was not sent")
+    client.command(b"srvr")
 
 
 def reconnect(client):
@@ -54,7 +62,7 @@ def reconnect(client):
     client.remove_listener(listen)
 
 
-def check(hosts, pid):
+def check_lock(hosts, pid):
     holder, client = connected(hosts), connected(hosts)
     holder.create("/lock", ephemeral=True)
     os.kill(pid, signal.SIGSTOP)
@@ -63,7 +71,7 @@ def check(hosts, pid):
         wait_for_pending_request(client)
         reconnect(client)
         lock = client.create_async("/lock", ephemeral=True)
-        wait_for_pending_request(client)
+        wait_until_sent(client, lock)
     finally:
         os.kill(pid, signal.SIGCONT)
     try:
@@ -81,13 +89,36 @@ def check(hosts, pid):
     holder.stop()
 
 
-def main(hosts, pid):
+def check_read(hosts, pid):
+    client = connected(hosts)
+    os.kill(pid, signal.SIGSTOP)
     try:
-        check(hosts, int(pid))
-        print("ok - " + NAME)
-    except Exception as error:
-        print("not ok - %s: %r" % (NAME, error))
-        sys.exit(1)
+        client.create_async("/unread")
+        wait_for_pending_request(client)
+        reconnect(client)
+        read = client.exists_async("/unread")
+        wait_until_sent(client, read)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    if read.get(timeout=PATIENCE) is None:
+        raise AssertionError("the read has passed the write")
+    client.stop()
+
+
+CHECKS = {
+    "a lock that another session holds is not taken after a reconnect": check_lock,
+    "a read after a reconnect sees the pending write": check_read,
+}
+
+
+def main(hosts, pid):
+    for name, check in CHECKS.items():
+        try:
+            check(hosts, int(pid))
+            print("ok - " + name)
+        except Exception as error:
+            print("not ok - %s: %r" % (name, error))
+            sys.exit(1)
 
 
 if __name__ == "__main__":

@@ -160,10 +160,11 @@ export async function drive<T>(disk: SimDisk, promise: Promise<T>): Promise<T> {
     isSettled = true;
   };
   promise.then(settled, settled);
-  for (let idle = 0; !isSettled; idle++) {
-    if (idle > 1000) throw new Error('the promise is pending, but the disk has no operations');
+  // A command can wait for a dynamic import, which takes real time and any number of turns.
+  for (let steppedMs = performance.now(); !isSettled; ) {
+    assert(performance.now() - steppedMs < 60_000, 'the promise is pending, but the disk is idle');
     await new Promise(setImmediate);
-    if (disk.step()) idle = 0;
+    if (disk.step()) steppedMs = performance.now();
   }
   return promise;
 }

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { inspect } from 'node:util';
 import { CONFIG_PATH } from '../../protocol/path.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { fourLetterWord } from '../support/four-letter-word.ts';
@@ -79,7 +80,7 @@ describe('the data directories of members of an ensemble', { skip: skipWithoutAp
       const epochs = await epochFiles(site);
       // A member can stop before it has logged the end of the sessions that have just read.
       const apache = await apacheOn(t, await sites.copy(site, `alone-${index}`));
-      const { sessions } = await readServerState(apache.server);
+      const { sessions, numbers } = await readServerState(apache.server);
       await apache.server.stop();
       assert.deepEqual(
         was.sessions.filter((id) => !sessions.includes(id)),
@@ -89,7 +90,8 @@ describe('the data directories of members of an ensemble', { skip: skipWithoutAp
       const taken = await readServerState(okapi.server);
       const nodes = new Map([...was.nodes, ...(configs.get(site) ?? [])]);
       const expected = { ...was, nodes, sessions };
-      const who = `server ${index + 1}`;
+      // If Apache's server counts a digest mismatch too, the cause is in the files.
+      const who = `server ${index + 1}; Apache on its files: ${inspect(numbers)}\n${okapi.server.log()}`;
       assert.deepEqual(differencesOf(withSizeOf(expected, taken.numbers), taken), [], who);
       disconnect(await resumeAll(okapi.server, identities, taken));
       await churn(okapi, '/later', 500);

@@ -277,8 +277,9 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
     },
     properties: ['AnswersAreTheirOwn', 'AcknowledgedIsCommitted', 'LinearizableWrites'],
     profile: { faults: ['slow disk'], faultMs: 300, restartsXids: true, movesPermille: 300 },
-    seeds: 10,
-    firstSeed: 4,
+    // The client must move to another learner: the same server holds its requests.
+    seeds: 40,
+    firstSeed: 13,
   },
   'say «expired» before the session is closed': {
     sabotage: (peer) => {
@@ -316,9 +317,10 @@ const PLANTED: Readonly<Record<string, PlantedBug>> = {
   'confirm sessions on a leader that may have been replaced': {
     sabotage: (peer) => onServe(peer, (service) => leaseForever(service, 'leader')),
     properties: ['OneOwner'],
-    profile: { ...SHORT_SESSIONS, faults: ['cut leader'] },
+    // Mostly idle clients: one with a pending write gets no replies, even after a reconnect.
+    profile: { ...SHORT_SESSIONS, faults: ['cut leader'], thinkMs: 1000, clientCount: 10 },
     seeds: 60,
-    firstSeed: 22,
+    firstSeed: 13,
   },
   'confirm sessions on a follower that the leader does not hear': {
     sabotage: (peer) => onServe(peer, (service) => leaseForever(service, 'follower')),

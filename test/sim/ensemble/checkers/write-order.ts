@@ -25,7 +25,10 @@ export class WriteOrder {
   onSent({ operation }: SentRequest, service: object | null): void {
     if (operation.kind !== 'create' && operation.kind !== 'setData') return;
     this.#sent.set(operation.data, this.#sent.size);
-    this.#services.set(operation.data, service);
+    // Scripted scenarios repeat their data, which then identifies no write.
+    const isUnique = operation.data !== '' && !this.#services.has(operation.data);
+    this.#services.set(operation.data, isUnique ? service : null);
+    this.#settled.delete(operation.data);
   }
 
   onLost({ operation, sessionId }: SentRequest): void {

@@ -14,11 +14,15 @@ import { TxnScanner } from '../txn/txn-scanner.ts';
  * - 'at once': from the first one. The state that the replay begins with is consistent.
  * - 'zxid': from this one, after which the tree must have this digest. The state may contain parts
  *   of transactions up to it.
+ * - 'next txn': from the one after this zxid, at which the tree lacks the digest of the snapshot.
+ *   Apache's server records a digest after it has applied a transaction, so a snapshot can contain
+ *   parts of one more. The difference counts unless that transaction removes it.
  * - 'first match': from the first one whose digest matches. It is unknown up to which zxid the
  *   state may contain parts of later transactions.
  */
 export type DigestExpectation =
   | { readonly from: 'at once' | 'first match' }
+  | { readonly from: 'next txn'; readonly zxid: Int64 }
   | { readonly from: 'zxid'; readonly zxid: Int64; readonly digest: Int64 };
 
 /** Applies logged transactions to a database and compares the digests. */
@@ -73,18 +77,15 @@ export class DatabaseReplayer {
    * differs. Has no effect if the digest can differ for another reason.
    */
   requireNextDigest(refusal: () => Error | null): void {
+    if (this.mismatchCount > 0 || this.#expectation.from === 'next txn') return;
     const { isConsistent, hasZnodes } = this.#database;
     // The snapshot of an empty tree has no digest, but no parts of later transactions either.
-    if ((isConsistent || !hasZnodes) && this.mismatchCount === 0) this.#refusal = refusal;
-  }
-
-  /** Records that the digest of the state that the replay begins with is wrong. */
-  onDifferentSnapshot(zxid: Int64): void {
-    this.#onMismatch(zxid, null);
+    if (isConsistent || !hasZnodes) this.#refusal = refusal;
   }
 
   /** Ends the replay after the last transaction of the log. */
   end(): void {
+    if (this.#expectation.from === 'next txn') this.#onMismatch(this.#expectation.zxid, null);
     if (this.#expectation.from === 'first match' && this.#unmatchedCount > 0) {
       this.#onMismatch(this.#database.lastProcessedZxid, null);
     }
@@ -102,11 +103,18 @@ export class DatabaseReplayer {
       case 'zxid': {
         const order = compareInt64(zxid, expectation.zxid);
         if (order < 0) return true;
+        if (order === 0 && !equalInt64(expectation.digest, digest)) {
+          this.#expectation = { from: 'next txn', zxid };
+          return true;
+        }
         this.#markConsistent();
-        if (order > 0 || equalInt64(expectation.digest, digest)) return false;
-        this.#onMismatch(zxid, null);
-        return true;
+        return false;
       }
+      case 'next txn':
+        if (logged === null || !equalInt64(logged, digest))
+          this.#onMismatch(expectation.zxid, null);
+        this.#markConsistent();
+        return false;
       case 'first match':
         if (logged === null) return true;
         if (!equalInt64(logged, digest)) {

@@ -139,7 +139,6 @@ async function loadFrom(
   const { database } = state;
   if (start.kind === 'checkpoint') await checkSameState(start, database, files, ports);
   const replayer = new DatabaseReplayer(database, state.expectation, ports.log);
-  if (state.snapshot?.digest.kind === 'different') replayer.onDifferentSnapshot(start.zxid);
   const garbage = new GarbageBudget(() => ports.memory?.collectGarbage('always'), GARBAGE_BYTES);
   const options = replayOptions(start, context);
   const onSeam = (seam: Seam): void => {
@@ -326,14 +325,18 @@ function checkWhole(
 /**
  * Checks that the tree contains no parts of transactions after the end of the replay, if the replay
  * ends before the logs do. A snapshot without a digest does not record up to which zxid it may
- * contain them, but most transactions leave their zxid in a node.
+ * contain them, and one with a digest can be a transaction ahead of that. Most transactions leave
+ * their zxid in a node.
  */
 function checkNoLaterNodes(
   start: StartCandidate,
   { snapshot, database }: StartState,
   replay: LogReplay,
 ): void {
-  if (start.kind !== 'snapshot' || snapshot === null || snapshot.facts.digest !== null) return;
+  if (start.kind !== 'snapshot' || snapshot === null) return;
+  const { digest } = snapshot.facts;
+  if (digest !== null && compareInt64(replay.lastZxid, digest.zxid) > 0) return;
+  if (digest !== null && database.tree.hasDigest(digest.value)) return;
   const ahead = findLaterNode(database.tree, replay.lastZxid);
   if (ahead === null) return;
   throw new RecoveryError({

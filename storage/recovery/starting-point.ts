@@ -237,8 +237,9 @@ async function refuseIncomplete(
 function expectationOf({ digest }: SnapshotLoad): DigestExpectation {
   switch (digest.kind) {
     case 'equal':
-    case 'different':
       return { from: 'at once' };
+    case 'different':
+      return { from: 'next txn', zxid: digest.recorded.zxid };
     case 'later':
       return { from: 'zxid', zxid: digest.recorded.zxid, digest: digest.recorded.value };
     case 'none':

@@ -89,7 +89,9 @@ class History {
 function plainHistory(count: number): History {
   const history = new History();
   for (let i = 1; i <= count; i++) {
-    history.add(make.txn(i, make.create(`/n${i}`, { data: Buffer.from(`${i}`) })));
+    history.add(
+      make.txn(i, make.create(`/n${i}`, { data: Buffer.from(`${i}`), parentCVersion: i })),
+    );
   }
   return history;
 }
@@ -360,14 +362,37 @@ test('loadDatabase keeps no digests of a tree that is partly ahead of its zxid',
   ok(loaded.database.isConsistent);
 });
 
-test('loadDatabase counts a mismatch when the tree does not reach the digest of the snapshot', async () => {
-  const fuzzy = snapshotOf(PLAIN.databaseAt(5));
-  const digest = { zxid: int64FromNumber(8), version: 2, value: int64FromNumber(1) };
-  const bytes = writeSnapshot({ ...fuzzy, trailer: { digest, lastProcessedZxid: null } });
-  const loaded = await load({ 'snapshot.5': bytes, 'log.1': PLAIN.log(1) });
-  isAt(loaded, PLAIN, 30);
-  equal(loaded.digestMismatchCount, 1);
-});
+for (const name of ['snapshot.5', 'snapshot.8']) {
+  /** Loads a snapshot with the znodes of `count` txns and the digest of 8, and logs up to `end`. */
+  const loadUneven = (count: number, end: number, options: Partial<LoadOptions> = {}) => {
+    const trailer = { ...snapshotOf(PLAIN.databaseAt(8)).trailer, lastProcessedZxid: null };
+    const bytes = writeSnapshot({ ...snapshotOf(PLAIN.databaseAt(count)), trailer });
+    return load({ [name]: bytes, 'log.1': PLAIN.log(1, end) }, options);
+  };
+
+  test(`loadDatabase accepts a ${name} that is one txn ahead of its digest`, async () => {
+    for (const end of [9, 30]) {
+      const loaded = await loadUneven(9, end);
+      isAt(loaded, PLAIN, end);
+      deepEqual([loaded.start.kind, loaded.digestMismatchCount, loaded.notes], ['snapshot', 0, []]);
+    }
+  });
+
+  test(`loadDatabase skips a ${name} that is ahead of its digest and of upTo`, async () => {
+    for (const digestEnabled of [true, false]) {
+      const options = { upTo: int64FromNumber(8), tree: { ...TREE, digestEnabled } };
+      const { start, digestMismatchCount } = await loadUneven(9, 30, options);
+      deepEqual([start.kind, digestMismatchCount], ['nothing', 0]);
+      equal((await loadUneven(8, 30, options)).start.kind, 'snapshot');
+    }
+  });
+
+  test(`loadDatabase counts a difference of ${name} that the next txn does not remove`, async () => {
+    equal((await loadUneven(9, 8)).digestMismatchCount, 1);
+    equal((await loadUneven(10, 30)).digestMismatchCount, 2);
+    equal((await loadUneven(4, 30)).digestMismatchCount, 23);
+  });
+}
 
 test('loadDatabase compares digests from the first match on when the snapshot has none', async () => {
   const random = Random.withState(5);

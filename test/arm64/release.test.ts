@@ -89,7 +89,7 @@ describe('a release for ARM64', { skip: process.env['CI'] !== 'true' && missing 
       assert.equal(bytes.readUInt16LE(MACHINE_OFFSET), AARCH64, file);
       binaries.push(file);
     }
-    assert.match(binaries.join(' '), /^lib\/node \S+lmdb-linux-arm64/);
+    assert.match(binaries.join(' '), /^lib\/node \S+koffi-linux-arm64\S+ \S+lmdb-linux-arm64/);
   });
 
   test('has a Debian package with the program of the archive', async () => {

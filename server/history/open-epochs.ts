@@ -49,6 +49,9 @@ type OpenEpochsPorts = {
   readonly random: () => number;
 };
 
+/** The disk is full, and the server cannot start safely without recording an epoch. */
+export class NoSpaceForEpochError extends EpochFileError {}
+
 /**
  * Returns the epochs with which a server starts. The first txn on restored data skips epochs (see
  * `epochsForAge`): a member does that if it leads, and a standalone server here. A standalone
@@ -80,14 +83,15 @@ export async function openEpochs(
     const epoch = Math.max(skipped, start.accepted) + 1;
     const kept = parseEpochIds(ids) ?? NO_EPOCH_IDS;
     const earlier = [branchEpochOf(restored.epoch)];
-    return beginAlone({ epoch, previous: epoch, earlier, kept }, place);
+    // In the restored epoch, the server could repeat zxids that clients saw before the restore.
+    return requireSpace(snapDir, beginAlone({ epoch, previous: epoch, earlier, kept }, place));
   }
   let { current } = start;
   const alone = await readCommitRecord('standalone', { current, ids }, place);
   if (alone?.epoch === current && epochOf(lastZxid) < current) {
     // The standalone server has logged nothing, so the history is still that of its ensemble.
     current = alone.previous;
-    await writeEpoch(snapDir, 'currentEpoch', current, disk);
+    await requireSpace(snapDir, writeEpoch(snapDir, 'currentEpoch', current, disk));
   }
   if (!isAlone) {
     const record = await readCommitRecord('member', { current, ids }, place);
@@ -123,6 +127,16 @@ type Place = Pick<OpenEpochsPorts, 'disk' | 'random'> & {
   readonly snapDir: string;
   readonly database: Database;
 };
+
+function requireSpace<Result>(snapDir: string, writing: Promise<Result>): Promise<Result> {
+  return writing.catch((cause: Error) => {
+    if (!isDiskFull(cause)) throw cause;
+    throw new NoSpaceForEpochError(
+      `cannot record the epoch in ${snapDir}: the disk is full; free some space, and start the server again`,
+      { cause },
+    );
+  });
+}
 
 /** Begins an epoch of a standalone server, which it keeps when it restarts. */
 async function beginAlone(

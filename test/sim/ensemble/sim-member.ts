@@ -3,6 +3,7 @@ import type { Config } from '../../../config/config-type.ts';
 import { isWitness } from '../../../config/read-witnesses.ts';
 import type { ServerId } from '../../../election/server-id.ts';
 import type { Log } from '../../../lib/log.ts';
+import { NoSpaceForEpochError } from '../../../server/history/open-epochs.ts';
 import type { MemorySource } from '../../../server/memory/memory-levels.ts';
 import type { QuorumPeer } from '../../../server/quorum-peer.ts';
 import type { Recovery } from '../../../storage/recovery/recovery.ts';
@@ -332,7 +333,7 @@ export class SimMember implements Actor {
       this.onUnconfigured();
       return;
     }
-    if (!this.#hasDiskFailed)
+    if (!this.#hasDiskFailed && !(error instanceof NoSpaceForEpochError))
       this.#world.fail(new Error(`${this.name}: ${what}`, { cause: error }));
     this.#over('kill');
   }

@@ -34,6 +34,14 @@ test('a standalone server skips epochs by the age of its backup, until its first
   assert.equal(await start(1e9, { hi: 200_120, lo: 1 }), 200_120, 'the counter has carried');
 });
 
+test('a restored standalone server does not start until it has space to skip epochs', async () => {
+  const { disk, start } = await restored();
+  disk.alienBytes = disk.freeBytes;
+  await assert.rejects(start(60_000), /\/data\/version-2: the disk is full; free some space/);
+  disk.alienBytes = 0;
+  assert.equal(await start(60_000), 200_118);
+});
+
 test('a server does not start on restored data with the logs of an earlier restore', async () => {
   const { start } = await restored();
   await assert.rejects(start(0, { hi: 200_118, lo: 5 }), /from before okapi restore; move/);

@@ -588,13 +588,19 @@ export class ClientService implements ConnectionHost {
   }
 
   #closeIdle(connection: ClientConnection): void {
-    const { metrics } = this.#parts;
+    const { metrics, clock } = this.#parts;
     // While it waited for its turn, the client may have left or sent something.
     if (!connection.isOpen || connection.expiresAtMs !== 0) return;
     // A handshake that was read has its own time limit. One that waits unread has only this one.
     const mayWait = connection.hasSession || connection.isConnecting;
     if (mayWait && connection.hasWaitingRequests && connection.unsentBytes === 0) {
       this.touch(connection);
+      return;
+    }
+    // The time before this server resumed reading was no silence of the client.
+    const { hasSession, heardMs, idleTimeoutMs } = connection;
+    if (hasSession && clock.monotonicMs() < heardMs + idleTimeoutMs) {
+      this.touch(connection, heardMs);
       return;
     }
     if (connection.session === null) metrics.sessionlessConnectionsExpired.add(1);

@@ -14,6 +14,8 @@ export const BURST_WRITES: readonly Writes[] = [
 ];
 export const BURST_PATH = '/soak-burst';
 const ATTEMPT_COUNT = 3;
+/** Counters of the reasons for which a server disconnects a client of a burst. */
+const CAUSES = ['zk_stalled_request_count', 'zk_stale_sessions_expired'];
 
 export async function burst({ members, random, round }: Scene): Promise<string> {
   const { writeCount, dataBytes } = random.pick(BURST_WRITES);
@@ -51,23 +53,24 @@ export async function checkBurst(
   const sids = members.filter((it) => ports.includes(it.ports.client)).map(({ sid }) => sid);
   const what = `${writeCount} writes of ${dataBytes} B on ${ports.length} connections to server ${sids.join(', ')}`;
   await createZnode(ports[0]!, BURST_PATH);
-  const searches = await countSearches(members);
+  const searches = await sumOf(members, 'zk_looking_count');
   const startMs = performance.now();
   const [failedCount, seen] = await withBystanders(clientsOf(members, 1), () =>
     sendBurst({ ...shape, path: BURST_PATH }),
   );
-  const isStable = (await countSearches(members)) === searches;
+  const isStable = (await sumOf(members, 'zk_looking_count')) === searches;
   if (failedCount > 0 || seen.failedCount > 0 || !isStable) {
     const failed = `${failedCount} of them and ${seen.failedCount} other clients have failed`;
     const roles = isStable ? '' : ', and a member has lost its role';
-    throw new Violation('Backpressure', `${what}: ${failed}${roles}`);
+    const causes = await Promise.all(CAUSES.map(async (it) => `${it} ${await sumOf(members, it)}`));
+    throw new Violation('Backpressure', `${what}: ${failed}${roles} (${causes.join(', ')})`);
   }
   const seconds = Math.round((performance.now() - startMs) / 1000);
   return `${what} in ${seconds} s; another write waited for up to ${Math.round(seen.longestWriteMs)} ms`;
 }
 
-/** Returns how often the members have looked for a leader; NaN while one does. */
-async function countSearches(members: readonly Member[]): Promise<number> {
+/** Returns the sum of a metric over the members; NaN while one looks for a leader. */
+async function sumOf(members: readonly Member[], name: string): Promise<number> {
   const all = await Promise.all(members.map((member) => member.figures()));
-  return all.reduce((sum, figures) => sum + Number(figures.get('zk_looking_count')), 0);
+  return all.reduce((sum, figures) => sum + Number(figures.get(name)), 0);
 }

@@ -140,6 +140,30 @@ test('a session outlasts a request that takes longer to arrive than its timeout'
   assert.deepEqual(client.takeNotes(), ['reply 1 0']);
 });
 
+for (const heldMs of [3000, 5000, 7000, 9000, 19_000]) {
+  test(`a client has its whole timeout after it was not read for ${heldMs} ms`, async () => {
+    const { server, sessions } = await start();
+    const heavy = sessions(20);
+    const [slow, silent] = [
+      server.session({ timeOutMs: 4000 }),
+      server.session({ timeOutMs: 4000 }),
+    ];
+    server.isDiskHeld = true;
+    for (const client of heavy) send(client, LONG);
+    server.settle();
+    for (const client of [slow, silent]) send(client, LONG.subarray(0, CHUNK_BYTES));
+    server.advance(heldMs);
+    server.isDiskHeld = false;
+    server.settle();
+    server.advance(3900);
+    assert.equal(slow.ended, undefined);
+    send(slow, LONG.subarray(CHUNK_BYTES));
+    server.advance(3000);
+    assert.deepEqual(slow.takeNotes(), ['reply 1 0']);
+    assert.notEqual(silent.ended, undefined);
+  });
+}
+
 for (const when of ['before', 'by that write']) {
   test(`reads behind a write are not all answered at once if their data was set ${when}`, async () => {
     const { server } = await start();

@@ -2,6 +2,7 @@ import { BackupError } from '../../../backup/backup-error.ts';
 import { BackupJob, type BackupRun } from '../../../backup/backup-job.ts';
 import { piecesText } from '../../../backup/store/manifest.ts';
 import { type BackupStore, LOCK_NAME } from '../../../backup/store/store.ts';
+import { TEMPORARY_PREFIX } from '../../../storage/disk/replace-file.ts';
 import { RecoveryError } from '../../../storage/recovery-error.ts';
 import { Violation } from '../checkers/violation.ts';
 import type { SimMember } from '../ensemble/sim-member.ts';
@@ -160,7 +161,9 @@ function watched(store: BackupStore, writes: string[]): BackupStore {
   for (const method of ['writeRecord', 'write', 'trim', 'remove'] as const) {
     const change = store[method].bind(store) as (...args: unknown[]) => never;
     store[method] = (name: string, ...rest: unknown[]) => {
-      if (name !== LOCK_NAME) writes.push(name);
+      // Whoever locks a folder removes the temporary files of a job that was killed.
+      const isLeftover = method === 'remove' && name.startsWith(TEMPORARY_PREFIX);
+      if (name !== LOCK_NAME && !isLeftover) writes.push(name);
       return change(name, ...rest);
     };
   }

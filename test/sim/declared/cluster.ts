@@ -9,7 +9,7 @@ import type { Sabotage } from '../ensemble/ensemble-run.ts';
 import type { SimMember, Volume } from '../ensemble/sim-member.ts';
 import { World } from '../ensemble/world.ts';
 import { checkKeptWrites } from './checkers/kept-writes.ts';
-import { endAtLimit } from './checkers/limits.ts';
+import { endAtForgottenEpoch, endAtLimit } from './checkers/limits.ts';
 import { checkTree } from './checkers/one-tree.ts';
 import { VolumeLedger } from './checkers/volume-ledger.ts';
 import { idsOf, Voters } from './checkers/voters.ts';
@@ -175,9 +175,10 @@ export class Cluster {
         return original();
       });
     }
-    wrap(peer.member, 'serve', ([{ mode }], original) => {
+    wrap(peer.member, 'serve', ([{ mode }, epoch], original) => {
       if (mode === 'leader') this.#checkLeader(member);
       this.#check(() => checkTree(this, member));
+      if (mode === 'leader') this.#check(() => endAtForgottenEpoch(this, epoch));
       original();
       if (mode === 'leader') this.#check(() => this.voters.onLeading(member));
     });

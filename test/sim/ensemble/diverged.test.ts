@@ -162,9 +162,13 @@ test(`no server gives up a write while servers run alone and lose volumes (${SEE
       }
       it.start('member', 1, 2, 3);
       await it.run(3000);
-      // Each server serves, or says why it does not.
-      await it.script.until(() =>
-        it.script.ensemble.members.every(({ peer }) => peer?.mode ?? peer?.member?.waitsFor),
+      // Each server serves, or says why it does not. Only the holder of a write knows that it is
+      // committed, so a server that both others refuse for that reason just sees no quorum.
+      const { members } = it.script.ensemble;
+      await it.script.until(
+        () =>
+          members.every(({ peer }) => peer?.mode ?? peer?.member?.waitsFor) ||
+          members.filter(({ peer }) => LOST.test(peer?.member?.waitsFor ?? '')).length === 2,
       );
       await it.run(0);
     } catch (cause) {

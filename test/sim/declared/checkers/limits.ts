@@ -29,3 +29,12 @@ export function endAtLimit(cluster: Cluster, leader: SimMember): void {
     throw new HistoryLost('an upgrade has lowered the size, and the data names no voters');
   }
 }
+
+/**
+ * A leader can repeat an epoch if all volumes of that epoch's quorum are lost.
+ *
+ * @throws HistoryLost
+ */
+export function endAtForgottenEpoch({ ledger }: Cluster, epoch: number): void {
+  if (epoch <= ledger.forgottenEpoch) throw new HistoryLost('no volume remembers the last epoch');
+}

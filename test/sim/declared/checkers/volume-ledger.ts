@@ -10,6 +10,8 @@ type Entry = {
   readonly isForeign: boolean;
   /** Durable ends of the histories that the volume has had. The present one is first. */
   readonly ends: Zxid[];
+  /** Of the last member that ran on the volume. */
+  epochs?: { readonly accepted: number };
 };
 
 /**
@@ -17,6 +19,8 @@ type Entry = {
  * counts, so that a server cannot excuse a loss by causing it.
  */
 export class VolumeLedger {
+  /** The last epoch that had a leader, and was accepted only on volumes that are lost; or 0. */
+  forgottenEpoch = 0;
   readonly #proposals: Proposals;
   readonly #mounted = new Map<SimMember, Entry>();
   readonly #lost: Entry[] = [];
@@ -33,6 +37,9 @@ export class VolumeLedger {
   onReplaced(member: SimMember, by: 'empty' | 'foreign'): void {
     this.#lost.push(this.#entryOf(member));
     this.#mounted.set(member, { member, isForeign: by === 'foreign', ends: [INT64_ZERO] });
+    const { lastEpoch } = this.#proposals;
+    const remembers = ({ epochs }: Entry): boolean => (epochs?.accepted ?? 0) >= lastEpoch;
+    if (![...this.#mounted.values()].some(remembers)) this.forgottenEpoch = lastEpoch;
   }
 
   isForeign(member: SimMember): boolean {
@@ -51,9 +58,12 @@ export class VolumeLedger {
   }
 
   /** Observes a server that is about to start. */
-  watch(member: SimMember, { history, stats }: QuorumPeer): void {
-    const { ends, isForeign } = this.#entryOf(member);
+  watch(member: SimMember, peer: QuorumPeer): void {
+    const { history, stats } = peer;
+    const entry = this.#entryOf(member);
+    const { ends, isForeign } = entry;
     if (isForeign) return;
+    if (peer.member !== null) entry.epochs = peer.member.epochs;
     const begin = (): void => void ends.unshift(history.lastZxid);
     begin();
     wrap(stats.syncTimes, 'add', ([zxid], original) => {

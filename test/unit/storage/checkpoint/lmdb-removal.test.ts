@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
 import { test } from 'node:test';
 import { LmdbCheckpointStore } from '../../../../storage/io/lmdb-checkpoint-store.ts';
+import { NEEDS_LINKS, NEEDS_LMDB } from '../../../support/platform.ts';
 import { makeTempDir } from '../../../support/temp-dir.ts';
 
 async function bytesAfterCommit(path: string): Promise<number> {
@@ -11,7 +12,9 @@ async function bytesAfterCommit(path: string): Promise<number> {
   return store.fileBytes;
 }
 
-test('a new checkpoint removes what an interrupted rebuild has left', async (t) => {
+test('a new checkpoint removes what an interrupted rebuild has left', {
+  skip: NEEDS_LMDB,
+}, async (t) => {
   const temp = await makeTempDir('removal');
   t.after(() => temp.remove());
   mkdirSync(`${temp.path}/checkpoint.removed`);
@@ -19,10 +22,8 @@ test('a new checkpoint removes what an interrupted rebuild has left', async (t) 
   assert.equal(existsSync(`${temp.path}/checkpoint.removed`), false);
 });
 
-const skip = process.platform === 'win32' && 'needs symbolic links';
-
 test('a linked checkpoint is never oversized, so that it stays on its disk', {
-  skip,
+  skip: NEEDS_LINKS,
 }, async (t) => {
   const temp = await makeTempDir('removal');
   t.after(() => temp.remove());

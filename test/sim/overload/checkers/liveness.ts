@@ -37,6 +37,7 @@ export class Liveness {
   readonly #probes: readonly Probe[];
   readonly #leadership: Leadership;
   #excusedUntilMs = -Infinity;
+  #burstMs = 0;
   #burstCreditBytes = 0;
   #checkedAtMs: number;
 
@@ -94,10 +95,10 @@ export class Liveness {
   #checkBurst(elapsedMs: number): void {
     const { machines, profile } = this.#stage;
     const { totalBytes, stallerCount } = profile.burst;
-    const bytesPerMs = EFFICIENCY * machines.rate;
-    this.#burstCreditBytes += elapsedMs * bytesPerMs;
-    const graceMs = machines.syncLimitMs + stallerCount * STALLER_MS;
-    if (this.#burstCreditBytes <= totalBytes + graceMs * bytesPerMs) return;
+    this.#burstMs += elapsedMs;
+    if (this.#burstMs <= machines.syncLimitMs + stallerCount * STALLER_MS) return;
+    this.#burstCreditBytes += elapsedMs * EFFICIENCY * machines.rate;
+    if (this.#burstCreditBytes <= totalBytes) return;
     const what = `${this.#burst.missingBytes} of ${totalBytes} bytes are still not written`;
     throw new Violation('BurstsComplete', what);
   }

@@ -168,7 +168,8 @@ test(`no server gives up a write while servers run alone and lose volumes (${SEE
       await it.script.until(
         () =>
           members.every(({ peer }) => peer?.mode ?? peer?.member?.waitsFor) ||
-          members.filter(({ peer }) => LOST.test(peer?.member?.waitsFor ?? '')).length === 2,
+          (members.every(({ peer }) => peer?.member?.state === 'electing') &&
+            members.filter(({ peer }) => LOST.test(peer?.member?.waitsFor ?? '')).length === 2),
       );
       await it.run(0);
     } catch (cause) {

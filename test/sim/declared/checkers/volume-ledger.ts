@@ -10,8 +10,8 @@ type Entry = {
   readonly isForeign: boolean;
   /** Durable ends of the histories that the volume has had. The present one is first. */
   readonly ends: Zxid[];
-  /** Of the last member that ran on the volume. */
-  epochs?: { readonly accepted: number };
+  /** Of each member that has run on the volume, so that forgetting an epoch excuses nothing. */
+  epochs?: readonly { readonly accepted: number }[];
 };
 
 /**
@@ -38,7 +38,8 @@ export class VolumeLedger {
     this.#lost.push(this.#entryOf(member));
     this.#mounted.set(member, { member, isForeign: by === 'foreign', ends: [INT64_ZERO] });
     const { lastEpoch } = this.#proposals;
-    const remembers = ({ epochs }: Entry): boolean => (epochs?.accepted ?? 0) >= lastEpoch;
+    const remembers = ({ epochs = [] }: Entry): boolean =>
+      epochs.some(({ accepted }) => accepted >= lastEpoch);
     if (![...this.#mounted.values()].some(remembers)) this.forgottenEpoch = lastEpoch;
   }
 
@@ -63,7 +64,7 @@ export class VolumeLedger {
     const entry = this.#entryOf(member);
     const { ends, isForeign } = entry;
     if (isForeign) return;
-    if (peer.member !== null) entry.epochs = peer.member.epochs;
+    if (peer.member !== null) entry.epochs = [...(entry.epochs ?? []), peer.member.epochs];
     const begin = (): void => void ends.unshift(history.lastZxid);
     begin();
     wrap(stats.syncTimes, 'add', ([zxid], original) => {

@@ -117,7 +117,7 @@ async function reinstall(
   settings: readonly string[],
 ): Promise<void> {
   await writer.stop();
-  await namespace.helm(['uninstall', NAME, '--wait']);
+  await release.uninstall();
   const labels = `app.kubernetes.io/instance=${NAME},app.kubernetes.io/name=okapi`;
   await namespace.kubectl(['delete', 'pvc', '-l', labels]);
   await release.install(version, ...settings);

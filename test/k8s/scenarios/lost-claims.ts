@@ -8,7 +8,7 @@ export async function loseClaims(stage: Stage): Promise<void> {
   // Pod 0 is the one that founds a new ensemble.
   for (const lost of [[0], [0, 2]]) {
     await stage.outage(`install again, without the claims ${lost}`, async () => {
-      await namespace.helm(['uninstall', NAME, '--wait', '--cascade=foreground']);
+      await release.uninstall();
       await namespace.kubectl(['delete', 'pvc', ...lost.map((at) => `data-${NAME}-${at}`)]);
       await release.install(stage.current);
     });

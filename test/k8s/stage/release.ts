@@ -116,6 +116,13 @@ export class Release {
     return this.#namespace.kubectl(['get', kinds, `--output=custom-columns=${columns}`]);
   }
 
+  /** Waits by itself: Helm's `--wait` can fail at once because an object is still terminating. */
+  async uninstall(): Promise<void> {
+    const namespace = this.#namespace;
+    await namespace.helm(['uninstall', NAME]);
+    await namespace.until('the members are gone', async () => (await this.members()).length === 0);
+  }
+
   async #apply(version: Version, settings: readonly string[]): Promise<void> {
     this.#applied = settings;
     const render = ['template', '--no-hooks', ...this.#arguments(version, settings)];

@@ -1,4 +1,4 @@
-import { deepEqual, ok } from 'node:assert/strict';
+import { deepEqual, fail, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { usualOrFull } from '../../support/full-run.ts';
 import { ACCIDENTS } from './backup-profile.ts';
@@ -31,7 +31,6 @@ const FREQUENT: readonly string[] = [
   'verified beside the job',
 ];
 const RARE: readonly string[] = [
-  'tail set aside',
   'forgotten member',
   'recover interrupted',
   'same backup restored twice',
@@ -45,6 +44,24 @@ test(`backups and restores keep their rules through faults and accidents (${SEED
     for (const event of Object.keys(await new BackupRun({ seed }).run())) missing.delete(event);
   }
   deepEqual([...missing], []);
+});
+
+test('they keep them when the ensemble discards txns that the backup has copied', async () => {
+  // Drawn profiles hardly ever copy a write in the short time before it is lost.
+  const profile = {
+    source: 'directory',
+    store: 'folder',
+    isContinuous: true,
+    everyMs: 100,
+    faults: ['lost write'],
+    faultMs: 1500,
+    thinkMs: 200,
+    accidents: ['one disk replaced', 'one disk replaced'],
+  } as const;
+  for (let seed = 1; seed <= 20; seed++) {
+    if ('tail set aside' in (await new BackupRun({ seed, profile }).run())) return;
+  }
+  fail('no backup has set a tail aside');
 });
 
 test('the same seed produces the same events', async () => {

@@ -103,10 +103,13 @@ export class DatabaseReplayer {
       case 'zxid': {
         const order = compareInt64(zxid, expectation.zxid);
         if (order < 0) return true;
-        if (order === 0 && !equalInt64(expectation.digest, digest)) {
+        const differs = order === 0 && !equalInt64(expectation.digest, digest);
+        // A tree that has the digest of the log is not ahead: that of the snapshot is wrong.
+        if (differs && (logged === null || !equalInt64(logged, digest))) {
           this.#expectation = { from: 'next txn', zxid };
           return true;
         }
+        if (differs) this.#onMismatch(zxid, null);
         this.#markConsistent();
         return false;
       }

@@ -362,6 +362,15 @@ test('loadDatabase keeps no digests of a tree that is partly ahead of its zxid',
   ok(loaded.database.isConsistent);
 });
 
+test('loadDatabase counts a mismatch when the tree does not reach the digest of the snapshot', async () => {
+  const fuzzy = snapshotOf(PLAIN.databaseAt(5));
+  const digest = { zxid: int64FromNumber(8), version: 2, value: int64FromNumber(1) };
+  const bytes = writeSnapshot({ ...fuzzy, trailer: { digest, lastProcessedZxid: null } });
+  const loaded = await load({ 'snapshot.5': bytes, 'log.1': PLAIN.log(1) });
+  isAt(loaded, PLAIN, 30);
+  equal(loaded.digestMismatchCount, 1);
+});
+
 for (const name of ['snapshot.5', 'snapshot.8']) {
   /** Loads a snapshot with the znodes of `count` txns and the digest of 8, and logs up to `end`. */
   const loadUneven = (count: number, end: number, options: Partial<LoadOptions> = {}) => {

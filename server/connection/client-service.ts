@@ -597,7 +597,7 @@ export class ClientService implements ConnectionHost {
       this.touch(connection);
       return;
     }
-    // The time before this server resumed reading was no silence of the client.
+    // The timeout restarts when this server resumes reading.
     const { hasSession, heardMs, idleTimeoutMs } = connection;
     if (hasSession && clock.monotonicMs() < heardMs + idleTimeoutMs) {
       this.touch(connection, heardMs);

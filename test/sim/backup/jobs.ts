@@ -161,7 +161,7 @@ function watched(store: BackupStore, writes: string[]): BackupStore {
   for (const method of ['writeRecord', 'write', 'trim', 'remove'] as const) {
     const change = store[method].bind(store) as (...args: unknown[]) => never;
     store[method] = (name: string, ...rest: unknown[]) => {
-      // Whoever locks a folder removes the temporary files of a job that was killed.
+      // Locking a folder removes the temporary files of a killed job.
       const isLeftover = method === 'remove' && name.startsWith(TEMPORARY_PREFIX);
       if (name !== LOCK_NAME && !isLeftover) writes.push(name);
       return change(name, ...rest);

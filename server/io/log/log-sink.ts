@@ -24,11 +24,13 @@ export interface LogSink {
 /**
  * Returns the sink for an open file. Neither a slow disk nor a reader that has stopped may block
  * the server.
+ *
+ * @param requeue gets each line of a write that failed after it had counted as accepted
  */
-export function sinkFor(fd: number): LogSink {
+export function sinkFor(fd: number, requeue: (line: string) => void): LogSink {
   const stat = fstatSync(fd);
   if (isatty(fd) && openTerminal !== null) return new StreamSink(openTerminal.bind(null, fd));
-  if (!stat.isFIFO() && !stat.isSocket()) return new FileSink(fd);
+  if (!stat.isFIFO() && !stat.isSocket()) return new FileSink(fd, requeue);
   return new StreamSink(() => new Socket({ fd, readable: false, writable: true }));
 }
 
@@ -45,25 +47,22 @@ parentPort.postMessage(process.getBuiltinModule('node:fs').writeSync(...workerDa
  */
 class FileSink implements LogSink {
   readonly #fd: number;
+  readonly #requeue: (line: string) => void;
   /** The write that waits for a thread. */
   #next: { readonly bytes: Buffer; readonly done: LogSinkDone } | null = null;
   #timer: NodeJS.Timeout | undefined;
-  #isAskingPool = false;
+  /** Whether the pool has a call of this sink, which must not occupy a second thread. */
+  #isInPool = false;
 
-  constructor(fd: number) {
+  constructor(fd: number, requeue: (line: string) => void) {
     this.#fd = fd;
+    this.#requeue = requeue;
   }
 
   write(bytes: Buffer, done: LogSinkDone): void {
     this.#next = { bytes, done };
     this.#timer = setTimeout(() => this.#start(writeInWorker), POOL_WAIT_MS).unref();
-    if (this.#isAskingPool) return;
-    this.#isAskingPool = true;
-    // A queued write cannot be withdrawn, so a call without an effect goes first.
-    fstat(this.#fd, () => {
-      this.#isAskingPool = false;
-      this.#start(writeInPool);
-    });
+    this.#askPool();
   }
 
   writeNow(bytes: Buffer): void {
@@ -71,17 +70,43 @@ class FileSink implements LogSink {
     writeHere(this.#fd, bytes, () => {});
   }
 
-  #start(writer: typeof writeInPool): void {
+  #start(writer: typeof writeHere): void {
     const next = this.#next;
     this.#next = null;
     clearTimeout(this.#timer);
     if (next !== null) writer(this.#fd, next.bytes, next.done);
   }
-}
 
-function writeInPool(fd: number, bytes: Buffer, done: LogSinkDone): void {
-  // If there is an error, `count` is undefined, contrary to its type.
-  write(fd, bytes, 0, bytes.length, null, (error, count) => done(error, count ?? 0));
+  #askPool(): void {
+    if (this.#isInPool || this.#next === null) return;
+    this.#isInPool = true;
+    // A queued write cannot be withdrawn, so a call without an effect goes first.
+    fstat(this.#fd, () => {
+      this.#isInPool = false;
+      this.#start((...args) => this.#writeInPool(...args));
+    });
+  }
+
+  /**
+   * The last free thread can still block between the two calls. The write then stays queued and
+   * counts as accepted, so that later lines overtake it.
+   */
+  #writeInPool(fd: number, bytes: Buffer, done: LogSinkDone): void {
+    this.#isInPool = true;
+    let isOverdue = false;
+    const timer = setTimeout(() => {
+      isOverdue = true;
+      done(null, bytes.length);
+    }, POOL_WAIT_MS).unref();
+    // If there is an error, `count` is undefined, contrary to its type.
+    write(fd, bytes, 0, bytes.length, null, (error, count = 0) => {
+      this.#isInPool = false;
+      clearTimeout(timer);
+      if (!isOverdue) return done(error, count);
+      for (const [line] of bytes.toString('utf8', count).matchAll(/[^\n]*\n/g)) this.#requeue(line);
+      this.#askPool();
+    });
+  }
 }
 
 function writeInWorker(fd: number, bytes: Buffer, done: LogSinkDone): void {

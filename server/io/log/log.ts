@@ -28,8 +28,8 @@ export type ServerLog = LogLevelControl & {
  * @param format `text` is for people at a terminal
  */
 export function openLog(level: LogLevel, format: LogFormat = 'json'): ServerLog {
-  const output = new LogOutput({
-    sink: sinkFor(STANDARD_OUTPUT),
+  const output: LogOutput = new LogOutput({
+    sink: sinkFor(STANDARD_OUTPUT, (line) => output.write(line)),
     afterTurn: (run) => void setImmediate(run),
     setTimer: (delayMs, fire) => void setTimeout(fire, delayMs).unref(),
     onResumed: (lines) =>

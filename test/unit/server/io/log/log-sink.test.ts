@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { sinkFor } from '../../../../../server/io/log/log-sink.ts';
 import { makeTempDir } from '../../../../support/temp-dir.ts';
 import { until } from '../../../../support/until.ts';
@@ -30,6 +30,11 @@ function makePipe(directory: string): string {
   const pipe = path.join(directory, 'pipe');
   execFileSync('mkfifo', [pipe]);
   return pipe;
+}
+
+/** Sends the next write to the pool, however late the machine answers its probe. */
+function disableNextTimer(t: TestContext): void {
+  t.mock.method(globalThis, 'setTimeout', () => ({ unref: () => undefined }), { times: 1 });
 }
 
 /** Occupies all threads of libuv during `work`. Opening a pipe blocks until it has a writer. */
@@ -63,6 +68,7 @@ for (const [when, whileBlocked, afterwards] of [
     };
 
     const pipe = makePipe(temp.path);
+    if (when === 'during') disableNextTimer(t);
     const begun = when === 'during' ? write('a') : null;
     await withBlockedPool(pipe, async () => {
       await (begun ?? write('a'));
@@ -87,6 +93,7 @@ test('the lines of an overdue write that fails are queued again', { skip }, asyn
   const counts: number[] = [];
   const sink = sinkFor(readOnly.fd, (line) => lines.push(line));
   const pipe = makePipe(temp.path);
+  disableNextTimer(t);
   sink.write(Buffer.from('a\nb\n'), (_, count) => counts.push(count));
   await withBlockedPool(pipe, () => until(() => counts.length > 0));
   await until(() => lines.length > 0);

@@ -4,10 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { limitsPath } from '../../storage/tree/quota.ts';
 import { skipWithoutApache } from '../support/apache-server.ts';
 import { usualOrFull } from '../support/full-run.ts';
 import { skipWithoutOkapi } from '../support/okapi-server.ts';
 import { generate } from './generate/generator.ts';
+import { ROOT } from './generate/pools.ts';
 import { KNOWN_DIFFERENCES, type KnownDifference } from './known-differences.ts';
 import { profileOf } from './profiles.ts';
 import { reportFailure } from './report.ts';
@@ -43,12 +45,23 @@ test("Apache ZooKeeper goes on with Okapi's data folder and Okapi with Apache Zo
 function withExchanges(seed: number): Step[] {
   const profile = profileOf(seed);
   const steps = generate({ seed, stepCount: 4 * STRETCH, profile }).filter(
-    ({ kind }) => kind !== 'restart',
+    (step) => step.kind !== 'restart' && !setsOuterQuota(step),
   );
   return [0, 1, 2, 3].flatMap((i) => {
     const stretch = steps.slice(i * STRETCH, (i + 1) * STRETCH);
     return i === 3 ? stretch : [...stretch, EXCHANGE];
   });
+}
+
+/**
+ * A write counts for the innermost quota only, but loading a snapshot recounts the whole subtree.
+ * The usage of an outer quota thus depends on the file from which a server starts. `setquota`
+ * refuses to nest quotas.
+ */
+function setsOuterQuota(step: Step): boolean {
+  if (step.kind !== 'request' || step.request.body.record !== 'Create') return false;
+  const { path } = step.request.body.value;
+  return [ROOT, `${ROOT}/a`].some((outer) => path === limitsPath(outer));
 }
 
 /** After an exchange it is server A that is Okapi. */

@@ -1,6 +1,6 @@
 import { nearestName } from '../lib/nearest-name.ts';
 import type { ConfigKey } from './keys/key.ts';
-import { findKey, KEY_NAMES } from './keys/keys.ts';
+import { findKey, KEY_NAMES, unknownTrustKey } from './keys/keys.ts';
 import { findSlip } from './value-slip.ts';
 
 /** Keys that protect only the ports between members, which a standalone server does not open. */
@@ -34,6 +34,14 @@ export function intendedName(written: string): string | undefined {
   const provider = /^auth[._-]?providers?[._-]?(.*)$/i.exec(name)?.[1];
   if (provider !== undefined) return `authProvider.${provider || 1}`;
   return nearestName(name, KEY_NAMES);
+}
+
+/** Returns the error for an `unknownTrustKey` with a value; null for any other setting. */
+export function whyTrustUnknown(written: string, text: string): string | null {
+  if (text === '' || unknownTrustKey(written) === undefined) return null;
+  const meant = intendedName(written);
+  const remedy = meant === undefined ? 'remove it' : `did you mean ${meant}? If not, remove it`;
+  return `${written} is not a known key, and ignoring it could admit certificates that it excludes; ${remedy}`;
 }
 
 /**

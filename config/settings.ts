@@ -4,9 +4,9 @@ import type { ConfigWarningCode, Findings, Place } from './config-error.ts';
 import type { JvmFlag } from './flags/jvm-flags.ts';
 import { isSecretName } from './given-settings.ts';
 import type { ConfigKey, Value } from './keys/key.ts';
-import { findKey } from './keys/keys.ts';
+import { findKey, unknownTrustKey } from './keys/keys.ts';
 import type { Property } from './properties.ts';
-import { asksForProtection, intendedName, isInUse } from './protection.ts';
+import { asksForProtection, intendedName, isInUse, whyTrustUnknown } from './protection.ts';
 import { readValue } from './read-value.ts';
 import type { Setting } from './setting.ts';
 import { findSlip } from './value-slip.ts';
@@ -192,7 +192,7 @@ export class Settings {
     if (key === undefined || !isSetByProperty(key, name)) {
       const meant = key === undefined ? intendedName(name) : written;
       const why = `-D${name} protects nothing, because Apache ZooKeeper does not read it either`;
-      const message = `${why}; set ${meant} in zoo.cfg, or remove the flag`;
+      const message = `${why}; ${meant === undefined ? '' : `set ${meant} in zoo.cfg, or `}remove the flag`;
       this.#lost.push({ place, code: 'JVM_FLAG', written, meant, text, message });
       return;
     }
@@ -223,8 +223,11 @@ export class Settings {
   #reportLost({ place, code, written, meant, text, message }: LostSetting): void {
     const key = meant === undefined ? undefined : findKey(meant);
     const isSet = this.#byName.has(key?.family === undefined ? (key?.name ?? '') : (meant ?? ''));
+    const distrust = whyTrustUnknown(written, text);
     if (key !== undefined && !isSet && asksForProtection(key, text) && this.#isInUse(key)) {
       this.#findings.error('MISSING_KEY', place, written, message);
+    } else if (distrust !== null && this.#isInUse(unknownTrustKey(written)!)) {
+      this.#findings.error('NOT_IN_THIS_RELEASE', place, written, distrust);
     } else this.#findings.warn(code, place, written, message);
   }
 

@@ -36,7 +36,8 @@ const REMEDIES: readonly { readonly reason: RegExp; readonly remedy: string | nu
   },
   {
     reason: /not trusted|self.signed|unable to (get|verify)/i,
-    remedy: 'add the issuer of the certificate to ssl.quorum.trustStore.location',
+    remedy:
+      'add the issuer of the certificate to ssl.quorum.trustStore.location; incoming connections use ssl.quorum.server.trustStore.location if that is set',
   },
   {
     reason: /does not use TLS|wrong version number|unexpected message/,

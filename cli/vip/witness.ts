@@ -135,14 +135,14 @@ async function readTls(args: Arguments, { files }: VipPorts): Promise<Tls | null
   }
   const settings = settingsIn(content.text, file);
   if (settings === null) return null;
-  const { keyStore, trustStore, revocation, allowSha1 } = settings;
+  const { keyStore, trustStore, clientKeyStore, revocation, allowSha1 } = settings;
   if (keyStore === null || trustStore === null) {
     throw new InvocationError(
       `${file} must name a key store and a trust store, with which the servers check each other`,
     );
   }
-  const paths = [keyStore, trustStore]
-    .flatMap(({ path, passwordPath }) => [path, passwordPath])
+  const paths = [keyStore, trustStore, clientKeyStore]
+    .flatMap((store) => [store?.path, store?.passwordPath])
     .concat(revocation?.path ?? [])
     .filter((path) => path !== undefined);
   const relative = [file, ...paths].find((path) => !path.startsWith('/'));
@@ -152,6 +152,7 @@ async function readTls(args: Arguments, { files }: VipPorts): Promise<Tls | null
   const lines = [
     ...storeLines('keyStore', keyStore),
     ...storeLines('trustStore', trustStore),
+    ...(clientKeyStore ? storeLines('client.keyStore', clientKeyStore) : []),
     ...(revocation?.fetches === true ? ['crl=true'] : []),
     ...(revocation?.path ? [`crl.location=${asAscii(revocation.path)}`] : []),
     ...(allowSha1 === true ? ['allowSha1=true'] : []),
@@ -168,7 +169,7 @@ function settingsIn(text: string, file: string): TlsSettings | null {
 }
 
 function storeLines(
-  name: 'keyStore' | 'trustStore',
+  name: 'keyStore' | 'client.keyStore' | 'trustStore',
   { path, type, password, passwordPath }: StoreFile,
 ): readonly string[] {
   const values = { location: path, type, password: password || null, passwordPath };

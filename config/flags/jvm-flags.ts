@@ -1,6 +1,6 @@
 import { isSetByProperty } from '../apache-value.ts';
 import type { Findings } from '../config-error.ts';
-import { findKey } from '../keys/keys.ts';
+import { findKey, unknownTrustKey } from '../keys/keys.ts';
 import { asksForProtection, intendedName, isProtection } from '../protection.ts';
 import {
   type EnvironmentPorts,
@@ -211,6 +211,7 @@ function setsKey({ name }: JvmFlag): boolean {
 
 /** Whether a flag that sets no key asks for a protection: by a wrong prefix, or misspelled. */
 function isMisnamedProtection({ name, value }: JvmFlag): boolean {
+  if (name.startsWith('zookeeper.') && unknownTrustKey(name) !== undefined) return true;
   const key = findKey(name.replace(/^zookeeper\./, '')) ?? findKey(intendedName(name) ?? '');
   // A flag such as `-Dhttps.enabled` is for another program, and only resembles a key of Okapi.
   if (key === undefined || (key.own === true && !name.startsWith('zookeeper.'))) return false;

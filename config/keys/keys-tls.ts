@@ -6,36 +6,34 @@ export const DEFAULT_HANDSHAKE_MS = 5000;
 const UNSUPPORTED = 'true is a startup error if TLS is in use';
 const STORE_TYPES = ['JKS', 'PEM', 'PKCS12', 'BCFKS'];
 
+function storeKeys(store: string, meaning: string): readonly ConfigKey[] {
+  return [
+    used(`${store}.location`, text(), meaning),
+    used(`${store}.password`, text(), 'store password', { secret: true }),
+    used(`${store}.passwordPath`, text(), 'file containing the store password'),
+    used(
+      `${store}.type`,
+      choice(null, STORE_TYPES),
+      'store format; default: detected from the content; BCFKS is a startup error',
+      { protects: false },
+    ),
+  ];
+}
+
 /** Returns the keys that exist once for clients (`ssl.`) and once for peers (`ssl.quorum.`). */
-function storeKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
+function prefixedKeys(prefix: string, forPeers: boolean): readonly ConfigKey[] {
   const who = forPeers ? 'peers' : 'clients';
   return [
-    used(
-      `${prefix}keyStore.location`,
-      text(),
+    ...storeKeys(
+      `${prefix}keyStore`,
       'key store containing this server’s private key and certificate',
     ),
-    used(`${prefix}keyStore.password`, text(), 'store password', { secret: true }),
-    used(`${prefix}keyStore.passwordPath`, text(), 'file containing the store password'),
-    used(
-      `${prefix}keyStore.type`,
-      choice(null, STORE_TYPES),
-      'store format; default: detected from the content; BCFKS is a startup error',
-      { protects: false },
-    ),
-    used(
-      `${prefix}trustStore.location`,
-      text(),
+    ...storeKeys(
+      `${prefix}trustStore`,
       `trust store containing the CA certificates for ${who}, or their own certificates`,
     ),
-    used(`${prefix}trustStore.password`, text(), 'store password', { secret: true }),
-    used(`${prefix}trustStore.passwordPath`, text(), 'file containing the store password'),
-    used(
-      `${prefix}trustStore.type`,
-      choice(null, STORE_TYPES),
-      'store format; default: detected from the content; BCFKS is a startup error',
-      { protects: false },
-    ),
+    ...storeKeys(`${prefix}client.keyStore`, 'separate key store for outgoing connections'),
+    ...storeKeys(`${prefix}server.trustStore`, 'separate trust store for incoming connections'),
     used(
       `${prefix}protocol`,
       text(),
@@ -159,7 +157,7 @@ const JVM_LIMIT_KEYS: readonly ConfigKey[] = [
   used(
     'com.sun.net.ssl.checkRevocation',
     boolean(false),
-    'equivalent to ssl.crl when the trust store comes from javax.net.ssl.trustStore',
+    'default for ssl.crl and ssl.quorum.crl',
     { jvmOnly: true },
   ),
 ];
@@ -177,7 +175,7 @@ export const TLS_KEYS: readonly ConfigKey[] = [
     text('x509'),
     'authentication scheme that verifies certificates; must be x509 if TLS is in use',
   ),
-  ...storeKeys('ssl.', false),
+  ...prefixedKeys('ssl.', false),
   used('sslQuorum', boolean(false), 'use TLS between the servers'),
   used(
     'portUnification',
@@ -189,7 +187,7 @@ export const TLS_KEYS: readonly ConfigKey[] = [
     boolean(false),
     'reload the ssl.quorum.* files when they change, for certificate rotation',
   ),
-  ...storeKeys('ssl.quorum.', true),
+  ...prefixedKeys('ssl.quorum.', true),
   own(
     'ssl.quorum.allowAnyMemberAddress',
     boolean(false),

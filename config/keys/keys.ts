@@ -1,4 +1,4 @@
-import type { ConfigKey } from './key.ts';
+import { type ConfigKey, text, used } from './key.ts';
 import { CORE_KEYS } from './keys-core.ts';
 import { LIMIT_KEYS } from './keys-limits.ts';
 import { OPERATION_KEYS } from './keys-operations.ts';
@@ -6,8 +6,20 @@ import { QUORUM_KEYS } from './keys-quorum.ts';
 import { SECURITY_KEYS } from './keys-security.ts';
 import { TLS_KEYS } from './keys-tls.ts';
 
+/** Keys that enable TLS with the files of `ssl.*`, and with those of `ssl.quorum.*`. */
+const CLIENT_TLS = ['secureClientPort', 'client.portUnification'];
+const PEER_TLS = [
+  'sslQuorum',
+  'portUnification',
+  'admin.forceHttps',
+  'admin.portUnification',
+  'admin.needClientAuth',
+];
+
+const ABOUT_TRUST = /^ssl\..*(store|trust|verif|valid|identif|client.?auth|revo[ck]|crl|ocsp)/i;
+
 /**
- * All keys that Apache ZooKeeper 3.9 reads from zoo.cfg or from `-D`, with or without effect in
+ * All keys that Apache ZooKeeper 3.10 reads from zoo.cfg or from `-D`, with or without effect in
  * this release.
  *
  * Apache ZooKeeper turns keys that its parser does not know into Java properties `zookeeper.<key>`.
@@ -34,6 +46,16 @@ export function findKey(name: string): ConfigKey | undefined {
   return BY_NAME.get(name) ?? FAMILIES.find((key) => key.family!.test(name));
 }
 
+/**
+ * Returns a placeholder for an unknown `ssl.*` key that names a store, verification or revocation;
+ * undefined for any other name. A later Apache release may reject certificates because of it.
+ */
+export function unknownTrustKey(written: string): ConfigKey | undefined {
+  const name = written.replace(/^zookeeper\./, '');
+  if (!ABOUT_TRUST.test(name) || findKey(name) !== undefined) return undefined;
+  return used(name, text(), '', { protects: true, onlyWith: [...CLIENT_TLS, ...PEER_TLS] });
+}
+
 /** Names of all keys and aliases without families, for suggestions. */
 export const KEY_NAMES: readonly string[] = [...BY_NAME.keys()];
 
@@ -44,11 +66,8 @@ function protecting(key: ConfigKey): ConfigKey {
 
 /** Returns the key with `onlyWith` if it is a detail of TLS for clients, for peers, or for both. */
 function withTlsSwitches(key: ConfigKey): ConfigKey {
-  const clients = ['secureClientPort', 'client.portUnification'];
-  const admin = ['admin.forceHttps', 'admin.portUnification', 'admin.needClientAuth'];
-  const peers = ['sslQuorum', 'portUnification', ...admin];
-  if (/^(ssl\.quorum\.|sslQuorumReload)/.test(key.name)) return { onlyWith: peers, ...key };
-  if (/^(ssl\.|client\.certReload)/.test(key.name)) return { onlyWith: clients, ...key };
+  if (/^(ssl\.quorum\.|sslQuorumReload)/.test(key.name)) return { onlyWith: PEER_TLS, ...key };
+  if (/^(ssl\.|client\.certReload)/.test(key.name)) return { onlyWith: CLIENT_TLS, ...key };
   const isOfJvm = /^(javax?|jdk|com\.sun)\./.test(key.name);
-  return isOfJvm ? { onlyWith: [...clients, ...peers], ...key } : key;
+  return isOfJvm ? { onlyWith: [...CLIENT_TLS, ...PEER_TLS], ...key } : key;
 }

@@ -1,3 +1,4 @@
+import { incomingTrustStore } from '../../lib/tls/tls-settings.ts';
 import { Findings } from '../config-error.ts';
 import type { AdminRestriction, AdminTls, HttpConfig } from '../config-type.ts';
 import type { Settings } from '../settings.ts';
@@ -52,7 +53,12 @@ export function readAdminRestriction(settings: Settings): AdminRestriction | nul
  */
 function readAdminTls(cause: string, settings: Settings, findings: Findings): AdminTls | null {
   const own = new Findings();
-  const files = readTlsSettings('ssl.quorum.', settings, own);
+  // As in Apache's JettyAdminServer, the separate stores apply only between members.
+  const {
+    clientKeyStore: _,
+    serverTrustStore: __,
+    ...files
+  } = readTlsSettings('ssl.quorum.', settings, own);
   // deviates: Apache's server ignores this key without one of the other two.
   const needsCertificate = settings.boolean('admin.needClientAuth');
   const missing = [
@@ -71,7 +77,7 @@ function readAdminTls(cause: string, settings: Settings, findings: Findings): Ad
   return {
     settings: files,
     // Problems of these keys are reported where the client ports use them.
-    clientTrustStore: readTlsSettings('ssl.', settings, new Findings()).trustStore,
+    clientTrustStore: incomingTrustStore(readTlsSettings('ssl.', settings, new Findings())),
     clientAuth: needsCertificate ? 'need' : 'none',
     acceptsPlainText:
       settings.boolean('admin.portUnification') && !settings.boolean('admin.forceHttps'),

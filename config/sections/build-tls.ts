@@ -1,4 +1,9 @@
-import type { RevocationSettings, StoreFile, TlsSettings } from '../../lib/tls/tls-settings.ts';
+import {
+  incomingTrustStore,
+  type RevocationSettings,
+  type StoreFile,
+  type TlsSettings,
+} from '../../lib/tls/tls-settings.ts';
 import type { Findings, Place } from '../config-error.ts';
 import type { ClientTls, PeerTls, TlsConfig } from '../config-type.ts';
 import { DEFAULT_HANDSHAKE_MS } from '../keys/keys-tls.ts';
@@ -15,7 +20,7 @@ export function readClientTls(settings: Settings, findings: Findings): ClientTls
   const key = 'ssl.trustStore.location';
   // Without this key, Apache's server accepts no certificate, whatever the trust store of the JVM
   // confirms. That store often has the public authorities.
-  const hasTrustStore = settings.text(key) !== null;
+  const hasTrustStore = settings.text(key) !== null || tls.settings.serverTrustStore !== undefined;
   const isAnonymous = tls.clientAuth === 'want' && !hasTrustStore;
   if (isAnonymous) {
     const text = `ssl.clientAuth=want: no client is asked for a certificate, because ${key} is missing; add it, or set ssl.clientAuth=none`;
@@ -61,7 +66,8 @@ export function readPeerTls(settings: Settings, findings: Findings): PeerTls | n
     return null;
   }
   const tls = readTls('ssl.quorum.', cause, settings, findings);
-  if (tls.settings.trustStore === null && (dialsTls || tls.clientAuth !== 'none')) {
+  const lacksIncoming = tls.clientAuth !== 'none' && incomingTrustStore(tls.settings) === null;
+  if (lacksIncoming || (dialsTls && tls.settings.trustStore === null)) {
     // deviates: Apache ZooKeeper then trusts the public authorities that Java knows.
     const key = 'ssl.quorum.trustStore.location';
     const text = `${key} is missing, and ${cause.name} needs it to tell members from others`;
@@ -137,12 +143,16 @@ export function readTlsSettings(
     (store) =>
       readStore(prefix + store, settings, findings) ?? readJvmStore(store, settings, findings),
   );
-  const revocation = readRevocation(prefix, trustStore, settings);
+  const clientKeyStore = readStore(`${prefix}client.keyStore`, settings, findings);
+  const serverTrustStore = readStore(`${prefix}server.trustStore`, settings, findings);
+  const revocation = readRevocation(prefix, trustStore ?? serverTrustStore, settings);
   // With a second `=`, the file replaces that of the JDK.
   const securityFile = settings.text('java.security.properties')?.replace(/^=?(file:)?/, '');
   return {
     keyStore,
     trustStore,
+    ...(clientKeyStore && { clientKeyStore }),
+    ...(serverTrustStore && { serverTrustStore }),
     ...(securityFile && { securityFile }),
     ...readAlgorithms(prefix, settings, findings),
     ...(revocation && { revocation }),
@@ -155,9 +165,11 @@ function readRevocation(
   settings: Settings,
 ): RevocationSettings | null {
   const path = settings.text(`${prefix}crl.location`);
+  // Java's own trust store follows the flag in any case. For the others, it is the key's default.
+  const followsFlag = trustStore?.flag !== undefined || settings.get(`${prefix}crl`) === undefined;
   const fetches =
     settings.boolean(`${prefix}crl`) ||
-    (trustStore?.flag !== undefined && settings.boolean('com.sun.net.ssl.checkRevocation'));
+    (trustStore !== null && followsFlag && settings.boolean('com.sun.net.ssl.checkRevocation'));
   if (path === null && !fetches) return null;
   if (trustStore === null) {
     const cause = settings.get(fetches ? `${prefix}crl` : `${prefix}crl.location`)!;

@@ -23,27 +23,26 @@ import {
  * @throws {CipherSuiteError} if a cipher suite is unknown
  */
 export async function loadTls(settings: TlsSettings): Promise<TlsContext> {
-  const { keyStore, trustStore, cipherSuites, groups, allowSha1, revocation } = settings;
+  const { keyStore, trustStore, clientKeyStore, serverTrustStore } = settings;
+  const { cipherSuites, groups, allowSha1, revocation } = settings;
   if (settings.securityFile !== undefined) await checkSecurityFile(settings.securityFile);
   const suites = permitSuites(cipherSuites ?? DEFAULT_SUITES, settings);
-  const readKeys = (bytes: Uint8Array, password: string): OwnKeys =>
-    chooseKeys(bytes, password, { ...suites, allowSha1: allowSha1 === true });
-  const own = keyStore && (await readStore(keyStore, 'keyStore', readKeys));
-  // Java reads the trust store of its flag without a password, too.
-  const readTrusted = (bytes: Uint8Array, password: string): string[] =>
-    readTrustStore(bytes, password === '' && trustStore?.flag !== undefined ? null : password);
-  const trusted = trustStore && (await readStore(trustStore, 'trustStore', readTrusted));
+  const own = await loadKeys(settings, { ...suites, allowSha1: allowSha1 === true });
+  const trusted = trustStore && (await loadTrusted(trustStore, 'trustStore'));
+  const ca = serverTrustStore ? await loadTrusted(serverTrustStore, 'server.trustStore') : trusted;
   const context: TlsContext = {
     ...suites,
     ...own,
     // Java trusts each certificate of a trust store, even if another authority issued it.
-    ...(trusted && { ca: trusted, allowPartialTrustChain: true }),
+    ...(ca && { ca, allowPartialTrustChain: true }),
+    ...(serverTrustStore && trusted && { asClient: { ...own.asClient, ca: trusted } }),
     ...(groups && { ecdhCurve: groups.join(':') }),
     ...(allowSha1 === true && { allowSha1 }),
     ...(revocation && { revocation: await loadRevocation(revocation) }),
   };
-  checkContext(context, keyStore);
-  if (context.asClient !== undefined) checkContext(toClientContext(context), keyStore);
+  checkContext(context, keyStore, 'keyStore');
+  if (clientKeyStore) checkContext(toClientContext(context), clientKeyStore, 'client.keyStore');
+  else if (context.asClient) checkContext(toClientContext(context), keyStore, 'keyStore');
   return context;
 }
 
@@ -78,23 +77,46 @@ async function checkSecurityFile(path: string): Promise<void> {
   throw new KeyStoreError('UNSUPPORTED', `its ${name} would have no effect`, remedy, what);
 }
 
+/** The setting that names a file, without its prefix. */
+type StoreSetting = 'keyStore' | 'trustStore' | 'client.keyStore' | 'server.trustStore';
+
 type OwnKeys = Pick<TlsContext, 'key' | 'cert' | 'asClient' | 'keyCount'>;
 
-function chooseKeys(bytes: Uint8Array, password: string, context: TlsContext): OwnKeys {
-  const keys = readKeyStore(bytes, password);
+async function loadKeys(
+  { keyStore, clientKeyStore }: TlsSettings,
+  context: TlsContext,
+): Promise<OwnKeys> {
+  const keys = keyStore ? await readStore(keyStore, 'keyStore', readKeyStore) : [];
+  const clientKeys = clientKeyStore
+    ? await readStore(clientKeyStore, 'client.keyStore', readKeyStore)
+    : keys;
+  if (clientKeys.length === 0) return {};
   const use = { ...context, nowMs: Date.now() };
+  const asClient = chooseKey(clientKeys, { ...use, side: 'client' });
+  if (keyStore === null) return { asClient };
   const asServer = chooseKey(keys, { ...use, side: 'server' });
-  const asClient = chooseKey(keys, { ...use, side: 'client' });
   const problem = whyKeyUnusable(asServer, context);
-  if (problem !== null) throw new KeyStoreError('UNUSABLE', problem.reason, problem.remedy);
-  if (keys.length === 1) return asServer;
-  return { ...asServer, keyCount: keys.length, ...(asClient !== asServer && { asClient }) };
+  if (problem !== null) {
+    const { reason, remedy } = problem;
+    throw new KeyStoreError('UNUSABLE', reason, remedy, describe(keyStore, 'keyStore'));
+  }
+  return {
+    ...asServer,
+    ...((keys.length > 1 || clientKeys.length > 1) && { keyCount: keys.length }),
+    ...(asClient !== asServer && { asClient }),
+  };
 }
 
-/** @param setting the setting that names the file, without its prefix */
+function loadTrusted(store: StoreFile, setting: StoreSetting): Promise<string[]> {
+  // Java reads the trust store of its flag without a password, too.
+  return readStore(store, setting, (bytes, password) =>
+    readTrustStore(bytes, password === '' && store.flag !== undefined ? null : password),
+  );
+}
+
 async function readStore<Content>(
   store: StoreFile,
-  setting: 'keyStore' | 'trustStore',
+  setting: StoreSetting,
   read: (bytes: Uint8Array, password: string) => Content,
 ): Promise<Content> {
   const what = describe(store, setting);
@@ -111,7 +133,7 @@ async function readStore<Content>(
 /** As in Apache ZooKeeper, a line break at the end of the file is not a part of the password. */
 async function readPassword(
   { password, passwordPath }: StoreFile,
-  setting: 'keyStore' | 'trustStore',
+  setting: StoreSetting,
 ): Promise<string> {
   if (passwordPath === undefined) return password;
   const bytes = await readBytes(passwordPath, `${passwordPath} (${setting}.passwordPath)`);
@@ -126,17 +148,21 @@ function readBytes(path: string, what: string): Promise<Buffer> {
 }
 
 /** Finds problems that would otherwise end every connection, such as a key that is too short. */
-function checkContext(context: TlsContext, keyStore: StoreFile | null): void {
+function checkContext(
+  context: TlsContext,
+  keyStore: StoreFile | null,
+  setting: StoreSetting,
+): void {
   try {
     createSecureContext(context);
   } catch (error) {
     if (keyStore === null) throw error;
     const reason = `TLS rejects it (${(error as Error).message})`;
     const remedy = 'create a new key and certificate';
-    throw new KeyStoreError('UNUSABLE', reason, remedy, describe(keyStore, 'keyStore'));
+    throw new KeyStoreError('UNUSABLE', reason, remedy, describe(keyStore, setting));
   }
 }
 
-function describe({ path, flag }: StoreFile, setting: 'keyStore' | 'trustStore'): string {
+function describe({ path, flag }: StoreFile, setting: StoreSetting): string {
   return `${path} (${flag ?? `${setting}.location`})`;
 }

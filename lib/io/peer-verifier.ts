@@ -18,7 +18,7 @@ import type { TlsContext } from '../tls/tls-settings.ts';
 import { RevocationCheck } from './revocation-check.ts';
 
 /** What decides whether a peer is trusted. */
-export type Trust = Pick<TlsContext, 'ca' | 'allowSha1' | 'revocation'>;
+export type Trust = Pick<TlsContext, 'ca' | 'asClient' | 'allowSha1' | 'revocation'>;
 
 export type Verdict =
   /** The peer has shown no certificate. */
@@ -50,7 +50,8 @@ export const READS_ANY_CERTIFICATE: boolean = Number.parseInt(process.versions.n
  */
 export class PeerVerifier {
   #trust: Trust = {};
-  #trusted: readonly Certificate[] = [];
+  /** By what the peer is. */
+  #trusted: Record<CertificateUse['side'], readonly Certificate[]> = { client: [], server: [] };
   #revocation: RevocationCheck | null = null;
 
   /** @throws DerError if a revocation list is invalid */
@@ -67,7 +68,8 @@ export class PeerVerifier {
   update(trust: Trust): void {
     if (trust === this.#trust) return;
     this.#trust = trust;
-    this.#trusted = (trust.ca ?? []).flatMap(readTrusted);
+    const client = (trust.ca ?? []).flatMap(readTrusted);
+    this.#trusted = { client, server: trust.asClient?.ca?.flatMap(readTrusted) ?? client };
     if (trust.revocation === undefined) return;
     const options = { ...trust.revocation, allowSha1: trust.allowSha1 };
     if (this.#revocation === null) this.#revocation = new RevocationCheck(options);
@@ -80,7 +82,7 @@ export class PeerVerifier {
       const raw = shownCertificate(socket);
       if (raw === undefined) return { kind: 'anonymous' };
       const own = readCertificate(raw);
-      const path = this.#pathOf(own, socket);
+      const path = this.#pathOf(own, socket, side);
       const distrust =
         path === null ? whyNoPath(own, socket, side) : this.#judge(path, socket, side);
       if (distrust === null) checkNamesReadable(own);
@@ -117,13 +119,18 @@ export class PeerVerifier {
   }
 
   /** Returns null if the signatures do not lead to a trusted certificate. */
-  #pathOf(own: Certificate, socket: TLSSocket): readonly Certificate[] | null {
-    if (this.#trusted.some(({ x509 }) => x509.raw.equals(own.x509.raw))) return [own];
+  #pathOf(
+    own: Certificate,
+    socket: TLSSocket,
+    side: CertificateUse['side'],
+  ): readonly Certificate[] | null {
+    const trusted = this.#trusted[side];
+    if (trusted.some(({ x509 }) => x509.raw.equals(own.x509.raw))) return [own];
     const path = [own];
     let shown: DetailedPeerCertificate | undefined;
     while (path.length <= MAX_CHAIN_LENGTH) {
       const last = path.at(-1)!;
-      const authority = this.#trusted.find((each) => hasIssued(each, last));
+      const authority = trusted.find((each) => hasIssued(each, last));
       if (authority !== undefined) return [...path, authority];
       if (!canReadChain(socket)) return null;
       shown ??= socket.getPeerCertificate(true);

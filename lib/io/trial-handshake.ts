@@ -17,13 +17,13 @@ export type Trial =
  * are not compared, and no revocation list is downloaded.
  */
 export async function tryHandshake(context: TlsContext): Promise<Trial> {
-  const trial = await shakeHands(context, context.ca);
+  const trial = await shakeHands(context, {});
   // A trusted authority with the right name and another key ends the handshake without a verdict.
-  return trial.kind === 'done' ? trial : shakeHands(context, []);
+  return trial.kind === 'done' ? trial : shakeHands(context, { ca: [] });
 }
 
-/** @param ca the certificates that OpenSSL trusts */
-async function shakeHands(context: TlsContext, ca: string[] = []): Promise<Trial> {
+/** @param trust replaces the certificates that OpenSSL trusts */
+async function shakeHands(context: TlsContext, trust: Pick<TlsContext, 'ca'>): Promise<Trial> {
   const { revocation } = context;
   const verifier = new PeerVerifier({
     ...context,
@@ -39,7 +39,7 @@ async function shakeHands(context: TlsContext, ca: string[] = []): Promise<Trial
     return revocation?.fetches === true && revoked?.code === 'UNABLE_TO_GET_CRL' ? null : revoked;
   };
   const server = createServer({ requestCert: true, rejectUnauthorized: false });
-  useContext(server, { ...context, ca });
+  useContext(server, { ca: [], ...context, ...trust });
   const accepting = new Promise<TLSSocket>((resolve, reject) => {
     server.on('secureConnection', (socket) => resolve(socket.on('error', ignore)));
     server.on('tlsClientError', reject);
@@ -48,7 +48,7 @@ async function shakeHands(context: TlsContext, ca: string[] = []): Promise<Trial
   server.emit('connection', far);
   const dialled = connect({
     socket: near,
-    secureContext: createSecureContext(toClientContext({ ...context, ca })),
+    secureContext: createSecureContext({ ca: [], ...toClientContext(context), ...trust }),
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
   }).on('error', ignore);

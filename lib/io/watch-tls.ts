@@ -28,8 +28,9 @@ export function watchTls(
   events: TlsEvents,
   intervalMs: number = DEFAULT_INTERVAL_MS,
 ): () => void {
-  const stores = [settings.keyStore, settings.trustStore].filter((store) => store !== null);
-  const paths = stores.flatMap(({ path, passwordPath }) => [path, passwordPath]);
+  const { keyStore, trustStore, clientKeyStore, serverTrustStore } = settings;
+  const stores = [keyStore, trustStore, clientKeyStore, serverTrustStore];
+  const paths = stores.flatMap((store) => [store?.path, store?.passwordPath]);
   const all = [...paths, settings.revocation?.path].filter((path) => typeof path === 'string');
   return watchFiles(all, () => loadTls(settings), events, intervalMs);
 }

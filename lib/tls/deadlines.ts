@@ -35,7 +35,7 @@ export function deadlinesOf({ cert = '', ca = [], asClient, revocation }: TlsCon
   const first = lists.find((list) => lists.findLast((it) => it.issuer === list.issuer) === list);
   return {
     certificates: [...ends].map(([subject, endMs]) => ({ subject, endMs })),
-    authorities: authoritiesOf(ca.flatMap(readTrusted), shown),
+    authorities: authoritiesOf([...ca, ...(asClient?.ca ?? [])].flatMap(readTrusted), shown),
     list: first === undefined ? null : { startMs: first.thisUpdateMs, endMs: first.nextUpdateMs },
   };
 }

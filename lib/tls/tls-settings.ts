@@ -22,6 +22,10 @@ export type TlsSettings = {
   readonly keyStore: StoreFile | null;
   /** Certificates that are trusted, or whose holders sign trusted ones; null for public ones. */
   readonly trustStore: StoreFile | null;
+  /** Replaces `keyStore` for outgoing connections. */
+  readonly clientKeyStore?: StoreFile;
+  /** Replaces `trustStore` for incoming connections. */
+  readonly serverTrustStore?: StoreFile;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
   /** Permitted cipher suites by Java's names; null for those of Apache ZooKeeper. */
@@ -65,9 +69,9 @@ export type TlsContext = {
   readonly key?: string;
   /** Own certificate in PEM, followed by those of its issuers. */
   readonly cert?: string;
-  /** Key for connections to servers, if the key store has a better one than `key` for them. */
-  readonly asClient?: OwnKey;
-  /** Number of certificates with a key in the key store; absent unless there are several. */
+  /** What replaces the other fields for outgoing connections. */
+  readonly asClient?: Partial<OwnKey> & { readonly ca?: string[] };
+  /** Number of keys in `keyStore`; absent unless one of the key stores has several. */
   readonly keyCount?: number;
   /** Trusted certificates in PEM. */
   readonly ca?: string[];
@@ -86,4 +90,14 @@ export type TlsContext = {
 /** Returns the context for connections to servers. */
 export function toClientContext({ asClient, keyCount: _, ...context }: TlsContext): TlsContext {
   return { ...context, ...asClient };
+}
+
+/** Returns the trust store that verifies the certificates of incoming connections. */
+export function incomingTrustStore(settings: TlsSettings): StoreFile | null {
+  return settings.serverTrustStore ?? settings.trustStore;
+}
+
+/** Returns the key store whose certificate outgoing connections present. */
+export function outgoingKeyStore(settings: TlsSettings): StoreFile | null {
+  return settings.clientKeyStore ?? settings.keyStore;
 }

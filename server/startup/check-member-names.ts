@@ -9,6 +9,7 @@ import {
   whyOtherHost,
   whyOtherServer,
 } from '../../lib/tls/certificate-names.ts';
+import { outgoingKeyStore } from '../../lib/tls/tls-settings.ts';
 import { isWildcard } from '../../protocol/election-handshake.ts';
 import { isLoopback } from '../../survey/same-ensemble.ts';
 import { type Finding, finding } from './finding.ts';
@@ -65,7 +66,7 @@ async function checkAsDialler(
   const { tls, ownHosts, otherHosts, machine } = place;
   if (!tls.checksAddresses || tls.clientAuth === 'none') return null;
   if (tls.acceptsOwnIssuer && isOfOwnIssuer(x509)) return null;
-  const path = tls.settings.keyStore?.path;
+  const path = outgoingKeyStore(tls.settings)?.path;
   // With 0.0.0.0 in the own line, only the others know the host, which the certificate must have.
   const isUnnamed = ownHosts.some(isWildcard);
   const hosts = isUnnamed ? hostNamesOf(x509, tls) : ownHosts;

@@ -1,7 +1,12 @@
 import type { Config } from '../../config/config-type.ts';
 import { whyOtherUse, whyOutOfTime } from '../../lib/tls/certificate-rules.ts';
 import { MS_PER_DAY } from '../../lib/tls/deadlines.ts';
-import type { TlsSettings } from '../../lib/tls/tls-settings.ts';
+import {
+  incomingTrustStore,
+  outgoingKeyStore,
+  type StoreFile,
+  type TlsSettings,
+} from '../../lib/tls/tls-settings.ts';
 import { isoUtcTime } from '../../lib/utc-time.ts';
 import { checkMemberNames } from './check-member-names.ts';
 import { type Finding, finding, prevents } from './finding.ts';
@@ -37,10 +42,12 @@ export async function checkTls(
       found.push(prevents(TOPIC, `for ${whom}: ${facts.reason}`, null));
       continue;
     }
-    found.push(...checkKeyStore(`for ${whom} in ${settings.keyStore?.path}`, facts));
+    const where = (...stores: readonly (StoreFile | null | undefined)[]): string =>
+      `for ${whom} in ${stores.flatMap((it) => it?.path ?? []).join(' or ')}`;
+    found.push(...checkKeyStore(where(settings.keyStore, settings.clientKeyStore), facts));
     found.push(...checkList(`for ${whom} in ${settings.revocation?.path}`, facts));
     if (checksOthers)
-      found.push(...checkTrustStore(`for ${whom} in ${settings.trustStore?.path}`, facts));
+      found.push(...checkTrustStore(where(settings.trustStore, settings.serverTrustStore), facts));
     if (facts.handshakeFailure !== undefined) {
       const what = `for ${whom}: a handshake with ${settings.keyStore?.path} fails (${facts.handshakeFailure})`;
       const remedy = 'permit versions and cipher suites that fit its type of key';
@@ -60,7 +67,6 @@ async function checkAsPeer(
 ): Promise<readonly Finding[]> {
   if (own === undefined) return [];
   const { settings, clientAuth } = config.ensemble!.tls!;
-  const refusal = `members with this configuration will refuse ${settings.keyStore?.path}`;
   const refused = (clientAuth === 'none' ? [own.server] : [own.server, own.client]).find(
     // With self-signed certificates, a trust store often has those of the others only.
     ({ certificate, distrust }) =>
@@ -69,8 +75,13 @@ async function checkAsPeer(
   const names = await checkMemberNames(config, own, machine);
   if (refused === undefined) return names;
   const { isForeign, text } = refused.distrust!;
+  const [keyStore, trustStore] =
+    refused === own.client
+      ? [outgoingKeyStore(settings), incomingTrustStore(settings)]
+      : [settings.keyStore, settings.trustStore ?? settings.serverTrustStore];
+  const refusal = `members with this configuration will refuse ${keyStore?.path}`;
   const when = refused === own.client ? ' when this server connects to them as a client' : '';
-  const foreign = `no chain leads from its certificate to ${settings.trustStore?.path}; use the key store of this member, add the intermediate certificates to it, or add its authority to the trust stores of all members`;
+  const foreign = `no chain leads from its certificate to ${trustStore?.path}; use the key store of this member, add the intermediate certificates to it, or add its authority to the trust stores of all members`;
   return [
     finding('error', TOPIC, `${refusal}${when}: ${isForeign === true ? foreign : text}`, null),
     ...names,

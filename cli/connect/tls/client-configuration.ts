@@ -3,6 +3,7 @@ import { ConnectStringError, parseConnectString } from '../../../client/connect-
 import { type ConfigWarning, Findings } from '../../../config/config-error.ts';
 import type { Property } from '../../../config/properties.ts';
 import { parseFile } from '../../../config/properties-file.ts';
+import { whyTrustUnknown } from '../../../config/protection.ts';
 import { readTlsSettings } from '../../../config/sections/build-tls.ts';
 import { Settings } from '../../../config/settings.ts';
 import { pathFrom } from '../../../lib/file-path.ts';
@@ -26,7 +27,7 @@ const CHECK_NAMES = 'ssl.hostnameVerification';
 
 /** Keys that are read as in zoo.cfg. */
 const TLS_KEYS: readonly string[] = [
-  ...['keyStore', 'trustStore'].flatMap((store) =>
+  ...['keyStore', 'client.keyStore', 'trustStore'].flatMap((store) =>
     ['location', 'password', 'passwordPath', 'type'].map((what) => `ssl.${store}.${what}`),
   ),
   'ssl.protocol',
@@ -57,6 +58,8 @@ const OTHER_KEYS: readonly string[] = [
   'jute.maxbuffer',
   'kinit',
   'request.timeout',
+  'sasl.client.allowReverseDnsLookup',
+  'ssl.allowReverseDnsLookup',
   'ssl.authProvider',
   'ssl.clientAuth',
   'ssl.clientHostnameVerification',
@@ -88,7 +91,8 @@ export function parseClientConfiguration(text: string, file: string): ClientConf
     findings.error('SYNTAX', { source: file, line: null }, '', message);
     findings.throwIfAny();
   }
-  const known = parseFile(text, file, findings).flatMap((property) => {
+  const all = parseFile(text, file, findings);
+  const known = all.flatMap((property) => {
     const key = withoutPrefix(property.key);
     if (KNOWN_KEYS.includes(key)) return { ...property, key };
     warnUnknown(property, file, findings);
@@ -105,6 +109,10 @@ export function parseClientConfiguration(text: string, file: string): ClientConf
     findings.warn('AS_APACHE', { source: file, line: null }, SECURE, message);
   }
   const usesTls = secure !== undefined && isTrue(secure, file, findings);
+  for (const { key, value, line } of usesTls ? all : []) {
+    const why = whyTrustUnknown(key, value);
+    if (why !== null) findings.error('NOT_IN_THIS_RELEASE', { source: file, line }, key, why);
+  }
   const defaults = readDefaults(known, file, findings);
   findings.throwIfAny();
   return { tls: usesTls ? tls : null, checksNames, defaults, warnings: findings.warnings };

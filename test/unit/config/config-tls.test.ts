@@ -262,3 +262,61 @@ test('flags of the JVM name the stores, and limit versions, suites and groups', 
   const none = { 'jdk.tls.namedGroups': 'sect283k1' };
   assert.throws(() => read(PEER_STORES, none), /leaves nothing that TLS can use/);
 });
+
+test('the JVM flag for revocation is the default of ssl.crl', () => {
+  const flags = { 'com.sun.net.ssl.checkRevocation': 'true' };
+  const read = (lines: string) =>
+    parse(`${STANDALONE}secureClientPort=2281\n${lines}`, flags).config.clientTls!.settings;
+  assert.deepEqual(read(STORES).revocation, { path: null, fetches: true });
+  assert.equal(read(`${STORES}ssl.crl=false`).revocation, undefined);
+  assert.equal(read('ssl.keyStore.location=/a\nssl.clientAuth=none').revocation, undefined);
+});
+
+test('the trust store for incoming connections suffices for clients, but not to dial members', () => {
+  const clients = `${STANDALONE}secureClientPort=2281\nssl.keyStore.location=/own\nssl.server.trustStore.location=/in\n`;
+  for (const clientAuth of ['need', 'want']) {
+    const { config, warnings } = parse(`${clients}ssl.clientAuth=${clientAuth}\nssl.crl=true`);
+    assert.deepEqual(warnings, []);
+    assert.equal(config.clientTls?.clientAuth, clientAuth);
+  }
+  assert.throws(
+    () => parse(`${ENSEMBLE}sslQuorum=true\n${PEER_KEY}ssl.quorum.server.trustStore.location=/in`),
+    /ssl\.quorum\.trustStore\.location is missing/,
+  );
+});
+
+test('the AdminServer has the shared stores of members, and the incoming one for x509 logins', () => {
+  const separate =
+    'ssl.server.trustStore.location=/clients\nssl.quorum.server.trustStore.location=/members';
+  const { config } = parse(
+    `${STANDALONE}admin.needClientAuth=true\n${STORES}${PEER_STORES}${separate}`,
+  );
+  const { settings, clientTrustStore } = config.http!.adminTls!;
+  assert.equal(settings.serverTrustStore, undefined);
+  assert.equal(clientTrustStore?.path, '/clients');
+});
+
+for (const key of [
+  'ssl.client.trustStore.location',
+  'ssl.server.keyStore.location',
+  'ssl.truststore.location',
+  'ssl.server.hostnameVerification',
+  'ssl.endpoint.identification.algorithm',
+  'ssl.quorum.revocationEnabled',
+  'ssl.tcnative.ocsp.stapling',
+  'ssl.crlDistributionPoints',
+]) {
+  test(`the unknown key ${key} prevents the start of a server with TLS`, () => {
+    const secure = `${STANDALONE}secureClientPort=2281\n${STORES}`;
+    const namesKey = (error: unknown) =>
+      error instanceof ConfigError && error.message.includes(key);
+    assert.throws(() => parse(`${secure}${key}=true`), namesKey);
+    assert.throws(() => parse(secure, { [`zookeeper.${key}`]: 'true' }), namesKey);
+    const jvmFlags = [
+      { name: `zookeeper.${key}`, value: 'x', source: 'java.env', isCertain: true },
+    ];
+    const options = { file: 'zoo.cfg', systemProperties: new Map(), jvmFlags };
+    assert.throws(() => parseConfig(secure, options), namesKey);
+    assert.equal(parse(`${STANDALONE}${key}=true`).warnings[0]?.code, 'UNKNOWN_KEY');
+  });
+}

@@ -7,7 +7,7 @@ import { DIGEST_ALGORITHMS } from '../../../../config/keys/keys-security.ts';
 import { nearestName } from '../../../../lib/nearest-name.ts';
 
 /**
- * Keys that Apache ZooKeeper 3.9.7 reads from zoo.cfg: those of its parser, and those that become
+ * Keys that Apache ZooKeeper 3.10.0 reads from zoo.cfg: those of its parser, and those that become
  * `zookeeper.<key>`.
  */
 const READ_BY_APACHE = `
@@ -94,6 +94,9 @@ const TLS_KEYS = `
   trustStore.password trustStore.passwordPath trustStore.type protocol enabledProtocols ciphersuites
   clientAuth hostnameVerification clientHostnameVerification allowReverseDnsLookup crl ocsp
   handshakeDetectionTimeoutMillis context.supplier.class
+  client.keyStore.location client.keyStore.password client.keyStore.passwordPath client.keyStore.type
+  server.trustStore.location server.trustStore.password server.trustStore.passwordPath
+  server.trustStore.type
 `;
 
 function words(text: string): string[] {

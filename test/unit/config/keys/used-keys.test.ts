@@ -30,7 +30,12 @@ sslQuorum=true
 ssl.trustStore.location=/ca.pem
 `;
 
-const STORES = ['ssl.keyStore', 'ssl.quorum.keyStore', 'ssl.quorum.trustStore'];
+const STORES = [
+  'ssl.keyStore',
+  'ssl.quorum.keyStore',
+  'ssl.quorum.trustStore',
+  ...['ssl', 'ssl.quorum'].flatMap((it) => [`${it}.client.keyStore`, `${it}.server.trustStore`]),
+];
 
 /** Ways to name the other stores of TLS. */
 const VARIANTS: readonly string[] = [

@@ -1,4 +1,5 @@
 import type { QuorumConfig } from '../election/quorum-config.ts';
+import type { ServerLine } from '../election/server-line.ts';
 import type { MonotonicClock } from '../lib/clock.ts';
 import { decodeText } from '../lib/decode-text.ts';
 import type { Log } from '../lib/log.ts';
@@ -100,7 +101,7 @@ export class ConfigFiles {
    * Stores the committed configuration, and makes zoo.cfg name it. For `options`, see
    * {@link withDynamicFile}.
    */
-  writeCommitted(config: QuorumConfig, options: { readonly hasClientAddress: boolean }): void {
+  writeCommitted(config: QuorumConfig, options: { readonly own: ServerLine | undefined }): void {
     const { proposed } = this.#members;
     const isCommittedNow = proposed !== null && equalInt64(proposed.version, config.version);
     void this.#store(
@@ -194,7 +195,7 @@ export class ConfigFiles {
 export async function writeDynamicConfig(
   file: string,
   config: QuorumConfig,
-  options: { readonly hasClientAddress: boolean; readonly edit?: (text: string) => string },
+  options: { readonly own: ServerLine | undefined; readonly edit?: (text: string) => string },
   disk: Disk,
 ): Promise<void> {
   const { edit = (text: string) => text } = options;
@@ -204,7 +205,7 @@ export async function writeDynamicConfig(
   await replaceFile(disk, dynamicFile, Buffer.from(committedText(config)), file);
   const { text, asLatin1 } = decodeText(before);
   // The bytes of a Latin-1 text are those of the file, whatever its encoding is.
-  const edited = withDynamicFile(edit(asLatin1 ?? text), dynamicFile, options);
+  const edited = withDynamicFile(edit(asLatin1 ?? text), dynamicFile, options.own);
   try {
     await replaceFile(disk, file, Buffer.from(edited, asLatin1 === null ? 'utf8' : 'latin1'));
   } catch (error) {

@@ -8,7 +8,7 @@ import type { LoginOptions } from '../lib/kerberos/login-options.ts';
 import type { Principal } from '../lib/kerberos/principal.ts';
 import type { TlsSettings } from '../lib/tls/tls-settings.ts';
 import type { SnapshotCompression } from '../storage/snapshot/snapshot-format.ts';
-import type { Place } from './config-error.ts';
+import type { ConfigProblem, Place } from './config-error.ts';
 import type { DeclaredConfig } from './declared-config.ts';
 import type { GivenSetting } from './given-settings.ts';
 import type { StoredMembers } from './stored-members.ts';
@@ -52,6 +52,14 @@ export type Config = {
   readonly secureClient: { readonly port: number; readonly address: string | null } | null;
   /** TLS on the ports for clients; null if they accept plain text only. */
   readonly clientTls: ClientTls | null;
+  /**
+   * Present without `clientTls` if this server's line can have a TLS port, now or after a reconfig:
+   * the settings for that port, or null and the errors in them.
+   */
+  readonly standby?: {
+    readonly tls: ClientTls | null;
+    readonly problems: readonly ConfigProblem[];
+  };
   /** Accept backlog of the client listener; null for the default of 4096. */
   readonly listenBacklog: number | null;
   /** SO_KEEPALIVE on client connections (`clientTcpKeepAlive`). */

@@ -1,4 +1,5 @@
 import type { QuorumConfig } from '../election/quorum-config.ts';
+import type { ServerLine } from '../election/server-line.ts';
 import { int64ToHex } from '../protocol/int64.ts';
 import { asAscii, withoutProperties } from './properties.ts';
 
@@ -40,19 +41,19 @@ function sortedLines({ text }: QuorumConfig): readonly string[] {
  * deviates: Apache's server writes all remaining settings in any order, without the comments, and
  * also removes `clientPortListenBacklog`.
  *
- * @param hasClientAddress whether the server line contains the client address, so that
- *   `clientPort` and `clientPortAddress` are removed
+ * @param own this server's line, whose client addresses replace the keys for them
  */
 export function withDynamicFile(
   text: string,
   dynamicFile: string,
-  { hasClientAddress }: { readonly hasClientAddress: boolean },
+  own: ServerLine | undefined,
 ): string {
   const rest = withoutProperties(
     text,
     (key) =>
       isAboutMembers(key) ||
-      (hasClientAddress && (key === 'clientPort' || key === 'clientPortAddress')),
+      (Boolean(own?.client) && /^clientPort(Address)?$/.test(key)) ||
+      (Boolean(own?.secureClient) && /^secureClientPort(Address)?$/.test(key)),
   );
   const separator = rest === '' || /[\r\n]$/.test(rest) ? '' : '\n';
   return `${rest}${separator}dynamicConfigFile=${asAscii(dynamicFile)}\n`;

@@ -3,6 +3,7 @@ import { bracketed, type ServerLine } from '../election/server-line.ts';
 import { equalInt64, INT64_ZERO } from '../protocol/int64.ts';
 import { type ConfigWarning, Findings, type Place } from './config-error.ts';
 import type { Config } from './config-type.ts';
+import { withSecurePort } from './secure-port.ts';
 
 /** Client port of a Config while only `myid` can select it from the server lines. */
 export const UNKNOWN_PORT = -1;
@@ -30,13 +31,15 @@ export function withMyid(given: Config, text: string | null): Config {
   }
   const serverId = readId(text ?? '', place, findings);
   if (config.ensemble !== null) checkMember(config, serverId, place, findings);
-  const client = lineOf(config, serverId)?.client ?? null;
+  const line = lineOf(config, serverId);
+  const client = line?.client ?? null;
+  const secured = withSecurePort(config, line, findings);
   const isUnknown = config.clientPort === UNKNOWN_PORT;
   // If zoo.cfg is older than the members, reconfig may have changed the port since.
   const isCurrent = (config.ensemble?.overridden ?? null) === null;
   const address = config.ensemble === null ? null : config.clientPortAddress;
   const inFile = { source: config.file, line: null };
-  if (client === null && isUnknown && config.secureClient === null) {
+  if (client === null && isUnknown && secured.secureClient === null) {
     const message = `clientPort is missing, and server.${serverId} has no client port; add clientPort=2181`;
     findings.error('MISSING_KEY', inFile, 'clientPort', message);
   } else if (client !== null && isCurrent && !isUnknown && client.port !== config.clientPort) {
@@ -51,7 +54,7 @@ export function withMyid(given: Config, text: string | null): Config {
   }
   findings.throwIfAny();
   return {
-    ...config,
+    ...secured,
     serverId,
     clientPort: client?.port ?? config.clientPort,
     clientPortAddress: client?.host ?? config.clientPortAddress,

@@ -49,11 +49,15 @@ export function whyTrustUnknown(written: string, text: string): string | null {
  *
  * @param settings all settings of the server, with or without `zookeeper.` before their names
  * @param hasStoredMembers whether the data can make the server a member, whatever its settings
+ * @param hasTlsLine whether a server line outside of these settings gives it a TLS port
  */
 export function isInUse(
   { name, onlyWith }: ConfigKey,
   settings: Iterable<{ readonly name: string; readonly text: string }>,
-  { hasStoredMembers }: { readonly hasStoredMembers: boolean },
+  {
+    hasStoredMembers,
+    hasTlsLine = false,
+  }: { readonly hasStoredMembers: boolean; readonly hasTlsLine?: boolean },
 ): boolean {
   const given = [...settings].flatMap(({ name: written, text }) => {
     const key = findKey(written.replace(/^zookeeper\./, ''));
@@ -64,6 +68,9 @@ export function isInUse(
       isOn: key.type.kind === 'boolean' ? !meansFalse(text) : text !== '',
     };
   });
+  if (hasTlsLine || given.some((it) => it.name === 'server.N' && /;.*;\s*\S/.test(it.text))) {
+    given.push({ name: 'secureClientPort', text: '', isOn: true });
+  }
   const hasOneOf = (names: readonly string[]): boolean =>
     given.some((it) => it.isOn && names.includes(it.name));
   const isStandalone =

@@ -22,6 +22,8 @@ export type SettingSources = {
   readonly jvmFlags?: readonly JvmFlag[];
   /** The members that are stored with the data; null or absent if there are none. */
   readonly membersFile?: object | null;
+  /** Whether a server line gives this server a TLS port, as `secureClientPort` would. */
+  readonly hasTlsLine?: boolean;
 };
 
 /** A line or a flag that has no effect. That is an error if it asks for a protection. */
@@ -52,11 +54,11 @@ export class Settings {
   readonly #lookalikes: Map<string, Place & { readonly written: string }> = new Map();
   readonly #values: Map<Setting, Value | undefined> = new Map();
   readonly #lost: LostSetting[] = [];
-  readonly #hasStoredMembers: boolean;
+  readonly #sources: SettingSources;
 
   constructor(sources: SettingSources, findings: Findings) {
     this.#findings = findings;
-    this.#hasStoredMembers = (sources.membersFile ?? null) !== null;
+    this.#sources = sources;
     const { file, properties, systemProperties, jvmFlags = [] } = sources;
     for (const [name, text] of systemProperties) {
       this.#add({ source: `-D${name}`, line: null }, name, { text, raw: text });
@@ -71,6 +73,11 @@ export class Settings {
       .filter(({ key }) => key.status.kind === 'notApplicable')
       .map(({ name }) => name);
     for (const setting of all) this.#check(setting);
+  }
+
+  /** Checks the same settings again, for a server whose line has a TLS port. */
+  withTlsLine(findings: Findings): Settings {
+    return new Settings({ ...this.#sources, hasTlsLine: true }, findings);
   }
 
   /** Returns the setting of a key; undefined if it is not set. */
@@ -155,7 +162,11 @@ export class Settings {
   }
 
   #isInUse(key: ConfigKey): boolean {
-    return isInUse(key, this.#byName.values(), { hasStoredMembers: this.#hasStoredMembers });
+    const { membersFile = null, hasTlsLine = false } = this.#sources;
+    return isInUse(key, this.#byName.values(), {
+      hasStoredMembers: membersFile !== null,
+      hasTlsLine,
+    });
   }
 
   #add(place: Place, written: string, value: Pick<Setting, 'text' | 'raw'>): void {

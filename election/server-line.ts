@@ -1,4 +1,4 @@
-/** One `server.N=host:port:electionPort[:role][;[clientHost:]clientPort]` line. */
+/** One line of the form `SERVER_LINE_FORM`. */
 export type ServerLine = {
   readonly id: number;
   /**
@@ -7,9 +7,14 @@ export type ServerLine = {
    */
   readonly addresses: readonly ServerAddress[];
   readonly role: 'participant' | 'observer';
-  /** Client address, after the `;`. Null if there is none. A null host means all interfaces. */
-  readonly client: { readonly host: string | null; readonly port: number } | null;
+  /** Client address, after the `;`. Null if there is none. */
+  readonly client: ClientAddress | null;
+  /** Address for TLS clients, after a second `;`. Apache ZooKeeper reads it from 3.10 on. */
+  readonly secureClient?: ClientAddress;
 };
+
+/** An address at which a server accepts clients. A null host means all interfaces. */
+export type ClientAddress = { readonly host: string | null; readonly port: number };
 
 /** An address at which peers reach a server. */
 export type ServerAddress = {
@@ -20,7 +25,7 @@ export type ServerAddress = {
 
 /** Format of a server line, for messages. */
 export const SERVER_LINE_FORM =
-  'server.N=host:port:electionPort[:participant|observer][;[address:]clientPort]';
+  'server.N=host:port:electionPort[:participant|observer][;[address:]clientPort][;[address:]secureClientPort]';
 
 /**
  * Parses the value of `server.<id>=`. Returns a string with the reason if it is invalid.
@@ -28,8 +33,8 @@ export const SERVER_LINE_FORM =
  * Several addresses of one server are separated by `|`. IPv6 addresses are in brackets.
  */
 export function parseServerLine(id: number, text: string): ServerLine | string {
-  const [serverPart = '', clientPart, ...rest] = text.split(';');
-  if (rest.length > 0) return 'has more than one ;';
+  const [serverPart = '', clientPart = '', securePart = '', ...rest] = text.split(';');
+  if (rest.length > 0) return 'has more than two ;';
   const addresses: ServerAddress[] = [];
   const roles = new Set<ServerLine['role']>();
   for (const part of serverPart.split('|')) {
@@ -39,24 +44,32 @@ export function parseServerLine(id: number, text: string): ServerLine | string {
     if (parsed.role !== null) roles.add(parsed.role);
   }
   if (roles.size > 1) return 'has addresses of different roles';
-  const client = clientPart === undefined ? null : parseClient(clientPart.trim());
+  const client = parseClient(clientPart.trim());
   if (typeof client === 'string') return client;
+  const secureClient = parseClient(securePart.trim());
+  if (typeof secureClient === 'string') return secureClient;
   const [role = 'participant'] = roles;
-  return { id, addresses, role, client };
+  return { id, addresses, role, client, ...(secureClient && { secureClient }) };
 }
 
 /**
  * Returns the value of `server.<id>=` as Apache's server prints it: always with the role, and with
  * the full client address.
  */
-export function formatServerLine({ addresses, role, client }: ServerLine): string {
+export function formatServerLine({ addresses, role, client, secureClient }: ServerLine): string {
   const parts = [...addresses]
     .sort((a, b) => (a.host < b.host ? -1 : a.host > b.host ? 1 : 0))
     .map(({ host, port, electionPort }) => `${bracketed(host)}:${port}:${electionPort}`);
   const server = `${parts.join('|')}:${role}`;
-  return client === null
-    ? server
-    : `${server};${bracketed(client.host ?? '0.0.0.0')}:${client.port}`;
+  const ports = [client, secureClient].map((it) =>
+    it ? `${bracketed(it.host ?? '0.0.0.0')}:${it.port}` : '',
+  );
+  return [server, ...ports].join(';').replace(/;+$/, '');
+}
+
+/** Returns the addresses of a line for plaintext and for TLS clients, as far as it has them. */
+export function clientAddressesOf({ client, secureClient }: ServerLine): readonly ClientAddress[] {
+  return [client, secureClient].flatMap((it) => it ?? []);
 }
 
 /** Returns a host as it stands before a port: an IPv6 address in brackets. */
@@ -86,7 +99,8 @@ function parseAddress(
   return { address: { host, port, electionPort }, role };
 }
 
-function parseClient(text: string): NonNullable<ServerLine['client']> | string {
+function parseClient(text: string): ClientAddress | null | string {
+  if (text === '') return null;
   const parts = splitHost(text);
   if (parts === undefined || parts.length > 2) return 'has no [address:]clientPort after the ;';
   const portText = parts.at(-1)!;

@@ -70,7 +70,7 @@ import type { AskWord } from './role/founding/founding-guard.ts';
 import { StandAlone } from './role/leader/stand-alone.ts';
 import { Member } from './role/member.ts';
 import { MemberDirectory } from './role/member-directory.ts';
-import type { ClientAddress } from './role/member-host.ts';
+import type { MemberHost } from './role/member-host.ts';
 import type { Revocations } from './role/revocations.ts';
 import type { ServerMode } from './server-mode.ts';
 import { ConnectionThrottle } from './session/connection-throttle.ts';
@@ -107,8 +107,7 @@ export type QuorumPeerPorts = Omit<HistoryPorts, 'memory' | 'stats' | 'metrics' 
   readonly audit: { readonly output: AuditOutput; readonly serverUser: string } | null;
   /** Called once, when the server cannot continue without breaking its guarantees. */
   readonly onFatal: (error: Error, what: string) => void;
-  /** Called when a change of the ensemble gives this server another address for clients. */
-  readonly onClientAddress?: (address: ClientAddress) => void;
+  readonly onClientAddress?: MemberHost['moveClientPort'];
   /** Called when `QuorumPeer.mode` has changed. */
   readonly onMode?: (mode: ServerMode | null) => void;
 };
@@ -628,7 +627,14 @@ export class QuorumPeer {
       serviceParts: () => this.#serviceParts(),
       clients: this.#clients,
       server: {
-        moveClientPort: onClientAddress,
+        moveClientPort: (kind, address) => {
+          onClientAddress(kind, address);
+          // The reconfig is being applied, and its client may be among them.
+          if (address === null)
+            this.#ports.clock.setTimer(0, () =>
+              this.#clients.dismissAll({ isSecure: kind === 'secure' }),
+            );
+        },
         onMembersChanged: () => this.#announceMembers(),
         canTakeOver: () =>
           !this.#isStopAnnounced && !this.#isStopped && !this.#clients.moves.isDraining,

@@ -138,15 +138,18 @@ export class Evidence {
       const addresses = (host === null ? hosts : [host]).map((it) => ({ host: it, port }));
       (isCertain && isReachable ? stated : guessed).push(...addresses);
     };
-    // Server lines name the ports for plain text, which can accept TLS, too.
     const told = this.#toldAddressOf(toServerId(line.id));
-    if (this.#usesTls && told?.secure) add(told.secure, true);
-    const isPlainCertain = !this.#usesTls || told?.secure === null;
     const given = this.hints.config?.servers.get(toServerId(line.id));
+    const secure = line.secureClient ?? told?.secure ?? given?.secureClient;
+    if (this.#usesTls && secure) add(secure, true);
+    // The port for plain text can accept TLS, too.
+    const isPlainCertain = !this.#usesTls || told?.secure === null;
     const plain = line.client ?? told?.plain ?? given?.client ?? null;
     if (plain !== null) add(plain, isPlainCertain);
     if (this.hints.isOfServer === true) {
-      if (plain === null && told?.secure) add(told.secure, true);
+      // A reconfig may have closed the plaintext port since the member has told it.
+      const mayBeClosed = line.client === null && line.secureClient !== undefined;
+      if ((plain === null || mayBeClosed) && secure) add(secure, true);
       return { stated: own?.id === line.id ? [own.address] : stated, guessed: [] };
     }
     if (stated.length > 0) return { stated, guessed };

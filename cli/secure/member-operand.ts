@@ -96,6 +96,7 @@ function partsOf(text: string): Parts | null {
   const line = parseServerLine(0, text);
   if (typeof line === 'string' || line.addresses.length !== 1) return null;
   const { host: ofLine, port: peerPort, electionPort } = line.addresses[0]!;
-  const client = line.client === null ? {} : { securePort: line.client.port };
+  const secure = line.secureClient ?? line.client;
+  const client = secure === null ? {} : { securePort: secure.port };
   return { host: ofLine, peerPort, electionPort, role: line.role, ...client };
 }

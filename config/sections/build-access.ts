@@ -37,7 +37,11 @@ type Access = Pick<
  *
  * @param isMember whether the server belongs to an ensemble
  */
-export function readAccess(settings: Settings, findings: Findings, isMember: boolean): Access {
+export function readAccess(
+  settings: Settings,
+  findings: Findings,
+  { isMember, hasTlsLines }: { readonly isMember: boolean; readonly hasTlsLines: boolean },
+): Access {
   const skipAcl = settings.boolean('skipACL');
   const unsafe = settings.get('skipACL');
   if (skipAcl && unsafe !== undefined) {
@@ -50,7 +54,9 @@ export function readAccess(settings: Settings, findings: Findings, isMember: boo
     ...(digestAuthEnabled ? ['digest'] : []),
     'ip',
     ...(authProviders.some(({ scheme }) => scheme === 'sasl') ? ['sasl'] : []),
-    ...(settings.get('secureClientPort') !== undefined || settings.boolean('client.portUnification')
+    ...(hasTlsLines ||
+    settings.get('secureClientPort') !== undefined ||
+    settings.boolean('client.portUnification')
       ? ['x509']
       : []),
   ]);

@@ -8,6 +8,7 @@ import type { GivenSetting } from '../given-settings.ts';
 import { UNKNOWN_PORT } from '../myid.ts';
 import type { Members } from '../read-members.ts';
 import { readWitnesses } from '../read-witnesses.ts';
+import { withSecurePort } from '../secure-port.ts';
 import type { Settings } from '../settings.ts';
 import { readAccess } from './build-access.ts';
 import { readAudit } from './build-audit.ts';
@@ -16,7 +17,7 @@ import { readHttp } from './build-http.ts';
 import { readKeeper } from './build-keeper.ts';
 import { readLimits } from './build-limits.ts';
 import { readStorage } from './build-storage.ts';
-import { readClientTls } from './build-tls.ts';
+import { readClientTls, readStandbyTls } from './build-tls.ts';
 import { namesIn } from './names-in.ts';
 
 /**
@@ -50,13 +51,14 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
   const { servers, quorum } = members;
   const times = readTimes(file, settings, findings);
   if (quorum === null) readWitnesses(null, settings, findings);
-  return {
+  const hasTlsLines = servers.some(({ secureClient }) => secureClient !== undefined);
+  const config: Config = {
     file,
     given,
     ...readStorage(file, settings, findings),
-    ...readListener(file, settings, members, findings),
+    ...readListener(file, settings, { ...members, hasTlsLines }, findings),
     ...readLimits(settings),
-    ...readAccess(settings, findings, quorum !== null),
+    ...readAccess(settings, findings, { isMember: quorum !== null, hasTlsLines }),
     ...times,
     serverId: null,
     servers,
@@ -73,6 +75,8 @@ export function buildConfig(sources: ConfigSources, findings: Findings): Config 
     audit: readAudit(settings, findings),
     http: readHttp(settings, findings),
   };
+  // A standalone server needs no `myid` to find its line.
+  return quorum === null ? withSecurePort(config, servers[0], findings) : config;
 }
 
 function readPeerType(settings: Settings): ServerLine['role'] | null {
@@ -128,6 +132,7 @@ type Listener = Pick<
   | 'clientPortAddress'
   | 'secureClient'
   | 'clientTls'
+  | 'standby'
   | 'listenBacklog'
   | 'tcpKeepAlive'
   | 'socketThreads'
@@ -136,7 +141,7 @@ type Listener = Pick<
 function readListener(
   file: string | null,
   settings: Settings,
-  { servers, quorum }: Members,
+  { servers, quorum, hasTlsLines }: Members & { readonly hasTlsLines: boolean },
   findings: Findings,
 ): Listener {
   const port = settings.numberOrNull('clientPort');
@@ -145,7 +150,8 @@ function readListener(
   const address = settings.text('clientPortAddress');
   const fromLine = servers.length === 1 ? servers[0]!.client : null;
   // With several lines, only `myid` selects the one of this server.
-  const isInLines = quorum !== null && servers.some(({ client }) => client !== null);
+  const isInLines =
+    hasTlsLines || (quorum !== null && servers.some(({ client }) => client !== null));
   const isMissing = fromLine === null && !isInLines && securePort === null;
   if (settings.get('clientPort') === undefined && (isMissing || address !== null)) {
     const place: Place = settings.get('clientPortAddress') ?? { source: file, line: null };
@@ -162,6 +168,8 @@ function readListener(
     const text = 'secureClientPort is missing although secureClientPortAddress is given';
     settings.missing('secureClientPort', secure, text, 'add secureClientPort=2281');
   }
+  const clientTls = readClientTls(settings, findings);
+  const mayGetTlsPort = hasTlsLines || (quorum !== null && settings.boolean('reconfigEnabled'));
   const backlog = settings.number('clientPortListenBacklog');
   return {
     clientPort: port ?? fromLine?.port ?? (isInLines || securePort !== null ? UNKNOWN_PORT : 0),
@@ -174,7 +182,8 @@ function readListener(
             port: securePort,
             address: secureAddress === null ? null : listenHost(secureAddress),
           },
-    clientTls: readClientTls(settings, findings),
+    clientTls,
+    ...(clientTls === null && mayGetTlsPort && { standby: readStandbyTls(file, settings) }),
     listenBacklog: backlog < 1 ? null : backlog,
     tcpKeepAlive: settings.boolean('clientTcpKeepAlive'),
     socketThreads: settings.numberOrNull('socketThreads') ?? 'auto',

@@ -4,8 +4,8 @@ import {
   type StoreFile,
   type TlsSettings,
 } from '../../lib/tls/tls-settings.ts';
-import type { Findings, Place } from '../config-error.ts';
-import type { ClientTls, PeerTls, TlsConfig } from '../config-type.ts';
+import { Findings, type Place } from '../config-error.ts';
+import type { ClientTls, Config, PeerTls, TlsConfig } from '../config-type.ts';
 import { DEFAULT_HANDSHAKE_MS } from '../keys/keys-tls.ts';
 import type { Settings } from '../settings.ts';
 import { readAlgorithms, type TlsPrefix } from './tls-algorithms.ts';
@@ -15,6 +15,26 @@ export function readClientTls(settings: Settings, findings: Findings): ClientTls
   const isOnClientPort = settings.boolean('client.portUnification');
   const cause = settings.get('secureClientPort') ?? settings.get('client.portUnification');
   if (cause === undefined || (cause.name !== 'secureClientPort' && !isOnClientPort)) return null;
+  return readTlsOfClients(cause, settings, findings);
+}
+
+/** Reads how a port in a server line would use TLS. Its errors count only once it is needed. */
+export function readStandbyTls(
+  file: string | null,
+  settings: Settings,
+): NonNullable<Config['standby']> {
+  const findings = new Findings();
+  const cause = { source: file, line: null, name: 'the TLS port in the server line' };
+  const tls = readTlsOfClients(cause, settings.withTlsLine(findings), findings);
+  const problems = findings.take(() => true);
+  return { tls: problems.length === 0 ? tls : null, problems };
+}
+
+function readTlsOfClients(
+  cause: Place & { readonly name: string },
+  settings: Settings,
+  findings: Findings,
+): ClientTls {
   requireX509(settings, findings);
   const tls = readTls('ssl.', cause, settings, findings);
   const key = 'ssl.trustStore.location';
@@ -35,7 +55,7 @@ export function readClientTls(settings: Settings, findings: Findings): ClientTls
     ...(isAnonymous && { clientAuth: 'none' }),
     reloadsFiles: settings.boolean('client.certReload'),
     handshakeTimeoutMs: settings.number('nio.sessionlessCnxnTimeout'),
-    isOnClientPort,
+    isOnClientPort: settings.boolean('client.portUnification'),
     maxHandshakes: settings.limit('netty.server.outstandingHandshake.limit'),
   };
 }

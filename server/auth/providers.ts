@@ -1,4 +1,5 @@
 import type { Config } from '../../config/config-type.ts';
+import { possibleClientTls } from '../../config/secure-port.ts';
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import type { AuthenticationProvider } from './authentication-provider.ts';
 import { DigestProvider, type DigestProviderOptions } from './digest-provider.ts';
@@ -31,10 +32,12 @@ export function authenticationProviders(
 
 export function schemesOf(config: Config): SchemesConfig {
   const { superDigest, digestAlg: algorithm, superCertificate } = config;
+  // A leader without a TLS port checks the ACLs for the members that have one.
+  const hasTls = possibleClientTls(config) !== null || config.servers.some((it) => it.secureClient);
   const hasDigest = config.digestAuthEnabled || isListed('digest', config);
   return {
     digest: hasDigest ? { superDigest, algorithm } : null,
-    x509: config.clientTls !== null || isListed('x509', config) ? { superCertificate } : null,
+    x509: hasTls || isListed('x509', config) ? { superCertificate } : null,
     sasl: isListed('sasl', config) ? { anyUserId: config.sasl.anyUserId } : null,
   };
 }

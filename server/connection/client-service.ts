@@ -406,6 +406,14 @@ export class ClientService implements ConnectionHost {
     return chosen.length;
   }
 
+  /** Closes all TLS connections, or all plaintext ones, after their replies. Sessions remain. */
+  dismissAll({ isSecure }: { readonly isSecure: boolean }): void {
+    for (const connection of [...this.#connections]) {
+      const { tls, isOwn, ids } = connection.transport;
+      if (!isOwn && !ids && (tls !== undefined) === isSecure) this.moves.dismiss(connection);
+    }
+  }
+
   /** Adds a new connection, which must open a session within the handshake timeout. */
   opened(connection: ClientConnection): void {
     this.#connections.add(connection);

@@ -1,6 +1,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Config } from '../../config/config-type.ts';
+import { possibleClientTls } from '../../config/secure-port.ts';
 import { ReplayCache } from '../../lib/kerberos/replay-cache.ts';
 import type { Log } from '../../lib/log.ts';
 import { zxidToString } from '../../protocol/zxid.ts';
@@ -210,7 +211,7 @@ export async function startServer(
       askWord: async (ports, word) => {
         // Only a member without data asks, and the module loads TLS and HTTP.
         const { MemberLink } = await import('./http/member-link.ts');
-        memberLink ??= new MemberLink(config.clientTls?.settings ?? null);
+        memberLink ??= new MemberLink(possibleClientTls(config)?.settings ?? null);
         return memberLink.askWord(ports, word);
       },
       peerKerberos: await loadPeerKerberos(
@@ -233,12 +234,14 @@ export async function startServer(
         log.error({ error: error.message }, what + why);
         process.exit(hasStarted ? ExitCode.TXNLOG_ERROR : ExitCode.UNABLE_TO_START);
       },
-      onClientAddress: (address) => {
-        ports.move(address).then(
+      onClientAddress: (kind, address) => {
+        const isSecure = kind === 'secure';
+        ports.move(kind, address).then(
           (moved) => {
-            if (moved === null) return;
-            facts.port = moved;
-            log.info({ port: moved }, 'waiting for clients at another address');
+            if (isSecure) facts.securePort = moved;
+            else facts.port = moved ?? NO_PORT;
+            if (moved !== null) log.info({ port: moved }, 'waiting for clients at another address');
+            else log.info({ isSecure }, 'closed a client port');
           },
           (error: Error) =>
             log.error(

@@ -1,5 +1,4 @@
 import assert from 'node:assert';
-import { isDeepStrictEqual } from 'node:util';
 import type { ConfigFiles } from '../../config/config-files.ts';
 import type { Network } from '../../election/ports.ts';
 import type { ServerId } from '../../election/server-id.ts';
@@ -34,9 +33,9 @@ import type { LearnerMasterAddress } from './learner/leader-connection.ts';
 import { learnerMasters } from './learner/learner-masters.ts';
 import { LearningRole } from './learner/learning-role.ts';
 import { WitnessRole } from './learner/witness-role.ts';
-import type { ClientAddress } from './member-host.ts';
 import { MEMBER_TRANSITIONS, type MemberRole, type MemberState } from './member-state.ts';
 import { Membership } from './membership.ts';
+import { PortChanges } from './port-changes.ts';
 import { ReadOnlyMode } from './read-only-mode.ts';
 import { reportOtherList } from './report-other-list.ts';
 import { ENSEMBLE_CHANGED, type RoleHost, type RoleParts } from './role.ts';
@@ -95,7 +94,7 @@ export class Member implements RoleHost {
   #timer: Timer | null = null;
   /** The last server that was elected; null before the first election. */
   leaderId: ServerId | null = null;
-  #clientAddress: ClientAddress;
+  readonly #portChanges: PortChanges;
   /** The leader that this server has left because it was silent; null if there is none. */
   #silentLeader: ServerId | null = null;
   readonly #retries: RoleRetries;
@@ -135,7 +134,7 @@ export class Member implements RoleHost {
       },
     });
     const { ensemble, serverId, electionNetwork, clock, log, config } = parts;
-    this.#clientAddress = { host: config.clientPortAddress, port: config.clientPort };
+    this.#portChanges = new PortChanges(config);
     this.membership = new Membership({
       serverId,
       ensemble,
@@ -501,15 +500,9 @@ export class Member implements RoleHost {
       const stored = configFiles?.settled() ?? Promise.resolve();
       void stored.then(() => this.#parts.server.fatal(new StartError(reason), 'cannot vote'));
     }
-    const client = own?.client ?? null;
-    if (
-      client !== null &&
-      this.declared === null &&
-      !isDeepStrictEqual(client, this.#clientAddress)
-    ) {
-      this.#clientAddress = client;
-      this.#parts.server.moveClientPort(client);
-    }
+    if (own === undefined || this.declared !== null) return;
+    for (const change of this.#portChanges.follow(own))
+      this.#parts.server.moveClientPort(...change);
   }
 
   // -- looking for a leader -----------------------------------------------------------------------

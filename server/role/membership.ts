@@ -253,8 +253,7 @@ export class Membership {
   }
 
   #writeCommitted(): void {
-    const hasClientAddress = (this.own?.client ?? null) !== null;
-    this.#files?.writeCommitted(this.#committed, { hasClientAddress });
+    this.#files?.writeCommitted(this.#committed, { own: this.own });
   }
 
   /**

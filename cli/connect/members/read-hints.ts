@@ -103,9 +103,9 @@ function ownPortOf(
   return { host: clientPortAddress, port: clientPort };
 }
 
-function noPortError({ secureClient }: Config, file: string): CommandError {
+function noPortError({ secureClient, servers }: Config, file: string): CommandError {
   return new CommandError(
-    secureClient === null
+    secureClient === null && !servers.some((it) => it.secureClient)
       ? `${file} names no clientPort; add clientPort=2181`
       : `${file} has only a secureClientPort, which expects TLS; add --client-configuration <file>`,
   );
@@ -122,7 +122,7 @@ function hintsOfDynamicFile(file: string, text: string): EnsembleHints {
   try {
     const config = QuorumConfig.parse(text);
     const lines = [...config.servers.values()];
-    if (lines.some(({ client }) => client !== null)) return { named: [], config };
+    if (lines.some((it) => it.client ?? it.secureClient)) return { named: [], config };
     throw new CommandError(
       `${file} does not specify the client port of server.${lines[0]?.id}; name the zoo.cfg with clientPort, or add ;2181 to the line`,
     );
@@ -149,7 +149,7 @@ export function hintsOfConfig(
 ): EnsembleHints {
   const { ensemble, serverId } = config;
   const { host: ownHost, port } = ownPortOf(config, usesTls);
-  const isInLines = config.servers.some(({ client }) => client !== null);
+  const isInLines = config.servers.some((it) => it.client ?? (usesTls && it.secureClient));
   if (port <= 0 && (ensemble === null || !isInLines)) throw noPortError(config, file);
   if (ensemble === null) {
     const address = { host: ownHost ?? LOCAL_HOST, port };

@@ -108,6 +108,9 @@ function factsOf(member: KnownServer, learned: LearnedEnsemble) {
   };
 }
 
-function placeOf(line: ServerLine): string {
-  return formatServerLine({ ...line, client: null }).replace(/:(participant|observer)$/, '');
+function placeOf({ id, addresses, role }: ServerLine): string {
+  return formatServerLine({ id, addresses, role, client: null }).replace(
+    /:(participant|observer)$/,
+    '',
+  );
 }

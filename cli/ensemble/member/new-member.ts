@@ -1,5 +1,9 @@
 import type { QuorumConfig } from '../../../election/quorum-config.ts';
-import { parseServerLine, type ServerLine } from '../../../election/server-line.ts';
+import {
+  clientAddressesOf,
+  parseServerLine,
+  type ServerLine,
+} from '../../../election/server-line.ts';
 import { isSameHost } from '../../../survey/same-ensemble.ts';
 import { InvocationError } from '../../command/exit.ts';
 
@@ -37,16 +41,21 @@ export function newMember(
     ...(first?.client ? { clientPort: first.client.port } : {}),
   };
   // The port in a line accepts plain text, which the members may not have.
-  const isTlsOnly = usesTls && [...config.servers.values()].every((it) => it.client === null);
-  const [server = '', client = isTlsOnly ? null : `${usual.clientPort}`] = text.split(/;(.*)/s);
+  const isTlsOnly = (usesTls || first?.secureClient !== undefined) && !publishesClients(config);
+  const usualClient = `${isTlsOnly ? '' : usual.clientPort};${first?.secureClient?.port ?? ''}`;
+  const [server = '', client = usualClient] = text.split(/;(.*)/s);
   const hasPorts = /:/.test(server.replace(/^\[.*\]/, ''));
   const full = hasPorts ? server : `${server}:${usual.port}:${usual.electionPort}`;
   const number = id ?? (ownId === undefined ? nextId(config) : Number(ownId));
-  const line = parseServerLine(number, client === null ? full : `${full};${client}`);
+  const line = parseServerLine(number, `${full};${client}`);
   if (typeof line !== 'string') return line;
   throw new InvocationError(
     `${operand} ${line}; write zk4, or 'zk4:2888:3888;2181' with the ports for the other servers, for elections and for clients`,
   );
+}
+
+function publishesClients({ servers }: QuorumConfig): boolean {
+  return [...servers.values()].some(({ client }) => client !== null);
 }
 
 /** Returns an id that is probably not that of a removed server. */
@@ -70,10 +79,10 @@ export function isOnSameHost(a: ServerLine, b: ServerLine): boolean {
 
 /** @throws InvocationError if another member has a port of a new server on the same host */
 export function checkPortsAreFree(own: ServerLine, { servers }: QuorumConfig): void {
-  const portsOf = ({ addresses, client }: ServerLine): readonly string[] =>
-    addresses.flatMap(({ host, port, electionPort }) => [
+  const portsOf = (line: ServerLine): readonly string[] =>
+    line.addresses.flatMap(({ host, port, electionPort }) => [
       ...[port, electionPort].map((it) => `${host.toLowerCase()}:${it}`),
-      ...(client === null ? [] : [`${(client.host ?? host).toLowerCase()}:${client.port}`]),
+      ...clientAddressesOf(line).map((it) => `${(it.host ?? host).toLowerCase()}:${it.port}`),
     ]);
   for (const line of servers.values()) {
     const taken = portsOf(line).find((place) => portsOf(own).includes(place));
@@ -84,7 +93,7 @@ export function checkPortsAreFree(own: ServerLine, { servers }: QuorumConfig): v
   }
 }
 
-function placesOf({ addresses, client }: ServerLine): string {
+function placesOf({ addresses, client, secureClient }: ServerLine): string {
   const places = addresses.map(({ host, port, electionPort }) => `${host}:${port}:${electionPort}`);
-  return `${places.sort().join('|')};${client?.host ?? ''}:${client?.port ?? ''}`;
+  return [places.sort(), ...[client, secureClient].map((it) => [it?.host, it?.port])].join(';');
 }

@@ -239,8 +239,8 @@ async function writeConfig(
     const separator = others === '' || /[\r\n]$/.test(others) ? '' : '\n';
     return `${others}${separator}${CHANGEABLE.join('\n')}\n`;
   };
-  const hasClientAddress = [...members.servers.values()].some(({ client }) => client !== null);
-  await writeDynamicConfig(configFile, members, { hasClientAddress, edit }, disk);
+  const [own] = members.servers.values();
+  await writeDynamicConfig(configFile, members, { own, edit }, disk);
 }
 
 async function has(dir: string, name: string, disk: Disk): Promise<boolean> {

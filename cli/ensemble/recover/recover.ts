@@ -330,7 +330,7 @@ function clientPartOf(
   own: ServerLine,
   client: ReturnType<typeof clientPlaceOf>,
 ): string {
-  if (other.client !== null || client?.tls !== null) return '';
+  if (other.client !== null || other.secureClient || client?.tls !== null) return '';
   const [host, ownHost] = [other.addresses[0]!.host, own.addresses[0]!.host];
   const port = host === ownHost ? 'PORT' : client.port;
   if (listenHost(client.host ?? '') === null) return `;${port}`;

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Config } from '../../../config/config-type.ts';
 import { allowsWord, type FourLetterWord } from '../../../config/four-letter-words.ts';
+import { possibleClientTls } from '../../../config/secure-port.ts';
 import { QuorumConfig } from '../../../election/quorum-config.ts';
 import { toServerId } from '../../../election/server-id.ts';
 import { listenHost } from '../../../election/server-line.ts';
@@ -79,7 +80,7 @@ export class ServerEnsemble implements EnsembleSource {
   constructor(parts: ServerEnsembleParts) {
     const { config, backend } = parts;
     this.#parts = parts;
-    this.#link = new MemberLink(config.clientTls?.settings ?? null);
+    this.#link = new MemberLink(possibleClientTls(config)?.settings ?? null);
     this.#advice = new ServerAdvice(config, parts.warnings);
     this.name = nameOf(config);
     this.servers = {
@@ -270,6 +271,11 @@ export class ServerEnsemble implements EnsembleSource {
     const at = (it: ListeningPort): Address => ({ host: it.host ?? address.host, port: it.port });
     // Members do not tell whether their plain port accepts TLS, too; this server's setting does.
     const shared = clientTls?.isOnClientPort === true || clientPort < 0 ? address : null;
+    const lines = [...(this.#known().hints.config?.servers.values() ?? [])];
+    const isOnlyTls = lines.some(
+      (it) => it.client === null && it.secureClient?.port === address.port,
+    );
+    if (told === undefined && isOnlyTls) return { plain: null, secure: address };
     return {
       plain: told?.plain === null ? null : address,
       secure: told?.secure ? at(told.secure) : shared,

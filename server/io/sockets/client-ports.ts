@@ -1,13 +1,17 @@
+import assert from 'node:assert';
+import { ConfigError } from '../../../config/config-error.ts';
 import type { ClientTls, Config } from '../../../config/config-type.ts';
 import { UNKNOWN_PORT } from '../../../config/myid.ts';
+import { possibleClientTls } from '../../../config/secure-port.ts';
+import type { ClientAddress } from '../../../election/server-line.ts';
 import { openTls } from '../../../lib/io/open-tls.ts';
 import { HANDSHAKE_QUOTA } from '../../../lib/io/tls-acceptor.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
 import type { TlsFamilies } from '../../metrics/tls-families.ts';
-import type { ClientAddress } from '../../role/member-host.ts';
+import type { ClientPortKind } from '../../role/member-host.ts';
 import { StartError } from '../../start-error.ts';
-import type { ClientListener, SocketOwner } from './client-listener.ts';
+import type { SocketOwner } from './client-listener.ts';
 import { MovableListener } from './movable-listener.ts';
 import { openClientListener } from './open-client-listener.ts';
 import type { ListenerTls } from './socket-listener.ts';
@@ -15,29 +19,58 @@ import type { ListenerTls } from './socket-listener.ts';
 /** Ports that clients can connect to; null if there is no such port. */
 export type OpenPorts = { readonly port: number | null; readonly securePort: number | null };
 
-/** Listens for clients: in plain text at an address that can change, and with TLS. */
+type Reports = { readonly log: Log; readonly families: TlsFamilies };
+
+/** Listens for clients, in plain text and with TLS, at addresses that a reconfig can change. */
 export class ClientPorts {
-  readonly #plain: MovableListener | null;
-  readonly #secure: ClientListener | null;
-  #tls: ListenerTls | null;
+  readonly #config: Config;
+  readonly #reports: Reports;
+  #listeners: Readonly<Record<ClientPortKind, MovableListener>> | null = null;
+  #tls: ListenerTls | null = null;
   #endWatch: () => void = () => {};
+  /** Settles when the last move has ended. */
+  #moved: Promise<unknown> = Promise.resolve();
 
   /**
    * Reads the files of TLS.
    *
    * @throws StartError if they cannot be used
    */
-  static async create(
-    config: Config,
-    owner: SocketOwner,
-    { log, families }: { readonly log: Log; readonly families: TlsFamilies },
-  ): Promise<ClientPorts> {
-    const { clientTls } = config;
-    if (clientTls === null) return new ClientPorts(config, null, owner);
-    let ports: ClientPorts | null = null;
+  static async create(config: Config, owner: SocketOwner, reports: Reports): Promise<ClientPorts> {
+    const { clientPort, clientPortAddress, secureClient, clientTls } = config;
+    const ports = new ClientPorts(config, reports);
+    if (clientTls !== null) await ports.#openTls();
+    const plain =
+      clientPort === UNKNOWN_PORT ? null : { host: clientPortAddress, port: clientPort };
+    const secure = secureClient && { host: secureClient.address, port: secureClient.port };
+    ports.#listeners = {
+      plain: new MovableListener(plain, (address) => {
+        const tls = clientTls?.isOnClientPort ? { ...ports.#tls!, acceptsPlainText: true } : null;
+        return openClientListener(config, { ...address, tls }, owner);
+      }),
+      secure: new MovableListener(secure, (address) => {
+        assert(ports.#tls !== null, 'the TLS port opens only with certificates');
+        return openClientListener(config, { ...address, tls: ports.#tls }, owner);
+      }),
+    };
+    return ports;
+  }
+
+  private constructor(config: Config, reports: Reports) {
+    this.#config = config;
+    this.#reports = reports;
+  }
+
+  async #openTls(): Promise<void> {
+    const { log, families } = this.#reports;
+    const clientTls = possibleClientTls(this.#config);
+    if (clientTls === null) {
+      const { message } = new ConfigError(this.#config.standby?.problems ?? []);
+      throw new StartError(`cannot use TLS for clients: ${message}; then restart this server`);
+    }
     const { context, endWatch } = await openTls(clientTls, {
       onChange: (changed) => {
-        ports?.updateTls(changed);
+        this.updateTls(changed);
         families.set('client', changed);
         log.info({}, 'using the new certificates for new connections of clients');
       },
@@ -46,32 +79,8 @@ export class ClientPorts {
       throw new StartError(`cannot use TLS for clients: ${error.message}`);
     });
     families.set('client', context);
-    ports = new ClientPorts(config, listenerTls(clientTls, context, config.maxClientCnxns), owner);
-    ports.#endWatch = endWatch;
-    return ports;
-  }
-
-  private constructor(config: Config, tls: ListenerTls | null, owner: SocketOwner) {
-    this.#tls = tls;
-    const { clientPort, clientPortAddress, secureClient, clientTls } = config;
-    const isOnClientPort = clientTls?.isOnClientPort === true;
-    const openPlain = (address: ClientAddress): ClientListener => {
-      const both =
-        isOnClientPort && this.#tls !== null ? { ...this.#tls, acceptsPlainText: true } : null;
-      return openClientListener(config, { ...address, tls: both }, owner);
-    };
-    this.#plain =
-      clientPort === UNKNOWN_PORT
-        ? null
-        : new MovableListener({ host: clientPortAddress, port: clientPort }, openPlain);
-    this.#secure =
-      secureClient === null
-        ? null
-        : openClientListener(
-            config,
-            { host: secureClient.address, port: secureClient.port, tls },
-            owner,
-          );
+    this.#tls = listenerTls(clientTls, context, this.#config.maxClientCnxns);
+    this.#endWatch = endWatch;
   }
 
   /** Number of clients whose TLS handshake is not complete. */
@@ -82,28 +91,34 @@ export class ClientPorts {
 
   /** Resolves when clients can connect. Rejects if an address cannot be opened. */
   async listen(): Promise<OpenPorts> {
-    const port = (await this.#plain?.listen()) ?? null;
-    const securePort = (await this.#secure?.listen()) ?? null;
+    const port = (await this.#listeners?.plain.listen()) ?? null;
+    const securePort = (await this.#listeners?.secure.listen()) ?? null;
     return { port, securePort };
   }
 
-  /** See {@link MovableListener.move}. Resolves with null if there is no port for plain text. */
-  async move(address: ClientAddress): Promise<number | null> {
-    return (await this.#plain?.move(address)) ?? null;
+  /** See {@link MovableListener.move}. Moves take effect in their order. */
+  move(kind: ClientPortKind, address: ClientAddress | null): Promise<number | null> {
+    const move = async (): Promise<number | null> => {
+      if (kind === 'secure' && address !== null && this.#tls === null) await this.#openTls();
+      return this.#listeners![kind].move(address);
+    };
+    const moved = this.#moved.then(move, move);
+    this.#moved = moved;
+    return moved;
   }
 
   /** Stops accepting connections. */
   close(): void {
     this.#endWatch();
-    this.#plain?.close();
-    this.#secure?.close();
+    this.#listeners?.plain.close();
+    this.#listeners?.secure.close();
   }
 
   /** Uses other keys and certificates for new connections. */
   updateTls(context: TlsContext): void {
     if (this.#tls !== null) this.#tls = { ...this.#tls, context };
-    this.#plain?.updateTls(context);
-    this.#secure?.updateTls(context);
+    this.#listeners?.plain.updateTls(context);
+    this.#listeners?.secure.updateTls(context);
   }
 }
 

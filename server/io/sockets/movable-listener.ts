@@ -1,42 +1,33 @@
+import type { ClientAddress } from '../../../election/server-line.ts';
 import type { TlsContext } from '../../../lib/tls/tls-settings.ts';
-import type { ClientAddress } from '../../role/member-host.ts';
 import type { ClientListener } from './client-listener.ts';
 
-/** Accepts client connections at an address that can change while the server runs. */
-export class MovableListener implements ClientListener {
+/** Accepts client connections at an address that can change while the server runs; null is none. */
+export class MovableListener {
   readonly #open: (address: ClientAddress) => ClientListener;
-  #address: ClientAddress;
-  #current: ClientListener;
+  #address: ClientAddress | null;
+  #current: ClientListener | null;
   /** Listeners of earlier addresses, whose clients stay connected. */
   readonly #former: ClientListener[] = [];
-  /** Settles when the last move has ended. */
-  #moved: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   /** @param open creates the listener of an address */
-  constructor(address: ClientAddress, open: (address: ClientAddress) => ClientListener) {
+  constructor(address: ClientAddress | null, open: (address: ClientAddress) => ClientListener) {
     this.#open = open;
     this.#address = address;
-    this.#current = open(address);
+    this.#current = address && open(address);
   }
 
-  listen(): Promise<number> {
-    return this.#current.listen();
+  async listen(): Promise<number | null> {
+    return (await this.#current?.listen()) ?? null;
   }
 
   /**
    * Listens at another address instead, and resolves with its port. If that is impossible, listens
-   * at the former address again, and rejects. Resolves with null after `close`.
+   * at the former address again, and rejects. Resolves with null after `close`. The previous
+   * move must have ended, so that the former address is one that has worked.
    */
-  move(address: ClientAddress): Promise<number | null> {
-    // One at a time, so that the former address is one that has worked.
-    const move = (): Promise<number | null> => this.#move(address);
-    const moved = this.#moved.then(move, move);
-    this.#moved = moved;
-    return moved;
-  }
-
-  async #move(address: ClientAddress): Promise<number | null> {
+  async move(address: ClientAddress | null): Promise<number | null> {
     const before = this.#address;
     try {
       return await this.#replace(address);
@@ -48,20 +39,20 @@ export class MovableListener implements ClientListener {
 
   updateTls(context: TlsContext): void {
     // A revocation also concerns the clients that have connected at a former address.
-    for (const listener of [this.#current, ...this.#former]) listener.updateTls(context);
+    for (const listener of [this.#current, ...this.#former]) listener?.updateTls(context);
   }
 
-  async #replace(address: ClientAddress): Promise<number | null> {
+  async #replace(address: ClientAddress | null): Promise<number | null> {
     if (this.#isClosed) return null;
-    this.#current.close();
-    this.#former.push(this.#current);
+    this.#current?.close();
+    if (this.#current !== null) this.#former.push(this.#current);
     this.#address = address;
-    this.#current = this.#open(address);
-    return this.#current.listen();
+    this.#current = address && this.#open(address);
+    return this.listen();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#current.close();
+    this.#current?.close();
   }
 }

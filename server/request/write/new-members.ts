@@ -7,7 +7,11 @@ import {
   type QuorumGroups,
 } from '../../../election/quorum-config.ts';
 import { type ServerId, toServerId } from '../../../election/server-id.ts';
-import { parseServerLine, type ServerLine } from '../../../election/server-line.ts';
+import {
+  clientAddressesOf,
+  parseServerLine,
+  type ServerLine,
+} from '../../../election/server-line.ts';
 import { ErrorCode } from '../../../protocol/error-code.ts';
 
 /** Members without a version, or the error code of an invalid request. */
@@ -52,7 +56,7 @@ export function changedMembers(
     if (key === undefined || value === undefined || rest.length > 0) return ErrorCode.BADARGUMENTS;
     const server = readServer(key, value, options);
     if (typeof server === 'number') return server;
-    if (server.client === null) return ErrorCode.BADARGUMENTS;
+    if (clientAddressesOf(server).length === 0) return ErrorCode.BADARGUMENTS;
     const before = servers.get(server.id);
     for (const place of before === undefined ? [] : placesOf(before)) {
       users.get(place)?.delete(server.id);
@@ -142,13 +146,13 @@ function hasInvalidPort(value: string): boolean {
  *
  * deviates: Apache's server compares the addresses to which the names resolve.
  */
-function placesOf({ addresses, client }: ServerLine): readonly string[] {
+function placesOf(line: ServerLine): readonly string[] {
   return [
-    ...addresses.flatMap(({ host, port, electionPort }) => [
+    ...line.addresses.flatMap(({ host, port, electionPort }) => [
       { host, port },
       { host, port: electionPort },
     ]),
-    ...(client === null ? [] : [client]),
+    ...clientAddressesOf(line),
   ]
     .filter(({ host }) => host !== null && !/^(localhost|127\..*|0\.0\.0\.0|::1?)$/i.test(host))
     .map(({ host, port }) => `${host?.toLowerCase()}:${port}`);

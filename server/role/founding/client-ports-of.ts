@@ -20,16 +20,17 @@ export function clientPortsOf(
       .toLowerCase()
       .replace(/^localhost$/, '127.0.0.1');
   const hasOwnHost = lines.every((it) => it === line || nameOf(it) !== nameOf(line));
-  const named = line.client?.host ?? null;
+  const named = (line.client ?? line.secureClient)?.host ?? null;
   // The loopback address of another machine would lead to this one.
   if (named !== null && isLoopback(named) && !isLoopback(hostOf(line))) {
     return null;
   }
   const host = named ?? hostOf(line);
   const port = line.client?.port ?? (hasOwnHost ? clientPort : 0);
-  const securePort = hasOwnHost ? (secureClient?.port ?? 0) : 0;
+  const securePort = line.secureClient?.port ?? (hasOwnHost ? (secureClient?.port ?? 0) : 0);
   const plain = port > 0 ? { host, port } : null;
   const shared = clientTls?.isOnClientPort === true ? plain : null;
-  const secure = securePort > 0 ? { host, port: securePort } : shared;
+  const secure =
+    securePort > 0 ? { host: line.secureClient?.host ?? host, port: securePort } : shared;
   return plain === null && secure === null ? null : { plain, secure };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseConfig } from '../../../config/config.ts';
+import { parseConfig, withMyid } from '../../../config/config.ts';
 import { ConfigError } from '../../../config/config-error.ts';
 import type { Config, PeerTls } from '../../../config/config-type.ts';
 
@@ -320,3 +320,40 @@ for (const key of [
     assert.equal(parse(`${STANDALONE}${key}=true`).warnings[0]?.code, 'UNKNOWN_KEY');
   });
 }
+
+const LINES = 'server.1=a:1:2;2181;2281\nserver.2=b:1:2;;[::1]:2282\nserver.3=c:1:2;2183\n';
+const MEMBER = 'dataDir=/data\ninitLimit=10\nsyncLimit=5\n';
+
+for (const isDynamic of [false, true]) {
+  test(`a member takes its TLS port from its line${isDynamic ? ' in a dynamic file' : ''}`, () => {
+    const read = (id: number, more: string) => {
+      const text = `${MEMBER}${isDynamic ? 'dynamicConfigFile=/lines\n' : LINES}${more}`;
+      const options = { file: 'zoo.cfg', systemProperties: new Map(), dynamicText: LINES };
+      const config = withMyid(parseConfig(text, options).config, `${id}`);
+      return [config.clientPort, config.secureClient, config.clientTls?.clientAuth];
+    };
+    assert.deepEqual(read(1, STORES), [2181, { port: 2281, address: null }, 'need']);
+    assert.deepEqual(read(2, STORES), [-1, { port: 2282, address: '::1' }, 'need']);
+    assert.deepEqual(read(3, ''), [2183, null, undefined]);
+    assert.equal(read(2, `${STORES}enforce.auth.enabled=true\nenforce.auth.schemes=x509`)[0], -1);
+    assert.throws(
+      () => read(1, ''),
+      /keyStore.location is missing, and the TLS port in the server/,
+    );
+    assert.throws(() => read(1, `${STORES}ssl.crl=yes`), /ssl\.crl=yes is not accepted/);
+    assert.throws(() => read(1, `${STORES}ssl.next.trustStore=/a`), /ssl\.next\.trustStore/);
+    assert.throws(() => read(1, `${STORES}secureClientPort=1`), /server\.1 says 2281/);
+    const narrow = `${STORES}secureClientPort=2281\nsecureClientPortAddress=a`;
+    assert.throws(() => read(1, narrow), /server\.1 says all addresses/);
+  });
+}
+
+test('a standalone server takes its TLS port from its only line, with or without myid', () => {
+  const { config } = parse(`dataDir=/data\nserver.1=a:1:2;;2281\n${STORES}`);
+  for (const it of [config, withMyid(config, '1')]) {
+    assert.deepEqual(
+      [it.clientPort, it.secureClient?.port, it.clientTls?.clientAuth],
+      [-1, 2281, 'need'],
+    );
+  }
+});

@@ -418,7 +418,7 @@ test('parseConfig reports each error in one line', () => {
     ],
     [
       `${MINIMAL}server.1=a:2888:2888`,
-      'zoo.cfg:3: server.1=a:2888:2888 uses port 2888 for peers and for elections; they must differ; write server.N=host:port:electionPort[:participant|observer][;[address:]clientPort]',
+      'zoo.cfg:3: server.1=a:2888:2888 uses port 2888 for peers and for elections; they must differ; write server.N=host:port:electionPort[:participant|observer][;[address:]clientPort][;[address:]secureClientPort]',
     ],
     [
       `${MINIMAL}${SASL_LINE}\nsessionRequireClientSASLAuth=true\n${MEMBERS}`,

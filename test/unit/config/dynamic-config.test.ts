@@ -44,13 +44,19 @@ for (const [what, before, after, hasClientAddress = false] of [
 ] as const) {
   test(`withDynamicFile ${what}`, () => {
     assert.equal(
-      withDynamicFile(before, FILE, { hasClientAddress }),
+      withDynamicFile(
+        before,
+        FILE,
+        QuorumConfig.parse(`server.1=a:1:2${hasClientAddress ? ';3' : ''}`)
+          .servers.values()
+          .next().value,
+      ),
       `${after}dynamicConfigFile=${FILE}\n`,
     );
   });
 }
 
 test('withDynamicFile writes a path that Java reads in the same way', () => {
-  const text = withDynamicFile('', '/zürich/zoo.cfg.dynamic.5', { hasClientAddress: false });
+  const text = withDynamicFile('', '/zürich/zoo.cfg.dynamic.5', undefined);
   assert.equal(text, 'dynamicConfigFile=/z\\u00fcrich/zoo.cfg.dynamic.5\n');
 });

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseServerLine, type ServerLine } from '../../../election/server-line.ts';
+import {
+  formatServerLine,
+  parseServerLine,
+  type ServerLine,
+} from '../../../election/server-line.ts';
 
 function address(host: string, port = 2888, electionPort = 3888): ServerLine['addresses'][number] {
   return { host, port, electionPort };
@@ -54,7 +58,21 @@ test('an invalid server line results in an error with the reason', () => {
     ['a:1:2:observer|b:1:2:participant', 'has addresses of different roles'],
     ['zk1:2888:3888;a:b:c', 'has no [address:]clientPort after the ;'],
     ['zk1:2888:3888;x', 'has x instead of the client port'],
-    ['zk1:2888:3888;1;2', 'has more than one ;'],
+    ['zk1:2888:3888;1;2;3', 'has more than two ;'],
   ];
   for (const [text, reason] of cases) assert.equal(parseServerLine(1, text), reason, text);
+});
+
+test('a line with a TLS port is printed as by Apache ZooKeeper 3.10', () => {
+  for (const [written, printed] of [
+    [';2181;2281', ';0.0.0.0:2181;0.0.0.0:2281'],
+    [';;[::1]:2281', ';;[::1]:2281'],
+    [';a:2181;', ';a:2181'],
+    [';;', ''],
+  ]) {
+    const line = parseServerLine(1, `a:1:2${written}`);
+    assert(typeof line !== 'string');
+    assert.equal(formatServerLine(line), `a:1:2:participant${printed}`);
+    assert.deepEqual(parseServerLine(1, formatServerLine(line)), line);
+  }
 });

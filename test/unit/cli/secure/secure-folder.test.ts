@@ -125,7 +125,7 @@ test('a revocation covers earlier certificates, and the id is not used again', a
 test('a zoo.cfg that its server has rewritten is named only for settings that differ', async (t) => {
   const { at, run, read, setUp } = await folderOf(t);
   const file = 'server-1/zoo.cfg';
-  const rewritten = withDynamicFile(read(file), '/zoo.cfg.dynamic.1', { hasClientAddress: false });
+  const rewritten = withDynamicFile(read(file), '/zoo.cfg.dynamic.1', undefined);
   writeFileSync(at(file), rewritten);
   assert(!(await run(changes.addMember, 'zk3')).files.some((it) => it.file === file));
   const { files } = await setUp({ 'plain-port': '2181' });

@@ -7,7 +7,6 @@ import { INT64_MINUS_ONE } from '../../../../protocol/int64.ts';
 import { OpCode } from '../../../../protocol/op-code.ts';
 import { createPeer } from '../../../../server/create-peer.ts';
 import type { SystemFacts } from '../../../../server/management/status-reporter.ts';
-import type { ClientAddress } from '../../../../server/role/member-host.ts';
 import { SimClock } from '../../../sim/clock.ts';
 import { SimDisk } from '../../../sim/disk.ts';
 import { SimLog } from '../../../sim/in-process-server.ts';
@@ -24,6 +23,8 @@ syncLimit=5
 reconfigEnabled=true
 standaloneEnabled=false
 skipACL=yes
+ssl.keyStore.location=/own.pem
+ssl.trustStore.location=/ca.pem
 `;
 
 const SYSTEM: SystemFacts = {
@@ -39,14 +40,14 @@ const SYSTEM: SystemFacts = {
 };
 
 /** Starts an ensemble of one server, and changes its client address. Returns the moves. */
-async function movesOf(first: string, changes: readonly string[]): Promise<ClientAddress[]> {
+async function movesOf(first: string, changes: readonly string[]): Promise<unknown[]> {
   const options = { file: 'zoo.cfg', systemProperties: new Map() };
   const read = withMyid(parseConfig(`${SETTINGS}${LINE};${first}`, options).config, '1');
   const config = { ...read, file: null, preAllocBytes: 0 };
   const clock = new SimClock();
   const random = new Random(1);
   const disk = new SimDisk({ random });
-  const moves: ClientAddress[] = [];
+  const moves: unknown[] = [];
   const { peer } = await disk.run(
     createPeer(
       { config, version: '0.0.0', hashSeed: 1 },
@@ -64,7 +65,8 @@ async function movesOf(first: string, changes: readonly string[]): Promise<Clien
         environment: () => [],
         audit: null,
         onFatal: (error) => assert.fail(error),
-        onClientAddress: (address) => moves.push(address),
+        onClientAddress: (kind, address) =>
+          moves.push(kind === 'plain' ? address : { tls: address }),
       },
     ),
   );
@@ -107,4 +109,23 @@ test('a member moves its client port once for each change of its address', async
 
 test('a member keeps its client port through an election and a change of nothing', async () => {
   assert.deepEqual(await movesOf('10.0.0.1:2181', ['10.0.0.1:2181']), []);
+});
+
+test('a reconfig opens, moves and closes the ports that a line names', async () => {
+  const at = (port: number) => ({ host: null, port });
+  assert.deepEqual(await movesOf('2181', ['2181;2281', '2181;2282', '2181', ';2181']), [
+    { tls: at(2281) },
+    { tls: at(2282) },
+    { tls: null },
+    null,
+    { tls: at(2181) },
+  ]);
+  assert.deepEqual(await movesOf(';2281', ['2281']), [{ tls: null }, at(2281)]);
+});
+
+test('a reconfig neither opens plaintext beside secureClientPort, nor closes a clientPort', async () => {
+  assert.deepEqual(await movesOf('\nsecureClientPort=2281', ['2181']), []);
+  assert.deepEqual(await movesOf('\nclientPort=2181', [';2281']), [
+    { tls: { host: null, port: 2281 } },
+  ]);
 });

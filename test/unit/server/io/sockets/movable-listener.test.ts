@@ -33,16 +33,6 @@ test('MovableListener returns to the former address when the new one is unavaila
   assert.deepEqual(done, ['listen 1', 'close 1', 'listen 9', 'close 9', 'listen 1']);
 });
 
-test('MovableListener returns to an address that has worked when moves overlap', async () => {
-  const { listener, done } = recorded();
-  await listener.listen();
-  const moves = [9, 9, 2].map((port) => listener.move({ host: null, port }));
-  const results = await Promise.all(moves.map((move) => move.catch(() => 'failed')));
-  assert.deepEqual(results, ['failed', 'failed', 2]);
-  const failed = ['close 1', 'listen 9', 'close 9', 'listen 1'];
-  assert.deepEqual(done, ['listen 1', ...failed, ...failed, 'close 1', 'listen 2']);
-});
-
 test('MovableListener does not listen again after it was closed', async () => {
   const { listener, done } = recorded();
   await listener.listen();

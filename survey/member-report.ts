@@ -40,6 +40,8 @@ export type MemberReport = {
   readonly withholdsKeeperFlags?: true;
   /** Why it does not serve, or not with the declared members, with a remedy. */
   readonly waitsFor?: string;
+  /** Present if its zoo.cfg has the plaintext address for clients without its server line. */
+  readonly hasClientPortKey?: true;
   /** Present with `declaredSize`. */
   readonly declared?: DeclaredReport;
 };
@@ -121,6 +123,7 @@ const MEMBER_REPORT = objectOf<MemberReport>({
   stall: REMARK,
   waitsFor: REMARK,
   withholdsKeeperFlags: FLAG,
+  hasClientPortKey: FLAG,
   declared: (value): value is DeclaredReport | undefined => value === undefined || DECLARED(value),
 });
 

@@ -117,18 +117,19 @@ spec:
         - name: zookeeper
           image: okapi:0.4.0
           env:
-            # All possible members. Each finds its number by its host name.
+            # All possible members. Each finds its number by its host name. With ;2181, Curator
+            # would switch to these names, which only this namespace resolves.
             - name: ZOO_SERVERS
               value: >-
-                server.1=zookeeper-0.zookeeper-members:2888:3888;2181
-                server.2=zookeeper-1.zookeeper-members:2888:3888;2181
-                server.3=zookeeper-2.zookeeper-members:2888:3888;2181
-                server.4=zookeeper-3.zookeeper-members:2888:3888;2181
-                server.5=zookeeper-4.zookeeper-members:2888:3888;2181
-                server.6=zookeeper-5.zookeeper-members:2888:3888;2181
-                server.7=zookeeper-6.zookeeper-members:2888:3888;2181
-                server.8=zookeeper-7.zookeeper-members:2888:3888;2181
-                server.9=zookeeper-8.zookeeper-members:2888:3888;2181
+                server.1=zookeeper-0.zookeeper-members:2888:3888
+                server.2=zookeeper-1.zookeeper-members:2888:3888
+                server.3=zookeeper-2.zookeeper-members:2888:3888
+                server.4=zookeeper-3.zookeeper-members:2888:3888
+                server.5=zookeeper-4.zookeeper-members:2888:3888
+                server.6=zookeeper-5.zookeeper-members:2888:3888
+                server.7=zookeeper-6.zookeeper-members:2888:3888
+                server.8=zookeeper-7.zookeeper-members:2888:3888
+                server.9=zookeeper-8.zookeeper-members:2888:3888
             - { name: ZOO_CFG_declaredSize, value: statefulset/zookeeper }
             # An earlier image would count nine voters. It refuses this value.
             - { name: ZOO_CFG_electionAlg, value: needs-an-image-with-declaredSize }

@@ -41,12 +41,18 @@ export function reportMember(
     addresses: directory.addresses,
     learners: showsSettings ? learners : learners.map(withoutValues),
     settings: showsSettings ? directory.settings : null,
+    ...(hasClientPortKey(config) && { hasClientPortKey: true }),
     ...(stall !== null && { stall }),
     ...(waitsFor !== null && { waitsFor }),
     ...(hasLeader &&
       mode !== 'witness' &&
       keeper?.isAnnounced === false && { withholdsKeeperFlags: true }),
   };
+}
+
+function hasClientPortKey({ given, servers, serverId }: Config): boolean {
+  const hasHostInLine = servers.some(({ id, client }) => id === serverId && client?.host);
+  return !hasHostInLine && given.some(({ name }) => name === 'clientPort');
 }
 
 function membersOf({

@@ -20,7 +20,7 @@ import type { TargetPorts } from '../../command/context.ts';
 import { CommandError, Exit, InvocationError } from '../../command/exit.ts';
 import { hexText } from '../../output/value-text.ts';
 import { judgeChange, statesOf, summaryOf } from './judge-change.ts';
-import { checkPortsAreFree } from './new-member.ts';
+import { asListed, checkPortsAreFree } from './new-member.ts';
 import { scriptOf } from './new-server-files.ts';
 import { prepareFiles, writeFiles } from './prepare-server.ts';
 import { changed, type RunningEnsemble } from './running-ensemble.ts';
@@ -49,6 +49,9 @@ const NO_AUTH = '--auth is missing or wrong; the last step needs --auth digest:s
 
 const NOT_COMPARED =
   'the new server or the leader does not report all its settings; compare their zoo.cfg by hand';
+
+const ONLY_ADDRESS =
+  'only the new server has a client address in its line, so Curator clients will use no other member; see "Published client addresses" in docs/reference/membership.md';
 
 /** Options of commands that add a server. */
 export const JOIN_OPTIONS: readonly CommandOption[] = [
@@ -106,8 +109,7 @@ export type JoiningPorts = {
 export async function joinServer(joining: Joining, context: JoiningPorts): Promise<Exit> {
   const { ensemble, config, own, leaving } = joining;
   const { args, ports, steps } = context;
-  const change = { joining: [own], leaving };
-  const after = changed(config, change);
+  const after = changed(config, { joining: [own], leaving });
   const id = toServerId(own.id);
   checkPortsAreFree(own, config);
   const learned = await ensemble.learnSettled(config, own);
@@ -122,7 +124,7 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
     await ensemble.checkIsPermitted(config);
   }
   if (joining.admits && target === null && !config.servers.has(id)) {
-    await ensemble.change(config, { joining: [{ ...own, role: 'observer' }] });
+    await ensemble.change(config, { joining: [{ ...asListed(own, config), role: 'observer' }] });
     const undo = `okapi member remove ${id} undoes that`;
     steps.show('admitted', { id }, `server ${id} is listed as an observer; ${undo}`);
     return await joinServer({ ...joining, config: await ensemble.config() }, context);
@@ -150,11 +152,14 @@ export async function joinServer(joining: Joining, context: JoiningPorts): Promi
   }
   const { zxid, current } = await untilUpToDate(joining, context);
   checkSettings(id, current, context);
-  steps.remarks(wideningOf(own, current));
+  const line = needsLineForPort(own, current) ? own : asListed(own, config);
+  if (line.client !== asListed(own, config).client) steps.remarks([ONLY_ADDRESS]);
+  steps.remarks(wideningOf(line, current));
   // The wait can have been long, and the server may have turned out to be a witness.
   const remarks = judge(joining, current);
   steps.show('upToDate', { id, zxid: hexText(zxid) }, `server ${id} is up to date`);
-  if (after.text !== config.text) await ensemble.change(config, change);
+  const change = { joining: [line], leaving };
+  if (changed(config, change).text !== config.text) await ensemble.change(config, change);
   await untilItHasItsRole({ ...joining, config: after }, context);
   const gone = leaving.length === 0 ? '' : `, and server ${leaving.join()} is removed`;
   const what = own.role === 'participant' ? 'a voter' : 'an observer';
@@ -175,10 +180,20 @@ function judge({ config, own, leaving }: Joining, learned: LearnedEnsemble): rea
   return remarks;
 }
 
+/** Whether a server could lose its client address, or widen it, with a line that lacks it. */
+function needsLineForPort({ id, client }: ServerLine, learned: LearnedEnsemble): boolean {
+  if (serverOf(learned, id)?.probeResult?.report?.hasClientPortKey !== true) return true;
+  return Boolean(client?.host) && boundHostOf(id, learned) === null;
+}
+
+function boundHostOf(id: number, learned: LearnedEnsemble): string | null {
+  const addresses = serverOf(learned, id)?.probeResult?.report?.addresses;
+  return listenHost(addresses?.find((it) => it.id === id)?.plain?.host ?? '');
+}
+
 /** Returns a remark if the line, which replaces `clientPortAddress`, opens further addresses. */
 function wideningOf({ id, client }: ServerLine, learned: LearnedEnsemble): readonly string[] {
-  const addresses = serverOf(learned, id)?.probeResult?.report?.addresses;
-  const host = listenHost(addresses?.find((it) => it.id === id)?.plain?.host ?? '');
+  const host = boundHostOf(id, learned);
   if (host === null || client?.host !== null) return [];
   return [
     `server ${id} accepted clients only at ${host}, but its new line opens port ${client.port} on all addresses; to keep the restriction, write ;ADDRESS:PORT in the line`,

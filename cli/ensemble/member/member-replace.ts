@@ -13,7 +13,7 @@ import { JOIN_OPTIONS, type JoiningPorts, joinServer } from './join-server.ts';
 import { judgeChange, statesOf } from './judge-change.ts';
 import { checkIsFree } from './member-add.ts';
 import { ID_WORD, idIn, memberWithId } from './member-id.ts';
-import { ADDRESS_WORD, checkPortsAreFree, memberAt, newMember } from './new-member.ts';
+import { ADDRESS_WORD, asListed, checkPortsAreFree, memberAt, newMember } from './new-member.ts';
 import { changed, RunningEnsemble } from './running-ensemble.ts';
 import { Steps } from './steps.ts';
 
@@ -130,7 +130,7 @@ async function takeOverId(
   if (old?.role === 'observer') {
     await ensemble.checkIsPermitted(config);
     await untilStopped({ ensemble, config, old }, context);
-    await ensemble.change(config, { joining: [own] });
+    await ensemble.change(config, { joining: [asListed(own, config)] });
   } else if (old !== undefined) {
     await removeVoter({ ensemble, config, own }, id);
     const servers = context.ports.connectString;

@@ -54,6 +54,14 @@ export function newMember(
   );
 }
 
+/**
+ * Returns a line without its client address if no member has one. Curator adopts the addresses in
+ * the configuration, so its clients would all depend on this one server.
+ */
+export function asListed(line: ServerLine, config: QuorumConfig): ServerLine {
+  return publishesClients(config) ? line : { ...line, client: null };
+}
+
 function publishesClients({ servers }: QuorumConfig): boolean {
   return [...servers.values()].some(({ client }) => client !== null);
 }
@@ -68,8 +76,10 @@ function nextId({ servers }: QuorumConfig): number {
 }
 
 /** Returns the member that has the addresses of a line, with any id; undefined if there is none. */
-export function memberAt(own: ServerLine, { servers }: QuorumConfig): ServerLine | undefined {
-  return [...servers.values()].find((line) => placesOf(line) === placesOf(own));
+export function memberAt(own: ServerLine, config: QuorumConfig): ServerLine | undefined {
+  const places = placesOf(asListed(own, config));
+  const found = [...config.servers.values()].find((line) => placesOf(line) === places);
+  return found && { ...found, client: own.client };
 }
 
 /** Returns whether two servers are known to be on one machine. */

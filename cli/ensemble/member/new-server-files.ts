@@ -6,7 +6,7 @@ import type { ServerId } from '../../../election/server-id.ts';
 import { formatServerLine, type ServerLine } from '../../../election/server-line.ts';
 import { folderOf } from '../../../lib/file-path.ts';
 import { shellWord } from '../../../lib/text/shell-word.ts';
-import { isOnSameHost } from './new-member.ts';
+import { asListed, isOnSameHost } from './new-member.ts';
 
 /** Files that a new server needs before its first start. */
 export type NewServerFiles = {
@@ -70,12 +70,16 @@ export function newServerFiles(config: QuorumConfig, facts: NewServerFacts): New
     settings,
     byHand.map(({ key }) => KEYS_OF[key] ?? key),
   );
+  const listed = asListed(own, config);
+  const unlisted = listed.client === null ? own.client : null;
   const zooCfg = [
     '# Add what the members have in common besides this: TLS, SASL, limits, ports for HTTP.',
     ...remarks.map((remark) => `# To do: ${remark}`),
     `dataDir=${asAscii(dataDir)}`,
+    ...(unlisted ? [`clientPort=${unlisted.port}`] : []),
+    ...(unlisted?.host ? [`clientPortAddress=${asAscii(unlisted.host)}`] : []),
     ...set.filter((it) => !byHand.includes(it)).map(({ key }) => `${key}=${asAscii(values[key]!)}`),
-    ...[...others, own].map((line) => `server.${line.id}=${asAscii(formatServerLine(line))}`),
+    ...[...others, listed].map((line) => `server.${line.id}=${asAscii(formatServerLine(line))}`),
     '',
   ].join('\n');
   const fileName = sharesHost ? `okapi-${own.id}.cfg` : 'zoo.cfg';

@@ -44,11 +44,35 @@ export function imageConfig(
   }
   const hasPort = config.lines.some(({ key }) => /^(secureC|c)lientPort$/.test(key));
   if (image !== 'bitnami' && !hasPorts && !hasPort) config.set('clientPort', '2181', null);
+  if (image === 'bitnami' || (image === 'official' && !variables.has('ZOO_SERVERS'))) {
+    unpublish(config, servers);
+  }
   // The defaults of an image are not an operator's settings, which would switch the history off.
   const isChosen = ({ key, variable }: ZooCfgLine): boolean =>
     /^(zookeeper\.)?(autopurge\.|history\.retainHours$)/.test(key) && variables.has(variable ?? '');
   if (!config.lines.some(isChosen)) config.set('history.retainHours', '24', null);
   return config;
+}
+
+/**
+ * Moves the client port out of the server lines to which the image has added it, unless clients
+ * must follow a reconfig. A standalone server publishes no lines.
+ *
+ * deviates: with the other images, Curator leaves a published port for the containers' own names.
+ */
+function unpublish(config: ZooCfg, servers: readonly ZooCfgLine[]): void {
+  const values = new Map(config.lines.map(({ key, value }) => [key, value]));
+  const is = (key: string, value: string): boolean => values.get(key)?.toLowerCase() === value;
+  const hasOwnLines = [...values].some(
+    ([key, value]) => key.startsWith('server.') && !servers.some((it) => it.value === value),
+  );
+  const isStandalone = servers.length < 2 && !is('standaloneEnabled', 'false');
+  if (hasOwnLines || isStandalone || is('reconfigEnabled', 'true')) return;
+  for (const { key, value, variable } of servers) {
+    const [line = '', port = ''] = value.split(';');
+    config.set(key, line, variable);
+    if (!values.has('clientPort')) config.set('clientPort', port, null);
+  }
 }
 
 /** Returns the lines that the table of variables has for an image, with its defaults. */

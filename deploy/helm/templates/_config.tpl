@@ -70,16 +70,19 @@ standaloneEnabled: false
 {{- if not .staticBy }}{{ $_ := set $config "ZOO_CFG_electionAlg" (include "okapi.imageMark" .) }}{{ end }}
 {{- $hasOwnLines := false }}
 {{- with .logLevel }}{{ $_ := set $config "OKAPI_LOG_LEVEL" (lower .) }}{{ end }}
-{{- range concat .extraEnvVars (.env | default list) }}
+{{- $variables := concat .extraEnvVars (.env | default list) }}
+{{- range $variables }}{{ if eq .name "ZOO_SERVERS" }}{{ $hasOwnLines = true }}{{ end }}{{ end }}
+{{- /* With the port in the server lines, Curator would switch to the pods' names and to plaintext. */}}
+{{- if and .hasPlainPort (not $hasOwnLines) }}{{ $_ := merge $config (dict "ZOO_CFG_clientPort" 2181) }}{{ end }}
+{{- range $variables }}
 {{- if and $.jaas.secret (eq .name "SERVER_JVMFLAGS") (not (contains "auth.login.config=" (toString .value))) }}
 {{- fail "jaas.secret has no effect: your variable SERVER_JVMFLAGS replaces its flag; name the variable JVMFLAGS" }}
 {{- end }}
 {{- $_ := unset $config .name }}
-{{- if eq .name "ZOO_SERVERS" }}{{ $hasOwnLines = true }}{{ end }}
 {{- end }}
 {{- $servers := list }}
 {{- range $at, $host := .hosts }}
-{{- $servers = append $servers (printf "server.%d=%s:2888:3888%s" (add $at $.minServerId) $host (ternary ";2181" "" $.hasPlainPort)) }}
+{{- $servers = append $servers (printf "server.%d=%s:2888:3888" (add $at $.minServerId) $host) }}
 {{- end -}}
 # A member finds its number by its host name.
 {{- if not $hasOwnLines }}

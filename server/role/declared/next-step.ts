@@ -13,7 +13,7 @@ export type Step =
   | { readonly kind: 'wait'; readonly waitsFor: string }
   /** To any of these voters. */
   | { readonly kind: 'hand over'; readonly to: readonly ServerId[] }
-  /** `members` has the version that it replaces, and differs in one server. */
+  /** `members` has the version that it replaces, and differs in one server, or in client addresses. */
   | { readonly kind: 'change'; readonly members: QuorumConfig; readonly what: string };
 
 /** Returns the next step of a leader with the members `committed` and no pending change. */
@@ -36,6 +36,10 @@ export function nextStepOf(call: RollCall, committed: QuorumConfig): Step {
   // Unlike a reconfig that removes the leader, a hand-over keeps the clients connected.
   const to = wanted.filter((id) => serving.has(id) && committed.voters.has(id));
   if (surplus.includes(own.id) && to.length > 0) return { kind: 'hand over', to };
+  const published = withClientAddresses(committed, lines);
+  if (published.text !== committed.text && committed.verifier.containsQuorum(serving)) {
+    return { kind: 'change', members: published, what: 'updating the client addresses' };
+  }
   // Without a voter that is down, the others are a quorum more easily.
   const removable = surplus.includes(own.id) ? [] : surplus;
   const candidates = [
@@ -58,6 +62,18 @@ export function nextStepOf(call: RollCall, committed: QuorumConfig): Step {
 /** Whether a server is a member with its line of zoo.cfg. */
 export function hasLine(members: QuorumConfig, lines: QuorumConfig, id: ServerId): boolean {
   return isDeepStrictEqual(members.servers.get(id), lines.servers.get(id));
+}
+
+/**
+ * Curator adopts each list of client addresses that is not empty. If they were removed one by one,
+ * its clients would keep only the last. One change for all members is safe: no quorum differs.
+ */
+function withClientAddresses(members: QuorumConfig, lines: QuorumConfig): QuorumConfig {
+  const servers = [...members.servers].map(([id, member]) => {
+    const line = lines.servers.get(id);
+    return line?.role === member.role ? { ...line, addresses: member.addresses } : member;
+  });
+  return new QuorumConfig({ version: members.version, servers, hierarchy: null });
 }
 
 function withLine(members: QuorumConfig, id: ServerId, line?: ServerLine): QuorumConfig {

@@ -46,9 +46,8 @@ test('the manifest describes members that find each other', { skip }, async () =
     const hostname = `zookeeper-${at}`;
     const plan = await planOf(variables, [], hostname);
     assert.deepEqual([plan.newId, plan.warnings], [`${at + 1}`, []]);
-    assert.ok(
-      plan.lines.includes(`server.${at + 1}=${hostname}.${set.serviceName}:2888:3888;2181`),
-    );
+    assert.ok(plan.lines.includes(`server.${at + 1}=${hostname}.${set.serviceName}:2888:3888`));
+    assert.ok(plan.lines.includes('clientPort=2181'));
     assert.ok(plan.lines.includes('declaredSize=statefulset/zookeeper'));
     // Everything else in the container is read-only.
     const mounts = container.volumeMounts.flatMap((it: Manifest) =>

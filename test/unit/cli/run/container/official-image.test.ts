@@ -35,7 +35,14 @@ test('each variable of the official image has the effect on zoo.cfg that it has 
     ['ZOO_INIT_LIMIT', '20', 'initLimit=20'],
     ['ZOO_SYNC_LIMIT', '10', 'syncLimit=10'],
     ['ZOO_MAX_CLIENT_CNXNS', '0', 'maxClientCnxns=0'],
-    ['ZOO_STANDALONE_ENABLED', 'false', 'standaloneEnabled=false'],
+    // Unlike there, Curator is not sent to localhost:2181.
+    [
+      'ZOO_STANDALONE_ENABLED',
+      'false',
+      'standaloneEnabled=false',
+      'clientPort=2181',
+      'server.1=localhost:2888:3888',
+    ],
     ['ZOO_ADMINSERVER_ENABLED', 'false', 'admin.enableServer=false'],
     ['ZOO_AUTOPURGE_PURGEINTERVAL', '0', 'autopurge.purgeInterval=0'],
     ['ZOO_AUTOPURGE_SNAPRETAINCOUNT', '5', 'autopurge.snapRetainCount=5'],

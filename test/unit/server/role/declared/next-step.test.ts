@@ -1,8 +1,9 @@
 import { equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
+import { QuorumConfig } from '../../../../../election/quorum-config.ts';
 import { toServerId } from '../../../../../election/server-id.ts';
 import { nextStepOf } from '../../../../../server/role/declared/next-step.ts';
-import { rollCall, serving, upTo } from './reports.ts';
+import { configOf, rollCall, serving, upTo } from './reports.ts';
 
 function step(...[size, own, ...others]: Parameters<typeof rollCall>): string {
   const call = rollCall(size, { ...own, wanted: upTo(size) }, ...others);
@@ -41,4 +42,15 @@ test('a surplus leader hands over to a declared voter', () => {
 test('no member changes while a voter runs without the key', () => {
   const old = serving(3, 3, { hasKey: false });
   match(step(4, serving(1, 3), serving(2, 3), old, serving(4, 3)), /server 3 .*declaredSize/);
+});
+
+test('the client addresses of all members change at once, also of absent and surplus ones', () => {
+  const wanted = configOf(3).text;
+  const committed = QuorumConfig.parse(wanted.replace(/participant.*/g, 'participant;2999'));
+  for (const size of [1, 3, 5]) {
+    const call = rollCall(size, serving(1, 3, { wanted: upTo(size) }), serving(2, 3));
+    const it = nextStepOf(call, committed);
+    equal(it.kind === 'change' && it.members.text, wanted);
+  }
+  equal(nextStepOf(rollCall(3, serving(1, 3)), committed).kind, 'wait');
 });
